@@ -65,7 +65,7 @@ internal sealed partial class ConnectedClient : QuorateClient
     public Exception Unavailable(string reason)
     {
         if (Thread.Core.IsClosed) return Closed();
-        if (Thread.Core.Denied is { Length: > 0 } denied) return NotAllowed(denied);
+        if (Thread.Core.LoginError is { Length: > 0 } denied) return NotAllowed(denied);
         return NoAnswer("", SessionTimeout, reason);
     }
 

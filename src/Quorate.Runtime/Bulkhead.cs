@@ -10,16 +10,16 @@ namespace Quorate.Runtime;
 internal sealed class Bulkhead(int partition, MemberStore store, Mesh mesh, IFaceFactory faces)
 {
     /// <summary>Gets a short description of the first failure. Once it is set, the partition does no more work.</summary>
-    public string? Broken { get; private set; }
+    public string? Failure { get; private set; }
 
     /// <summary>Gets the complete exception, including its stack trace.</summary>
-    public string Whole { get; private set; } = "";
+    public string FailureDetails { get; private set; } = "";
 
     /// <summary>
     /// Records a failure of the partition. It is meant for exception filters, and returns false if the failure must stop the member. That
     /// includes a failure in the middle of a journal write, because the open batch holds the promises of other partitions.
     /// </summary>
-    public bool Holds(Exception broken)
+    public bool TryContain(Exception broken)
     {
         if (store.Journal.IsHalfGathered || broken is OutOfMemoryException) return false;
         faces.OnBroken(partition, broken);
@@ -27,12 +27,12 @@ internal sealed class Bulkhead(int partition, MemberStore store, Mesh mesh, IFac
 #if MUTANTS
         if (Mutants.On(Mutant.BrokenGoesOn)) return true;
 #endif
-        if (Broken is null) (Broken, Whole) = (Named(broken), broken.ToString());
+        if (Failure is null) (Failure, FailureDetails) = (Describe(broken), broken.ToString());
         return true;
     }
 
     /// <summary>Describes a violated invariant by its name, and any other exception by its type and origin.</summary>
-    private static string Named(Exception broken)
+    private static string Describe(Exception broken)
     {
         if (broken is InvariantException rule) return $"the rule {rule.Name} is broken ({rule.Message[(rule.Name.Length + 2)..]})";
         string where = broken.StackTrace?.Split('\n')[0].Trim() ?? "";

@@ -35,17 +35,17 @@ internal sealed partial class Partition
     public Bulkhead? Bulkhead { get; init; }
 
     /// <summary>Gets the failure that closed the partition, or <see langword="null"/>.</summary>
-    public string? Broken => Bulkhead?.Broken;
+    public string? Failure => Bulkhead?.Failure;
 
     /// <summary>Runs a function inside the bulkhead. Returns <paramref name="otherwise"/> if the partition has failed.</summary>
     public TResult Guarded<T, TResult>(T with, Func<Partition, T, TResult> act, TResult otherwise) where T : allows ref struct
     {
-        if (Broken is not null) return otherwise;
+        if (Failure is not null) return otherwise;
         try
         {
             return act(this, with);
         }
-        catch (Exception broken) when (Bulkhead?.Holds(broken) == true)
+        catch (Exception broken) when (Bulkhead?.TryContain(broken) == true)
         {
             return otherwise; // the group host closes the partition
         }

@@ -243,8 +243,8 @@ internal sealed partial class MemberStore : IDisposable
     /// <summary>
     /// Creates the error for a member with a <see cref="StorageOptions.Prepared"/> identity, which cannot rejoin under a new directory id.
     /// </summary>
-    private static StorageRefusal Forgotten(string why) =>
-        new($"{why}: this member has lost its votes and promises, so it cannot rejoin under the same identity. "
+    private static StorageRefusal Forgotten(string reason) =>
+        new($"{reason}: this member has lost its votes and promises, so it cannot rejoin under the same identity. "
             + "Create a new key in an empty directory, and replace this member with the new one");
 
     private static IDisposable TakeLock(IDisk disk, string root)

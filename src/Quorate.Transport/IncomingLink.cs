@@ -37,7 +37,7 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
             if (verdict == FrameVerdict.Unfinished) return consumed;
             if (verdict != FrameVerdict.Whole)
             {
-                mesh.Reject(this, Complaint(verdict, standing));
+                mesh.Reject(this, DescribeError(verdict, standing));
                 break;
             }
             consumed += size;
@@ -53,7 +53,7 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
         if (Stage != LinkStage.Closed) mesh.IncomingClosed(this);
     }
 
-    private static string Complaint(FrameVerdict verdict, bool standing) => (verdict, standing) switch
+    private static string DescribeError(FrameVerdict verdict, bool standing) => (verdict, standing) switch
     {
         (FrameVerdict.BadLength, true) => "sent a frame with an invalid length; the link is closed",
         (_, true) => "sent a frame with a bad checksum; the link is closed",

@@ -5,7 +5,7 @@ internal static class LinkReasons
 {
     public const string NoHost = "no such host", NoAnswer = "no answer";
 
-    public static string Plain(string reason)
+    public static string Normalize(string reason)
     {
         bool Has(string words) => reason.Contains(words, StringComparison.OrdinalIgnoreCase);
         return Has(NoHost) || Has("not known") ? NoHost

@@ -12,24 +12,24 @@ internal sealed partial class Mesh
         var peer = _byId[id.Value];
         string name = NameOf(id);
         if (peer?.Address is not { } address) return peer is { Listed.Length: > 0 } ? $"{name} ({peer.Listed[0]})" : name;
-        if (peer.Standing || peer.Why.Length == 0) return $"{name} ({address})";
+        if (peer.Standing || peer.DownReason.Length == 0) return $"{name} ({address})";
         // The port is irrelevant if the host does not exist.
-        return $"{name} ({(peer.Why == LinkReasons.NoHost ? address[..address.LastIndexOf(':')] : peer.WhyAt)}: {peer.Why})";
+        return $"{name} ({(peer.DownReason == LinkReasons.NoHost ? address[..address.LastIndexOf(':')] : peer.DownAddress)}: {peer.DownReason})";
     }
 
     /// <summary>
     /// Why there is no link to this member: connection refused, no such host. Empty while there is one, or when that is not known.
     /// </summary>
-    public string WhyMissing(ReplicaId id) => _byId[id.Value] is { Standing: false } peer ? peer.Why : "";
+    public string DownReason(ReplicaId id) => _byId[id.Value] is { Standing: false } peer ? peer.DownReason : "";
 
     /// <summary>As lines name a member.</summary>
     private static string NameOf(ReplicaId id) => $"member {id.Value}";
 
     /// <summary>Records why the link is down. The reason is logged if the outage lasts.</summary>
-    private static void Missed(Peer peer, string why)
+    private static void SetDownReason(Peer peer, string reason)
     {
-        peer.Why = LinkReasons.Plain(why);
-        peer.WhyAt = peer.Address ?? "";
+        peer.DownReason = LinkReasons.Normalize(reason);
+        peer.DownAddress = peer.Address ?? "";
     }
 
     /// <summary>
@@ -42,11 +42,11 @@ internal sealed partial class Mesh
         if (peer.DownAt == Instant.Never) peer.DownAt = _now;
         long due = peer.DownAt + (peer.WasUp ? LinkLimits.GoneMicros : LinkLimits.AbsentMicros);
         if (_now < due) WakeAt(due);
-        else if (peer.Why.Length > 0 && _handler.AttendanceWith(peer.Id) is { } attendance)
+        else if (peer.DownReason.Length > 0 && _handler.AttendanceWith(peer.Id) is { } attendance)
         {
             string what = !peer.WasUp ? "cannot be reached" : peer.LoggedGone ? "is still gone" : "is gone";
-            string line = $"{peer.Name} ({peer.WhyAt}) {what}: {peer.Why}{Behind(attendance)}";
-            if (_eventLog.Log(LogEvent.MemberGone, 2, peer.Name, $"{peer.WhyAt}: {peer.Why}", line)) peer.LoggedGone = true;
+            string line = $"{peer.Name} ({peer.DownAddress}) {what}: {peer.DownReason}{Behind(attendance)}";
+            if (_eventLog.Log(LogEvent.MemberGone, 2, peer.Name, $"{peer.DownAddress}: {peer.DownReason}", line)) peer.LoggedGone = true;
         }
     }
 
@@ -64,6 +64,6 @@ internal sealed partial class Mesh
         peer.WasUp = true;
         peer.LoggedGone = false;
         peer.DownAt = Instant.Never;
-        peer.Why = "";
+        peer.DownReason = "";
     }
 }

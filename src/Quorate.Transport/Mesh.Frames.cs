@@ -63,7 +63,7 @@ internal sealed partial class Mesh
         link.Heard = false;
         if (_now - link.HeardAt >= LinkLimits.SilentMicros)
         {
-            Missed(peer, LinkReasons.NoAnswer);
+            SetDownReason(peer, LinkReasons.NoAnswer);
             BreakIncoming(link, null);
         }
         else WakeAt(link.HeardAt + LinkLimits.SilentMicros);
@@ -73,7 +73,7 @@ internal sealed partial class Mesh
     {
         if (peer.Out is { Stage: LinkStage.Connecting or LinkStage.Greeting } dial && _now >= dial.Deadline)
         {
-            Missed(peer, dial.Stage == LinkStage.Connecting ? LinkReasons.NoAnswer : "it accepts the connection but does not answer");
+            SetDownReason(peer, dial.Stage == LinkStage.Connecting ? LinkReasons.NoAnswer : "it accepts the connection but does not answer");
             DropOutgoing(peer);
             Later(peer);
         }
@@ -90,7 +90,7 @@ internal sealed partial class Mesh
         if (peer.UnansweredSince != Instant.Never) peer.UnansweredSince += late;
         if (peer.UnansweredSince != Instant.Never && _now - peer.UnansweredSince >= LinkLimits.PongMicros && peer.In != null)
         {
-            Missed(peer, LinkReasons.NoAnswer);
+            SetDownReason(peer, LinkReasons.NoAnswer);
             BreakOutgoing(peer.Out!, null);
             return;
         }

@@ -16,7 +16,7 @@ internal sealed partial class Mesh
         catch (NetworkException refused)
         {
             _eventLog.Log(2, peer.Name, refused.Message);
-            Missed(peer, refused.Message);
+            SetDownReason(peer, refused.Message);
             link.Stage = LinkStage.Closed;
             peer.Out = null;
             Later(peer);
@@ -81,7 +81,7 @@ internal sealed partial class Mesh
     private void RefuseAnswer(Peer peer, string wrong)
     {
         Refused(peer.Name, wrong);
-        Missed(peer, wrong);
+        SetDownReason(peer, wrong);
         DropOutgoing(peer);
         peer.Failures = 10;
         Later(peer);
@@ -108,7 +108,7 @@ internal sealed partial class Mesh
         if (Greeting.TryReadRefusal(body, out _, out string text))
         {
             Refused(peer.Name, $"refuses this member: {text}");
-            Missed(peer, $"it refuses this member: {text}");
+            SetDownReason(peer, $"it refuses this member: {text}");
         }
         DropOutgoing(peer);
         peer.Failures = 10;
@@ -260,7 +260,7 @@ internal sealed partial class Mesh
         if (complaint is not null)
         {
             _eventLog.Log(2, link.Peer.Name, complaint);
-            Missed(link.Peer, complaint);
+            SetDownReason(link.Peer, complaint);
         }
         DropOutgoing(link.Peer);
         Later(link.Peer);
@@ -268,7 +268,7 @@ internal sealed partial class Mesh
 
     internal void OutgoingClosed(OutgoingLink link, string reason)
     {
-        Missed(link.Peer, reason);
+        SetDownReason(link.Peer, reason);
         Detach(link);
         Later(link.Peer);
     }

@@ -27,7 +27,7 @@ internal sealed class Peer(ReplicaId id)
     public int Failures;
 
     /// <summary>Why there is no link, and where it was looked for; empty while there is one or nothing is known.</summary>
-    public string Why = "", WhyAt = "";
+    public string DownReason = "", DownAddress = "";
 
     /// <summary>The time at which a poll first found the link down.</summary>
     public long DownAt = Instant.Never;

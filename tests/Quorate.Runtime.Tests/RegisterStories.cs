@@ -80,7 +80,7 @@ public class RegisterStories
         _street.Until(() => _all[3].Kind.Group is { Votes: true } && _all[3].Resident.Member.Serving);
         Assert.Equal("kept", Ask(3, ChangeKind.Read));
         Assert.Null(Change(1, MembershipChange.Remove, 1));
-        _street.Until(() => _all[0].Kind.Group is { Aside: not null } && !_all[0].Resident.Member.Serving);
+        _street.Until(() => _all[0].Kind.Group is { InactiveReason: not null } && !_all[0].Resident.Member.Serving);
         Assert.Equal("kept", Ask(3, ChangeKind.Read));
         Assert.Contains("is in the group already", Change(1, MembershipChange.Add, 4), StringComparison.Ordinal);
     }

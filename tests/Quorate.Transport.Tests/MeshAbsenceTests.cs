@@ -115,5 +115,5 @@ public class MeshAbsenceTests
     [InlineData("Name or service not known", "no such host")]
     [InlineData("the name server does not answer", "the name server does not answer")]
     [InlineData("it refuses this member: it belongs to cluster 1", "it refuses this member: it belongs to cluster 1")]
-    public void Reasons_are_the_same_words_on_every_system(string said, string plain) => Assert.Equal(plain, LinkReasons.Plain(said));
+    public void Reasons_are_the_same_words_on_every_system(string said, string plain) => Assert.Equal(plain, LinkReasons.Normalize(said));
 }

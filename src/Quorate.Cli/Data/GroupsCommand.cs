@@ -121,7 +121,7 @@ internal static class GroupsCommand
     private static string LabelsOf(string[] given)
     {
         string text = string.Join(',', given);
-        return Labels.Parse(text, isChoice: true, out string why) is null ? throw new CommandException("--label: " + why) : text;
+        return Labels.Parse(text, isChoice: true, out string reason) is null ? throw new CommandException("--label: " + reason) : text;
     }
 
     private const string MayLose = "warning: with asynchronous replication, a primary failure may lose up to 10,000 acknowledged writes, "

@@ -169,8 +169,8 @@ internal static class Member
                 string refusal = (asking.Tls as TlsFileOptions)?.LastRefusal ?? TlsErrors.Of(no);
                 throw new CommandException($"{place}: {refusal} (see --tls-authority)", 1);
             }
-            string why = (error.InnerException as SocketException)?.Message ?? error.Message;
-            throw new CommandException($"{place}: {why} (is a member running there? see --http)", 1);
+            string reason = (error.InnerException as SocketException)?.Message ?? error.Message;
+            throw new CommandException($"{place}: {reason} (is a member running there? see --http)", 1);
         }
         catch (TaskCanceledException)
         {

@@ -33,10 +33,10 @@ internal static class PartitionChoice
         foreach (var partition in all.Where(p => numbers.Length == 0 || numbers.Contains(p.Row.Number)))
         {
             string head = string.Create(CultureInfo.InvariantCulture, $"partition {partition.Row.Number} of {name}");
-            string? why = LostQuorum.Validate(survivor, partition) ?? (numbers.Length == 0 ? WhyNotLast(survivor, partition) : null);
-            if (why is not null && numbers.Length > 0) throw new CommandException($"{head} is not recovered: {why}. Nothing was changed");
-            if (why is null) chosen.Add(partition);
-            Console.WriteLine(why is not null ? $"{head} stays as it is: {why}"
+            string? reason = LostQuorum.Validate(survivor, partition) ?? (numbers.Length == 0 ? WhyNotLast(survivor, partition) : null);
+            if (reason is not null && numbers.Length > 0) throw new CommandException($"{head} is not recovered: {reason}. Nothing was changed");
+            if (reason is null) chosen.Add(partition);
+            Console.WriteLine(reason is not null ? $"{head} stays as it is: {reason}"
                 : $"{head} has lost its quorum; last write here: {RecoverText.Time(partition.Copy!.Sessions.Table.LogTimeMillis)}");
         }
         return chosen.Count > 0 ? chosen : throw new CommandException($"no partition of {name} can be recovered here. Nothing was changed");

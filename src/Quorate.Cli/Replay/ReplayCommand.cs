@@ -48,7 +48,7 @@ internal static class ReplayCommand
     private static int Say(ReplayOutcome outcome)
     {
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"replayed {outcome.Turns:N0} turns, {(outcome.LastMillis - outcome.FirstMillis) / 1000.0:F1} s of {outcome.Segments} segments, {outcome.Bytes:N0} bytes sent{(outcome.Ended is { } why ? $"; the member ended: {why}" : "; the record ends while the member runs")}{(outcome.Torn > 0 ? $"; a torn tail of {outcome.Torn} bytes" : "")}"));
+            $"replayed {outcome.Turns:N0} turns, {(outcome.LastMillis - outcome.FirstMillis) / 1000.0:F1} s of {outcome.Segments} segments, {outcome.Bytes:N0} bytes sent{(outcome.Ended is { } reason ? $"; the member ended: {reason}" : "; the record ends while the member runs")}{(outcome.Torn > 0 ? $"; a torn tail of {outcome.Torn} bytes" : "")}"));
         if (outcome.IsClean)
         {
             Console.WriteLine("clean: all sent bytes and writes match the recording, and no invariant was violated");

@@ -87,7 +87,7 @@ internal sealed class ClientConnection : Connection
     private readonly uint _turn;
     private IPEndPoint[] _candidates = [];
     private int _candidate;
-    private string? _closed;
+    private string? _closeReason;
 
     /// <summary>
     /// Creates a connection. If a name has several addresses, as a headless service does, each attempt starts with the next one.
@@ -103,7 +103,7 @@ internal sealed class ClientConnection : Connection
     public bool HasUnsent => Output.Length > 0 || Line is { HasUnsent: true };
 
     /// <summary>Gets whether the connection has failed and its owner was not notified yet.</summary>
-    public bool HasEnded => !IsOver && Socket is null && !IsConnecting && _closed is not null;
+    public bool HasEnded => !IsOver && Socket is null && !IsConnecting && _closeReason is not null;
 
     public override bool Reading { get; set; } = true;
 
@@ -127,11 +127,11 @@ internal sealed class ClientConnection : Connection
     public void Dial(IPAddress[] found, int port, string failure = "")
     {
         if (IsOver) return;
-        _closed = failure.Length > 0 ? failure : found.Length == 0 ? "the host name has no address" : null;
+        _closeReason = failure.Length > 0 ? failure : found.Length == 0 ? "the host name has no address" : null;
         _candidates = new IPEndPoint[found.Length];
         for (int i = 0; i < found.Length; i++) _candidates[i] = new IPEndPoint(found[(i + _turn) % found.Length], port);
         _candidate = -1;
-        if (_closed is null) Next();
+        if (_closeReason is null) Next();
     }
 
     public void Conclude()
@@ -149,7 +149,7 @@ internal sealed class ClientConnection : Connection
             Owner!.OnConnected(this);
             return;
         }
-        _closed = new SocketException((int)error).Message;
+        _closeReason = new SocketException((int)error).Message;
         Drop();
         Next();
     }
@@ -181,7 +181,7 @@ internal sealed class ClientConnection : Connection
     /// <summary>Takes the socket back after the TLS handshake.</summary>
     private void Greeted(Socket socket, string? failure)
     {
-        (Socket, IsConnecting, _closed) = (socket, false, failure);
+        (Socket, IsConnecting, _closeReason) = (socket, false, failure);
         if (failure is null)
         {
             Owner!.OnConnected(this);
@@ -214,7 +214,7 @@ internal sealed class ClientConnection : Connection
         IsOver = true;
         var owner = Owner!;
         Owner = null;
-        owner.OnClosed(this, _closed!);
+        owner.OnClosed(this, _closeReason!);
     }
 
     private void Deliver(ReadOnlySpan<byte> arrived)
@@ -232,7 +232,7 @@ internal sealed class ClientConnection : Connection
 
     private void Break(string reason)
     {
-        _closed = reason;
+        _closeReason = reason;
         Drop();
     }
 
@@ -263,7 +263,7 @@ internal sealed class ClientConnection : Connection
             }
             catch (SocketException failed)
             {
-                _closed = failed.Message;
+                _closeReason = failed.Message;
                 Drop();
             }
         }

@@ -126,8 +126,8 @@ internal sealed class PartitionClient
     public Exception TimedOut(string subject, TimeSpan timeout)
     {
         var core = Serving.Core;
-        return _client.IsOver ? _client.Closed() : core.Denied is { Length: > 0 } denied ? _client.NotAllowed(denied)
-            : _client.NoAnswer(subject, timeout, core.Trouble);
+        return _client.IsOver ? _client.Closed() : core.LoginError is { Length: > 0 } denied ? _client.NotAllowed(denied)
+            : _client.NoAnswer(subject, timeout, core.LastError);
     }
 
     public void LogWorkFailed(string election, Exception failure) =>
@@ -163,7 +163,7 @@ internal sealed class PartitionClient
         if (Group.Route is not { } route) return _client.Unavailable(reason);
         if (_client.IsOver || at?.Core.IsClosed == true) return Closed();
         if (at is null) return Unrouted(route, reason);
-        if (at.Core.Denied is { Length: > 0 } denied) return _client.NotAllowed(denied);
+        if (at.Core.LoginError is { Length: > 0 } denied) return _client.NotAllowed(denied);
         return new QuorateUnavailableException(FormattableString.Invariant(
             $"No member served the group \"{Group.Name}\" for {_client.SessionTimeout.TotalSeconds:0.###} s. ") +
             $"Last error: {(reason.Length > 0 ? reason : "no answer")}. A majority of its replicas must be running; "

@@ -58,8 +58,8 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     public ServerList Servers => _dialer.Servers;
     public long Session => _session.Id;
     public long LostAt => _session.LostAt;
-    public string Trouble => _session.LastError;
-    public string Denied => _session.LoginError;
+    public string LastError => _session.LastError;
+    public string LoginError => _session.LoginError;
     public bool IsDeleted => _session.IsDeleted;
     public bool IsReplaced => _session.IsReplaced;
 
@@ -82,8 +82,8 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         BeginTurn(now);
         _session.Poll(this);
         Waiters.Expire();
-        while (_timeouts.FirstExpired is { } call) Fail(call, Trouble);
-        Routes.Poll(Trouble);
+        while (_timeouts.FirstExpired is { } call) Fail(call, LastError);
+        Routes.Poll(LastError);
         if (IsServed)
         {
             _session.PingIfDue();

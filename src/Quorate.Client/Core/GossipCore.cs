@@ -47,7 +47,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     public bool IsClosed { get; private set; }
 
     /// <summary>Gets why the last connection or attempt ended.</summary>
-    public string Trouble { get; private set; } = "no response";
+    public string LastError { get; private set; } = "no response";
 
     /// <summary>Gets how long a member may take to respond before the client disconnects.</summary>
     private long ResponseTimeout => settings.SessionTimeoutMicros / 3;
@@ -193,12 +193,12 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     private void Disconnect(string reason)
     {
         _connection?.Abort();
-        (_connection, IsServed, Trouble) = (null, false, $"{_dialer.Server}: {reason}");
+        (_connection, IsServed, LastError) = (null, false, $"{_dialer.Server}: {reason}");
         _dialer.ScheduleRetry(_now, failed: true);
         foreach (var call in TakeAll(_sent))
         {
             if (call.MayRepeat) _unsent.Add(call.Id, call);
-            else call.OnOutcomeUnknown(Trouble);
+            else call.OnOutcomeUnknown(LastError);
         }
     }
 
@@ -207,7 +207,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         foreach (var call in _unsent.Values.Where(call => call.Deadline <= _now).ToArray())
         {
             _unsent.Remove(call.Id);
-            call.OnUnavailable(Trouble);
+            call.OnUnavailable(LastError);
         }
     }
 }

@@ -37,7 +37,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         if (!call.Call.WaitsIndefinitely) call.Deadline = channel.Now + timeoutMicros;
         route.Add(call);
         if (_routes.Contains(route)) return;
-        route.Trouble = null;
+        route.PendingReason = null;
         _routes.Add(route);
         SendQuery(route);
     }
@@ -91,7 +91,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         else if (group.State == GroupState.Listed && group.Partitions.Count > 0 && route.GoOn(group)) _routes.Remove(route);
         else
         {
-            route.Trouble = group.Trouble;
+            route.PendingReason = group.Trouble;
             route.NextQueryAt = channel.Now + ClientLimits.RoutePauseMicros;
         }
     }

@@ -69,7 +69,7 @@ internal sealed class GroupRoute(string name)
     internal long NextQueryAt { get; set; } = Instant.Never;
 
     /// <summary>Gets or sets what the creation of the group waits for, or null if the root has not reported it as being created.</summary>
-    internal string? Trouble { get; set; }
+    internal string? PendingReason { get; set; }
 
     internal long NextDeadline
     {
@@ -134,8 +134,8 @@ internal sealed class GroupRoute(string name)
             var late = _byDeadline.Dequeue();
             late.IsOver = true;
             _waiting.Remove(late);
-            End = Trouble is null || connectionError.Length > 0 ? RouteEnd.Silent : RouteEnd.Making;
-            Fail(late, End == RouteEnd.Making ? Trouble! : connectionError);
+            End = PendingReason is null || connectionError.Length > 0 ? RouteEnd.Silent : RouteEnd.Making;
+            Fail(late, End == RouteEnd.Making ? PendingReason! : connectionError);
         }
     }
 

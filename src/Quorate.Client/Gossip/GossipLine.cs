@@ -130,7 +130,7 @@ internal sealed class GossipLine : ILoopClient
         public void Expire(TimeSpan timeout)
         {
             if (line._core.Forget(this) && !MayRepeat) OnOutcomeUnknown("the operation timeout passed");
-            else _answer.TrySetException(line.Unavailable(line._core.Trouble, timeout));
+            else _answer.TrySetException(line.Unavailable(line._core.LastError, timeout));
         }
 
         protected internal override void OnReply(AnswerCode code, ref ByteReader rest)

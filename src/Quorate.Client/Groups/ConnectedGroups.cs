@@ -20,7 +20,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         ArgumentException.ThrowIfNullOrEmpty(options.Protocol, nameof(options));
         ArgumentException.ThrowIfNullOrEmpty(options.Storage, nameof(options));
         ArgumentNullException.ThrowIfNull(options.Labels, nameof(options));
-        var labels = Labels.Parse(options.Labels, isChoice: true, out string why) ?? throw new ArgumentException(why, nameof(options));
+        var labels = Labels.Parse(options.Labels, isChoice: true, out string reason) ?? throw new ArgumentException(reason, nameof(options));
         long until = Deadline(cancellationToken);
         await WaitWhileAsync(name, static g => g.State == GroupState.Leaving, until, cancellationToken).ConfigureAwait(false);
         var call = _rows.Client.Calls.Begin(_rows);

@@ -34,7 +34,7 @@ internal sealed class ConnectedMembers(ConnectedClient client) : QuorateMembers
         ArgumentNullException.ThrowIfNull(labels);
         ArgumentOutOfRangeException.ThrowIfNegative(load);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(load, byte.MaxValue);
-        var parsed = Labels.Parse(labels, isChoice: false, out string why) ?? throw new ArgumentException(why, nameof(labels));
+        var parsed = Labels.Parse(labels, isChoice: false, out string reason) ?? throw new ArgumentException(reason, nameof(labels));
         string text = Labels.Text(parsed);
         if (text.Length > byte.MaxValue)
             throw new ArgumentException($"The labels have {text.Length} characters. The limit is {byte.MaxValue}.", nameof(labels));

@@ -88,9 +88,9 @@ internal sealed class DirectLoad : IDisposable
         }
     }
 
-    private IOException TooFew(Exception? why) =>
+    private IOException TooFew(Exception? reason) =>
         new(string.Create(CultureInfo.InvariantCulture, $"{_options.Servers.Count - _lost} of the group's {_size} members responded, but "
-            + $"{_needed} are required: list all of them in --servers{(why is null ? "" : $" ({why.Message})")}"));
+            + $"{_needed} are required: list all of them in --servers{(reason is null ? "" : $" ({reason.Message})")}"));
 
     /// <summary>Opens every client's session, makes the nodes, warms up, measures.</summary>
     public LoadResult Measure(CancellationToken cancelled)

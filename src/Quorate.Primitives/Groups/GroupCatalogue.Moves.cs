@@ -21,7 +21,7 @@ internal sealed partial class GroupCatalogue
         bool mayResize = rows.Level >= RulesLevel.V1;
         if (coming.Members is [var newcomer])
         {
-            if (ValidateMove(at, newcomer, going, mayResize) is { } why) throw new FunctionException(why);
+            if (ValidateMove(at, newcomer, going, mayResize) is { } reason) throw new FunctionException(reason);
             newcomer = newcomer with { Voter = true, Returning = false };
             Begin(rows, group, at with { Coming = newcomer, Going = at.Present.Find(going), Moves = at.Moves + 1 });
             return AnswerCode.Done;
@@ -118,14 +118,14 @@ internal sealed partial class GroupCatalogue
         int replicas = r.Int32();
         if (r.Failed) return AnswerCode.Invalid; // the caller reports it
         var group = CatalogueRows.Find(rows, name);
-        string? why = rows.Level < RulesLevel.V1 ? "not every member is known to run release 0.2.0: upgrade and start all members"
+        string? reason = rows.Level < RulesLevel.V1 ? "not every member is known to run release 0.2.0: upgrade and start all members"
             : group is null ? "there is no such group; \"quorate groups\" lists them"
             : group.Name != name ? $"the group is named \"{group.Name}\": use that spelling" // permissions apply to names as written
             : group.Protocol == GroupRow.Gossip ? "every member holds all of a gossip group"
             : group.State == GroupState.Leaving ? "the group was deleted"
             : group.State != GroupState.Listed ? "the group is still being created: wait for it, or delete it"
             : ValidateGroup(name, group.Protocol, group.PartitionCount, replicas);
-        if (why is not null) throw new FunctionException($"cannot change the replicas of group \"{name}\": {why}");
+        if (reason is not null) throw new FunctionException($"cannot change the replicas of group \"{name}\": {reason}");
         if (rows.GroupChecks!.Validate(GroupOperation.SetReplicas, arguments, CatalogueRows.All(rows)) is { } full)
             throw new FunctionException(full);
         if (group!.Replicas != replicas) Change(rows, group with { Replicas = replicas });
@@ -145,11 +145,11 @@ internal sealed partial class GroupCatalogue
     {
         string name = r.Text();
         long version = r.Int64();
-        string why = r.Text();
+        string reason = r.Text();
         if (r.Failed) return AnswerCode.Invalid; // the caller reports it
         if (CatalogueRows.Find(rows, name) is not { State: GroupState.Listed or GroupState.Leaving } group || group.Version != version)
             return AnswerCode.No;
-        if (why != group.Trouble) Change(rows, group with { Trouble = why });
+        if (reason != group.Trouble) Change(rows, group with { Trouble = reason });
         return AnswerCode.Done;
     }
 

@@ -171,7 +171,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
             planned[i] = ClusterConfiguration.Decode(r.Sized())
                 ?? throw new FunctionException("what is offered for a partition is no configuration");
         }
-        string why = planned.Length == 0 ? r.Text() : "";
+        string reason = planned.Length == 0 ? r.Text() : "";
         int held = r.AtEnd ? 0 : r.Int32();
         if (r.Failed) return AnswerCode.Invalid; // the caller reports it
         if (CatalogueRows.Find(rows, name) is not { } group || group.Version != version) return AnswerCode.No;
@@ -179,7 +179,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
             throw new FunctionException($"the group \"{name}\" has its partitions: only one that has not begun is offered");
         if (planned.Length == 0)
         {
-            if (why != group.Trouble) Change(rows, group with { Trouble = why });
+            if (reason != group.Trouble) Change(rows, group with { Trouble = reason });
             return AnswerCode.Done;
         }
         if (planned.Length != group.PartitionCount || planned.Any(p => p.VoterCount == 0))

@@ -45,7 +45,7 @@ internal sealed partial class CasPaxosCore
     /// <summary>Rule 11: what counts is (member, directory) of the own epoch.</summary>
     private bool TakesFrom(in Sender from)
     {
-        if (S.Aside is not null) return false;
+        if (S.InactiveReason is not null) return false;
         if (S.Epoch.Configuration.Names(from.Id, from.Directory)) return true;
 #if MUTANTS
         if (Mutants.On(Mutant.RegisterWipedCounts)) return true;
@@ -126,8 +126,8 @@ internal sealed partial class CasPaxosCore
         Mutants.Swap(Mutant.RegisterWipedCounts, ref S.Votes, me is { Voter: true });
         string? aside = S.Votes || me?.Directory == S.Directory ? null : me is null ? "it is not in the group's configuration"
             : "the group has not yet added its new data directory";
-        if (aside == S.Aside) return;
-        S.Aside = aside;
+        if (aside == S.InactiveReason) return;
+        S.InactiveReason = aside;
         if (aside is null) _out.Log(S.Votes ? "takes part and votes: epoch" : "joins, and catches up before it votes: epoch", S.Epoch.Number, level: 1);
         else _out.Log("stands aside, promises nothing and proposes nothing: " + aside, level: 2);
     }
@@ -139,16 +139,16 @@ internal sealed partial class CasPaxosCore
         {
             if (!S.Proposers.TryGetValue(key, out var proposer)) continue;
             proposer.Next = null;
-            if (S.Aside is not null) Refuse(proposer);
+            if (S.InactiveReason is not null) Refuse(proposer);
             if (proposer.Attempt is { } attempt)
             {
-                if (S.Aside is not null || attempt.Wanted.Decides || attempt.Wanted.Confirms) GiveUp(key, proposer, attempt);
+                if (S.InactiveReason is not null || attempt.Wanted.Decides || attempt.Wanted.Confirms) GiveUp(key, proposer, attempt);
                 else if (attempt.Phase != ProposerPhase.Waiting) Lose(key, proposer, attempt);
             }
             if (proposer.Round is not null) AskAgain(key, proposer);
             else if (proposer.IsIdle) S.Proposers.Remove(key);
         }
-        if (S.Aside is not null) ForgetDeleted();
+        if (S.InactiveReason is not null) ForgetDeleted();
     }
 
     /// <summary>Who stands aside tries nothing that has not begun.</summary>

@@ -10,7 +10,7 @@ internal sealed partial class CasPaxosCore
     private void OnLinkUp(ReplicaId peer, ulong directory)
     {
         S.Linked[peer] = directory;
-        if (S.Epoch.Number > 0 || S.Aside is not null) SendEpoch(peer); // epoch 0 is the formed list, which everybody has
+        if (S.Epoch.Number > 0 || S.InactiveReason is not null) SendEpoch(peer); // epoch 0 is the formed list, which everybody has
         if (!S.Votes || MayBeDecided() || SomebodyIsNew()) LookSoon(); // it may have come back with another directory, or be the one that was lacking for a majority
     }
 
@@ -29,7 +29,7 @@ internal sealed partial class CasPaxosCore
     private void Look()
     {
         S.LookAt = Instant.Never;
-        if (S.Aside is not null)
+        if (S.InactiveReason is not null)
         {
             foreach (var m in S.Epoch.Configuration.Members)
                 if (m.Id != S.Self) SendEpoch(m.Id); // whoever knows a newer one answers with it
@@ -99,7 +99,7 @@ internal sealed partial class CasPaxosCore
     /// <summary>An operator's word.</summary>
     private void WantChange(in Proposal p)
     {
-        string? wrong = S.Aside is { } aside ? "this member is not participating: " + aside
+        string? wrong = S.InactiveReason is { } aside ? "this member is not participating: " + aside
             : !S.Votes ? "this member is catching up: ask another one"
             : p.Configuration is not { } next ? "no configuration was given"
             : S.Epoch.ValidateSuccessor(next) ?? Unreachable(next);

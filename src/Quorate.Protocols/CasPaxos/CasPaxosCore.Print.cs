@@ -10,7 +10,7 @@ internal sealed partial class CasPaxosCore
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
     {
         print.Add((ulong)S.Self.Value);
-        print.Add(S.Aside is null);
+        print.Add(S.InactiveReason is null);
         AddGroup(ref print, durable);
         print.Add(S.Registers.Count);
         foreach (var (key, register) in S.Registers)

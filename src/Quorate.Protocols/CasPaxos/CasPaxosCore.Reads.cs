@@ -116,7 +116,7 @@ internal sealed partial class CasPaxosCore
     {
         foreach (var (proposal, giveUpAt) in proposer.Round!.Reads)
         {
-            if (giveUpAt <= S.LastNow || S.Aside is not null) Answer(key, proposal, AnswerKind.Busy);
+            if (giveUpAt <= S.LastNow || S.InactiveReason is not null) Answer(key, proposal, AnswerKind.Busy);
             else proposer.Reads.Add((proposal, giveUpAt));
         }
         EndRound(key, proposer);

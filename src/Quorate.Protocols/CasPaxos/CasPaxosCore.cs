@@ -58,7 +58,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
         foreach (var record in recovered.Records) Recover(record);
         if (S.Ages.Epoch != S.Epoch.Number) S.Ages = RegisterAges.None with { Epoch = S.Epoch.Number };
         Stand();
-        if (S.Aside is null)
+        if (S.InactiveReason is null)
             foreach (var (key, register) in S.Registers)
                 if (!RegisterState.IsLive(register.Acceptor.Value)) MarkDeleted(key);
         if (!S.Votes) LookSoon();
@@ -110,7 +110,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
             if (p.Kind == ProposalKind.Configuration) WantChange(p);
             else if (p.Kind != ProposalKind.Change || RegisterChange.Decode(p.Payload.Span) is not { } change)
                 _out.Answer(p.Id, AnswerKind.Refused, reason: "the proposal is not a valid register change");
-            else if (S.Aside is { } why) _out.Answer(p.Id, AnswerKind.Refused, reason: "this member is not participating: " + why);
+            else if (S.InactiveReason is { } why) _out.Answer(p.Id, AnswerKind.Refused, reason: "this member is not participating: " + why);
             else if (S.QueuedBytes + p.Payload.Length > _options.MaxQueuedBytes || (S.LogSpaceLow && change.Kind != ChangeKind.Read)) _out.Answer(p.Id, AnswerKind.Busy);
             else if (change.Kind == ChangeKind.Read) WantRead(change.Key, p.Id);
             else Want(new Wanted(change, [p.Id], S.LastNow + _options.RequestTimeoutMicros, p.Payload.Length));
@@ -170,7 +170,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
 
     /// <summary>Nobody leads, everybody may propose; there is no permission to serve to run out, since nothing is answered from memory.</summary>
     public Standing StandingAt(Instant now) =>
-        new(Role.Peer, 0, ReplicaId.None, S.Aside is null && !S.LogSpaceLow ? (int)Math.Max(0, _options.MaxQueuedBytes - S.QueuedBytes) : 0, Instant.Never, S.Delivered, S.Delivered, 0);
+        new(Role.Peer, 0, ReplicaId.None, S.InactiveReason is null && !S.LogSpaceLow ? (int)Math.Max(0, _options.MaxQueuedBytes - S.QueuedBytes) : 0, Instant.Never, S.Delivered, S.Delivered, 0);
 
     /// <summary>Of promises and of votes alike: two of them always meet, those of neighbouring epochs too (FPX; README rule 13).</summary>
     private int Quorum => Majorities.Of(S.Voters);

@@ -45,8 +45,8 @@ internal static class CasPaxosInvariants
         foreach (var (id, age) in shadow.Ages.Min) Invariant.That(s.Ages.MinOf(id) >= age, "AgesGrow", $"listened to {id} from age {age} on, then from {s.Ages.MinOf(id)}");
         shadow.Ages = s.Ages;
         Invariant.That(s.Delivered <= s.Log.Last, "DeliverInOrder", $"delivered {s.Delivered}, last {s.Log.Last}");
-        Invariant.That(s.Aside is null || !shadow.Aside || shadow.Touched.Count == 0, "AsideIsSilent", "it promises or votes, and may have forgotten what it promised");
-        shadow.Aside = s.Aside is not null;
+        Invariant.That(s.InactiveReason is null || !shadow.Aside || shadow.Touched.Count == 0, "AsideIsSilent", "it promises or votes, and may have forgotten what it promised");
+        shadow.Aside = s.InactiveReason is not null;
         Invariant.That(s.QueuedBytes >= 0 && s.QueuedBytes <= core.Options.MaxQueuedBytes, "QueueBounded", $"{s.QueuedBytes} bytes wait");
     }
 

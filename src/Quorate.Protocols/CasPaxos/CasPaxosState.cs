@@ -174,7 +174,7 @@ internal sealed class CasPaxosState
     public Ticket EpochTicket;
 
     /// <summary>Why it neither promises nor proposes; null when it takes part.</summary>
-    public string? Aside;
+    public string? InactiveReason;
 
     /// <summary>It counts in quorums; else it stands aside or is a newcomer, which proposes and keeps what it reads.</summary>
     public bool Votes;

@@ -38,12 +38,12 @@ internal sealed partial class MultiPaxosCore
 
     private bool MayStand => S.SelfVotes && !S.BaseLost && !S.Retiring;
 
-    private void BecomeFollower(ReplicaId leader, string why)
+    private void BecomeFollower(ReplicaId leader, string reason)
     {
         bool changed = S.Role != Role.Follower;
         if (S.Role == Role.Leader) GiveLeadershipUp();
         if (S.Leader != leader) S.Reads.RefuseForwarded(_out);
-        if (changed) _out.Log("follower: " + why, S.Promised.Round, S.Promised.Owner.Value);
+        if (changed) _out.Log("follower: " + reason, S.Promised.Round, S.Promised.Owner.Value);
         S.Role = Role.Follower;
         S.Leader = leader;
         ForgetCandidacy();

@@ -9,7 +9,7 @@ internal sealed partial class PbftCore
 
     private void OnCheckpointReached(CheckpointReached m)
     {
-        if (S.Aside is not null || S.StateLost) return;
+        if (S.InactiveReason is not null || S.StateLost) return;
         if (S.Stable is { } stable && stable.State.Slot == m.State.Slot && stable.State != m.State)
             LoseState("it differs from the state that a quorum certified", m.State.Slot);
         if (S.SaidBefore.Exists(b => b.State.Slot == m.State.Slot && b.State != m.State))
@@ -90,7 +90,7 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>The own state is not what the same decisions gave the others: nobody is to see it again, and a certified one takes its place (pbft.md §17 H9).</summary>
-    private void LoseState(string why, long slot)
+    private void LoseState(string reason, long slot)
     {
         if (S.StateLost) return;
 #if MUTANTS
@@ -100,7 +100,7 @@ internal sealed partial class PbftCore
         S.StateLost = true;
         S.Reached.Clear();
         S.SaidBefore.Clear();
-        _out.Log("the state here is not usable: " + why, slot, level: 3);
+        _out.Log("the state here is not usable: " + reason, slot, level: 3);
     }
 
     // ---- N12, N13: the window moves when the certificate is durable (D7)

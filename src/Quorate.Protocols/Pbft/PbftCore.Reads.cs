@@ -22,7 +22,7 @@ internal sealed partial class PbftCore
     /// </summary>
     public uint? ReadsIn(Membership membership, long applied)
     {
-        if (!_options.FastReads || S.Aside is not null || S.StateLost) return null;
+        if (!_options.FastReads || S.InactiveReason is not null || S.StateLost) return null;
 #if MUTANTS
         if (!Mutants.On(Mutant.PbftReadsBehindItsAnswers))
 #endif

@@ -16,9 +16,9 @@ internal sealed partial class PbftCore
                 case ProposalKind.Command:
                     var envelope = Envelope.Read(p.Payload);
                     Invariant.That(envelope is { IsSealed: true }, "CommandsAreSealed", "a command is an envelope that its host has signed");
-                    if (S.Aside is null && Take(envelope!)) own.Add(envelope!);
+                    if (S.InactiveReason is null && Take(envelope!)) own.Add(envelope!);
                     break;
-                case ProposalKind.Read or ProposalKind.Configuration when S.Aside is not null || S.Place < 0 || S.StateLost:
+                case ProposalKind.Read or ProposalKind.Configuration when S.InactiveReason is not null || S.Place < 0 || S.StateLost:
                     _out.Answer(p.Id, AnswerKind.Busy);
                     break;
                 case ProposalKind.Read:

@@ -49,10 +49,10 @@ internal sealed partial class PbftCore
         _out.Log("recovered: view, stable, decided", (long)S.View.Number, S.Low, S.Log.Last);
     }
 
-    private void StandAside(string why)
+    private void StandAside(string reason)
     {
-        S.Aside = why;
-        _out.Log("stands aside: " + why, level: 3);
+        S.InactiveReason = reason;
+        _out.Log("stands aside: " + reason, level: 3);
     }
 
     /// <summary>The last stable record says where the window is, and who rules.</summary>

@@ -9,12 +9,12 @@ internal sealed partial class PbftCore
     // ---- V1 to V6: wanting to leave
 
     /// <summary>Complains about a primary that has provably violated the protocol (V2).</summary>
-    private void Blame(string why, long slot)
+    private void Blame(string reason, long slot)
     {
         if (S.Blamed) return;
         S.Blamed = true;
         Rules.Reached(Rule.PbftPrimaryCaught);
-        Catch(S.Primary, why, slot);
+        Catch(S.Primary, reason, slot);
         Complain();
     }
 

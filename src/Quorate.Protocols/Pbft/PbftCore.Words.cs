@@ -5,7 +5,7 @@ internal sealed partial class PbftCore : ITellingCore
 {
     public void Tell(CoreWords words)
     {
-        if (S.Aside is { } aside) words.Says("aside", "why this member is inactive; it counts as faulty until it is replaced", aside);
+        if (S.InactiveReason is { } aside) words.Says("aside", "why this member is inactive; it counts as faulty until it is replaced", aside);
         words.Is("view", "the view number within the electorate", (long)S.View.Number);
         words.Says("view.phase", "active, or pending during a view change", S.Active ? "active" : "pending");
         words.Is("primary", "the primary of this view", S.Primary.Id.Value);

@@ -47,7 +47,7 @@ internal sealed partial class PbftCore : IProtocolCore
     {
         Enter(now, outbox);
         if (message is HostMessage host) OnHost(host);
-        else if (S.Aside is null) OnMessage(from, message);
+        else if (S.InactiveReason is null) OnMessage(from, message);
     }
 
     public void Propose(Instant now, ReadOnlySpan<Proposal> proposals, Outbox outbox)
@@ -88,7 +88,7 @@ internal sealed partial class PbftCore : IProtocolCore
     /// </summary>
     public Standing StandingAt(Instant now)
     {
-        bool serves = S.Aside is null && S.Place >= 0 && !S.StateLost;
+        bool serves = S.InactiveReason is null && S.Place >= 0 && !S.StateLost;
         long until = !serves ? 0 : S.Ruler.Voters.Length == 1 ? Instant.Never : S.MayServeUntil;
         return new Standing(Role.Peer, 0, serves && S.Active ? S.Primary.Id : ReplicaId.None, serves ? MayPropose() : 0, until, S.Executed, Math.Max(S.Executed, ProvenCommit()), 0, S.Mark.Count, S.Mark.Count == 0 ? 0 : S.Mark[^1].Index, OrdersRequests: true, MayBeHeldBack: Byzantine.Faults(S.Ruler.Voters.Length) * MaxTimeoutFactor * S.Timeout); // by each that lies, one primary after the other
     }

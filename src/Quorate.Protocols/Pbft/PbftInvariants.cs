@@ -29,7 +29,7 @@ internal static class PbftInvariants
     public static void CheckLocal(PbftCore core, PbftShadow shadow)
     {
         var s = core.State;
-        if (s.Aside is not null) return;
+        if (s.InactiveReason is not null) return;
         CheckSteps(s, shadow);
         CheckWindow(core, s);
         foreach (var slot in s.Slots)

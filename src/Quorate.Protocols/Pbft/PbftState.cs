@@ -119,7 +119,7 @@ internal sealed class PbftState
     public ulong Run;
 
     /// <summary>The reason that this replica is inactive, or null if it is healthy (pbft.md §17 H6).</summary>
-    public string? Aside;
+    public string? InactiveReason;
 
     /// <summary>h: everything up to it is covered by a certificate that is durable here.</summary>
     public long Low => Stable?.State.Slot ?? 0;

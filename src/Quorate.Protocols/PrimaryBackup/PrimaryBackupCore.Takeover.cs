@@ -152,11 +152,11 @@ internal sealed partial class PrimaryBackupCore
         AskOnce(new ViewRequest(ViewRequestKind.Resign, S.Self, p.Identity) { Term = S.View.Term, Version = S.View.Version });
     }
 
-    private void GiveHandoverUp(string why)
+    private void GiveHandoverUp(string reason)
     {
         Rules.Reached(Rule.BackupHandoverGivenUp);
-        _out.Log("handover given up: " + why);
-        EndHandover(AnswerKind.Busy, why);
+        _out.Log("handover given up: " + reason);
+        EndHandover(AnswerKind.Busy, reason);
         if (S.Retiring) OnRetire();
     }
 

@@ -127,10 +127,10 @@ internal sealed partial class PrimaryBackupCore
             new ConfiguredMember(s.Id, s.Directory, row.IsInSync(s), _formed.Find(s.Id)?.Address ?? "")));
 
     /// <summary>Nothing that was appended is refused: the successor may yet commit it. Reads go elsewhere (§3.6).</summary>
-    private void StepDown(string why)
+    private void StepDown(string reason)
     {
         Rules.Reached(Rule.BackupSteppedDown);
-        _out.Log("steps down: " + why, (long)S.Term, S.Log.Last, S.Commit, level: 1);
+        _out.Log("steps down: " + reason, (long)S.Term, S.Log.Last, S.Commit, level: 1);
         S.Place = Place.Learner;
         S.Peers = [];
         S.BeaconDeadline = Instant.Never;

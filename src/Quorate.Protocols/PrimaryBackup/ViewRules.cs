@@ -34,11 +34,11 @@ internal static class ViewRules
     }
 
     /// <summary>Whoever named the present row spent it: a late copy of the same request must not be granted (§12, race 26).</summary>
-    private static ViewVerdict Refuse(View now, string why)
+    private static ViewVerdict Refuse(View now, string reason)
     {
         long version = now.Version + 1;
         Mutants.Swap(Mutant.RefusalKeepsVersion, ref version, now.Version);
-        return new ViewVerdict(now with { Version = version }, why);
+        return new ViewVerdict(now with { Version = version }, reason);
     }
 
     private static ViewVerdict NextView(View next) => new(next with { Version = next.Version + 1 }, null);

@@ -29,12 +29,12 @@ internal sealed partial class RaftCore
 #endif
         ;
 
-    private void BecomeFollower(ReplicaId leader, string why)
+    private void BecomeFollower(ReplicaId leader, string reason)
     {
         bool changed = S.Role != Role.Follower;
         if (S.Role == Role.Leader) GiveLeadershipUp();
         if (S.Leader != leader) S.Reads.RefuseForwarded(_out);
-        if (changed) _out.Log("follower: " + why, (long)S.Term);
+        if (changed) _out.Log("follower: " + reason, (long)S.Term);
         S.Role = Role.Follower;
         S.Leader = leader;
         S.Ballots.Clear();

@@ -20,14 +20,14 @@ internal sealed partial class ZabCore
     // ---- Phase 0
 
     /// <summary>Nobody to turn to. An observer waits until a leader calls it; a voter elects. The log stays as it is (F11, L11).</summary>
-    private void Look(string why)
+    private void Look(string reason)
     {
         Leave();
         S.Phase = ZabPhase.Looking;
         S.Role = S.SelfVotes ? Role.Candidate : Role.Follower;
         S.Leader = ReplicaId.None;
         S.LeaderEnd = default;
-        _out.Log("looks for a leader: " + why, (long)S.Accepted);
+        _out.Log("looks for a leader: " + reason, (long)S.Accepted);
         if (S.Mark.Count > 0 && S.LossDeadline == Instant.Never) S.LossDeadline = S.CountedNow + _options.SilenceMicros;
         if (!S.SelfVotes) _election!.Found(ReplicaId.None, 0, default);
         else if (!S.SoleVoter)
@@ -104,7 +104,7 @@ internal sealed partial class ZabCore
     // ---- Phase 1: the one that was elected
 
     /// <summary>L1. It leads nothing yet: it waits until a quorum has turned to it.</summary>
-    private void Prospect(string why)
+    private void Prospect(string reason)
     {
         Leave();
         S.Phase = ZabPhase.Discovery;
@@ -112,7 +112,7 @@ internal sealed partial class ZabCore
         S.Leader = ReplicaId.None;
         S.LeaderEnd = S.End;
         S.InitDeadline = S.CountedNow + _options.InitMicros;
-        _out.Log("prospective leader: " + why, (long)S.Accepted);
+        _out.Log("prospective leader: " + reason, (long)S.Accepted);
         Rules.Reached(Rule.ZabProspected);
         _election!.Found(S.Self, 0, S.End);
         SyncLearners();
@@ -358,10 +358,10 @@ internal sealed partial class ZabCore
     // ---- Without an election
 
     /// <summary>The designated one leads, everybody turns to it (§4.2 R3, R6). To itself: the same leader, a new epoch.</summary>
-    private void HandOverTo(ReplicaId heir, string why, LogEnd end = default)
+    private void HandOverTo(ReplicaId heir, string reason, LogEnd end = default)
     {
         if (end == default) end = S.End;
-        _out.Log("hands over: " + why, heir.Value);
+        _out.Log("hands over: " + reason, heir.Value);
         Rules.Reached(Rule.ZabHandedOver);
         var message = new HandOver(S.Role == Role.Leader ? S.Accepted : 0, heir);
         foreach (var p in S.Learners)
@@ -371,7 +371,7 @@ internal sealed partial class ZabCore
             _out.Answer(S.TransferProposal, AnswerKind.Done);
             S.TransferProposal = 0;
         }
-        if (heir == S.Self) Prospect(why);
+        if (heir == S.Self) Prospect(reason);
         else if (S.SelfVotes) TurnTo(new Vote(heir, end));
         else Look("it has no vote any more");
     }

@@ -146,10 +146,10 @@ internal sealed partial class ZabCore
         Acknowledge(from, m.Round, brought: false);
     }
 
-    private void LoseStream(string why, long index)
+    private void LoseStream(string reason, long index)
     {
         Rules.Reached(Rule.ZabStreamLost);
-        _out.Log("asks for a new stream: " + why, index, S.Position);
+        _out.Log("asks for a new stream: " + reason, index, S.Position);
         AskForStream();
     }
 

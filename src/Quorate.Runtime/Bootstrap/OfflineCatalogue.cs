@@ -59,8 +59,8 @@ internal sealed class OfflineCatalogue(SessionHost root)
         answer.Int64();
         if ((AnswerCode)answer.Byte() is var code && code != AnswerCode.Done)
         {
-            string why = code == AnswerCode.Invalid ? Encoding.UTF8.GetString(answer.Sized()) : code.ToString();
-            throw new InvariantException("CatalogueBeginsAnew", why);
+            string reason = code == AnswerCode.Invalid ? Encoding.UTF8.GetString(answer.Sized()) : code.ToString();
+            throw new InvariantException("CatalogueBeginsAnew", reason);
         }
         return answer;
     }

@@ -28,7 +28,7 @@ internal sealed partial class CertifiedHost
         _approvals.Add(asked);
         Ask(ProposalKind.Configuration, approval.Wanted, default, (outcome, reason) =>
         {
-            if (ChangeOutcome.WhyNotDone(outcome, reason) is { } why && _approvals.Remove(asked)) answer(false, why);
+            if (ChangeOutcome.ErrorOf(outcome, reason) is { } why && _approvals.Remove(asked)) answer(false, why);
         });
     }
 

@@ -15,7 +15,7 @@ internal sealed class PartitionReads
     public bool TryBegin(Instant now, Partition? partition, Action<SessionHost> read)
     {
         Expire(now);
-        if (partition is not { Broken: null, Sessions: { Serving: true } sessions } || _pending.Count >= MaxPending) return false;
+        if (partition is not { Failure: null, Sessions: { Serving: true } sessions } || _pending.Count >= MaxPending) return false;
         var pending = new Read(sessions, read, now.Micros + TimeoutMicros);
         _pending.Enqueue(pending);
 #if MUTANTS

@@ -78,7 +78,7 @@ internal sealed class Backlog(ServingLimits options)
         while (total > _maxBytes && Longest() is { } client)
         {
             total -= client.UnreadBytes;
-            client.HangUp(2, ClosingReasons.Crowded);
+            client.HangUp(2, ClosingReasons.MemberBacklog);
         }
     }
 

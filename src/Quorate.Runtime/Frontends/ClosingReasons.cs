@@ -3,17 +3,17 @@ namespace Quorate.Runtime.Frontends;
 /// <summary>The reasons that are logged when a frontend closes a connection.</summary>
 internal static class ClosingReasons
 {
-    public const string Early = "it did not open a session in time";
+    public const string HandshakeTimeout = "it did not open a session in time";
     public const string NotServing = "this member does not serve";
-    public const string Foreign = "it does not speak ZooKeeper's protocol";
-    public const string ForeignTyped = "it does not speak Quorate's protocol";
+    public const string NotZooKeeper = "it does not speak ZooKeeper's protocol";
+    public const string NotQuorate = "it does not speak Quorate's protocol";
     public const string OtherVersion = "it speaks another version of Quorate's protocol";
-    public const string NotYet = "typed primitives cannot be used yet";
-    public const string TooLarge = "its request is larger than jute.maxbuffer allows";
+    public const string TypedUnavailable = "typed primitives cannot be used yet";
+    public const string RequestTooLarge = "its request is larger than jute.maxbuffer allows";
     public const string Undecodable = "its request cannot be decoded";
-    public const string Ahead = 
+    public const string ClientAhead = 
         "it has seen later changes than this cluster has: older data was restored, or it belongs to another cluster";
-    public const string NoRoom = "the disk is full: new sessions are refused until space is freed";
+    public const string DiskFull = "the disk is full: new sessions are refused until space is freed";
     public const string UnknownSession = "its session is unknown: it expired or was closed";
     public const string WrongPassword = "the password of its session is wrong";
     public const string WrongUser = "the user does not exist or the password is wrong";
@@ -23,9 +23,9 @@ internal static class ClosingReasons
     public const string LoginsBusy = "its password cannot be verified now, usually because too many logins are waiting: try again";
     public const string AuthFailed = "its authentication failed";
     public const string UnknownOperation = "it requested an unknown operation";
-    public const string Unread = "it is not reading its responses";
-    public const string Events = "it reads more slowly than watch events arrive";
-    public const string Crowded = "unread responses use too much of this member's memory, and this client has been stalled the longest";
-    public const string TooLong = "its response exceeds the maximum frame size";
-    public const string Left = "it disconnected without closing its session";
+    public const string NotReading = "it is not reading its responses";
+    public const string EventBacklog = "it reads more slowly than watch events arrive";
+    public const string MemberBacklog = "unread responses use too much of this member's memory, and this client has been stalled the longest";
+    public const string ResponseTooLarge = "its response exceeds the maximum frame size";
+    public const string Disconnected = "it disconnected without closing its session";
 }

@@ -133,7 +133,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
 
     public override void HangUp(string reason) => HangUp(1, reason);
 
-    public void EndHandshake() => HangUp(1, ClosingReasons.Early);
+    public void EndHandshake() => HangUp(1, ClosingReasons.HandshakeTimeout);
 
     /// <summary>Closes the connection immediately and logs the reason.</summary>
     internal virtual void HangUp(int level, string reason, string detail = "")
@@ -322,11 +322,11 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
             long seconds = (now - ReadAt) / 1_000_000;
             string detail = string.Create(CultureInfo.InvariantCulture,
                 $": nothing was read for {seconds} s, and {_left:N0} bytes are pending");
-            HangUp(2, ClosingReasons.Unread, detail);
+            HangUp(2, ClosingReasons.NotReading, detail);
         }
         else if (events > _shares.Limits.MaxUnsentBytes)
         {
-            HangUp(2, ClosingReasons.Events, string.Create(CultureInfo.InvariantCulture, $": {events:N0} bytes are pending"));
+            HangUp(2, ClosingReasons.EventBacklog, string.Create(CultureInfo.InvariantCulture, $": {events:N0} bytes are pending"));
         }
         else if (HasRead)
         {

@@ -69,12 +69,12 @@ internal sealed class PartitionPort(Member member) : IFace
             // The connection has no state yet.
         }
 
-        private void TurnAway(Connection connection, Verdict verdict, string why)
+        private void TurnAway(Connection connection, Verdict verdict, string reason)
         {
             var w = connection.Output;
             int start = TypedFrames.Begin(w, (byte)MemberFrame.Welcome);
             w.Byte((byte)verdict);
-            w.Text(why);
+            w.Text(reason);
             ClusterIds.Write(w, member.ClusterId);
             TypedFrames.End(w, start);
             connection.Flush();

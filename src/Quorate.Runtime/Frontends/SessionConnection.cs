@@ -167,7 +167,7 @@ internal interface ISessions
     /// Handles an exception that was thrown while serving a client, in an exception filter. Returns true if it closes only this partition,
     /// and false if it must stop the member.
     /// </summary>
-    bool EndsWith(Exception broken) => false;
+    bool TryContain(Exception broken) => false;
 
     /// <summary>The last zxid applied here.</summary>
     long LastZxid { get; }

@@ -109,10 +109,10 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
 
     private string? ValidateResize(string name, int replicas, IReadOnlyList<GroupRow> groups)
     {
-        string? why = member.Rules.Validate(RulesLevel.V1);
-        if (why is null && replicas is > 0 and <= GroupRow.MaxReplicas
+        string? reason = member.Rules.Validate(RulesLevel.V1);
+        if (reason is null && replicas is > 0 and <= GroupRow.MaxReplicas
             && groups.FirstOrDefault(g => g.Name == name) is { State: GroupState.Listed } group)
-            why = new MovePlanner(WithPlans(groups), Members).ValidateGrowth(group with { Replicas = replicas });
-        return why is null ? null : $"cannot change the replicas of group \"{name}\": {why}";
+            reason = new MovePlanner(WithPlans(groups), Members).ValidateGrowth(group with { Replicas = replicas });
+        return reason is null ? null : $"cannot change the replicas of group \"{name}\": {reason}";
     }
 }

@@ -4,14 +4,14 @@ namespace Quorate.Runtime.Groups;
 
 /// <summary>A partition that is inactive at this member until the member restarts. Its stored data is kept.</summary>
 /// <param name="Number">The partition number.</param>
-/// <param name="Why">The violated invariant or the damage, for the operator.</param>
+/// <param name="Reason">The violated invariant or the damage, for the operator.</param>
 /// <param name="Epoch">An epoch above every version that this replica can have issued.</param>
-internal sealed record ClosedPartition(int Number, string Why, uint Epoch)
+internal sealed record ClosedPartition(int Number, string Reason, uint Epoch)
 {
     private const int BriefChars = 160;
 
     /// <summary>Gets the shortened reason that is sent to peers. This member's log has the full text.</summary>
-    public string Brief => Why.Length <= BriefChars ? Why : Why[..BriefChars] + "...";
+    public string Brief => Reason.Length <= BriefChars ? Reason : Reason[..BriefChars] + "...";
 }
 
 /// <summary>
@@ -28,7 +28,7 @@ internal sealed partial class GroupHost
     public ClosedPartition? FindClosed(int partition) => _closed.GetValueOrDefault(partition);
 
     /// <summary>Returns why a member's replica is closed, or <see langword="null"/> if it is open or the member is unreachable.</summary>
-    public string? WhyClosed(ReplicaId at, int partition)
+    public string? CloseReasonOf(ReplicaId at, int partition)
     {
         if (at == _member.Options.Self) return FindClosed(partition)?.Brief;
         if (!_member.Mesh.IsUp(at) || _member.Facts.Of(at) is not { Closed.Length: > 0 } fact) return null;
@@ -38,7 +38,7 @@ internal sealed partial class GroupHost
     private void CloseBroken()
     {
         for (int i = _all.Count - 1; i >= 0; i--)
-            if (_all[i] is { Bulkhead: { Broken: not null } bulkhead } partition) Close(partition, bulkhead);
+            if (_all[i] is { Bulkhead: { Failure: not null } bulkhead } partition) Close(partition, bulkhead);
     }
 
     private void Close(Partition partition, Bulkhead bulkhead)
@@ -48,34 +48,34 @@ internal sealed partial class GroupHost
         HangUp(partition);
         _levels.StoreOf(partition.Number).Snapshots.Abandon(partition.Number);
         var assignment = FindAssignment(partition.Number)!;
-        Close(assignment, bulkhead.Broken!, EpochAbove(partition, assignment.Epoch), bulkhead);
+        Close(assignment, bulkhead.Failure!, EpochAbove(partition, assignment.Epoch), bulkhead);
     }
 
     /// <param name="assignment">Which.</param>
-    /// <param name="why">For the operator.</param>
+    /// <param name="reason">For the operator.</param>
     /// <param name="epoch">Above all that it can have given out.</param>
     /// <param name="bulkhead">What broke in it; null where its records cannot be used.</param>
-    private void Close(ReplicaAssignment assignment, string why, uint epoch, Bulkhead? bulkhead)
+    private void Close(ReplicaAssignment assignment, string reason, uint epoch, Bulkhead? bulkhead)
     {
-        _closed[assignment.Partition] = new ClosedPartition(assignment.Partition, why, epoch);
+        _closed[assignment.Partition] = new ClosedPartition(assignment.Partition, reason, epoch);
         string next = bulkhead is null ? "" : ". Restart this member to reopen the partition from its stored data";
         _doors.Notes.Log(LogEvent.PartitionClosed, 3,
-            $"group {assignment.Group}, partition {assignment.Partition}: {why}. The partition is closed at this member; other "
+            $"group {assignment.Group}, partition {assignment.Partition}: {reason}. The partition is closed at this member; other "
                 + $"partitions keep serving{next}");
-        if (bulkhead is not null) _doors.Notes.Log(LogEvent.PartitionClosed, 0, bulkhead.Whole);
+        if (bulkhead is not null) _doors.Notes.Log(LogEvent.PartitionClosed, 0, bulkhead.FailureDetails);
         AnnounceClosed();
     }
 
     private void AnnounceClosed() => _member.Facts.Announce(_closed.Values.Select(static c => (c.Number, c.Brief)));
 
     /// <summary>Closes a partition whose records are unreadable. Each entry is assumed to have raised the epoch by one.</summary>
-    private void CloseUnread(ReplicaAssignment assignment, string why, Bulkhead? bulkhead)
+    private void CloseUnread(ReplicaAssignment assignment, string reason, Bulkhead? bulkhead)
     {
         string own = $"partition {assignment.Partition}: ";
-        if (why.StartsWith(own, StringComparison.Ordinal)) why = why[own.Length..]; // the log line adds this prefix itself
+        if (reason.StartsWith(own, StringComparison.Ordinal)) reason = reason[own.Length..]; // the log line adds this prefix itself
         var log = _levels.StoreOf(assignment.Partition).Journal.Find(assignment.Partition);
         ulong above = assignment.Epoch + (log?.Promise.Term ?? 0) + (ulong)(log?.Map.Last ?? 0) + 1;
-        Close(assignment, why, (uint)Math.Min(above, uint.MaxValue / 2), bulkhead);
+        Close(assignment, reason, (uint)Math.Min(above, uint.MaxValue / 2), bulkhead);
     }
 
     /// <summary>Disconnects the partition's clients without relying on its state, which may be corrupt.</summary>
@@ -85,7 +85,7 @@ internal sealed partial class GroupHost
         {
             partition.Sessions.Stop();
         }
-        catch (Exception again) when (partition.Bulkhead!.Holds(again))
+        catch (Exception again) when (partition.Bulkhead!.TryContain(again))
         {
             // Remaining clients are no longer read, and disconnect when their pings time out.
             _doors.Notes.Log(LogEvent.PartitionClosed, 0, again.ToString());

@@ -88,7 +88,7 @@ internal sealed partial class GroupHost
             case GroupState.Listed when assignment is { State: AssignmentState.Begun } && IsWritten(p.Number) && IsUnknown(p.Number) && !isFounder:
                 Begin(now, assignment, store);
                 break;
-            case GroupState.Leaving when assignment is { State: not AssignmentState.Over }: End(assignment, WhyLeaving(group)); break;
+            case GroupState.Leaving when assignment is { State: not AssignmentState.Over }: End(assignment, RemovalReasonOf(group)); break;
             case GroupState.Leaving when isNamed && !said && (assignment is null || IsWritten(p.Number)):
                 Report(now, GroupOperation.Over, p.Number, directory, assignment?.Epoch ?? 0);
                 break;
@@ -105,7 +105,7 @@ internal sealed partial class GroupHost
     }
 
     private bool IsUnknown(int partition) => Find(partition) is null && FindClosed(partition) is null;
-    private static string WhyLeaving(GroupRow group) => group.State == GroupState.Leaving ? "it was deleted"
+    private static string RemovalReasonOf(GroupRow group) => group.State == GroupState.Leaving ? "it was deleted"
         : "too many members lost its data when they restarted, so it restarts empty";
 
     private bool HasEnded(int partition)
@@ -155,7 +155,7 @@ internal sealed partial class GroupHost
         });
     }
 
-    private void End(ReplicaAssignment assignment, string why)
+    private void End(ReplicaAssignment assignment, string reason)
     {
         uint epoch = assignment.Epoch;
         if (_partitions.Remove(assignment.Partition, out var partition))
@@ -172,7 +172,7 @@ internal sealed partial class GroupHost
         }
         Write(_levels.StoreOf(assignment.Partition), assignment with { State = AssignmentState.Over, Epoch = epoch });
         _kept.Add(assignment.Partition);
-        _doors.Notes.Log(LogEvent.Configuration, 1, $"group {assignment.Group}, partition {assignment.Partition}: {why}");
+        _doors.Notes.Log(LogEvent.Configuration, 1, $"group {assignment.Group}, partition {assignment.Partition}: {reason}");
     }
 
     /// <summary>

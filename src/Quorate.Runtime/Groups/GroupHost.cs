@@ -313,9 +313,9 @@ internal sealed partial class GroupHost
         {
             CloseUnread(assignment, refusal.Message, null); // damage closes only this partition
         }
-        catch (Exception broken) when (bulkhead.Holds(broken))
+        catch (Exception broken) when (bulkhead.TryContain(broken))
         {
-            CloseUnread(assignment, bulkhead.Broken ?? broken.Message, bulkhead);
+            CloseUnread(assignment, bulkhead.Failure ?? broken.Message, bulkhead);
         }
     }
 

@@ -161,14 +161,14 @@ internal sealed class GroupPlanner(
         if (waits.Length == 0) waits = primaries.TroubleOf(now, group);
         if (waits.Length == 0) waits = Standstill.OfLostQuorums(group, group.Partitions.Select(p => member.Health.Survey.Of(group, p)));
         if (waits.Length == 0) waits = Standstill.Of(group, id => !IsHere(id), IsClosed);
-        return string.Join("; ", new[] { waits, planner.TroubleOf(group), ClosedOf(group) }.Where(static why => why.Length > 0));
-        bool IsClosed(ReplicaId id, int partition) => member.Groups!.WhyClosed(id, partition) is not null;
+        return string.Join("; ", new[] { waits, planner.TroubleOf(group), ClosedOf(group) }.Where(static reason => reason.Length > 0));
+        bool IsClosed(ReplicaId id, int partition) => member.Groups!.CloseReasonOf(id, partition) is not null;
     }
 
     private string ClosedOf(GroupRow group)
     {
         var closed = group.Partitions.SelectMany(static p => p.Present.Members.Select(m => (p.Number, Member: m.Id)))
-            .Select(r => (r.Number, r.Member, Why: member.Groups!.WhyClosed(r.Member, r.Number)))
+            .Select(r => (r.Number, r.Member, Why: member.Groups!.CloseReasonOf(r.Member, r.Number)))
             .Where(static r => r.Why is not null).ToList();
         if (closed.Count == 0) return "";
         string more = closed.Count == 1 ? "" : $" (and {closed.Count - 1} more replicas)";
@@ -266,12 +266,12 @@ internal sealed class GroupPlanner(
 
     private bool Offer(Instant now, GroupRow group)
     {
-        string? why = ValidateMembersReady() ?? member.Groups!.ValidateName(group.Name);
-        if (why is null && catalogue.Next == 1 && !AreAllBound()) return false;
+        string? reason = ValidateMembersReady() ?? member.Groups!.ValidateName(group.Name);
+        if (reason is null && catalogue.Next == 1 && !AreAllBound()) return false;
         var members = Undrained(group);
         bool mayStartSmall = member.Rules.Level >= RulesLevel.V1
             && members.Members.All(m => IsHere(m.Id) || AwayFor(now, m.Id) >= SettleMicros);
-        var (plan, trouble) = why is not null ? new PlacementPlan([], why)
+        var (plan, trouble) = reason is not null ? new PlacementPlan([], reason)
             : Placement.Of(group, members, IsHere, catalogue.Groups, catalogue.Next, new Sites(LabelsOf), mayStartSmall);
         if (plan.Length == 0 && trouble == group.Trouble) return false;
         client.Enqueue(GroupOperation.Offer, w =>

@@ -33,5 +33,5 @@ internal interface IGossipGroups : IMeasuredState
     bool HoldsUnsharedData(string group);
 
     /// <summary>Returns why the group was closed at this member after an internal failure, or null if it was not.</summary>
-    string? WhyClosed(string group);
+    string? CloseReasonOf(string group);
 }

@@ -54,7 +54,7 @@ internal sealed class LeaderBalancer(Member member)
     private bool MayTakeOver(ReplicaId heir, Partition partition)
     {
         if (heir.IsNone || heir == member.Options.Self || !member.Mesh.IsUp(heir)) return false;
-        bool isClosed = member.Groups!.WhyClosed(heir, partition.Number) is not null;
+        bool isClosed = member.Groups!.CloseReasonOf(heir, partition.Number) is not null;
         Mutants.Swap(Mutant.HandedToWhoIsClosed, ref isClosed, false);
         return !isClosed && member.Facts.Of(heir) is not { LowSpace: true }
             && partition.Sessions.ReportOf(heir).Applied + MaxBehind >= partition.Sessions.AppliedIndex;

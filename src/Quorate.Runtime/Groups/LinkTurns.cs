@@ -25,7 +25,7 @@ internal sealed class LinkTurns(int maxFetched)
     {
         int fetched = sends.FetchedFor(to);
         foreach (var partition in _line)
-            if (partition.Broken is null && partition.Host!.Sends != sends) fetched += partition.Host.Sends.FetchedFor(to);
+            if (partition.Failure is null && partition.Host!.Sends != sends) fetched += partition.Host.Sends.FetchedFor(to);
         return fetched < maxFetched;
     }
 
@@ -37,7 +37,7 @@ internal sealed class LinkTurns(int maxFetched)
 #if MUTANTS
         if (Mutants.On(Mutant.EntriesByNumber)) return;
 #endif
-        _line.RemoveAll(static p => p.Broken is not null || !p.Host!.HasDelayed);
+        _line.RemoveAll(static p => p.Failure is not null || !p.Host!.HasDelayed);
         if (_line.Count < 2) return;
         bool areClientsFirst = _passed < Limits.PressingInARow;
         Send(pressing: areClientsFirst);

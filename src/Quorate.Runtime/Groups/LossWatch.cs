@@ -91,13 +91,13 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
         if (group.State != GroupState.Listed) return "";
         foreach (var p in group.Partitions)
         {
-            string why = group.Storage switch
+            string reason = group.Storage switch
             {
                 GroupRow.Memory => "was lost from memory, since too many members restarted",
                 GroupRow.Mapped => "was lost, since the machines of too many members restarted",
                 _ => "was lost with its members",
             };
-            string head = $"partition {p.Number} {why}. It begins again, empty, ";
+            string head = $"partition {p.Number} {reason}. It begins again, empty, ";
             if (p.State == GroupState.Offered || (p.State == GroupState.Leaving && Lacks.GetValueOrDefault(p.Number) is { Length: > 0 }))
                 return head + (Lacks.GetValueOrDefault(p.Number) is { Length: > 0 } lacks ? $"later: {lacks}" : "now");
             if (p.State == GroupState.Leaving) return head + "when no client can believe any more in what it held there";

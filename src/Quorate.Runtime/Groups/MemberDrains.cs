@@ -29,8 +29,8 @@ internal sealed class MemberDrains(Member member, ICatalogue catalogue, OwnClien
             if (Mutants.On(Mutant.RefusedRemovalDrains)) Drain(id, true);
 #endif
             _starting.RemoveAll(drain => !client.IsPending(drain.Command));
-            if (admission.ValidateDrain(id, _starting.ConvertAll(static drain => drain.Id)) is { } why)
-                return $"member {id.Value} cannot be removed, and nothing was changed: {why}";
+            if (admission.ValidateDrain(id, _starting.ConvertAll(static drain => drain.Id)) is { } reason)
+                return $"member {id.Value} cannot be removed, and nothing was changed: {reason}";
             _starting.Add((id.Value, Drain(id, true)));
             trouble = null;
         }

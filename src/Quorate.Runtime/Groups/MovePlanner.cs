@@ -84,8 +84,8 @@ internal sealed class MovePlanner
             }
             if (p.IsMoving || Surplus(group, p) is not null) continue;
             foreach (var m in p.Present.Members)
-                if (group.Drained.Contains(m.Id.Value) && ChooseTarget(group, p, m.Id) is null) return WhyNobody(group, p, m.Id);
-            if (IsShort(group, p) && ChooseTarget(group, p, ReplicaId.None) is null) return WhyNobody(group, p, ReplicaId.None);
+                if (group.Drained.Contains(m.Id.Value) && ChooseTarget(group, p, m.Id) is null) return DescribeNoTarget(group, p, m.Id);
+            if (IsShort(group, p) && ChooseTarget(group, p, ReplicaId.None) is null) return DescribeNoTarget(group, p, ReplicaId.None);
         }
         return "";
     }
@@ -98,7 +98,7 @@ internal sealed class MovePlanner
         {
             var p = Settled(partition);
             if (!p.Names(id) || Surplus(group, p) is not null) continue;
-            if (Reserve(group, p, id) is null) return WhyNobody(group, p, id);
+            if (Reserve(group, p, id) is null) return DescribeNoTarget(group, p, id);
         }
         return null;
     }
@@ -111,7 +111,7 @@ internal sealed class MovePlanner
         {
             for (var p = Settled(partition); IsShort(group, p);)
             {
-                if (Reserve(group, p, ReplicaId.None) is not { } coming) return WhyNobody(group, p, ReplicaId.None);
+                if (Reserve(group, p, ReplicaId.None) is not { } coming) return DescribeNoTarget(group, p, ReplicaId.None);
                 p = p with { Present = p.Present.With(coming) };
             }
         }
@@ -274,7 +274,7 @@ internal sealed class MovePlanner
     }
 
     /// <summary>Explains why no member can take the replica of <paramref name="going"/>, or an additional one (none).</summary>
-    private string WhyNobody(GroupRow group, GroupPartition partition, ReplicaId going)
+    private string DescribeNoTarget(GroupRow group, GroupPartition partition, ReplicaId going)
     {
         int replicas = partition.Present.Members.Length;
         string with = group.Labels.Count > 0 ? $" with the label {Labels.Text(group.Labels)}" : "";

@@ -125,11 +125,11 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
     {
         if (group is not { State: GroupState.Listed, Protocol: GroupRow.PrimaryBackup }) return "";
         foreach (var p in group.Partitions)
-            if (RowOf(group, p) is { Primary.IsNone: true, Term: > 0 } row) return WhyVacant(group.Name, p.Number, row, now);
+            if (RowOf(group, p) is { Primary.IsNone: true, Term: > 0 } row) return DescribeMissingPrimary(group.Name, p.Number, row, now);
         return "";
     }
 
-    private string WhyVacant(string group, int partition, View row, Instant now)
+    private string DescribeMissingPrimary(string group, int partition, View row, Instant now)
     {
         string[] whole = [.. row.InSync.Concat(row.Eligible).Select(s => s.Id.Value.ToString(CultureInfo.InvariantCulture))];
         string waits = whole.Length switch

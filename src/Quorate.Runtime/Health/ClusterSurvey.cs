@@ -89,7 +89,7 @@ internal sealed class ClusterSurvey(Member member)
 #if MUTANTS
         if (Mutants.On(Mutant.HealthCountsLinks)) return ReplicaCondition.Current;
 #endif
-        if (member.Groups!.WhyClosed(m.Id, partition) is not null) return ReplicaCondition.Closed;
+        if (member.Groups!.CloseReasonOf(m.Id, partition) is not null) return ReplicaCondition.Closed;
         var report = ReportOf(m.Id);
         var replica = report?.Find(partition);
         if (!m.Voter || m.Directory != (replica?.Directory ?? DirectoryOf(m.Id, group))) return ReplicaCondition.WithoutVote;

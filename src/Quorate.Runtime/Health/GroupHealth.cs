@@ -7,9 +7,9 @@ namespace Quorate.Runtime.Health;
 /// <summary>The redundancy of one group, as one member sees it (partitions.md §9.2).</summary>
 /// <param name="Row">The group's row in the catalog.</param>
 /// <param name="MayFail">How many members may fail without harm to the group; -1 if a partition does not serve.</param>
-/// <param name="WhyNeeded">Why this member must not be stopped now, or an empty string.</param>
+/// <param name="UnsafeToStopReason">Why this member must not be stopped now, or an empty string.</param>
 /// <param name="Trouble">Everything that is wrong with the group, including what the catalog says, or an empty string.</param>
-internal sealed record GroupHealth(GroupRow Row, int MayFail, string WhyNeeded, string Trouble)
+internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToStopReason, string Trouble)
 {
     public static GroupHealth Of(Member member, GroupRow row)
     {
@@ -26,7 +26,7 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string WhyNeeded, 
         string needed = !Array.Exists(current, id => id != member.Options.Self) ? $"no other member has caught up in group {row.Name}"
             : gossip?.HoldsUnsharedData(row.Name) == true ? $"group {row.Name} has changes that no other member has yet" : "";
         string lag = behind.Length == 0 ? "" : $"{ListFormat.Members(behind)} {(behind.Length == 1 ? "has" : "have")} not caught up";
-        string closed = gossip?.WhyClosed(row.Name) is { } why ? $"it is closed at this member: {why}" : "";
+        string closed = gossip?.CloseReasonOf(row.Name) is { } reason ? $"it is closed at this member: {reason}" : "";
         return new GroupHealth(row, Math.Max(0, current.Length - 1), needed, Joined([row.Trouble, lag, closed]));
     }
 

@@ -69,7 +69,7 @@ internal sealed class HealthMonitor
 
     /// <summary>A closed group waits for nothing, but it is no copy that others may count on.</summary>
     private static bool HasCaughtUp(GroupHost groups, GroupRow row) =>
-        groups.Gossip is { } gossip && gossip.IsCaughtUp(row.Name) && gossip.WhyClosed(row.Name) is null;
+        groups.Gossip is { } gossip && gossip.IsCaughtUp(row.Name) && gossip.CloseReasonOf(row.Name) is null;
 
     private static ReplicaReport ReportOf(Partition partition)
     {

@@ -159,7 +159,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
         !sessions.Leading || Host is null ? "this member does not lead" : _asked || sessions.ConfigurationIndex != Host.Standing.ConfigurationIndex ? "another change is under way" : null;
 
     private void ProposeAsked(ClusterConfiguration next, Action<string?> answer) =>
-        Propose(next, (outcome, reason) => answer(ChangeOutcome.WhyNotDone(outcome, reason)));
+        Propose(next, (outcome, reason) => answer(ChangeOutcome.ErrorOf(outcome, reason)));
 
     private string? ValidateChange(MembershipChange change, ReplicaId id, string address, ClusterConfiguration present)
     {

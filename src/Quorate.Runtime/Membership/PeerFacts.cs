@@ -217,7 +217,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         if (_own.Secure.Length > 0) Write(w, Tag.Secure, _own.Secure);
         if (_own.HttpLogin.Length > 0) Write(w, Tag.HttpLogin, _own.HttpLogin);
         if (_own.Labels.Count > 0) Write(w, Tag.Labels, Labels.Text(_own.Labels));
-        foreach (var (partition, why) in _own.Closed) Write(w, Tag.Closed, partition, why);
+        foreach (var (partition, reason) in _own.Closed) Write(w, Tag.Closed, partition, reason);
         foreach (var (partition, group) in _own.Unlisted) Write(w, Tag.Unlisted, partition, group);
         if (_own.Report is { } report)
         {

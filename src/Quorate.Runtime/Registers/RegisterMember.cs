@@ -53,7 +53,7 @@ public sealed class RegisterMember : IMemberKind
     {
         get
         {
-            if (Group is not { Aside: null }) return false;
+            if (Group is not { InactiveReason: null }) return false;
             int voters = 0, here = 0;
             foreach (var m in Configuration.Members)
             {
@@ -113,7 +113,7 @@ public sealed class RegisterMember : IMemberKind
         var next = change == MembershipChange.Remove ? Configuration.Without(id)
             : Configuration.With(new ConfiguredMember(id, DirectoryOf(id), false, address, Returning: true));
         _host!.Ask(ProposalKind.Configuration, next, default,
-            (outcome, reason) => answer(ChangeOutcome.WhyNotDone(outcome, reason)));
+            (outcome, reason) => answer(ChangeOutcome.ErrorOf(outcome, reason)));
     }
 
     private string? Validate(MembershipChange change, ReplicaId id, string address)
@@ -139,7 +139,7 @@ public sealed class RegisterMember : IMemberKind
         get
         {
             if (Group is not { } group) return "";
-            if (group.Aside is { } aside) return "stands aside: " + aside;
+            if (group.InactiveReason is { } aside) return "stands aside: " + aside;
             var words = new List<string>();
             if (group.Change is { } change) words.Add(change.Decides ? "the next configuration is being decided"
                 : string.Create(CultureInfo.InvariantCulture,

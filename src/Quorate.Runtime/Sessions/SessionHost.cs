@@ -193,7 +193,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public void CloseSession(SessionConnection connection) => _clients.Request(connection, CommandKind.Close, default);
     public void Touch(SessionConnection connection) => _reports.Touch(connection);
     public void Gone(SessionConnection connection) => _clients.Remove(connection);
-    bool ISessions.EndsWith(Exception broken) => Bulkhead?.Holds(broken) == true;
+    bool ISessions.TryContain(Exception broken) => Bulkhead?.TryContain(broken) == true;
 
     public long Sync(SessionConnection connection)
     {
@@ -358,7 +358,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public bool IsBusy => _applier.IsEnding || _prepare.IsEnding;
 
     /// <summary>Gets a value indicating whether clients must not see the state: it is between two positions, or broken.</summary>
-    public bool IsApplying => _applier.IsEnding || Bulkhead is { Broken: not null };
+    public bool IsApplying => _applier.IsEnding || Bulkhead is { Failure: not null };
 
     public bool GoOn() => _prepare.IsEnding ? _prepare.GoOn() : _applier.ContinueEnding();
 

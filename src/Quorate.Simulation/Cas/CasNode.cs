@@ -64,7 +64,7 @@ internal sealed partial class CasNode : SimMachine
     public CasPaxosCore Cas => _core!;
 
     /// <summary>Its records are read back, and nothing keeps it aside.</summary>
-    public bool TakesPart => _alive && _core is { State.Aside: null };
+    public bool TakesPart => _alive && _core is { State.InactiveReason: null };
 
     /// <summary>It knows this epoch, and has its vote in it when it is in it at all.</summary>
     public bool Knows(Epoch epoch) => _core is { State: { } s } && s.Epoch.Number == epoch.Number && (s.Votes || epoch.Configuration.Find(Self) is null);

@@ -226,5 +226,5 @@ internal sealed class CasWorld : ICasPaxosWitness
         }
     }
 
-    private string Standings() => string.Join("; ", _nodes.Select(n => !n.Alive ? $"n{n.Number} down" : n.Cas is null ? $"n{n.Number} starts" : $"n{n.Number} {n.Cas.State.Aside ?? "takes part"} in epoch {n.Cas.State.Epoch.Number} ({n.Cas.Configuration}){(n.Cas.State.Change is { } c ? $", changes it to ({c.Next})" : "")}, registers {string.Join(" ", n.Cas.State.Registers.Select(r => $"{r.Key}:{r.Value.Acceptor.Promised}/{r.Value.Acceptor.Accepted}"))}, {n.Cas.State.Deleted.Count} deleted, at work on {string.Join(" ", n.Cas.State.Proposers.Select(p => $"{p.Key}:{p.Value.Attempt?.Phase}"))}"));
+    private string Standings() => string.Join("; ", _nodes.Select(n => !n.Alive ? $"n{n.Number} down" : n.Cas is null ? $"n{n.Number} starts" : $"n{n.Number} {n.Cas.State.InactiveReason ?? "takes part"} in epoch {n.Cas.State.Epoch.Number} ({n.Cas.Configuration}){(n.Cas.State.Change is { } c ? $", changes it to ({c.Next})" : "")}, registers {string.Join(" ", n.Cas.State.Registers.Select(r => $"{r.Key}:{r.Value.Acceptor.Promised}/{r.Value.Acceptor.Accepted}"))}, {n.Cas.State.Deleted.Count} deleted, at work on {string.Join(" ", n.Cas.State.Proposers.Select(p => $"{p.Key}:{p.Value.Attempt?.Phase}"))}"));
 }

@@ -10,9 +10,9 @@ namespace Quorate.Simulation.Checkers;
 /// </summary>
 internal static class StartChecker
 {
-    public static void Refused(string who, Harm harm, string why)
+    public static void Refused(string who, Harm harm, string reason)
     {
-        if (harm is not (Harm.Headers or Harm.Identity)) throw new BreachException("RefusesOnlyDamage", $"{who} ({harm}) refuses to start: {why}");
+        if (harm is not (Harm.Headers or Harm.Identity)) throw new BreachException("RefusesOnlyDamage", $"{who} ({harm}) refuses to start: {reason}");
     }
 
     /// <param name="who">The member.</param>

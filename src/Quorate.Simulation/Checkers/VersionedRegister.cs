@@ -209,7 +209,7 @@ internal sealed class VersionedRegister(bool valued = true)
         _count = count;
     }
 
-    private void Break(FormattableString why) => _broken ??= why.ToString(CultureInfo.InvariantCulture);
+    private void Break(FormattableString reason) => _broken ??= reason.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>The value of one version, and the times of its write and its readers.</summary>
     private struct Row

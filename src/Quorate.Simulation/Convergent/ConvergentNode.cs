@@ -122,7 +122,7 @@ internal sealed class ConvergentNode : IGossipHost, IEventLog
         _world.Schedule.After(TickMicros, Tick);
         if (IsDown || Now < PausedUntil) return;
         Poll();
-        if (!_world.IsLoaded || Groups.WhyUnavailable(Group) is not null) return;
+        if (!_world.IsLoaded || Groups.UnavailableReasonOf(Group) is not null) return;
         _user.Act();
         if (Groups.NextWake <= Now) Poll();
     }

@@ -280,7 +280,7 @@ internal sealed partial class CoreWorld
     private void Check()
     {
         for (int key = 0; key < _registers.Length; key++)
-            if (_registers[key].Check() is { } why) throw new BreachException("Linearizable", string.Join("\n  ", _history.FindAll(o => o.Key == key).Prepend((object)$"no order explains key {key}: {why}")));
+            if (_registers[key].Check() is { } reason) throw new BreachException("Linearizable", string.Join("\n  ", _history.FindAll(o => o.Key == key).Prepend((object)$"no order explains key {key}: {reason}")));
         // Short histories are searched as well, for a while: a second opinion of a checker that knows nothing of the first.
         if (_history.Count <= SearchedOperations && Linearizability.Check(new VersionedModel(refusalsShowVersion: true), _history, out var broken, SearchedSteps) == Verdict.Broken)
             throw new BreachException("Linearizable", string.Join("\n  ", broken.Prepend((object)$"no order explains key {broken[0].Key} (found by the search alone):")));

@@ -68,7 +68,7 @@ internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
         if (state.Left[Deed.Timeout] > 0 && node.Core.NextWake < Forever / 2) acts.Add(new Act(Deed.Timeout, id, 0));
         var core = (CasPaxosCore)node.Core;
         for (byte other = 1; state.Left[Deed.Change] > 0 && core.State.Votes && other <= Members; other++) acts.Add(new Act(Deed.Change, id, other));
-        if (core.State.Aside is not null) return;
+        if (core.State.InactiveReason is not null) return;
         if (state.Left[Deed.Read] > 0) acts.Add(new Act(Deed.Read, id, (short)state.History.Known));
         if (state.Left[Deed.Propose] == 0) return;
         int number = _proposals - state.Left[Deed.Propose] + 1;

@@ -404,9 +404,9 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     // full disk.
     private static bool BeginsAnew(SimDisk disk) => disk.HasBareDirectory("/data/disk", ".segment");
 
-    private void EndStart(TMachine machine, string why, bool power)
+    private void EndStart(TMachine machine, string reason, bool power)
     {
-        machine.Note(1, why);
+        machine.Note(1, reason);
         if (power) machine.LosePower();
         else machine.Kill();
         RestartAfter(machine, 1_000 + Chance.Below(100_000));

@@ -57,8 +57,8 @@ internal sealed class BusyUsers
     {
         foreach (var (partition, counters) in _counters)
             for (int i = 0; i < Counters; i++)
-                if (counters[i].Check() is { } why)
-                    throw new BreachException("Linearizable", $"no order explains counter {i} of partition {partition}: {why}");
+                if (counters[i].Check() is { } reason)
+                    throw new BreachException("Linearizable", $"no order explains counter {i} of partition {partition}: {reason}");
     }
 
     private void Over(int partition, int counter, bool writes, long called, long returned, long seen)

@@ -139,7 +139,7 @@ internal sealed class NeighbourWorld : IMemberWorld
         {
             if (_members.Find(static m => m.Alive && m.Member.Sessions.Leading) is not { } leader) return false;
             if (leader.Member.Groups!.Drains.DrainForRemoval(id) is null)
-                leader.Member.Membership.Change(MembershipChange.Remove, id, "", why => isDone |= why is null);
+                leader.Member.Membership.Change(MembershipChange.Remove, id, "", reason => isDone |= reason is null);
             leader.WakeAfter(1);
             return isDone;
         }, $"n{gone.Number} is removed");
@@ -173,7 +173,7 @@ internal sealed class NeighbourWorld : IMemberWorld
         Until(() => _members.Exists(Leads), "the root has a leader");
         var leader = _members.Find(Leads)!;
         (bool IsThere, string? Text) answer = default;
-        leader.Member.Change(change, new ReplicaId((byte)of.Number), of.PeerAddress, why => answer = (true, why));
+        leader.Member.Change(change, new ReplicaId((byte)of.Number), of.PeerAddress, reason => answer = (true, reason));
         leader.WakeAfter(1);
         Until(() => answer.IsThere, "the leader answers");
         return answer.Text;

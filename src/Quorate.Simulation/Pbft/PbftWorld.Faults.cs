@@ -76,7 +76,7 @@ internal sealed partial class PbftWorld
     }
 
     /// <summary>What rots counts against what the group bears: one at a time, and none beside f liars.</summary>
-    private bool MayHarm(PbftNode node) => !Plan.Replaced && _liars.Count < (Plan.Members - 1) / 3 && _nodes.TrueForAll(n => n == node || n is { Gone: false, Harmed: false, Alive: true, Core.State: { Mark.Count: 0, StateLost: false, Aside: null } });
+    private bool MayHarm(PbftNode node) => !Plan.Replaced && _liars.Count < (Plan.Members - 1) / 3 && _nodes.TrueForAll(n => n == node || n is { Gone: false, Harmed: false, Alive: true, Core.State: { Mark.Count: 0, StateLost: false, InactiveReason: null } });
 
     private void Restart(PbftNode node)
     {
@@ -98,7 +98,7 @@ internal sealed partial class PbftWorld
             return;
         }
         if (node.Directory != directory) Oracle.Register(node.Directory, node.Id);
-        if (node.Directory != directory || node.Core.State.Aside is not null) Lose(node);
+        if (node.Directory != directory || node.Core.State.InactiveReason is not null) Lose(node);
         TellLinks(node);
     }
 

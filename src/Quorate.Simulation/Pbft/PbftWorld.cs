@@ -128,7 +128,7 @@ internal sealed partial class PbftWorld : IPbftWitness
         get
         {
             // By the newest word: who was cut off while it was removed knows nothing of that (seed 511), and hears it from the hosts, which are not here.
-            var there = Honest.Where(n => n is { Alive: true, Core.State.Aside: null }).ToArray();
+            var there = Honest.Where(n => n is { Alive: true, Core.State.InactiveReason: null }).ToArray();
             var latest = there.Select(n => n.Core.State.Electorates[^1]).MaxBy(e => e.Number);
             return there.Where(n => latest!.Configuration.IsVoter(n.Id, n.Directory));
         }
@@ -183,7 +183,7 @@ internal sealed partial class PbftWorld : IPbftWitness
     private string Describe() => string.Join("\n", _nodes.Where(n => n.Alive).Select(n =>
     {
         var s = n.Core.State;
-        return $"  n{n.Number} {n.Self}{(IsLiar(n) ? " liar" : "")}{(n.Gone ? " gone" : "")} view {s.View}{(s.Active ? "" : " pending")}{(s.Complains ? " complains" : "")} stable {s.Low} decided {s.Log.Last} executed {s.Executed} applied {n.Applied} next {s.Next} waits {s.Queues.Count}/{s.Queues.Unassigned} timeout {s.Timeout} place {s.Place} {(s.StateLost ? "state lost " : "")}{(s.Transfer is null ? "" : $"transfer {s.Transfer.Slot} ")}log from {s.Log.First} snapshot {s.Snapshot.Index} offered {s.Offered?.State.SnapshotSlot} mark {s.Mark.Count} {s.Aside}";
+        return $"  n{n.Number} {n.Self}{(IsLiar(n) ? " liar" : "")}{(n.Gone ? " gone" : "")} view {s.View}{(s.Active ? "" : " pending")}{(s.Complains ? " complains" : "")} stable {s.Low} decided {s.Log.Last} executed {s.Executed} applied {n.Applied} next {s.Next} waits {s.Queues.Count}/{s.Queues.Unassigned} timeout {s.Timeout} place {s.Place} {(s.StateLost ? "state lost " : "")}{(s.Transfer is null ? "" : $"transfer {s.Transfer.Slot} ")}log from {s.Log.First} snapshot {s.Snapshot.Index} offered {s.Offered?.State.SnapshotSlot} mark {s.Mark.Count} {s.InactiveReason}";
     }));
 
     // ---- What follows from a step

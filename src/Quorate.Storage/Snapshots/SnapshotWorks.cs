@@ -54,7 +54,7 @@ internal sealed class PublishSnapshotWork(SnapshotSink sink, string folder, stri
 
     public override void Run(IDisk disk)
     {
-        if (Sink.Broken is { } why) throw new DiskException(DiskFailure.Broken, why);
+        if (Sink.Broken is { } reason) throw new DiskException(DiskFailure.Broken, reason);
         Sink.File!.Truncate(bytes);
         Sink.File.Sync();
         disk.Rename(part, Path);

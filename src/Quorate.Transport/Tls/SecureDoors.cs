@@ -111,12 +111,12 @@ internal sealed class SecureDoors(SocketNetwork network, Certificates certificat
                 : await Endpoints.ResolveAsync(host, port, timeout.Token).ConfigureAwait(false);
             foreach (var endPoint in found)
             {
-                if (await TryAsync(host, endPoint, timeout.Token).ConfigureAwait(false) is var (stream, why) && stream is not null)
+                if (await TryAsync(host, endPoint, timeout.Token).ConfigureAwait(false) is var (stream, reason) && stream is not null)
                 {
                     network.Post(() => Conclude(connection, stream));
                     return;
                 }
-                failure = why;
+                failure = reason;
             }
         }
         catch (NetworkException unknown)

@@ -31,7 +31,7 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
 
     public long AddressesVersion => member.Sessions.ConfigurationIndex + member.Facts.Changes;
 
-    public string? WhyNotYet
+    public string? TypedUnsupportedReason
     {
         get
         {
@@ -53,7 +53,7 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
 
     public bool HasLock(ReadOnlySpan<byte> fenceName) => FenceName.GroupOf(fenceName).IsEmpty;
 
-    public string? WhyNoGroups => member.Groups?.Planner.ValidateGroupSupport();
+    public string? GroupsUnsupportedReason => member.Groups?.Planner.ValidateGroupSupport();
 
     public string? ValidateForcedDelete(string group) => member.Groups?.DeadEnds.ValidateForcedDelete(group);
 
@@ -63,7 +63,7 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
     public IReadOnlyList<GroupRow> ListWithHealth() =>
         [.. ClusterHealth.Of(member).Groups.Select(static g => g.Row with { Trouble = g.Trouble })];
 
-    public string? WhyNoLabels => member.Groups?.Planner.ValidateLabelSupport();
+    public string? LabelsUnsupportedReason => member.Groups?.Planner.ValidateLabelSupport();
 
     public PeerWatch? Peers => member.Peers;
 

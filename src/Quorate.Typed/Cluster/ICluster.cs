@@ -21,7 +21,7 @@ internal interface ICluster
     /// Gets a message for clients and the log that names a member which may not support typed primitives, or <see langword="null"/> if all
     /// do.
     /// </summary>
-    string? WhyNotYet { get; }
+    string? TypedUnsupportedReason { get; }
 
     /// <summary>Gets the level of replicated rules that this member may use.</summary>
     RulesWatch Rules { get; }
@@ -33,7 +33,7 @@ internal interface ICluster
     bool HasLock(ReadOnlySpan<byte> fenceName);
 
     /// <summary>Gets a message that names a reachable member without support for groups, or <see langword="null"/>.</summary>
-    string? WhyNoGroups => null;
+    string? GroupsUnsupportedReason => null;
 
     /// <summary>Explains why a group need not be deleted by force and what to do instead, or returns <see langword="null"/>.</summary>
     string? ValidateForcedDelete(string group) => null;
@@ -48,7 +48,7 @@ internal interface ICluster
     IReadOnlyList<GroupRow> ListWithHealth() => [];
 
     /// <summary>Gets a message that names a member which may not support labels in groups, or <see langword="null"/>.</summary>
-    string? WhyNoLabels => null;
+    string? LabelsUnsupportedReason => null;
 
     /// <summary>
     /// Gets the presence of members and clients, or <see langword="null"/> if it is not tracked. It is only reported to clients.

@@ -10,7 +10,7 @@ internal sealed class PartitionView(Member member, ISessions sessions, Func<Clus
 {
     public ulong Id => member.ClusterId;
 
-    public string? WhyNotYet => null;
+    public string? TypedUnsupportedReason => null;
 
     public RulesWatch Rules => member.Rules;
 

@@ -102,7 +102,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
         if (command.Operation == (byte)GroupOperation.Delete) return CheckForcedDelete(new ByteReader(command.Arguments));
         var cluster = client.Face.Cluster;
         string? outdated = command.Operation != (byte)GroupOperation.Create ? null
-            : cluster.WhyNoGroups ?? (GroupRow.NamesLabels(command.Arguments) ? cluster.WhyNoLabels : null);
+            : cluster.GroupsUnsupportedReason ?? (GroupRow.NamesLabels(command.Arguments) ? cluster.LabelsUnsupportedReason : null);
         return outdated ?? cluster.ValidateGroupCommand((GroupOperation)command.Operation, new ByteReader(command.Arguments));
     }
 

@@ -181,7 +181,7 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
         {
             if (IsOpen) OnVerdict(confirmation, verdict);
         }
-        catch (Exception broken) when (sessions.EndsWith(broken))
+        catch (Exception broken) when (sessions.TryContain(broken))
         {
             return; // the bulkhead has recorded the failure and disconnects the partition's clients
         }

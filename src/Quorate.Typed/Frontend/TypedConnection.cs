@@ -56,12 +56,12 @@ internal sealed class TypedConnection(TypedFace face, Connection connection, ISe
 
     public override void OnClosed(Connection connection, string reason)
     {
-        if (_stage == Stage.Open && !IsEndingSession) _shares.Disconnects.Add(1, ClosingReasons.Left, Remote, _sessionId, ": " + reason);
+        if (_stage == Stage.Open && !IsEndingSession) _shares.Disconnects.Add(1, ClosingReasons.Disconnected, Remote, _sessionId, ": " + reason);
         try
         {
             Leave();
         }
-        catch (Exception broken) when (_sessions.EndsWith(broken))
+        catch (Exception broken) when (_sessions.TryContain(broken))
         {
             return; // the partition has failed, and disconnects all its clients
         }
@@ -75,7 +75,7 @@ internal sealed class TypedConnection(TypedFace face, Connection connection, ISe
         {
             return HandleFrames(bytes);
         }
-        catch (Exception broken) when (_sessions.EndsWith(broken))
+        catch (Exception broken) when (_sessions.TryContain(broken))
         {
             return bytes.Length; // the partition has failed, and disconnects all its clients in this turn
         }
@@ -105,7 +105,7 @@ internal sealed class TypedConnection(TypedFace face, Connection connection, ISe
         if (_stage == Stage.Handshaking || Access.IsLoggingIn) return false;
         var frame = TypedFrames.Next(bytes, out bool broken);
         if (_stage == Stage.Fresh && bytes.Length >= 4 && BinaryPrimitives.ReadInt32LittleEndian(bytes) > MaxHelloBytes) broken = true;
-        if (broken) Reject(ClosingReasons.ForeignTyped, ": it sent " + ClientAddress.Shown(bytes));
+        if (broken) Reject(ClosingReasons.NotQuorate, ": it sent " + ClientAddress.Shown(bytes));
         if (broken || frame.IsEmpty || (_stage == Stage.Open && !MayGoOn())) return false;
         bool isFirst = _stage == Stage.Fresh, isHandshake = (ClientFrame)frame[0] is ClientFrame.Hello or ClientFrame.Login;
         if (isHandshake != isFirst || !Dispatch(frame, out bool waits))
@@ -181,10 +181,10 @@ internal sealed class TypedConnection(TypedFace face, Connection connection, ISe
         r.Sized(); // the client's name, which only helps to read a recording
         if (r.Failed || !r.AtEnd || timeout <= 0) return false;
         if (!_sessions.Serving) RefuseHello(Verdict.NotServing, 1, _sessions.NotServingReason);
-        else if (session == 0 && !_sessions.TakesClients) RefuseHello(Verdict.NotServing, 2, ClosingReasons.NoRoom);
+        else if (session == 0 && !_sessions.TakesClients) RefuseHello(Verdict.NotServing, 2, ClosingReasons.DiskFull);
         else if (Access.Authenticate() is { } unknownUser) RefuseHello(Verdict.NotAllowed, 2, ClosingReasons.NoUser, unknownUser);
         else if (session != 0 && !Access.MayResume(Face.Space, session)) RefuseResumption();
-        else if (UpgradePendingReason is { } why) RefuseHello(Verdict.NotYet, 2, ClosingReasons.NotYet, ": " + why);
+        else if (UpgradePendingReason is { } reason) RefuseHello(Verdict.NotYet, 2, ClosingReasons.TypedUnavailable, ": " + reason);
         else if (session == 0 && _sessions.RefuseSession(this, _shares.Limits.Negotiate(timeout), IsOperator) is { } full)
             RefuseHello(Verdict.NotServing, 2, full);
         if (_stage == Stage.Gone) return true;
@@ -225,7 +225,7 @@ internal sealed class TypedConnection(TypedFace face, Connection connection, ISe
 #if MUTANTS
             if (Mutants.On(Mutant.TypedBeforeAllKnow)) return null;
 #endif
-            return Face.Space.WasUsed ? null : Face.Cluster.WhyNotYet;
+            return Face.Space.WasUsed ? null : Face.Cluster.TypedUnsupportedReason;
         }
     }
 

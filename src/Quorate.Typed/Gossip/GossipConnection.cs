@@ -43,7 +43,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         return true;
     }
 
-    public void EndHandshake() => Close(1, ClosingReasons.Early);
+    public void EndHandshake() => Close(1, ClosingReasons.HandshakeTimeout);
 
     public void Revoke() => Close(2, ClosingReasons.Revoked);
 
@@ -169,7 +169,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     {
         CountWatches(-1);
         int start = Begin(own.Output, GossipFrame.Watch, id);
-        string? unavailable = Groups?.WhyUnavailable(_group);
+        string? unavailable = Groups?.UnavailableReasonOf(_group);
         own.Output.Byte((byte)(unavailable is null ? AnswerCode.No : AnswerCode.Busy));
         own.Output.Text(unavailable ?? Deleted);
         TypedFrames.End(own.Output, start);
@@ -212,12 +212,12 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
             RefuseHello(id, AnswerCode.NotAllowed, ClosingReasons.NoUser, detail);
             return;
         }
-        var (code, why) = Groups?.WhyUnavailable(_group) is { } unavailable ? (AnswerCode.Busy, unavailable)
+        var (code, reason) = Groups?.UnavailableReasonOf(_group) is { } unavailable ? (AnswerCode.Busy, unavailable)
             : Core is not null ? (AnswerCode.Done, "")
             : member.Sessions.Serving
                 ? (AnswerCode.No, $"this member knows no group \"{_group}\" of protocol {GroupRow.Gossip}: see \"quorate groups\"")
                 : (AnswerCode.Busy, $"a member that has just started does not know yet whether there is a group \"{_group}\"");
-        AnswerHello(id, code, why);
+        AnswerHello(id, code, reason);
         _isWelcome = code == AnswerCode.Done;
         if (!_isWelcome) Close();
     }
@@ -228,11 +228,11 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         Close(2, reason, detail);
     }
 
-    private void AnswerHello(long id, AnswerCode code, string why)
+    private void AnswerHello(long id, AnswerCode code, string reason)
     {
         int start = Begin(own.Output, GossipFrame.Hello, id);
         own.Output.Byte((byte)code);
-        own.Output.Text(why);
+        own.Output.Text(reason);
         ClusterIds.Write(own.Output, member.ClusterId);
         TypedFrames.End(own.Output, start);
         own.Flush();
@@ -279,7 +279,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         int cursorBytes = frame == GossipFrame.List ? 1 : 0; // a page begins at the previous page's last key plus a zero byte
         if (_key.Length > ConvergentState.MaxKeyBytes + cursorBytes || r.Remaining > MaxValueBytes)
             return new(AnswerCode.Invalid, $"a key has at most {ConvergentState.MaxKeyBytes - Scope} bytes, and a value less than 1 MiB");
-        if (Groups?.WhyUnavailable(_group) is { } unavailable) return new(AnswerCode.Busy, unavailable);
+        if (Groups?.UnavailableReasonOf(_group) is { } unavailable) return new(AnswerCode.Busy, unavailable);
         if (Core is null) return new(AnswerCode.No, Deleted);
         if (frame == GossipFrame.Watch && _watches >= MaxWatches)
             return new(AnswerCode.Invalid, $"a client has at most {MaxWatches} watches and follows in a group at once");

@@ -84,12 +84,12 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
 
     public bool HoldsUnsharedData(string group) => Find(group) is { HoldsUnsharedData: true };
 
-    public string? WhyClosed(string group) => _groups.GetValueOrDefault(group)?.Failure;
+    public string? CloseReasonOf(string group) => _groups.GetValueOrDefault(group)?.Failure;
 
     /// <summary>Returns why this member does not answer the group's clients now, or null if it does.</summary>
-    public string? WhyUnavailable(string group) => _isRetiring ? "this member is stopping: use another member"
+    public string? UnavailableReasonOf(string group) => _isRetiring ? "this member is stopping: use another member"
         : host.IsRemoved ? "this member was removed from the cluster: use another member"
-        : WhyClosed(group) is null ? null
+        : CloseReasonOf(group) is null ? null
         : $"the gossip group \"{group}\" is closed at this member after an internal failure: use another member, and see this one's log";
 
     /// <summary>
@@ -108,7 +108,7 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
             group.Close(failure); // a change that it made is discarded with the replica, so the client may repeat it elsewhere
             answer.Length = start;
             answer.Byte((byte)AnswerCode.Busy);
-            answer.Text(WhyUnavailable(name)!);
+            answer.Text(UnavailableReasonOf(name)!);
             return true;
         }
     }

@@ -130,7 +130,7 @@ internal sealed class ConnectionReads(TypedConnection client)
         if (zxid > client.Sessions.LastZxid)
         {
             // Everything that was committed when the read arrived is applied here, so the client has seen a different history.
-            client.Reject(ClosingReasons.Ahead, string.Create(CultureInfo.InvariantCulture,
+            client.Reject(ClosingReasons.ClientAhead, string.Create(CultureInfo.InvariantCulture,
                 $" (it saw zxid 0x{zxid:x}, the last one here is 0x{client.Sessions.LastZxid:x})"));
             return true;
         }

@@ -26,8 +26,8 @@ internal static class Labels
     /// <summary>Parses user input such as "zone=a, Rack = r3", or returns null if it is invalid.</summary>
     /// <param name="text">Labels separated by commas, semicolons or spaces.</param>
     /// <param name="isChoice">Whether a part without a key is an alternative value for the previous key.</param>
-    /// <param name="why">A one-line description of the error.</param>
-    public static Label[]? Parse(string text, bool isChoice, out string why)
+    /// <param name="reason">A one-line description of the error.</param>
+    public static Label[]? Parse(string text, bool isChoice, out string reason)
     {
         var labels = new SortedSet<Label>(s_order);
         string key = "";
@@ -38,24 +38,24 @@ internal static class Labels
             var label = new Label(key, part[(equals + 1)..].ToLowerInvariant());
             if (equals < 0 && (!isChoice || key.Length == 0))
             {
-                why = $"'{part}' is not a valid label: write KEY=VALUE, as in zone=a";
+                reason = $"'{part}' is not a valid label: write KEY=VALUE, as in zone=a";
                 return null;
             }
             if (!IsValidPart(label.Key) || !IsValidPart(label.Value))
             {
-                why = $"'{part}' is not a valid label: keys and values need 1 to {MaxChars} letters, digits, "
+                reason = $"'{part}' is not a valid label: keys and values need 1 to {MaxChars} letters, digits, "
                     + "\"-\", \"_\", \".\" or \"/\", as in zone=a";
                 return null;
             }
             if (!isChoice && labels.FirstOrDefault(l => l.Key == label.Key) is { Key: not null } other && other != label)
             {
-                why = $"a member can have only one {label.Key}, but both {other.Value} and {label.Value} were given";
+                reason = $"a member can have only one {label.Key}, but both {other.Value} and {label.Value} were given";
                 return null;
             }
             labels.Add(label);
         }
-        why = labels.Count <= MaxCount ? "" : $"there are {labels.Count} labels, but the limit is {MaxCount}";
-        return why.Length == 0 ? [.. labels] : null;
+        reason = labels.Count <= MaxCount ? "" : $"there are {labels.Count} labels, but the limit is {MaxCount}";
+        return reason.Length == 0 ? [.. labels] : null;
     }
 
     /// <summary>Formats labels in the syntax of <see cref="Parse"/>, such as rack=r3,zone=a,b.</summary>

@@ -70,7 +70,7 @@ internal sealed class TlsIdentity
         }
         catch (Exception no) when (no is CryptographicException or ArgumentException)
         {
-            throw new TlsException($"{files.Certificate}: {Why(files, bytes, no)}", no);
+            throw new TlsException($"{files.Certificate}: {DescribeFailure(files, bytes, no)}", no);
         }
     }
 
@@ -115,7 +115,7 @@ internal sealed class TlsIdentity
     private const string JavaOnly = "Java keystores (JKS) are not supported; convert the file with: "
         + "keytool -importkeystore -srckeystore OLD -destkeystore NEW -deststoretype PKCS12";
 
-    private static string Why(TlsFiles files, byte[] bytes, Exception no)
+    private static string DescribeFailure(TlsFiles files, byte[] bytes, Exception no)
     {
         if (IsJavas(bytes)) return JavaOnly;
         if (no is CryptographicException && !IsPem(bytes))

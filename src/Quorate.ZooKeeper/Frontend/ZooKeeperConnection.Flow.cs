@@ -92,7 +92,7 @@ internal sealed partial class ZooKeeperConnection
             _turnBytes += (int)(max - left);
             if (answer.IsTooLong)
             {
-                HangUp(2, ClosingReasons.TooLong);
+                HangUp(2, ClosingReasons.ResponseTooLarge);
                 return false;
             }
             if (!whole) continue;

@@ -72,7 +72,7 @@ internal sealed partial class ZooKeeperConnection
         _readOnlyByte = r.Remaining > 0;
         if (r.Failed) Refuse(2, ClosingReasons.Undecodable);
         else if (!_sessions.Serving) Refuse(1, ClosingReasons.NotServing);
-        else if (session == 0 && !_sessions.TakesClients) Refuse(2, ClosingReasons.NoRoom);
+        else if (session == 0 && !_sessions.TakesClients) Refuse(2, ClosingReasons.DiskFull);
         if (_stage == Stage.Gone) return;
         _stage = Stage.Handshaking;
         Count(OpCode.Notification, 0);
@@ -109,7 +109,7 @@ internal sealed partial class ZooKeeperConnection
         string zxids = string.Create(s_plain, $" (it saw zxid 0x{_lastZxidSeen:x}, the last one here is 0x{_sessions.LastZxid:x})");
         if (_lastZxidSeen <= _sessions.LastZxid) Ask(asked.Session, asked.Password);
         else if (asked.Session != 0 && !_sessions.Knows(asked.Session)) RefuseSession(ClosingReasons.UnknownSession);
-        else Refuse(2, ClosingReasons.Ahead, zxids);
+        else Refuse(2, ClosingReasons.ClientAhead, zxids);
     }
 
     /// <summary>A timeout of 0 says that there is no such session.</summary>

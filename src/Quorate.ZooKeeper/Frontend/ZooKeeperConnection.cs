@@ -32,7 +32,7 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
 
     public override void OnClosed(Connection connection, string reason)
     {
-        if (_stage == Stage.Open && !_noMore) _shares.Disconnects.Add(1, ClosingReasons.Left, Remote, _sessionId, ": " + reason);
+        if (_stage == Stage.Open && !_noMore) _shares.Disconnects.Add(1, ClosingReasons.Disconnected, Remote, _sessionId, ": " + reason);
         Leave();
     }
 
@@ -91,11 +91,11 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
         int max = _face.Options.MaxRequestBytes;
         if (length <= max || length > MaxFrameBytes)
         {
-            Refuse(2, ClosingReasons.Foreign, ": it sent " + ClientAddress.Shown(bytes));
+            Refuse(2, ClosingReasons.NotZooKeeper, ": it sent " + ClientAddress.Shown(bytes));
             return;
         }
         string detail = string.Create(s_plain, $": {length:N0} bytes; at most {max:N0} are taken");
-        Refuse(2, ClosingReasons.TooLarge, detail + ". Raise jute.maxbuffer at every member and at the client");
+        Refuse(2, ClosingReasons.RequestTooLarge, detail + ". Raise jute.maxbuffer at every member and at the client");
     }
 
     private protected override void OnLeft()

@@ -104,8 +104,8 @@ public sealed partial class QuorateOptions
             $"minSessionTimeout: {min} must not be larger than maxSessionTimeout, which is {max}");
         if (JuteMaxBuffer is < 1024 or > Limits.LargestRequestBytes)
         {
-            string why = $"a request becomes one log entry, which is limited to {Limits.MaxEntryBytes} bytes";
-            return InvalidValue("jute.maxbuffer", JuteMaxBuffer, $"bytes from 1024 to {Limits.LargestRequestBytes}: {why}");
+            string reason = $"a request becomes one log entry, which is limited to {Limits.MaxEntryBytes} bytes";
+            return InvalidValue("jute.maxbuffer", JuteMaxBuffer, $"bytes from 1024 to {Limits.LargestRequestBytes}: {reason}");
         }
         if (SuperDigest.Length > 0 && !SuperDigest.Contains(':', StringComparison.Ordinal))
             return "DigestAuthenticationProvider.superDigest: the value is not allowed; it must be user:BASE64";

@@ -28,7 +28,7 @@ public sealed partial class QuorateOptions
     private static Label[]? Parsed(string labels) => Wire.Labels.Parse(labels, isChoice: false, out _);
 
     private string? CheckLabels() =>
-        Wire.Labels.Parse(Labels, isChoice: false, out string why) is null ? "labels: " + why
+        Wire.Labels.Parse(Labels, isChoice: false, out string reason) is null ? "labels: " + reason
             : Labels.Length > 0 && (IsRingAlone || Protocol == "caspaxos")
                 ? InvalidValue("labels", Labels,
                     $"empty with {(IsRingAlone ? "totem=" + Totem : "the protocol " + Protocol)}: it does not use labels")
@@ -108,7 +108,7 @@ public sealed partial class QuorateOptions
             "" or "protocol" => (group with { Protocol = SettingValues.MatchChoice(value, GroupCatalogue.Protocols) }, ""),
             "partitions" or "replicas" => (group, $"'{value}' is not a valid number of {name}"),
             "label" or "labels" => Wire.Labels.Parse($"{Wire.Labels.Text(group.Labels)},{value}", isChoice: true,
-                out string why) is { } labels ? (group with { Labels = labels }, "") : (group, why),
+                out string reason) is { } labels ? (group with { Labels = labels }, "") : (group, reason),
             _ => (group, $"unknown group option '{name}': use {Or(s_ofGroups)}"),
         };
     }

@@ -9,7 +9,7 @@ namespace Quorate.Hosting;
 internal sealed class LifeLog(QuorateOptions options, IEventLog eventLog)
 {
     private RunningFile? _running;
-    private string? _asked;
+    private string? _stopReason;
 
     /// <summary>Logs the startup line, followed by the notices about settings.</summary>
     public void Begin(int members)
@@ -35,17 +35,17 @@ internal sealed class LifeLog(QuorateOptions options, IEventLog eventLog)
     }
 
     /// <summary>Logs the first stop request immediately, so that a user who pressed Ctrl-C gets feedback.</summary>
-    public void Stopping(string why)
+    public void Stopping(string reason)
     {
-        if (Interlocked.CompareExchange(ref _asked, why, null) is null)
-            eventLog.Log(LogEvent.Stopping, 1, $"stopping: {why}; finishing work in progress");
+        if (Interlocked.CompareExchange(ref _stopReason, reason, null) is null)
+            eventLog.Log(LogEvent.Stopping, 1, $"stopping: {reason}; finishing work in progress");
     }
 
     /// <summary>Removes the marker file and logs the final line.</summary>
     public void Ended(Exception? failure)
     {
         _running?.Remove();
-        if (failure is null) eventLog.Log(LogEvent.Stopped, 1, $"stopped: {_asked ?? "asked to"}");
+        if (failure is null) eventLog.Log(LogEvent.Stopped, 1, $"stopped: {_stopReason ?? "asked to"}");
         else eventLog.Log(LogEvent.Stopped, 3, $"stopped by a failure: {failure.Message.ReplaceLineEndings(" ")}");
     }
 }

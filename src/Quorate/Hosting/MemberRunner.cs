@@ -31,7 +31,7 @@ internal interface IRunnable
     void Tick() => Runner.Post(static _ => { }, static _ => { });
 
     /// <summary>Called when the member stops, before it is disposed.</summary>
-    void Ending(string why)
+    void Ending(string reason)
     {
         // Optional.
     }

@@ -118,7 +118,7 @@ public sealed partial class QuorateMember : IRunnable
         }
     }
 
-    void IRunnable.Ending(string why) => _recording?.End(why);
+    void IRunnable.Ending(string reason) => _recording?.End(reason);
 
     void IRunnable.Close()
     {
@@ -204,8 +204,8 @@ public sealed partial class QuorateMember : IRunnable
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
-            string why = File.Exists(Options.Record) ? Options.Record + " is a file, not a directory" : no.Message;
-            throw new RecordException("record: " + why, no);
+            string reason = File.Exists(Options.Record) ? Options.Record + " is a file, not a directory" : no.Message;
+            throw new RecordException("record: " + reason, no);
         }
     }
 

@@ -245,13 +245,13 @@ public sealed partial class QuorateMember : IServed
     public Task TransferAsync(byte to, CancellationToken cancellationToken = default) => DoAsync((member, answer) =>
     {
         if (member.Standing.OrdersRequests) answer($"nobody leads with the protocol {Options.Protocol}: there is nothing to hand over");
-        else if (NoLeader(member) is { } nobody) answer(nobody);
+        else if (NoLeaderReason(member) is { } nobody) answer(nobody);
         else if (member.Host is null || member.Standing.Role != Kernel.Role.Leader) answer("this member does not lead");
         else
         {
             _recording?.Ask(RecordAsk.Transfer, [to]);
             member.Host.Ask(ProposalKind.Transfer, null, new ReplicaId(to),
-                (kind, reason) => answer(ChangeOutcome.WhyNotDone(kind, reason)));
+                (kind, reason) => answer(ChangeOutcome.ErrorOf(kind, reason)));
         }
     }, cancellationToken);
 
@@ -270,7 +270,7 @@ public sealed partial class QuorateMember : IServed
         }
         var now = BootClock.Now();
         _recording?.Ask(RecordAsk.AcceptLoss, [now.Micros, now.WallMillis, .. indexes]);
-        member.Host.AcceptLoss(now, indexes, (kind, reason) => answer(ChangeOutcome.WhyNotDone(kind, reason)));
+        member.Host.AcceptLoss(now, indexes, (kind, reason) => answer(ChangeOutcome.ErrorOf(kind, reason)));
     }, cancellationToken);
 
     /// <summary>Transfers leadership, flushes pending writes and stops the member. It is safe to call this method more than once.</summary>
@@ -305,7 +305,7 @@ public sealed partial class QuorateMember : IServed
     private Task ChangeAsync(Action<Member, Action<string?>> change, CancellationToken cancellationToken) => _place is null
         ? DoAsync((member, answer) =>
         {
-            if (NoLeader(member) is { } nobody) answer(nobody);
+            if (NoLeaderReason(member) is { } nobody) answer(nobody);
             else change(member, answer);
         }, cancellationToken)
         : Task.FromException(new QuorateException(
@@ -340,7 +340,7 @@ public sealed partial class QuorateMember : IServed
             ZooKeeper = member.ClientAddress, Peer = member.PeerAddress, UptimeSeconds = _runner.UptimeSeconds,
             Version = QuorateVersion.Text, Time = MemberViews.TimeOf(_clock.Now.WallMillis), Members = MemberViews.Of(member, Http),
             Groups = GroupViews.Of(member, health), WaitingFor = member.Health.Readiness.WaitingFor,
-            ClusterMayFail = health.MayFail, SafeToStop = health.IsSafeToStop, WhyNotSafeToStop = health.WhyNeeded,
+            ClusterMayFail = health.MayFail, SafeToStop = health.IsSafeToStop, WhyNotSafeToStop = health.UnsafeToStopReason,
             MemoryWarnings = [.. member.Memory.Warnings()],
             WithoutVote = [.. health.WithoutVote.Select(static id => (int)id.Value)],
         };
@@ -358,7 +358,7 @@ public sealed partial class QuorateMember : IServed
     /// Returns an error that names the missing members and their addresses if there is no leader. Returns null if there is one, or if the
     /// protocol does not need one.
     /// </summary>
-    private static string? NoLeader(Member member)
+    private static string? NoLeaderReason(Member member)
     {
         if (!member.Formed) return "no cluster is formed yet";
         if (member.Standing.OrdersRequests || !member.Standing.Leader.IsNone) return null;

@@ -32,7 +32,7 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
         var (answered, answer) = await QueryAsync<(AnswerKind Kind, RegisterResult? Result)>((member, answer) =>
         {
             if (member.Group is not { } group) answer((AnswerKind.Busy, null));
-            else if (group.Aside is { } aside)
+            else if (group.InactiveReason is { } aside)
                 throw new QuorateException($"this member is not part of the group, so ask another member: {aside}");
             else member.Registers.Change(bytes, (kind, result) =>
                 answer((kind, kind == AnswerKind.Value ? RegisterResult.Decode(result.Span) : null)));
@@ -87,7 +87,7 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
         {
             Role = !member.Formed ? "forming" : Kind.Group switch
             {
-                { Aside: not null } => "aside",
+                { InactiveReason: not null } => "aside",
                 { Votes: false } => "learner",
                 _ => "peer",
             },

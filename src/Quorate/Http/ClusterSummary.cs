@@ -106,10 +106,10 @@ internal static class ClusterSummary
     /// <summary>member 2 (connection refused) and member 3 (no such host); members 2 and 3 (connection refused).</summary>
     private static string Named(MemberView[] members)
     {
-        string why = members[0].Why;
-        if (members.Any(m => m.Why != why)) return Listed([.. members.Select(m => Named([m]))]);
+        string reason = members[0].Why;
+        if (members.Any(m => m.Why != reason)) return Listed([.. members.Select(m => Named([m]))]);
         string which = Listed([.. members.Select(m => Text(m.Id))]);
-        return $"{(members.Length == 1 ? "member" : "members")} {which}{(why.Length == 0 ? "" : $" ({why})")}";
+        return $"{(members.Length == 1 ? "member" : "members")} {which}{(reason.Length == 0 ? "" : $" ({reason})")}";
     }
 
     private static string Listed(string[] names) => names.Length == 1 ? names[0] : $"{string.Join(", ", names[..^1])} and {names[^1]}";

@@ -76,8 +76,8 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
-            string why = KeyFileFor(context) is null ? "its data directory" : $"{key.File}: {no.Message}";
-            return new ApiError($"changes need the operator's key, and it cannot be kept in {why}", 0);
+            string reason = KeyFileFor(context) is null ? "its data directory" : $"{key.File}: {no.Message}";
+            return new ApiError($"changes need the operator's key, and it cannot be kept in {reason}", 0);
         }
         string error = shown.Length > 0
             ? $"that is not the operator's key of this member: it is in {KeyPlaceFor(context)} on its machine"

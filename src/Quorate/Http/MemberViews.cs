@@ -48,7 +48,7 @@ internal static class MemberViews
 
     /// <summary>Builds the view of another member from the state of its connection alone.</summary>
     public static MemberView OfLink(Mesh mesh, ReplicaId id, string address, bool votes) =>
-        new(id.Value, address, votes, mesh.IsUp(id), null, HttpPlace.Reachable(mesh.HttpOf(id), address)) { Why = mesh.WhyMissing(id) };
+        new(id.Value, address, votes, mesh.IsUp(id), null, HttpPlace.Reachable(mesh.HttpOf(id), address)) { Why = mesh.DownReason(id) };
 
     private static MemberView Own(Member member, ConfiguredMember m, string http)
     {
@@ -72,7 +72,7 @@ internal static class MemberViews
         string http = load?.Measured.Http is { Length: > 0 } told ? told : member.Mesh.HttpOf(m.Id);
         return new MemberView(m.Id.Value, m.Address, m.Voter, linked, reported ?? load?.Applied, HttpPlace.Reachable(http, m.Address))
         {
-            Why = member.Mesh.WhyMissing(m.Id), Since = linked ? "" : TimeOf(member.Loads.MissingSince(m.Id)),
+            Why = member.Mesh.DownReason(m.Id), Since = linked ? "" : TimeOf(member.Loads.MissingSince(m.Id)),
             Behind = load?.Behind, Lags = load?.Lags, LowSpace = member.Formed && member.Room.IsFull(m.Id),
             FreeBytes = Known(load?.Measured.FreeBytes), DiskBytes = Known(load?.Measured.DiskBytes),
             RequestsPerSecond = load?.Measured.RequestsPerSecond, Connections = load?.Connections,

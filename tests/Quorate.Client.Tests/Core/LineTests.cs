@@ -204,7 +204,7 @@ public class LineTests
         while (stage.Now < began + 9 * Stage.Second - 1)
         {
             stage.RunTo(Math.Min(stage.Now + Stage.Second / 10, began + 9 * Stage.Second - 1));
-            if (!stage.Network.Last.IsAborted && stage.Core.Trouble.Length > 0) stage.Break("connection refused");
+            if (!stage.Network.Last.IsAborted && stage.Core.LastError.Length > 0) stage.Break("connection refused");
         }
         Assert.Empty(place.Heard);
         stage.Run(1);
@@ -258,7 +258,7 @@ public class LineTests
         stage.Pump();
         stage.Accept();
         stage.Arrive("HTTP/1.1 400 Bad Request\r\n"u8);
-        Assert.Contains("another service", stage.Core.Trouble, StringComparison.Ordinal);
+        Assert.Contains("another service", stage.Core.LastError, StringComparison.Ordinal);
         Assert.Equal(2, stage.Network.Dials.Count);
     }
 

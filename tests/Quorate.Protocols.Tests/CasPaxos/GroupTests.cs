@@ -49,7 +49,7 @@ public class GroupTests
         w.Bench.Settle();
         w.Bench.Wipe(3, 0xE3);
         w.Bench.Start(3);
-        Assert.NotNull(w.State(3).Aside);
+        Assert.NotNull(w.State(3).InactiveReason);
         Assert.Equal("Refused", w.AnswerOf(w.Read(3)));
         w.Link(3);
         w.Pass(3_000_000);

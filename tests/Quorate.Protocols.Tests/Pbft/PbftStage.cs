@@ -189,7 +189,7 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
             "held" => $"{node.Core.StandingAt(Now(node)).MayBeHeldBack / 1000}",
             "waits" => $"{s.Queues.Count}",
             "timeout" => $"{s.Timeout / 1000}",
-            "aside" => s.Aside is null ? "no" : "yes",
+            "aside" => s.InactiveReason is null ? "no" : "yes",
             "batch" => words[3] + " " + NameOf(node, long.Parse(words[3], CultureInfo.InvariantCulture)),
             "state" => node.Harmed ? "harmed" : $"{node.Machine.Slot}",
             "voters" => $"{s.Ruler.Configuration.VoterCount} place {s.Place}",

@@ -90,7 +90,7 @@ public sealed class GossipSyncTests
         cluster.Run();
         cluster[1].Groups.Retire();
         Assert.Equal((false, 0), (cluster[1].Groups.IsHandedOver, cluster[2].State.Count));
-        Assert.NotNull(cluster[1].Groups.WhyUnavailable("a"));
+        Assert.NotNull(cluster[1].Groups.UnavailableReasonOf("a"));
         cluster.Run();
         Assert.Equal((true, 1), (cluster[1].Groups.IsHandedOver, cluster[2].State.Count));
     }
@@ -99,9 +99,9 @@ public sealed class GossipSyncTests
     public void A_removed_member_sends_its_clients_elsewhere()
     {
         var cluster = new GossipCluster(2);
-        Assert.Null(cluster[1].Groups.WhyUnavailable("a"));
+        Assert.Null(cluster[1].Groups.UnavailableReasonOf("a"));
         cluster[1].IsRemoved = true;
-        Assert.Contains("was removed", cluster[1].Groups.WhyUnavailable("a"), StringComparison.Ordinal);
+        Assert.Contains("was removed", cluster[1].Groups.UnavailableReasonOf("a"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -182,9 +182,9 @@ public sealed class GossipSyncTests
         var cluster = new GossipCluster(2);
         cluster[1].Groups.Find("a")!.Outbox.Add((0, [])); // a message without a kind breaks the send path
         cluster.Run();
-        Assert.Contains("IndexOutOfRangeException", cluster[1].Groups.WhyClosed("a"), StringComparison.Ordinal);
+        Assert.Contains("IndexOutOfRangeException", cluster[1].Groups.CloseReasonOf("a"), StringComparison.Ordinal);
         Assert.Contains("gossip group a is closed", cluster[1].LogLines[0], StringComparison.Ordinal);
-        Assert.NotNull(cluster[1].Groups.WhyUnavailable("a"));
+        Assert.NotNull(cluster[1].Groups.UnavailableReasonOf("a"));
         Assert.Equal(AnswerCode.Done, cluster[1].Write(Entry(1), 1, group: "b"));
         cluster[2].Restart();
         cluster.Run();
@@ -197,7 +197,7 @@ public sealed class GossipSyncTests
     {
         var groups = new GossipCluster(1)[1].Groups;
         Assert.False(groups.TryRun(groups.Find("b")!, static () => throw new InvalidOperationException("broken")));
-        Assert.Equal((null, "InvalidOperationException: broken"), (groups.WhyClosed("a"), groups.WhyClosed("b")));
+        Assert.Equal((null, "InvalidOperationException: broken"), (groups.CloseReasonOf("a"), groups.CloseReasonOf("b")));
     }
 
     [Fact]
@@ -209,6 +209,6 @@ public sealed class GossipSyncTests
         var beyondItsKey = new GossipRequest { Kind = GossipFrame.List, Key = Entry(1), ScopeBytes = 100 };
         Assert.True(cluster[1].Groups.Execute("a", beyondItsKey, ref reader, answer));
         Assert.Equal((byte)AnswerCode.Busy, answer.Written[0]);
-        Assert.Equal((true, false), (cluster[1].Groups.WhyClosed("a") is not null, cluster[1].Groups.WhyClosed("b") is not null));
+        Assert.Equal((true, false), (cluster[1].Groups.CloseReasonOf("a") is not null, cluster[1].Groups.CloseReasonOf("b") is not null));
     }
 }

@@ -23,7 +23,7 @@ internal sealed class ZooKeeperEnsemble : Ensemble
 
     public ZooKeeperEnsemble(int count, string directory) : base(count, directory, (4 * count) + (2 * count * count))
     {
-        if (Missing() is { } why) throw new CommandException("--against zookeeper: " + why);
+        if (Missing() is { } reason) throw new CommandException("--against zookeeper: " + reason);
         var routes = new List<Route>();
         for (int to = 0; to < count; to++)
         {

@@ -9,9 +9,9 @@ internal sealed partial class TotemRing
     private const int MaxFailedRounds = 2;
 
     /// <summary>G1. What was proposed and who failed is kept over attempts; both are forgotten when a ring is installed.</summary>
-    private void EnterGather(string why)
+    private void EnterGather(string reason)
     {
-        _out.Log("forming a new ring: " + why, (long)S.Promise.Term);
+        _out.Log("forming a new ring: " + reason, (long)S.Promise.Term);
         Rules.Reached(Rule.GatherEntered);
         if (S.Turning is { } turning)
         {
@@ -33,22 +33,22 @@ internal sealed partial class TotemRing
     }
 
     /// <summary>The layer above wants another ring: of everybody who may be there and votes.</summary>
-    public void Reform(string why)
+    public void Reform(string reason)
     {
         S.Proposed = MemberSet.Of(S.Self);
         foreach (var p in S.Peers)
             if (MayVote(p) && (S.Settled.Members.Has(p.Id) || (p.Run != 0 && !p.Down))) S.Proposed |= p.Id;
-        EnterGather(why);
+        EnterGather(reason);
     }
 
     /// <summary>Withdraws this member, so that new rings form without it.</summary>
-    public void StandAside(string why)
+    public void StandAside(string reason)
     {
         if (S.Aside) return;
         S.Aside = true;
         S.Proposed = MemberSet.Of(S.Self);
         S.Failed = default;
-        EnterGather(why);
+        EnterGather(reason);
     }
 
     // ---- Saying

@@ -312,12 +312,12 @@ internal sealed class Recording : NetworkTap, IDisposable
         _events = _ring.Take();
     }
 
-    private void Gap(string why)
+    private void Gap(string reason)
     {
         Hand();
         _on = _continues = false;
         Gaps++;
-        _options.Log(2, why);
+        _options.Log(2, reason);
     }
 
     /// <summary>Ends the segment, and starts the next one with an image of the member and its I/O state.</summary>

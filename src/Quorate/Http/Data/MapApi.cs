@@ -78,9 +78,9 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
     {
         byte[] value = body is [0xEF, 0xBB, 0xBF, ..] ? body[3..] : body;
         if (JsonText.IsJson(value)) return value;
-        string why = JsonText.IsJson(value, int.MaxValue) ? $"the value is nested deeper than {JsonText.MaxDepth} levels"
+        string reason = JsonText.IsJson(value, int.MaxValue) ? $"the value is nested deeper than {JsonText.MaxDepth} levels"
             : "the value is not valid JSON (strings need quotes)";
-        throw new FormatException($"{why}; send raw bytes with Content-Type: {Bytes}");
+        throw new FormatException($"{reason}; send raw bytes with Content-Type: {Bytes}");
     }
 
     private static async Task DeleteAsync(HttpContext context, QuorateMap<string, byte[]> map, string key)
