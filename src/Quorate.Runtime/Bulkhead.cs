@@ -7,7 +7,7 @@ namespace Quorate.Runtime;
 /// Confines the failures of one partition of a group (partitions.md §5). An exception closes that partition at this member, and all other
 /// partitions continue. The failure is kept as text, because the flight recorder cannot capture exception objects.
 /// </summary>
-internal sealed class Bulkhead(int partition, MemberStore store, Mesh mesh, IFaceFactory faces)
+internal sealed class Bulkhead(int partition, MemberStore store, Mesh mesh, IFrontendFactory frontends)
 {
     /// <summary>Gets a short description of the first failure. Once it is set, the partition does no more work.</summary>
     public string? Failure { get; private set; }
@@ -22,7 +22,7 @@ internal sealed class Bulkhead(int partition, MemberStore store, Mesh mesh, IFac
     public bool TryContain(Exception broken)
     {
         if (store.Journal.IsHalfGathered || broken is OutOfMemoryException) return false;
-        faces.OnBroken(partition, broken);
+        frontends.OnBroken(partition, broken);
         mesh.CancelUnended();
 #if MUTANTS
         if (Mutants.On(Mutant.BrokenGoesOn)) return true;

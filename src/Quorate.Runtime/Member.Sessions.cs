@@ -14,7 +14,7 @@ internal sealed partial class Member
     private SessionMember Root => (SessionMember)_kind;
 
     public SessionHost Sessions => Root.Partition.Sessions;
-    public IFace Face => Root.Partition.Face;
+    public IFrontend Frontend => Root.Partition.Frontend;
     public Membership.Membership Membership => Root.Partition.Membership;
 
     /// <summary>Gets the host of this member's group partitions, or <see langword="null"/> if groups are not supported.</summary>

@@ -40,8 +40,8 @@ internal sealed partial class Member : IFormationStore, IDisposable
     }
 
     /// <summary>Creates a member that serves clients.</summary>
-    public Member(MemberOptions options, IDisk disk, INetwork network, ISeed seed, IEventLog eventLog, IFaceFactory faces)
-        : this(options, disk, network, seed, eventLog, new SessionMember(faces))
+    public Member(MemberOptions options, IDisk disk, INetwork network, ISeed seed, IEventLog eventLog, IFrontendFactory frontends)
+        : this(options, disk, network, seed, eventLog, new SessionMember(frontends))
     {
     }
 

@@ -9,7 +9,7 @@ namespace Quorate.Runtime;
 /// One replicated log at one member, with its replica, its client sessions and their frontend. A member holds the root, which is partition
 /// 0, and partitions of groups. The owner polls each partition and does the work that they share.
 /// </summary>
-internal sealed partial class Partition(int number, SessionHost sessions, IFace face, Membership.Membership membership, PeerRuns linked)
+internal sealed partial class Partition(int number, SessionHost sessions, IFrontend frontend, Membership.Membership membership, PeerRuns linked)
 {
     /// <summary>
     /// Gets the interval to which the timers of all led partitions are aligned, so that their heartbeats share one packet (partitions.md
@@ -28,7 +28,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
 
     public int Number => number;
     public SessionHost Sessions => sessions;
-    public IFace Face => face;
+    public IFrontend Frontend => frontend;
     public PeerRuns Linked => linked;
     public Membership.Membership Membership => membership;
 
@@ -90,10 +90,10 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFace 
     public bool IsDue(Instant now, long pauseMicros) =>
         now.Micros - _polledAt >= pauseMicros && (NeedsPoll || now.Micros >= _due);
 
-    public long NextWake(long pauseMicros) => NeedsPoll ? _polledAt + pauseMicros : Math.Min(_wake, face.NextWake);
+    public long NextWake(long pauseMicros) => NeedsPoll ? _polledAt + pauseMicros : Math.Min(_wake, frontend.NextWake);
 
     /// <summary>Determines whether the frontend must be polled, because the partition had a turn or a frontend deadline is due.</summary>
-    public bool FaceIsDue(Instant now) => _polledAt == now.Micros || face.NextWake <= now.Micros;
+    public bool FrontendIsDue(Instant now) => _polledAt == now.Micros || frontend.NextWake <= now.Micros;
 
     public void Poll(Instant now)
     {

@@ -9,7 +9,7 @@ public sealed class BackPressureTests
 {
     private const int Large = 100_000;
 
-    private static FaceWorld WorldWithLarge(FaceOptions? options = null)
+    private static FaceWorld WorldWithLarge(FrontendOptions? options = null)
     {
         var world = new FaceWorld(options);
         world.Plant("/large", Encoding.UTF8.GetBytes(new string('x', Large)));
@@ -71,7 +71,7 @@ public sealed class BackPressureTests
     [Fact]
     public void A_client_that_reads_more_slowly_than_events_come_is_cut_off_at_the_limit()
     {
-        var world = new FaceWorld(new FaceOptions { MaxUnsentBytes = 100_000 });
+        var world = new FaceWorld(new FrontendOptions { MaxUnsentBytes = 100_000 });
         world.Plant("/v");
         var client = world.Connect();
         client.Ask(OpCode.AddWatch, RawClient.PathInt("/v", 1));
@@ -95,7 +95,7 @@ public sealed class BackPressureTests
     public void Clients_that_do_not_read_take_nothing_from_those_that_do()
     {
         const int limit = 8_000_000;
-        var world = WorldWithLarge(new FaceOptions { MaxUnsentMemberBytes = limit, TurnBytes = 500_000 });
+        var world = WorldWithLarge(new FrontendOptions { MaxUnsentMemberBytes = limit, TurnBytes = 500_000 });
         var deaf = Enumerable.Range(0, 100).Select(i => world.Connect($"10.0.0.1:{40_000 + i}")).ToList();
         var reader = world.Connect("10.0.0.2:40000");
         long answered = 0;
@@ -144,7 +144,7 @@ public sealed class BackPressureTests
     [Fact]
     public void A_turn_does_its_share_and_everybody_has_a_turn()
     {
-        var world = WorldWithLarge(new FaceOptions { TurnBytes = 1_000_000 });
+        var world = WorldWithLarge(new FrontendOptions { TurnBytes = 1_000_000 });
         var clients = Enumerable.Range(0, 100).Select(i => world.Connect($"127.0.0.1:{40_000 + i}")).ToList();
         int[] answered = new int[clients.Count];
         for (int turn = 0; turn < 100; turn++)

@@ -64,7 +64,7 @@ public sealed class CostTests
     public void Parked_reads_and_forwarded_writes_allocate_nothing_in_the_face()
     {
         var sessions = new SilentSessions();
-        var face = new ZooKeeperFace(new DataTree(new TreeOptions()), sessions, new FaceOptions(), new FaceWorld());
+        var face = new ZooKeeperFrontend(new DataTree(new TreeOptions()), sessions, new FrontendOptions(), new FaceWorld());
         var connection = new FakeConnection(1, "127.0.0.1:1");
         var owner = (ZooKeeperConnection)face.Accept(connection)!;
         owner.OnBytes(connection, RawClient.ConnectFrame());
@@ -112,7 +112,7 @@ public sealed class CostTests
     public void An_idle_connection_holds_under_a_kibibyte_of_the_face()
     {
         var sessions = new SilentSessions();
-        var face = new ZooKeeperFace(new DataTree(new TreeOptions()), sessions, new FaceOptions(), new FaceWorld());
+        var face = new ZooKeeperFrontend(new DataTree(new TreeOptions()), sessions, new FrontendOptions(), new FaceWorld());
         var doors = Enumerable.Range(0, 10_000).Select(i => new FakeConnection(i, "127.0.0.1:" + i)).ToArray();
         byte[] connect = RawClient.ConnectFrame();
         long before = GC.GetTotalMemory(true);

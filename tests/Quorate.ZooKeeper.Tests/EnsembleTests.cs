@@ -7,7 +7,7 @@ namespace Quorate.ZooKeeper.Tests;
 public sealed class EnsembleTests
 {
     private static string Line(string address, string client, bool isSelf = false) =>
-        Encoding.UTF8.GetString(WriteEnsemble.Text([new EnsembleMember(7, address, true, client, isSelf)], 0)).Split('\n')[0];
+        Encoding.UTF8.GetString(EnsembleConfigWriter.Text([new EnsembleMember(7, address, true, client, isSelf)], 0)).Split('\n')[0];
 
     [Fact]
     public void Lines_are_ZooKeepers_with_the_address_for_clients()
@@ -15,7 +15,7 @@ public sealed class EnsembleTests
         EnsembleMember[] members = [new(1, "a.example:7101", true, "10.0.0.1:2181", true), new(2, "b.example:7101", false, "", false)];
         Assert.Equal(
             "server.1=a.example:7101:0:participant;10.0.0.1:2181\nserver.2=b.example:7101:0:observer\nversion=1f",
-            Encoding.UTF8.GetString(WriteEnsemble.Text(members, 0x1f)));
+            Encoding.UTF8.GetString(EnsembleConfigWriter.Text(members, 0x1f)));
     }
 
     [Theory]

@@ -26,7 +26,7 @@ public sealed class FourLetterTests
     [Fact]
     public void Row139_words_that_are_not_listed()
     {
-        var world = new FaceWorld(new FaceOptions { FourLetterWords = "srvr, mntr" });
+        var world = new FaceWorld(new FrontendOptions { FourLetterWords = "srvr, mntr" });
         Assert.Equal("ruok is not executed because it is not in the whitelist.\n", Ask(world, "ruok"));
         Assert.StartsWith("Zookeeper version: 3.9.5", Ask(world, "srvr"), StringComparison.Ordinal);
     }
@@ -44,7 +44,7 @@ public sealed class FourLetterTests
     [InlineData("ruok", "127.0.0.1:2181", "conf wchc wchp crst srst mntr dump")]
     public void Words_that_are_answered(string list, string address, string refused)
     {
-        var world = new FaceWorld(new FaceOptions { FourLetterWords = list, ClientAddress = address });
+        var world = new FaceWorld(new FrontendOptions { FourLetterWords = list, ClientAddress = address });
         foreach (string word in "ruok srvr conf wchc wchp crst srst mntr dump".Split(' '))
         {
             bool isRefused = Ask(world, word) == word + " is not executed because it is not in the whitelist.\n";
@@ -57,7 +57,7 @@ public sealed class FourLetterTests
     [InlineData("10.0.0.1:2181", "127.0.0.1:2281", false)]
     public void The_secure_port_is_judged_by_its_own_address(string plain, string secure, bool isRefused)
     {
-        var client = new FaceWorld(new FaceOptions { ClientAddress = plain, SecureAddress = secure }).Accept();
+        var client = new FaceWorld(new FrontendOptions { ClientAddress = plain, SecureAddress = secure }).Accept();
         client.Connection.IsSecure = true;
         client.Send("srst"u8.ToArray());
         Assert.Equal(isRefused, Encoding.UTF8.GetString(client.TakeBytes()).Contains("not in the whitelist", StringComparison.Ordinal));
@@ -168,7 +168,7 @@ public sealed class FourLetterTests
     [Fact]
     public void Mntr_and_conf()
     {
-        var world = new FaceWorld(new FaceOptions { ClientAddress = "127.0.0.1:2999", DataDirectory = "/data" });
+        var world = new FaceWorld(new FrontendOptions { ClientAddress = "127.0.0.1:2999", DataDirectory = "/data" });
         world.Connect().Create("/e", flags: 1);
         string mntr = Ask(world, "mntr");
         Assert.DoesNotContain("zk_peer_state", mntr, StringComparison.Ordinal);

@@ -237,7 +237,7 @@ public sealed class HandshakeTests
     [Fact]
     public void Row144_one_connection_too_many_of_an_address_is_closed_before_any_byte()
     {
-        var world = new FaceWorld(new FaceOptions { MaxClientCnxns = 2 });
+        var world = new FaceWorld(new FrontendOptions { MaxClientCnxns = 2 });
         var a = world.Accept("10.0.0.1:1");
         world.Accept("10.0.0.1:2");
         Assert.True(world.Accept("10.0.0.1:3").Over);
@@ -249,7 +249,7 @@ public sealed class HandshakeTests
     [Fact]
     public void No_password_stands_in_any_note()
     {
-        var world = new FaceWorld(new FaceOptions { MaxClientCnxns = 1 });
+        var world = new FaceWorld(new FrontendOptions { MaxClientCnxns = 1 });
         var client = world.Connect();
         world.Accept();
         Assert.DoesNotContain(world.Lines, l => l.Contains(Convert.ToHexString(client.Password), StringComparison.OrdinalIgnoreCase));

@@ -12,7 +12,7 @@ public sealed class MemoryTests
     private const int PathBytes = 2_000;
 
     private static FaceWorld World(bool atOnce = true) =>
-        new(new FaceOptions { Memory = new MemoryLimits(MemoryLimits.Max, MemoryLimits.MinClients) }, atOnce: atOnce);
+        new(new FrontendOptions { Memory = new MemoryLimits(MemoryLimits.Max, MemoryLimits.MinClients) }, atOnce: atOnce);
 
     private static string PathOf(int number) => $"/{number}".PadRight(PathBytes, 'p');
 

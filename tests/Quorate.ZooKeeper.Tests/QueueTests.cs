@@ -144,7 +144,7 @@ public sealed class QueueTests
     [Fact]
     public void Sixty_four_requests_are_parked_and_then_the_socket_is_not_read()
     {
-        var world = new FaceWorld(new FaceOptions { TurnRequests = 1000 });
+        var world = new FaceWorld(new FrontendOptions { TurnRequests = 1000 });
         var client = world.Connect();
         world.Sessions.AtOnce = false;
         client.PostCreate("/a");

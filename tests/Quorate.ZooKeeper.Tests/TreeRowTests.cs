@@ -387,7 +387,7 @@ public sealed class TreeRowTests
     [Fact]
     public void Row108_and_110_digest_and_super()
     {
-        var world = new FaceWorld(new FaceOptions { SuperDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=" });
+        var world = new FaceWorld(new FrontendOptions { SuperDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=" });
         var client = world.Connect("10.1.2.3:999");
         client.Create("/shut", "x", acls: [new(0, "world", "anyone")]);
         client.Send(RawClient.RequestFrame(-4, OpCode.Auth, RawClient.Body(QueueTests.Auth("digest", "super:test"))));

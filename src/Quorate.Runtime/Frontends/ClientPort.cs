@@ -10,7 +10,7 @@ namespace Quorate.Runtime.Frontends;
 /// arrives.</param>
 /// <param name="sessions">Supplies the handler for direct clients, if any.</param>
 /// <param name="others">The other frontends, by prefix.</param>
-internal sealed class ClientPort(IFace first, ISessions sessions, params (byte[] Word, IFace Face)[] others) : IFace
+internal sealed class ClientPort(IFrontend first, ISessions sessions, params (byte[] Word, IFrontend Face)[] others) : IFrontend
 {
     internal const int PrefixBytes = 4;
 
@@ -31,13 +31,13 @@ internal sealed class ClientPort(IFace first, ISessions sessions, params (byte[]
     public void HangUpAll(string reason)
     {
         first.HangUpAll(reason);
-        foreach (var (_, face) in others) face.HangUpAll(reason);
+        foreach (var (_, frontend) in others) frontend.HangUpAll(reason);
     }
 
     public void Poll(Instant now)
     {
         first.Poll(now);
-        foreach (var (_, face) in others) face.Poll(now);
+        foreach (var (_, frontend) in others) frontend.Poll(now);
     }
 
     public long NextWake
@@ -45,7 +45,7 @@ internal sealed class ClientPort(IFace first, ISessions sessions, params (byte[]
         get
         {
             long wake = first.NextWake;
-            foreach (var (_, face) in others) wake = Math.Min(wake, face.NextWake);
+            foreach (var (_, frontend) in others) wake = Math.Min(wake, frontend.NextWake);
             return wake;
         }
     }
@@ -53,7 +53,7 @@ internal sealed class ClientPort(IFace first, ISessions sessions, params (byte[]
     public void WindowOpened()
     {
         first.WindowOpened();
-        foreach (var (_, face) in others) face.WindowOpened();
+        foreach (var (_, frontend) in others) frontend.WindowOpened();
     }
 
     /// <summary>
@@ -64,10 +64,10 @@ internal sealed class ClientPort(IFace first, ISessions sessions, params (byte[]
         mayBe = false;
         int length = begin.Length;
         if (length > PrefixBytes) begin = begin[..PrefixBytes];
-        foreach (var (word, face) in others)
+        foreach (var (word, frontend) in others)
         {
             if (!word.AsSpan().StartsWith(begin)) continue;
-            if (length >= PrefixBytes + face.HeadBytes) return face.Accept;
+            if (length >= PrefixBytes + frontend.HeadBytes) return frontend.Accept;
             mayBe = true;
         }
         if (sessions.Direct is not { } direct || !ClientLink.Magic.StartsWith(begin)) return null;

@@ -6,7 +6,7 @@ namespace Quorate.Runtime.Frontends;
 /// Accepts the clients of groups. Their protocol prefix (<see cref="TypedFrames.PartitionMagic"/>) is followed by a partition number, and
 /// the frontend of that partition takes over the connection.
 /// </summary>
-internal sealed class PartitionPort(Member member) : IFace
+internal sealed class PartitionPort(Member member) : IFrontend
 {
     public IConnectionOwner? Accept(Connection connection) => new Newcomer(member);
 
@@ -55,7 +55,7 @@ internal sealed class PartitionPort(Member member) : IFace
                     : $"partition {number} is closed at this member; see the member's log for the reason");
                 return bytes.Length;
             }
-            if (partition.Guarded(connection, static (p, c) => p.Face.Accept(c), null) is not { } owner)
+            if (partition.Guarded(connection, static (p, c) => p.Frontend.Accept(c), null) is not { } owner)
             {
                 connection.Close();
                 return bytes.Length;

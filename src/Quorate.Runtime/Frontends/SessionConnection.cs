@@ -231,7 +231,7 @@ internal interface ISessions
 /// <summary>
 /// The server side of a client protocol for one partition. It is created with the partition's state machine and sessions.
 /// </summary>
-internal interface IFace : IApplySink
+internal interface IFrontend : IApplySink
 {
     /// <summary>Names the owner of a new client connection, or null to close it.</summary>
     IConnectionOwner? Accept(Connection connection);

@@ -7,7 +7,7 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>The I/O interfaces and the frontend factory with which partitions are created.</summary>
-internal sealed record PartitionDoors(INetwork Network, ISeed Seed, IEventLog Notes, IFaceFactory Faces);
+internal sealed record PartitionDoors(INetwork Network, ISeed Seed, IEventLog Notes, IFrontendFactory Frontends);
 
 /// <summary>
 /// Hosts the group partitions of a member (partitions.md §4), and does the work that they share in a turn. A partition starts from a stored
@@ -35,7 +35,7 @@ internal sealed partial class GroupHost
         _levels = new GroupLevels(member, linked, doors);
         _links = new LinkTurns(member.PartitionLimits.FetchedMessages);
         _client = new OwnClient(member.Sessions, member.Rules);
-        Gossip = doors.Faces.GossipOf(member, catalogue);
+        Gossip = doors.Frontends.GossipOf(member, catalogue);
         Losses = new LossWatch(member, catalogue, _client, _levels);
         Primaries = new PrimaryWatch(member, catalogue, _client);
         _transactions = new TransactionWatch(member, catalogue, _client);
@@ -156,7 +156,7 @@ internal sealed partial class GroupHost
             // Without a disk wait, a batch becomes durable at once and may let a partition continue.
         }
         foreach (var partition in _all)
-            if (partition.FaceIsDue(now)) partition.Guarded(now, static (p, now) => p.Face.Poll(now));
+            if (partition.FrontendIsDue(now)) partition.Guarded(now, static (p, now) => p.Frontend.Poll(now));
         Gossip?.Poll(now);
         Losses.Poll(now, _all);
         _planner.Poll(now, _all);
@@ -304,7 +304,7 @@ internal sealed partial class GroupHost
             CloseUnread(assignment, $"it needs the protocol {assignment.Protocol}, which this release does not know: install a newer one", null);
             return;
         }
-        var bulkhead = new Bulkhead(assignment.Partition, store, _member.Mesh, _doors.Faces);
+        var bulkhead = new Bulkhead(assignment.Partition, store, _member.Mesh, _doors.Frontends);
         try
         {
             Begin(now, assignment, store, protocol, notes, bulkhead);
@@ -323,7 +323,7 @@ internal sealed partial class GroupHost
     {
         var (options, mesh, linked) = (_member.Options, _member.Mesh, _levels.LinkedOf(store).ForPartition());
         var frames = new PeerFrames(mesh, assignment.Partition, assignment.Incarnation);
-        var machine = _doors.Faces.CreatePartitionMachine();
+        var machine = _doors.Frontends.CreatePartitionMachine();
         var settings = options.Sessions with
         {
             CheckInvariants = options.Sessions.CheckInvariants || options.CheckInvariants, BeatMicros = BeatMicros,
@@ -335,8 +335,8 @@ internal sealed partial class GroupHost
         };
         sessions.Table.BeginAbove(assignment.Epoch);
         (machine as IIdIssuingMachine)?.SetFirstEpoch(assignment.Epoch);
-        var face = _doors.Faces.CreatePartitionFace(machine, sessions, _member, assignment.Partition);
-        sessions.UseFace(face);
+        var frontend = _doors.Frontends.CreatePartitionFrontend(machine, sessions, _member, assignment.Partition);
+        sessions.SetFrontend(frontend);
         bool isHeld = !_copies.MayBegin; // an older copy would vote twice
         Mutants.Swap(Mutant.PartitionsBeginUnasked, ref isHeld, false);
         var host = new ReplicaHost(protocol.MakeCore(), protocol.MakeCodec(), _doors.Network, frames, store, sessions, notes)
@@ -351,7 +351,7 @@ internal sealed partial class GroupHost
             IsRoots = false, IsDecidedElsewhere = assignment.Protocol == GroupRow.PrimaryBackup,
         };
         foreach (var link in linked.Standing) membership.OnLinkUp(link.Peer, link.Directory);
-        var partition = new Partition(assignment.Partition, sessions, face, membership, linked)
+        var partition = new Partition(assignment.Partition, sessions, frontend, membership, linked)
         {
             GridMicros = BeatMicros, Bulkhead = bulkhead,
             MayIdle = assignment.Protocol != GroupRow.PrimaryBackup, // its backups are taken out after a shorter silence

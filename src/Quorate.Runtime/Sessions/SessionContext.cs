@@ -24,7 +24,7 @@ internal sealed class SessionContext(ReplicaId self, StreamPosition origin, Sess
     public PeerFrames Mesh => mesh;
     public IEventLog Log => eventLog;
     public SessionTable Table { get; } = new();
-    public IFace Frontend { get; set; } = NoFrontend.Instance;
+    public IFrontend Frontend { get; set; } = NoFrontend.Instance;
     public TurnTime Time { get; set; } = new();
     public ClusterConfiguration Configuration { get; set; } = ClusterConfiguration.None;
     public long AppliedIndex { get; set; }
@@ -75,7 +75,7 @@ internal sealed class SessionContext(ReplicaId self, StreamPosition origin, Sess
     }
 
     /// <summary>Stands in for the frontend before bootstrap and in tests.</summary>
-    private sealed class NoFrontend : IFace
+    private sealed class NoFrontend : IFrontend
     {
         public static readonly NoFrontend Instance = new();
         public long NextWake => Instant.Never;

@@ -97,7 +97,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     /// <summary>Gets or sets the memory budget of the member, which sets this when it first measures the partition.</summary>
     public MemoryWatch? Memory { get; set; }
 
-    public void UseFace(IFace face) => _context.Frontend = face;
+    public void SetFrontend(IFrontend frontend) => _context.Frontend = frontend;
 
     public void Begin(ClusterConfiguration formed) => _context.Configuration = formed;
 

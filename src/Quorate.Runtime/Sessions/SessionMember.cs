@@ -15,7 +15,7 @@ namespace Quorate.Runtime.Sessions;
 /// The kind of member whose root partition holds client sessions. It opens the client ports, connects to the configured peers, and runs the
 /// disk space checks and the partitions of other groups.
 /// </summary>
-internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
+internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
 {
     private Member? _member;
     private Partition? _partition;
@@ -73,7 +73,7 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
             foreach (var m in group.Formed.Members.Concat(group.Later.SelectMany(static e => e.Configuration.Members)))
                 Options.Signatures?.Know(new Signer(m.Id, m.Directory), m.Key);
         }
-        var (identity, machine) = (member.Store.Identity, faces.CreateMachine());
+        var (identity, machine) = (member.Store.Identity, frontends.CreateMachine());
         var settings = Options.Sessions with
         {
             MaxEntryBytes = Options.Sessions.MaxEntryBytes - Options.Protocol.ProofBytes,
@@ -81,10 +81,10 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
         };
         var sessions = new SessionHost(Options.Self, identity.Directory, identity.Run, settings, machine, new PeerFrames(member.Mesh),
             member.Seed, member.Notes);
-        var face = faces.CreateFace(machine, sessions, member);
-        sessions.UseFace(face);
+        var frontend = frontends.CreateFrontend(machine, sessions, member);
+        sessions.SetFrontend(frontend);
         var membership = new Membership.Membership(sessions, member.Notes, RoomOf(Options), member.Store, ownAddress);
-        _partition = new Partition(0, sessions, face, membership, member.Linked) { GridMicros = Options.Agreement.RootsGridMicros };
+        _partition = new Partition(0, sessions, frontend, membership, member.Linked) { GridMicros = Options.Agreement.RootsGridMicros };
         _farewell = new Farewell(sessions, member.Mesh, member.Notes);
         _loads = new PeerLoads(member.Mesh, sessions, now);
         if (Options.Release.Length == 0) return;
@@ -113,23 +113,23 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
     public PeerFact Listen(ulong life)
     {
         if (RoomOf(Options).Validate(Configuration.Members.Length) is { } tooMany) throw new StorageRefusal(tooMany);
-        if (Options.ClientAddress is { } clients) ClientAddress = _member!.Network.Listen(clients, Partition.Face.Accept);
+        if (Options.ClientAddress is { } clients) ClientAddress = _member!.Network.Listen(clients, Partition.Frontend.Accept);
         if (Options.SecureClients is { } secure) SecureClientAddress = secure.Doors.Listen(secure.Address, AcceptSecure);
-        return new PeerFact(life, ClientAddress, faces.Features) { Secure = SecureClientAddress };
+        return new PeerFact(life, ClientAddress, frontends.Features) { Secure = SecureClientAddress };
     }
 
     private IConnectionOwner? AcceptSecure(Connection connection)
     {
         connection.IsSecure = true;
-        return Partition.Face.Accept(connection);
+        return Partition.Frontend.Accept(connection);
     }
 
     public void Start(Instant now)
     {
         var member = _member!;
         _room = new RoomWatch(Sessions, member.Facts, member.Notes);
-        if (Options.Group is not null || faces.CatalogueOf(Sessions.Machine) is not { } catalogue) return;
-        var doors = new PartitionDoors(member.Network, member.Seed, member.Notes, faces);
+        if (Options.Group is not null || frontends.CatalogueOf(Sessions.Machine) is not { } catalogue) return;
+        var doors = new PartitionDoors(member.Network, member.Seed, member.Notes, frontends);
         _groups = new GroupHost(member, catalogue, member.Copies, member.Linked, doors);
         Fences = new FenceLookups(member, Partition, _groups);
         _groups.Start(now);
@@ -160,13 +160,13 @@ internal sealed class SessionMember(IFaceFactory faces) : IMemberKind
         _messages?.Poll(now);
     }
 
-    public void PollClients(Instant now) => Partition.Face.Poll(now);
+    public void PollClients(Instant now) => Partition.Frontend.Poll(now);
 
     public long NextWake
     {
         get
         {
-            long wake = Partition.Face.NextWake;
+            long wake = Partition.Frontend.NextWake;
             if (_groups is not null) wake = Math.Min(wake, Math.Min(_groups.NextWake, Fences!.NextWake));
             if (_peers is not null) wake = Math.Min(wake, Math.Min(_peers.NextWake, _messages!.NextWake));
             if (Host is null) return wake;

@@ -23,7 +23,7 @@ namespace Quorate.Simulation.Served;
 /// <summary>
 /// A machine that runs a real member. As in the real event loop, a turn delivers input, polls the member and sends output.
 /// </summary>
-internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
+internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
 {
     public const int MaxEntryBytes = 24 * 1024;
 
@@ -97,39 +97,39 @@ internal sealed class SimMember : SimMachine, IFaceFactory, IApplyObserver
     /// <summary>Gets or sets a value indicating whether it announces the rules of 0.2.0 at its next start.</summary>
     public bool AnnouncesRules { get; set; } = true;
 
-    ulong IFaceFactory.Features => MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels
+    ulong IFrontendFactory.Features => MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels
         | (AnnouncesRules ? MemberFeatures.AllRules : 0) | (_world.WatchesPeers ? MemberFeatures.Messages : 0);
 
-    ICatalogue? IFaceFactory.CatalogueOf(IStateMachine machine) => new CatalogueView(((TreeAndSpace)machine).Space);
+    ICatalogue? IFrontendFactory.CatalogueOf(IStateMachine machine) => new CatalogueView(((TreeAndSpace)machine).Space);
 
-    void IFaceFactory.OnBroken(int partition, Exception broken) => _broken.Add((partition, broken));
+    void IFrontendFactory.OnBroken(int partition, Exception broken) => _broken.Add((partition, broken));
 
-    IStateMachine IFaceFactory.CreatePartitionMachine() => new TreeAndSpace(limits: SpaceLimits);
+    IStateMachine IFrontendFactory.CreatePartitionMachine() => new TreeAndSpace(limits: SpaceLimits);
 
-    IGossipGroups? IFaceFactory.GossipOf(Member member, ICatalogue catalogue) =>
+    IGossipGroups? IFrontendFactory.GossipOf(Member member, ICatalogue catalogue) =>
         Gossip?.Invoke(new MemberGossipHost(member, catalogue)) ?? new GossipGroups(member, catalogue);
 
-    IFace IFaceFactory.CreatePartitionFace(IStateMachine machine, ISessions sessions, Member member, int partition)
+    IFrontend IFrontendFactory.CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition)
     {
         var space = ((TreeAndSpace)machine).Space;
-        var face = new TypedFace(space, sessions, _shares!,
+        var frontend = new TypedFrontend(space, sessions, _shares!,
             new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration));
-        space.Watcher = new RowWitness(face, _world, partition);
-        return face;
+        space.Watcher = new RowWitness(frontend, _world, partition);
+        return frontend;
     }
 
-    public IFace CreateFace(IStateMachine machine, ISessions sessions, Member member)
+    public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member)
     {
         var both = (TreeAndSpace)machine;
-        var face = new ZooKeeperFace(both.Tree, sessions,
-            new FaceOptions { TickTimeMillis = 500, MinSessionTimeoutMillis = 1_400, MaxSessionTimeoutMillis = _world.LongestTimeoutMillis(this),
+        var frontend = new ZooKeeperFrontend(both.Tree, sessions,
+            new FrontendOptions { TickTimeMillis = 500, MinSessionTimeoutMillis = 1_400, MaxSessionTimeoutMillis = _world.LongestTimeoutMillis(this),
             MaxRequestBytes = 16 * 1024, HandshakeMillis = 3_000, ClientAddress = ClientAddress, Memory = Memory }, this);
-        var typed = new TypedFace(both.Space, sessions, face.Shares, new ClusterView(member, this));
+        var typed = new TypedFrontend(both.Space, sessions, frontend.Shares, new ClusterView(member, this));
         both.Space.Watcher = new RowWitness(typed, _world, 0);
-        _shares = face.Shares;
-        return new ClientPort(face, sessions, (TypedFrames.Magic.ToArray(), typed),
+        _shares = frontend.Shares;
+        return new ClientPort(frontend, sessions, (TypedFrames.Magic.ToArray(), typed),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
-            (GossipWire.Magic.ToArray(), new GossipPort(member, typed.Gate, face.Shares)));
+            (GossipWire.Magic.ToArray(), new GossipFrontend(member, typed.Gate, frontend.Shares)));
     }
 
     /// <summary>At each index: the same entry and the same state as everywhere.</summary>

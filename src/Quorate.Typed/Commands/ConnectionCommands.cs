@@ -23,7 +23,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
     /// <summary>Reads the last number of a newly attached session, and charges the responses that it has left unconfirmed.</summary>
     public void LoadSession()
     {
-        var rows = client.Face.Space;
+        var rows = client.Frontend.Space;
         LastNumber = rows.LastNumberOf(client.SessionId);
 #if MUTANTS
         if (Mutants.On(Mutant.TypedNumberUnknown)) LastNumber = 0;
@@ -36,16 +36,16 @@ internal sealed class ConnectionCommands(TypedConnection client)
     public void WriteUnconfirmed(long confirmed)
     {
         var into = client.Access.WritesUnreadNames ? new ByteWriter() : client.Out;
-        client.Face.Space.WriteUnconfirmed(client.SessionId, confirmed, into);
+        client.Frontend.Space.WriteUnconfirmed(client.SessionId, confirmed, into);
         if (into != client.Out) ConditionAnswer.CopyOthers(into.Written, client.Out);
     }
 
     /// <returns><see langword="false"/> if the frame violates the protocol.</returns>
     public bool Handle(ref ByteReader r)
     {
-        var request = client.Face.Request;
+        var request = client.Frontend.Request;
         request.Clear();
-        request.Int32(SpaceRequest.MarkerOf(client.Face.Cluster.Rules.Level));
+        request.Int32(SpaceRequest.MarkerOf(client.Frontend.Cluster.Rules.Level));
         long number = r.Int64(), confirmed = r.Int64();
         if (r.Failed || client.IsEndingSession || number <= LastNumber || confirmed >= number) return false;
         LastNumber = number;
@@ -62,7 +62,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
         var asked = ClientRequest.Of(command);
         int cost = UnconfirmedResponses.CostOf(asked);
         var denial = client.Access.Authorize(asked);
-        bool releases = denial is not null && OwnEntries.IsRemoval(asked, client.Face.Space, client.SessionId);
+        bool releases = denial is not null && OwnEntries.IsRemoval(asked, client.Frontend.Space, client.SessionId);
         if (((releases ? null : denial) ?? CheckLimits(command, asked, request.Length, cost)) is { } refusal)
         {
             client.Access.AuditRefused(asked, refusal);
@@ -89,7 +89,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
             return new(AnswerCode.Busy, $"{MaxUnconfirmed} responses are waiting to be confirmed");
         if (RoomRules.Check(asked, client.Sessions) is { } full) return full;
         bool hasReserve = client.Sessions.HasReserve;
-        if (!hasReserve && AbortRecords.Check(asked, client.Face.Space, client.Sessions) is { } noRecord) return noRecord;
+        if (!hasReserve && AbortRecords.Check(asked, client.Frontend.Space, client.Sessions) is { } noRecord) return noRecord;
         if (_responses.Check(responseCost, hasReserve) is { } unconfirmed) return unconfirmed;
         return client.Sessions.HasWindowFor(bytes) ? null
             : new(AnswerCode.Busy, "this member has too many commands in progress");
@@ -100,7 +100,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
     {
         if (command.Kind != PrimitiveKind.Groups) return null;
         if (command.Operation == (byte)GroupOperation.Delete) return CheckForcedDelete(new ByteReader(command.Arguments));
-        var cluster = client.Face.Cluster;
+        var cluster = client.Frontend.Cluster;
         string? outdated = command.Operation != (byte)GroupOperation.Create ? null
             : cluster.GroupsUnsupportedReason ?? (GroupRow.NamesLabels(command.Arguments) ? cluster.LabelsUnsupportedReason : null);
         return outdated ?? cluster.ValidateGroupCommand((GroupOperation)command.Operation, new ByteReader(command.Arguments));
@@ -109,7 +109,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
     private string? CheckForcedDelete(ByteReader arguments)
     {
         string group = arguments.Text();
-        return !arguments.AtEnd && arguments.Bool() ? client.Face.Cluster.ValidateForcedDelete(group) : null;
+        return !arguments.AtEnd && arguments.Bool() ? client.Frontend.Cluster.ValidateForcedDelete(group) : null;
     }
 
     /// <summary>Answers an applied command, or makes it wait for a lock or a fence.</summary>
@@ -159,7 +159,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
     private bool AdmitResponse(long number, int bytes)
     {
         if (bytes <= LargeAnswers.KeptBytes) return true;
-        if (client.Face.Space.TryFindAnswer(client.SessionId, number, out long kept, out _) && kept == number)
+        if (client.Frontend.Space.TryFindAnswer(client.SessionId, number, out long kept, out _) && kept == number)
         {
             _responses.Correct(number, UnconfirmedResponses.RowBytes + bytes);
             return true;

@@ -22,7 +22,7 @@ internal sealed class ConnectionFollows(FramedConnection client)
 
     private readonly SortedDictionary<long, RowFollow> _follows = [];
     private readonly Queue<RowFollow> _late = new();
-    private readonly FollowFeed _feed = client.Face.Feed;
+    private readonly FollowFeed _feed = client.Frontend.Feed;
 
     public bool IsLate => _late.Count > 0;
 
@@ -48,7 +48,7 @@ internal sealed class ConnectionFollows(FramedConnection client)
             _feed.KeepChanges(applied);
             var follow = _feed.Follows.Add(this, id, kind, name, from.ToArray(), to.ToArray());
             _follows.Add(id, follow);
-            client.Face.Tally.Watches++;
+            client.Frontend.Tally.Watches++;
             bool continues = version >= _feed.Recent.Since && version <= applied;
             WriteFollowing(id, continues ? version : applied, continues);
             if (!continues) return true;
@@ -64,12 +64,12 @@ internal sealed class ConnectionFollows(FramedConnection client)
         if (!_follows.Remove(id, out var follow)) return;
         client.Charges.Charge(-CostOf(follow.Range.Scope.Length - 1, follow.Range.From.Length, follow.Range.To.Length));
         _feed.Follows.Remove(follow);
-        client.Face.Tally.Watches--;
+        client.Frontend.Tally.Watches--;
     }
 
     public void Close()
     {
-        client.Face.Tally.Watches -= _follows.Count;
+        client.Frontend.Tally.Watches -= _follows.Count;
         foreach (var follow in _follows.Values) _feed.Follows.Remove(follow);
     }
 
@@ -98,7 +98,7 @@ internal sealed class ConnectionFollows(FramedConnection client)
         BinaryPrimitives.WriteInt64LittleEndian(to[RecentChanges.IdAt..], follow.Id);
         to[RecentChanges.LastAt] = isLast ? (byte)1 : (byte)0;
         client.CountBytes(frame.Length);
-        client.Face.Tally.Sent++;
+        client.Frontend.Tally.Sent++;
     }
 
     private void WriteFollowing(long id, long version, bool continues)

@@ -9,13 +9,13 @@ namespace Quorate.Typed;
 /// </summary>
 internal abstract class FramedConnection : PacedConnection
 {
-    private protected FramedConnection(TypedFace face, Connection connection, ISessions sessions) : base(face.Shares, connection, sessions)
+    private protected FramedConnection(TypedFrontend frontend, Connection connection, ISessions sessions) : base(frontend.Shares, connection, sessions)
     {
-        (Face, Charges) = (face, new ConnectionMemory(this));
+        (Frontend, Charges) = (frontend, new ConnectionMemory(this));
         Address = ClientAddress.Whole(ClientAddress.HostOf(connection.RemoteAddress));
     }
 
-    internal TypedFace Face { get; }
+    internal TypedFrontend Frontend { get; }
     internal ConnectionMemory Charges { get; }
     internal ISessions Sessions => _sessions;
     internal ClientShares Shares => _shares;
@@ -63,7 +63,7 @@ internal abstract class FramedConnection : PacedConnection
     {
         TypedFrames.End(Out, start);
         Spend(Out.Length - start);
-        Face.Tally.Sent++;
+        Frontend.Tally.Sent++;
     }
 
     internal void RefuseFrame(ClientFrame frame, long id, AnswerCode code, string reason)

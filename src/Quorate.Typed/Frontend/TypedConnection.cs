@@ -10,8 +10,8 @@ namespace Quorate.Typed;
 /// A typed client's connection. It runs the login, the handshake and the pings of the session (primitives.md §5), and passes every other
 /// frame to the handler for its kind. Requests are answered in any order, and none waits for another (primitives.md §7).
 /// </summary>
-internal sealed class TypedConnection(TypedFace face, Connection connection, ISessions sessions)
-    : FramedConnection(face, connection, sessions), IGatedClient
+internal sealed class TypedConnection(TypedFrontend frontend, Connection connection, ISessions sessions)
+    : FramedConnection(frontend, connection, sessions), IGatedClient
 {
     /// <summary>The size limit of the first frame. It covers the fields of a Hello and the client's name.</summary>
     private const int MaxHelloBytes = 1024;
@@ -35,7 +35,7 @@ internal sealed class TypedConnection(TypedFace face, Connection connection, ISe
 
     internal ClientAccess Access { get; private set; } = null!;
     internal LockWaits LockWaits => _lockWaits ??= new(this, _commands, _reads);
-    internal FenceWaits FenceWaits => _fenceWaits ??= new(this, Access, _sessions, Face.Cluster);
+    internal FenceWaits FenceWaits => _fenceWaits ??= new(this, Access, _sessions, Frontend.Cluster);
     internal ConnectionPresence Presence => _presence ??= new(this, _connection.RemoteAddress);
     internal ConnectionMessages Messages => _messages ??= new(this, Presence);
 
@@ -43,7 +43,7 @@ internal sealed class TypedConnection(TypedFace face, Connection connection, ISe
     /// <returns><see langword="false"/> if the gate does not admit the connection.</returns>
     internal bool Enter()
     {
-        if (Face.Gate.Admit(this, _connection, _shares) is not { } access) return false;
+        if (Frontend.Gate.Admit(this, _connection, _shares) is not { } access) return false;
         (Access, _commands, _reads) = (access, new(this), new(this));
         return true;
     }
@@ -117,7 +117,7 @@ internal sealed class TypedConnection(TypedFace face, Connection connection, ISe
         if (waits || _stage >= Stage.Ending) return false;
         consumed = 4 + frame.Length;
         _turnRequests++;
-        Face.Tally.Received++;
+        Frontend.Tally.Received++;
         return true;
     }
 
@@ -183,13 +183,13 @@ internal sealed class TypedConnection(TypedFace face, Connection connection, ISe
         if (!_sessions.Serving) RefuseHello(Verdict.NotServing, 1, _sessions.NotServingReason);
         else if (session == 0 && !_sessions.TakesClients) RefuseHello(Verdict.NotServing, 2, ClosingReasons.DiskFull);
         else if (Access.Authenticate() is { } unknownUser) RefuseHello(Verdict.NotAllowed, 2, ClosingReasons.NoUser, unknownUser);
-        else if (session != 0 && !Access.MayResume(Face.Space, session)) RefuseResumption();
+        else if (session != 0 && !Access.MayResume(Frontend.Space, session)) RefuseResumption();
         else if (UpgradePendingReason is { } reason) RefuseHello(Verdict.NotYet, 2, ClosingReasons.TypedUnavailable, ": " + reason);
         else if (session == 0 && _sessions.RefuseSession(this, _shares.Limits.Negotiate(timeout), IsOperator) is { } full)
             RefuseHello(Verdict.NotServing, 2, full);
         if (_stage == Stage.Gone) return true;
         _stage = Stage.Handshaking;
-        Access.AuditIn(Face.Cluster.Fences?.GroupOf(_sessions));
+        Access.AuditIn(Frontend.Cluster.Fences?.GroupOf(_sessions));
         _timeout = _shares.Limits.Negotiate(timeout);
         if (session == 0) _sessions.Open(this, _timeout);
         else _sessions.Attach(this, session, password, ResumedTimeout); // a session keeps its first timeout
@@ -210,7 +210,7 @@ internal sealed class TypedConnection(TypedFace face, Connection connection, ISe
         int start = TypedFrames.Begin(Out, (byte)MemberFrame.Welcome);
         Out.Byte((byte)verdict);
         Out.Text(reason + detail);
-        ClusterIds.Write(Out, Face.Cluster.Id);
+        ClusterIds.Write(Out, Frontend.Cluster.Id);
         EndFrame(start);
         Refuse(level, reason, detail);
     }
@@ -225,7 +225,7 @@ internal sealed class TypedConnection(TypedFace face, Connection connection, ISe
 #if MUTANTS
             if (Mutants.On(Mutant.TypedBeforeAllKnow)) return null;
 #endif
-            return Face.Space.WasUsed ? null : Face.Cluster.TypedUnsupportedReason;
+            return Frontend.Space.WasUsed ? null : Frontend.Cluster.TypedUnsupportedReason;
         }
     }
 
@@ -244,7 +244,7 @@ internal sealed class TypedConnection(TypedFace face, Connection connection, ISe
             else RefuseHello(Verdict.UnknownSession, 1, ClosingReasons.UnknownSession);
             return;
         }
-        if (!Access.MayResume(Face.Space, result.Session)) // this member's state may have been outdated at the Hello
+        if (!Access.MayResume(Frontend.Space, result.Session)) // this member's state may have been outdated at the Hello
         {
             RefuseResumption();
             return;
@@ -262,8 +262,8 @@ internal sealed class TypedConnection(TypedFace face, Connection connection, ISe
         Out.Int64(result.Zxid);
         Out.Int64(_commands.LastNumber);
         _commands.WriteUnconfirmed(_confirmedInHello);
-        Out.Text(Face.Cluster.ClientAddresses(IsSecure));
-        ClusterIds.Write(Out, Face.Cluster.Id);
+        Out.Text(Frontend.Cluster.ClientAddresses(IsSecure));
+        ClusterIds.Write(Out, Frontend.Cluster.Id);
         EndFrame(start);
         Flush();
         if (_hold != Hold.None) Release(Hold.Handshake);
@@ -335,7 +335,7 @@ internal sealed class TypedConnection(TypedFace face, Connection connection, ISe
         _messages?.Close();
         _lockWaits?.Clear();
         Charges.ReleaseAll();
-        Face.Forget(this);
+        Frontend.Forget(this);
         _reads.Close();
     }
 }

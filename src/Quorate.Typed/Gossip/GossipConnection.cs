@@ -10,7 +10,7 @@ namespace Quorate.Typed.Gossip;
 /// <summary>
 /// A client's connection to a gossip group. Every request except a watch is answered immediately from this member's replica.
 /// </summary>
-internal sealed class GossipConnection(Member member, ClientShares shares, GossipPort port, Connection own) : IConnectionOwner, IGatedClient
+internal sealed class GossipConnection(Member member, ClientShares shares, GossipFrontend port, Connection own) : IConnectionOwner, IGatedClient
 {
     private const int MaxUnsent = 1 << 20, MaxFramesPerTurn = 256;
 

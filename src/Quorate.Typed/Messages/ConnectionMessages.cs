@@ -49,7 +49,7 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
         var name = r.Sized();
         var operation = (MessageOperation)r.Byte();
         if (r.Failed || name.Length is 0 or > SpaceRequest.MaxNameBytes) return false;
-        if (client.Face.Cluster.Messages is not { } messenger)
+        if (client.Frontend.Cluster.Messages is not { } messenger)
         {
             client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, NotRelayed);
             return true;
@@ -106,11 +106,11 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
     {
         if (!IsLate) return;
         IsLate = false;
-        client.Face.Cluster.Messages!.Resume(_state!);
+        client.Frontend.Cluster.Messages!.Resume(_state!);
     }
 
     public void Close()
     {
-        if (_state is not null) client.Face.Cluster.Messages!.Forget(_state);
+        if (_state is not null) client.Frontend.Cluster.Messages!.Forget(_state);
     }
 }

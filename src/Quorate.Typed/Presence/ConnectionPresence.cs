@@ -31,7 +31,7 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
         r.Sized(); // the name
         var operation = (PeerOperation)r.Byte();
         if (operation == PeerOperation.Addresses) return r.AtEnd && WatchAddresses(id);
-        if (client.Face.Cluster.Peers is null) client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, NotTracked);
+        if (client.Frontend.Cluster.Peers is null) client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, NotTracked);
         else if (operation == PeerOperation.Say) return Announce(id, ref r);
         else if (operation == PeerOperation.Watch) return WatchPeers(id, ref r);
         else client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, "this member does not support the query: upgrade the member");
@@ -41,7 +41,7 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
     private bool WatchAddresses(long id)
     {
         if (_addressQuery is not null) client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, "an address query is already waiting");
-        else if (_addressesSent == client.Face.Cluster.AddressesVersion) _addressQuery = id;
+        else if (_addressesSent == client.Frontend.Cluster.AddressesVersion) _addressQuery = id;
         else WriteAddresses(id);
         return true;
     }
@@ -57,9 +57,9 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
 
     private void WriteAddresses(long id)
     {
-        (_addressQuery, _addressesSent) = (null, client.Face.Cluster.AddressesVersion);
+        (_addressQuery, _addressesSent) = (null, client.Frontend.Cluster.AddressesVersion);
         int start = client.BeginReply(id);
-        client.Out.Text(client.Face.Cluster.ClientAddresses(client.IsSecure));
+        client.Out.Text(client.Frontend.Cluster.ClientAddresses(client.IsSecure));
         client.EndFrame(start);
     }
 
@@ -70,7 +70,7 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
         byte load = r.Byte();
         if (r.Failed || !r.AtEnd || (PeerId != 0 && PeerId != peer)) return false;
         (PeerId, _connectedAs) = (peer, connection);
-        client.Face.Cluster.Peers!.Connect(peer, connection, new PeerProperties(PeerKind.Client, remoteAddress,
+        client.Frontend.Cluster.Peers!.Connect(peer, connection, new PeerProperties(PeerKind.Client, remoteAddress,
             PeerProperties.Fit(version), PeerProperties.Fit(labels), load, PeerProperties.Fit(name)));
         client.EndFrame(client.BeginReply(id));
         return true;
@@ -87,7 +87,7 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
             return true;
         }
         _queries.Add((id, table, version));
-        if (!SendPeers()) client.Face.PeerWatchers.Add(this);
+        if (!SendPeers()) client.Frontend.PeerWatchers.Add(this);
         return true;
     }
 
@@ -105,7 +105,7 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
     private bool TryWritePeers(long id, ulong table, long version)
     {
         int start = client.BeginReply(id);
-        bool hasChanged = client.Face.Cluster.Peers!.TryWrite(table, version, client.Out);
+        bool hasChanged = client.Frontend.Cluster.Peers!.TryWrite(table, version, client.Out);
         if (hasChanged) client.EndFrame(start);
         else client.Out.Length = start;
         return hasChanged;
@@ -113,7 +113,7 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
 
     public void Close()
     {
-        if (_queries.Count > 0) client.Face.PeerWatchers.Remove(this);
-        if (PeerId != 0) client.Face.Cluster.Peers?.Disconnect(PeerId, _connectedAs, leaves: client.IsEndingSession);
+        if (_queries.Count > 0) client.Frontend.PeerWatchers.Remove(this);
+        if (PeerId != 0) client.Frontend.Cluster.Peers?.Disconnect(PeerId, _connectedAs, leaves: client.IsEndingSession);
     }
 }

@@ -45,13 +45,13 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
     private void Add(ReadOnlySpan<byte> key, long command, ReadOnlySpan<byte> read, long since, long firstVersion)
     {
         long version = Math.Min(firstVersion, client.Sessions.LastZxid);
-        var entry = new Entry(key.ToArray(), client.Face.Space.LockOf(key), since, command, read.ToArray(), version);
+        var entry = new Entry(key.ToArray(), client.Frontend.Space.LockOf(key), since, command, read.ToArray(), version);
         if (client.Charges.LockBytes + entry.Bytes > MaxBytes || !client.Charges.ChargeWaiting(entry.Bytes))
         {
             Refuse(entry, AnswerCode.Busy, ClientMemory.InputFull);
             return;
         }
-        if (!_isRegistered) client.Face.LockWaits.Add(this);
+        if (!_isRegistered) client.Frontend.LockWaits.Add(this);
         _isRegistered = true;
         Keep(entry);
     }
@@ -73,7 +73,7 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
         {
             if (!client.IsOpen) return;
             if (now - entry.Since >= MaxWaitMicros) RefuseTimedOut(entry);
-            else if (client.Face.Space.LockOf(entry.Key) == entry.Lock && entry.Lock != 0 && !BlocksWindow(entry)) Keep(entry);
+            else if (client.Frontend.Space.LockOf(entry.Key) == entry.Lock && entry.Lock != 0 && !BlocksWindow(entry)) Keep(entry);
             else if (entry.Command != 0) client.RefuseFrame(ClientFrame.Command, entry.Command, AnswerCode.Locked, "");
             else if (client.AcceptsFrames) reads.Answer(entry.Read, entry.Since, entry.Version);
             else Refuse(entry, AnswerCode.Busy, "this client has not read its earlier responses");
@@ -93,7 +93,7 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
 
     public void Clear()
     {
-        if (_isRegistered) client.Face.LockWaits.Remove(this);
+        if (_isRegistered) client.Frontend.LockWaits.Remove(this);
         _isRegistered = false;
         _entries.Clear();
         _entries.TrimExcess();

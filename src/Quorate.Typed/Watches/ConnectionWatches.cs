@@ -34,9 +34,9 @@ internal sealed class ConnectionWatches(FramedConnection client)
                 string.Create(CultureInfo.InvariantCulture, $"a client may have at most {MaxWatches:N0} watches"));
         else if (client.Charges.TryCharge(ClientFrame.Watch, id, kind, CostOf(name, key)))
         {
-            var watch = client.Face.Watches.Add(this, id, kind, name, key);
+            var watch = client.Frontend.Watches.Add(this, id, kind, name, key);
             _watches.Add(id, watch);
-            client.Face.Tally.Watches++;
+            client.Frontend.Tally.Watches++;
             WriteCurrent(watch);
         }
         return true;
@@ -47,8 +47,8 @@ internal sealed class ConnectionWatches(FramedConnection client)
     {
         if (!_watches.Remove(id, out var watch)) return false;
         client.Charges.Charge(-CostOf(watch.Name, watch.Key));
-        client.Face.Watches.Remove(watch);
-        client.Face.Tally.Watches--;
+        client.Frontend.Watches.Remove(watch);
+        client.Frontend.Tally.Watches--;
         return true;
     }
 
@@ -86,13 +86,13 @@ internal sealed class ConnectionWatches(FramedConnection client)
 
     public void Close()
     {
-        client.Face.Tally.Watches -= _watches.Count;
-        client.Face.RemoveLater(_watches.Values);
+        client.Frontend.Tally.Watches -= _watches.Count;
+        client.Frontend.RemoveLater(_watches.Values);
     }
 
     private void WriteCurrent(RowWatch watch)
     {
-        bool exists = client.Face.Space.TryGetRow(watch.Kind, watch.Name, watch.Key, out var row);
+        bool exists = client.Frontend.Space.TryGetRow(watch.Kind, watch.Name, watch.Key, out var row);
         Write(watch.Id, client.Sessions.LastZxid, exists, row.Version, row.Value);
     }
 

@@ -9,7 +9,7 @@ namespace Quorate.ZooKeeper;
 /// Implements <c>dump</c>: all sessions, their ephemeral nodes, and this member's connections. Every member lists sessions in the format of
 /// a ZooKeeper follower.
 /// </summary>
-internal sealed class DumpText(ZooKeeperFace face, ISessions sessions) : LongText
+internal sealed class DumpText(ZooKeeperFrontend frontend, ISessions sessions) : LongText
 {
     /// <summary>The sections of the output.</summary>
     private enum Part
@@ -78,7 +78,7 @@ internal sealed class DumpText(ZooKeeperFace face, ISessions sessions) : LongTex
             return true;
         }
         _at = Math.Min(_at, sessions.SessionCount) - 1;
-        if (_at < 0) return Begin(Part.Connections, $"Connections dump:\nConnections ({face.ConnectionCount}):\n");
+        if (_at < 0) return Begin(Part.Connections, $"Connections dump:\nConnections ({frontend.ConnectionCount}):\n");
         long id = sessions.SessionAt(_at).Id;
         _node = tree.FirstEphemeral(id);
         if (_node != 0) _line.Append(CultureInfo.InvariantCulture, $"0x{id:x}:\n");
@@ -87,9 +87,9 @@ internal sealed class DumpText(ZooKeeperFace face, ISessions sessions) : LongTex
 
     private bool Connection()
     {
-        while (++_at < face.Slots.Count)
+        while (++_at < frontend.Slots.Count)
         {
-            if (face.Slots[_at] is not { } client) continue;
+            if (frontend.Slots[_at] is not { } client) continue;
             _line.Append(CultureInfo.InvariantCulture, $"\tip: /{client.Remote} sessionId: 0x{client.SessionId:x}\n");
             return true;
         }

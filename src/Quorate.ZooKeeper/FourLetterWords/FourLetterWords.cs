@@ -9,7 +9,7 @@ namespace Quorate.ZooKeeper;
 /// Answers four-letter-word commands, which arrive as the first four bytes of a connection and close it (zookeeper.md §3.4). Monitoring
 /// tools parse the output, so every value must be accurate.
 /// </summary>
-internal sealed class FourLetterWords(ZooKeeperFace face, ISessions sessions, IMemberFigures? figures)
+internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sessions, IMemberFigures? figures)
 {
     private const string NotServing = "This ZooKeeper instance is not currently serving requests\n";
 
@@ -26,8 +26,8 @@ internal sealed class FourLetterWords(ZooKeeperFace face, ISessions sessions, IM
     ];
 
     /// <summary>The commands that by default work only on loopback, because they are expensive or reset metrics (ZOOKEEPER-2693).</summary>
-    private static readonly string[] s_onlyAtHome = ["wchc", "wchp", "crst", "srst"];
-    private static readonly CultureInfo s_plain = CultureInfo.InvariantCulture;
+    private static readonly string[] s_loopbackOnly = ["wchc", "wchp", "crst", "srst"];
+    private static readonly CultureInfo s_invariant = CultureInfo.InvariantCulture;
 
     /// <summary>The four bytes, read as a frame's length, are a word. (No frame is that long.)</summary>
     public static bool IsWord(int length) => length == TelnetCloses || WordOf(length) is not null;
@@ -40,15 +40,15 @@ internal sealed class FourLetterWords(ZooKeeperFace face, ISessions sessions, IM
     {
         if (length == TelnetCloses) return null;
         string word = WordOf(length)!;
-        bool isAllowed = IsAllowed(word, isSecure ? face.Options.SecureAddress : ClientAddress);
-        if (isAllowed && sessions.Serving && Long(word) is { } answer) return answer;
+        bool isAllowed = IsAllowed(word, isSecure ? frontend.Options.SecureAddress : ClientAddress);
+        if (isAllowed && sessions.Serving && LongResponse(word) is { } answer) return answer;
         string text = !isAllowed ? word + " is not executed because it is not in the whitelist.\n"
             : word is "ruok" ? "imok"
             : word is "isro" ? sessions.Serving ? "rw" : "null"
             : word is "envi" ? Environment()
             : word is "gtmk" or "stmk" ? "0" // the trace mask: nothing is traced by kinds of packets here
             : !sessions.Serving ? NotServing
-            : Tell(word);
+            : ShortResponse(word);
         into.Bytes(Encoding.UTF8.GetBytes(text));
         return null;
     }
@@ -56,38 +56,38 @@ internal sealed class FourLetterWords(ZooKeeperFace face, ISessions sessions, IM
     /// <summary>The end of `stat`, and `srvr` behind its first line.</summary>
     public string Server()
     {
-        var latency = face.Latency;
+        var latency = frontend.Latency;
         var text = new StringBuilder();
-        text.Append(s_plain, $"Latency min/avg/max: {latency.MinMillis}/{Fraction(latency.AverageMillis)}/{latency.MaxMillis}\n");
-        text.Append(s_plain, $"Received: {face.Received}\nSent: {face.Sent}\nConnections: {face.ConnectionCount}\n");
-        text.Append(s_plain, $"Outstanding: {Outstanding()}\n");
-        text.Append(s_plain, $"Zxid: 0x{sessions.LastZxid:x}\nMode: {Mode}\nNode count: {NodeCount}\n");
+        text.Append(s_invariant, $"Latency min/avg/max: {latency.MinMillis}/{Fraction(latency.AverageMillis)}/{latency.MaxMillis}\n");
+        text.Append(s_invariant, $"Received: {frontend.Received}\nSent: {frontend.Sent}\nConnections: {frontend.ConnectionCount}\n");
+        text.Append(s_invariant, $"Outstanding: {Outstanding()}\n");
+        text.Append(s_invariant, $"Zxid: 0x{sessions.LastZxid:x}\nMode: {Mode}\nNode count: {NodeCount}\n");
         if (Mode != "leader") return text.ToString();
         var (last, min, max) = sessions.ProposalBytes;
-        text.Append(s_plain, $"Proposal sizes last/min/max: {last}/{min}/{max}\n");
+        text.Append(s_invariant, $"Proposal sizes last/min/max: {last}/{min}/{max}\n");
         return text.ToString();
     }
 
     /// <summary>`srvr` whatever the list says: zkServer.sh depends on it.</summary>
     private bool IsAllowed(string word, string listener)
     {
-        string allowed = face.Options.FourLetterWords;
+        string allowed = frontend.Options.FourLetterWords;
         if (word == "srvr") return true;
-        if (string.IsNullOrWhiteSpace(allowed)) return !s_onlyAtHome.Contains(word) || Loopback.Is(listener);
+        if (string.IsNullOrWhiteSpace(allowed)) return !s_loopbackOnly.Contains(word) || Loopback.Is(listener);
         return allowed.Split(',', StringSplitOptions.TrimEntries).Any(w => w == "*" || w == word);
     }
 
-    private LongAnswer? Long(string word) => word switch
+    private LongAnswer? LongResponse(string word) => word switch
     {
-        "stat" => new ConnectionsText(face, whole: false, Version() + "Clients:\n", this),
-        "cons" => new ConnectionsText(face, whole: true, "", null),
-        "wchc" => new WatchesByConnection(face),
-        "wchp" => new WatchesByPath(face),
-        "dump" => new DumpText(face, sessions),
+        "stat" => new ConnectionsText(frontend, whole: false, Version() + "Clients:\n", this),
+        "cons" => new ConnectionsText(frontend, whole: true, "", null),
+        "wchc" => new WatchesByConnection(frontend),
+        "wchp" => new WatchesByPath(frontend),
+        "dump" => new DumpText(frontend, sessions),
         _ => null,
     };
 
-    private string Tell(string word)
+    private string ShortResponse(string word)
     {
         switch (word)
         {
@@ -95,67 +95,67 @@ internal sealed class FourLetterWords(ZooKeeperFace face, ISessions sessions, IM
             case "mntr": return Monitor();
             case "conf": return Configuration();
             case "wchs": return Watches();
-            case "hash": return face.Digests.Text(sessions.LastZxid);
+            case "hash": return frontend.Digests.Text(sessions.LastZxid);
             case "crst":
-                foreach (var client in face.Slots) client?.ResetFigures();
+                foreach (var client in frontend.Slots) client?.ResetFigures();
                 return "Connection stats reset.\n";
             case "srst":
-                face.ResetFigures();
+                frontend.ResetFigures();
                 return "Server stats reset.\n";
-            default: return string.Create(s_plain, $"datadir_size: {SnapshotBytes}\nlogdir_size: {JournalBytes}\n");
+            default: return string.Create(s_invariant, $"datadir_size: {SnapshotBytes}\nlogdir_size: {JournalBytes}\n");
         }
     }
 
     private string Watches()
     {
-        var watches = face.Watches;
-        string owners = string.Create(s_plain, $"{watches.DataOwners} connections watching {watches.DataPaths} paths");
-        return string.Create(s_plain, $"{owners}\nTotal watches:{watches.DataCount}\n");
+        var watches = frontend.Watches;
+        string owners = string.Create(s_invariant, $"{watches.DataOwners} connections watching {watches.DataPaths} paths");
+        return string.Create(s_invariant, $"{owners}\nTotal watches:{watches.DataCount}\n");
     }
 
     private string Mode => figures?.Mode ?? (sessions.Alone ? "standalone" : sessions.Leading ? "leader" : "follower");
-    private string ClientAddress => figures is { ClientAddress.Length: > 0 } told ? told.ClientAddress : face.Options.ClientAddress;
+    private string ClientAddress => figures is { ClientAddress.Length: > 0 } told ? told.ClientAddress : frontend.Options.ClientAddress;
     private long SnapshotBytes => figures?.SnapshotBytes ?? 0;
     private long JournalBytes => figures?.JournalBytes ?? 0;
-    private int NodeCount => face.Tree.NodeCount + 1; // ZooKeeper enters the root twice
+    private int NodeCount => frontend.Tree.NodeCount + 1; // ZooKeeper enters the root twice
 
-    private string Version() => string.Create(s_plain, $"Zookeeper version: {face.Options.VersionText}\n");
+    private string Version() => string.Create(s_invariant, $"Zookeeper version: {frontend.Options.VersionText}\n");
 
     /// <summary>
     /// As Java prints a double, with its point: a monitor that keeps types must not see an integer first and a fraction later.
     /// </summary>
-    private static string Fraction(double value) => Math.Round(value, 4, MidpointRounding.AwayFromZero).ToString("0.0###", s_plain);
+    private static string Fraction(double value) => Math.Round(value, 4, MidpointRounding.AwayFromZero).ToString("0.0###", s_invariant);
 
     private int Outstanding()
     {
         int sum = 0;
-        foreach (var client in face.Slots) sum += client?.Unapplied ?? 0;
+        foreach (var client in frontend.Slots) sum += client?.Unapplied ?? 0;
         return sum;
     }
 
     private string Monitor()
     {
         var text = new StringBuilder();
-        void Line(string key, object value) => text.Append(s_plain, $"zk_{key}\t{value}\n");
-        var latency = face.Latency;
-        Line("version", face.Options.VersionText);
+        void Line(string key, object value) => text.Append(s_invariant, $"zk_{key}\t{value}\n");
+        var latency = frontend.Latency;
+        Line("version", frontend.Options.VersionText);
         Line("server_state", Mode);
         string peer = Mode switch { "leader" => "leading", "observer" => "observing", _ => "following" };
         if (!sessions.Alone) Line("peer_state", peer + " - broadcast");
         Line("avg_latency", Fraction(latency.AverageMillis));
         Line("min_latency", latency.MinMillis);
         Line("max_latency", latency.MaxMillis);
-        Line("packets_received", face.Received);
-        Line("packets_sent", face.Sent);
-        Line("num_alive_connections", face.ConnectionCount);
+        Line("packets_received", frontend.Received);
+        Line("packets_sent", frontend.Sent);
+        Line("num_alive_connections", frontend.ConnectionCount);
         Line("outstanding_requests", Outstanding());
         Line("znode_count", NodeCount);
-        Line("watch_count", face.WatchCount);
-        Line("ephemerals_count", face.Tree.EphemeralCount);
-        Line("approximate_data_size", face.Tree.DataBytes);
+        Line("watch_count", frontend.WatchCount);
+        Line("ephemerals_count", frontend.Tree.EphemeralCount);
+        Line("approximate_data_size", frontend.Tree.DataBytes);
         Line("global_sessions", sessions.SessionCount);
         Line("local_sessions", 0);
-        Line("connection_rejected", face.Shares.Rejected);
+        Line("connection_rejected", frontend.Shares.Rejected);
         if (figures is null) return text.ToString();
         Line("uptime", figures.UptimeMillis);
         Line("term", figures.Term);
@@ -167,31 +167,31 @@ internal sealed class FourLetterWords(ZooKeeperFace face, ISessions sessions, IM
 
     private string Configuration()
     {
-        var o = face.Options;
+        var o = frontend.Options;
         string port = ClientAddress[(ClientAddress.LastIndexOf(':') + 1)..];
         var text = new StringBuilder();
-        text.Append(s_plain, $"clientPort={port}\nsecureClientPort={o.SecurePort}\n");
-        text.Append(s_plain, $"dataDir={o.DataDirectory}\ndataDirSize={SnapshotBytes}\n");
-        text.Append(s_plain, $"dataLogDir={o.DataDirectory}\ndataLogSize={JournalBytes}\n");
-        text.Append(s_plain, $"tickTime={o.TickTimeMillis}\nmaxClientCnxns={o.MaxClientCnxns}\n");
-        text.Append(s_plain, $"minSessionTimeout={o.SmallestTimeout}\nmaxSessionTimeout={o.LargestTimeout}\n");
-        text.Append(s_plain, $"clientPortListenBacklog=-1\nserverId={sessions.Self.Value}\n");
+        text.Append(s_invariant, $"clientPort={port}\nsecureClientPort={o.SecurePort}\n");
+        text.Append(s_invariant, $"dataDir={o.DataDirectory}\ndataDirSize={SnapshotBytes}\n");
+        text.Append(s_invariant, $"dataLogDir={o.DataDirectory}\ndataLogSize={JournalBytes}\n");
+        text.Append(s_invariant, $"tickTime={o.TickTimeMillis}\nmaxClientCnxns={o.MaxClientCnxns}\n");
+        text.Append(s_invariant, $"minSessionTimeout={o.SmallestTimeout}\nmaxSessionTimeout={o.LargestTimeout}\n");
+        text.Append(s_invariant, $"clientPortListenBacklog=-1\nserverId={sessions.Self.Value}\n");
         if (figures is null || sessions.Alone) return text.ToString();
         var more = new List<KeyValuePair<string, string>>();
         figures.AddConfiguration(more);
-        foreach (var (key, value) in more) text.Append(s_plain, $"{key}={value}\n");
-        text.Append("membership: \n").Append(Encoding.UTF8.GetString(face.Tree.Data(face.Tree.Find("/zookeeper/config"u8))));
+        foreach (var (key, value) in more) text.Append(s_invariant, $"{key}={value}\n");
+        text.Append("membership: \n").Append(Encoding.UTF8.GetString(frontend.Tree.Data(frontend.Tree.Find("/zookeeper/config"u8))));
         return text.Append('\n').ToString();
     }
 
     private string Environment()
     {
         var text = new StringBuilder("Environment:\n");
-        text.Append(s_plain, $"zookeeper.version={face.Options.VersionText}\nhost.name=localhost\n");
+        text.Append(s_invariant, $"zookeeper.version={frontend.Options.VersionText}\nhost.name=localhost\n");
         text.Append("java.version=none\njava.vendor=Quorate\njava.home=\njava.class.path=\n");
         text.Append("java.library.path=\njava.io.tmpdir=\njava.compiler=\n");
-        text.Append(s_plain, $"os.name={RuntimeInformation.OSDescription}\nos.arch={RuntimeInformation.OSArchitecture}\nos.version=\n");
-        text.Append(s_plain, $"user.name=\nuser.home=\nuser.dir={face.Options.DataDirectory}\n");
+        text.Append(s_invariant, $"os.name={RuntimeInformation.OSDescription}\nos.arch={RuntimeInformation.OSArchitecture}\nos.version=\n");
+        text.Append(s_invariant, $"user.name=\nuser.home=\nuser.dir={frontend.Options.DataDirectory}\n");
         return text.ToString();
     }
 

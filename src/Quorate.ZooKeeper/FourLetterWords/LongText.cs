@@ -11,7 +11,7 @@ internal abstract class LongText : LongAnswer
 {
     private const int LineBytes = 64;
 
-    public override bool Go(DataTree tree, ByteWriter output, ref long left)
+    public override bool WriteSlice(DataTree tree, ByteWriter output, ref long left)
     {
         while (left > 0)
         {
@@ -46,7 +46,7 @@ internal abstract class LongText : LongAnswer
 }
 
 /// <summary>Writes the output of <c>cons</c>, and the connection list of <c>stat</c>.</summary>
-internal sealed class ConnectionsText(ZooKeeperFace face, bool whole, string head, FourLetterWords? behind) : LongText
+internal sealed class ConnectionsText(ZooKeeperFrontend frontend, bool whole, string head, FourLetterWords? behind) : LongText
 {
     private readonly StringBuilder _line = new();
     private int _slot = -1;
@@ -54,9 +54,9 @@ internal sealed class ConnectionsText(ZooKeeperFace face, bool whole, string hea
     protected override bool Line(DataTree tree, ByteWriter into)
     {
         if (_slot < 0) Text(into, head);
-        while (++_slot < face.Slots.Count)
+        while (++_slot < frontend.Slots.Count)
         {
-            if (face.Slots[_slot] is not { } client) continue;
+            if (frontend.Slots[_slot] is not { } client) continue;
             _line.Clear();
             client.Describe(_line, whole);
             Text(into, _line.ToString());
@@ -68,24 +68,24 @@ internal sealed class ConnectionsText(ZooKeeperFace face, bool whole, string hea
 }
 
 /// <summary>`wchc`: each session with the paths that it watches.</summary>
-internal sealed class WatchesByConnection(ZooKeeperFace face) : LongText
+internal sealed class WatchesByConnection(ZooKeeperFrontend frontend) : LongText
 {
     private readonly WatchWalk _walk = new();
     private int _slot = -1;
 
     protected override bool Line(DataTree tree, ByteWriter into)
     {
-        if (face.Watches.Step(_walk, out _, out int path))
+        if (frontend.Watches.Step(_walk, out _, out int path))
         {
-            Path(into, face.Watches.PathAt(path));
+            Path(into, frontend.Watches.PathAt(path));
             return true;
         }
-        face.Watches.End(_walk);
-        while (++_slot < face.Slots.Count)
+        frontend.Watches.End(_walk);
+        while (++_slot < frontend.Slots.Count)
         {
-            if (face.Slots[_slot] is not { } client || face.Watches.DataOf(_slot) == 0) continue;
+            if (frontend.Slots[_slot] is not { } client || frontend.Watches.DataOf(_slot) == 0) continue;
             Session(into, default, client.SessionId, "\n"u8);
-            face.Watches.Begin(_walk, _slot, ofPath: false);
+            frontend.Watches.Begin(_walk, _slot, ofPath: false);
             return true;
         }
         into.Byte((byte)'\n');
@@ -95,39 +95,39 @@ internal sealed class WatchesByConnection(ZooKeeperFace face) : LongText
     public override void Reset()
     {
         base.Reset();
-        face.Watches.End(_walk);
+        frontend.Watches.End(_walk);
     }
 }
 
 /// <summary>`wchp`: each path with the sessions that watch it.</summary>
-internal sealed class WatchesByPath(ZooKeeperFace face) : LongText
+internal sealed class WatchesByPath(ZooKeeperFrontend frontend) : LongText
 {
     private readonly WatchWalk _walk = new();
     private int _path = -1;
 
     protected override bool Line(DataTree tree, ByteWriter into)
     {
-        if (face.Watches.Step(_walk, out int owner, out _))
+        if (frontend.Watches.Step(_walk, out int owner, out _))
         {
-            if (face.Slots[owner] is { } client) Session(into, "\t"u8, client.SessionId, "\n"u8);
+            if (frontend.Slots[owner] is { } client) Session(into, "\t"u8, client.SessionId, "\n"u8);
             return true;
         }
-        face.Watches.End(_walk);
-        _path = face.Watches.NextPath(_path);
+        frontend.Watches.End(_walk);
+        _path = frontend.Watches.NextPath(_path);
         if (_path < 0)
         {
             into.Byte((byte)'\n');
             return false;
         }
-        into.Bytes(face.Watches.PathAt(_path));
+        into.Bytes(frontend.Watches.PathAt(_path));
         into.Byte((byte)'\n');
-        face.Watches.Begin(_walk, _path, ofPath: true);
+        frontend.Watches.Begin(_walk, _path, ofPath: true);
         return true;
     }
 
     public override void Reset()
     {
         base.Reset();
-        face.Watches.End(_walk);
+        frontend.Watches.End(_walk);
     }
 }

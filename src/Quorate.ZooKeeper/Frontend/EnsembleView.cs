@@ -32,7 +32,7 @@ internal sealed class EnsembleView(Member member) : IEnsemble
         bool complete = !Array.Exists(configuration.Members, IsSilent);
         var members = configuration.Members.Select(
             m => new EnsembleMember(m.Id.Value, m.Address, m.Voter, complete ? ClientOf(m.Id) : "", m.Id == member.Options.Self));
-        return WriteEnsemble.Text(members, member.Sessions.ConfigurationIndex);
+        return EnsembleConfigWriter.Text(members, member.Sessions.ConfigurationIndex);
     }
 
     private bool IsSilent(ConfiguredMember other) =>

@@ -12,7 +12,7 @@ internal sealed partial class ZooKeeperConnection
     private readonly AuditedClient? _audited;
 
     /// <summary>What the certificate names, or the first identity that is no address.</summary>
-    private string Who
+    private string AuditUser
     {
         get
         {
@@ -39,7 +39,7 @@ internal sealed partial class ZooKeeperConnection
         var op = (TreeOp)r.Byte();
         if (op != TreeOp.Multi)
         {
-            _audited!.Begin(Who, NameOf(op), Encoding.UTF8.GetString(r.Sized()));
+            _audited!.Begin(AuditUser, NameOf(op), Encoding.UTF8.GetString(r.Sized()));
             return;
         }
         var parts = new List<string>();
@@ -50,17 +50,17 @@ internal sealed partial class ZooKeeperConnection
             parts.Add($"{NameOf(part.Op)} {Encoding.UTF8.GetString(part.Path)}");
         }
         if (count > NamedPaths) parts.Add(string.Create(CultureInfo.InvariantCulture, $"and {count - NamedPaths} more"));
-        _audited!.Begin(Who, NameOf(op), string.Join(", ", parts));
+        _audited!.Begin(AuditUser, NameOf(op), string.Join(", ", parts));
     }
 
     /// <summary>Records a write that this member refused before it was numbered. The paths of a multi are not decoded.</summary>
     private void AuditRefused(int op, JuteReader body, int error)
     {
-        _face.Scratch.Clear();
-        var path = op == OpCode.Multi ? default : body.String(_face.Scratch, out _);
+        _frontend.Scratch.Clear();
+        var path = op == OpCode.Multi ? default : body.String(_frontend.Scratch, out _);
         string reason = error == ErrorCode.SystemError ? "the disks or the memory are full" : "the request is malformed or too large";
         string name = Encoding.UTF8.GetString(path[..Math.Min(path.Length, RefusedPathBytes)]);
-        _audited!.Refuse(Who, NameOf((TreeOp)op), name, IAudit.Refused + reason);
+        _audited!.Refuse(AuditUser, NameOf((TreeOp)op), name, IAudit.Refused + reason);
     }
 
     /// <summary>As ZooKeeper writes them: setData, createTtl.</summary>

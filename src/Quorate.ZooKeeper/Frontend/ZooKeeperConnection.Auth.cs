@@ -21,18 +21,18 @@ internal sealed partial class ZooKeeperConnection
     /// </summary>
     private bool Allowed(int access, int perms, ushort identities)
     {
-        if (identities == _identityCount) return _face.Tree.Allows(access, perms, _identities);
+        if (identities == _identityCount) return _frontend.Tree.Allows(access, perms, _identities);
         BinaryPrimitives.WriteUInt16LittleEndian(_identities, identities);
-        bool allowed = _face.Tree.Allows(access, perms, _identities);
+        bool allowed = _frontend.Tree.Allows(access, perms, _identities);
         BinaryPrimitives.WriteUInt16LittleEndian(_identities, _identityCount);
         return allowed;
     }
 
     private void Authenticate(int xid, ref JuteReader r)
     {
-        _face.Scratch.Clear();
+        _frontend.Scratch.Clear();
         r.Int();
-        var scheme = r.String(_face.Scratch, out _);
+        var scheme = r.String(_frontend.Scratch, out _);
         var proof = r.Buffer(out _);
         if (r.Failed)
         {
@@ -43,7 +43,7 @@ internal sealed partial class ZooKeeperConnection
         if (scheme.SequenceEqual("digest"u8))
         {
             known = true;
-            ShowDigest(Encoding.UTF8.GetString(proof));
+            AddDigestIdentity(Encoding.UTF8.GetString(proof));
         }
         string named = known ? "" : ": there is no scheme " + Encoding.UTF8.GetString(scheme[..Math.Min(scheme.Length, 32)]);
         Out.HeaderFrame(xid, 0, known ? ErrorCode.Ok : ErrorCode.AuthFailed);
@@ -71,11 +71,11 @@ internal sealed partial class ZooKeeperConnection
         _sent++;
     }
 
-    private void ShowDigest(string userAndPassword)
+    private void AddDigestIdentity(string userAndPassword)
     {
-        string digest = _face.Options.Digest(userAndPassword);
-        if (_face.Options.SuperDigest.Length > 0 && digest == _face.Options.SuperDigest) Show("super", "");
-        Show("digest", digest);
+        string digest = _frontend.Options.Digest(userAndPassword);
+        if (_frontend.Options.SuperDigest.Length > 0 && digest == _frontend.Options.SuperDigest) AddIdentity("super", "");
+        AddIdentity("digest", digest);
     }
 
     /// <summary>user:BASE64(SHA1(user:password)), the form that access lists hold.</summary>
@@ -88,7 +88,7 @@ internal sealed partial class ZooKeeperConnection
 #pragma warning restore CA5350
     }
 
-    private void Show(string scheme, string id)
+    private void AddIdentity(string scheme, string id)
     {
         var pairs = new List<(string Scheme, string Id)>();
         var reader = Identities.Read(_identities);

@@ -6,7 +6,7 @@ namespace Quorate.ZooKeeper;
 /// <summary>Tracks the connection metrics that <c>cons</c> and <c>stat</c> report (zookeeper.md §3.4).</summary>
 internal sealed partial class ZooKeeperConnection
 {
-    private static readonly CultureInfo s_plain = CultureInfo.InvariantCulture;
+    private static readonly CultureInfo s_invariant = CultureInfo.InvariantCulture;
     private readonly long _established;
     private long _received, _sent, _lastZxid = -1, _lastAnswer;
     private int _lastOp, _lastXid = -1;
@@ -20,7 +20,7 @@ internal sealed partial class ZooKeeperConnection
 
     internal void Describe(StringBuilder text, bool whole)
     {
-        var c = s_plain;
+        var c = s_invariant;
         text.Append(c, $" /{Remote}[{(_stage == Stage.Fresh ? 0 : 1)}](queued={_queue?.Count ?? 0},recved={_received},sent={_sent}");
         if (whole && _sessionId != 0)
         {
@@ -37,7 +37,7 @@ internal sealed partial class ZooKeeperConnection
     private void Count(int op, int xid)
     {
         _received++;
-        _face.Received++;
+        _frontend.Received++;
         _lastOp = op;
         if (xid >= 0) _lastXid = xid; // pings and the like are not the client's last real request
         if (_stage == Stage.Open) _sessions.Touch(this);
@@ -46,12 +46,12 @@ internal sealed partial class ZooKeeperConnection
     private void Answered(long since, long zxid)
     {
         _sent++;
-        _face.Sent++;
+        _frontend.Sent++;
         _lastZxid = zxid;
         _lastAnswer = _sessions.Now.WallMillis;
         long micros = _sessions.Now.Micros - since;
         _latency.Add(micros);
-        _face.Latency.Add(micros);
+        _frontend.Latency.Add(micros);
     }
 }
 

@@ -11,7 +11,7 @@ internal sealed partial class ZooKeeperConnection
     private LongAnswer? _long, _last;
 
     /// <summary>Gets the buffer for new output, which follows the last long response in progress.</summary>
-    private ByteWriter Out => _last?.Behind ?? _connection.Output;
+    private ByteWriter Out => _last?.DeferredOutput ?? _connection.Output;
 
     private protected override bool IsBehind => _long is not null;
 
@@ -20,7 +20,7 @@ internal sealed partial class ZooKeeperConnection
         get
         {
             long bytes = 0;
-            for (var answer = _long; answer is not null; answer = answer.Next) bytes += answer.Behind.Length;
+            for (var answer = _long; answer is not null; answer = answer.Next) bytes += answer.DeferredOutput.Length;
             return bytes;
         }
     }
@@ -43,7 +43,7 @@ internal sealed partial class ZooKeeperConnection
         BeginTurn();
         if (_left == 0 && _stage == Stage.Open) _sessions.Touch(this); // the client's pings are not read until the response is complete
         int before = _turnBytes;
-        if (MakeLong())
+        if (WriteLongAnswers())
         {
             if (_stage == Stage.Ending)
             {
@@ -75,20 +75,20 @@ internal sealed partial class ZooKeeperConnection
     /// <summary>
     /// Continues the long responses as far as the turn's budget and the output limit allow. Returns true when all are complete.
     /// </summary>
-    private bool MakeLong()
+    private bool WriteLongAnswers()
     {
         while (_long is { } answer)
         {
             long room = _shares.Backlog.Room - _connection.Unsent;
             if (_connection.Unsent == 0) room = Math.Max(room, MinSlice);
-            long max = Math.Min(_face.Options.TurnReplyBytes - _turnBytes, room), left = max;
+            long max = Math.Min(_frontend.Options.TurnReplyBytes - _turnBytes, room), left = max;
             if (max <= 0)
             {
                 if (room > 0) CallLong();
                 else _shares.Backlog.Add(this);
                 return false;
             }
-            bool whole = answer.Go(_face.Tree, _connection.Output, ref left);
+            bool whole = answer.WriteSlice(_frontend.Tree, _connection.Output, ref left);
             _turnBytes += (int)(max - left);
             if (answer.IsTooLong)
             {
@@ -96,11 +96,11 @@ internal sealed partial class ZooKeeperConnection
                 return false;
             }
             if (!whole) continue;
-            _connection.Output.Bytes(answer.Behind.Written);
+            _connection.Output.Bytes(answer.DeferredOutput.Written);
             Answered(answer.Since, answer.Zxid);
             _long = answer.Next;
             if (_long is null) _last = null;
-            _face.TakeBack(answer);
+            _frontend.Return(answer);
         }
         return true;
     }
@@ -110,7 +110,7 @@ internal sealed partial class ZooKeeperConnection
         for (var answer = _long; answer is not null;)
         {
             var next = answer.Next;
-            _face.TakeBack(answer);
+            _frontend.Return(answer);
             answer = next;
         }
         _long = _last = null;

@@ -14,17 +14,17 @@ internal sealed partial class ZooKeeperConnection
 
     private bool _readOnlyByte;
     private long _lastZxidSeen;
-    private Asked? _asked;
+    private PendingConnect? _pendingConnect;
 
     /// <summary>The connect request of a client that has seen a later zxid than this member has applied.</summary>
-    private sealed record Asked(long Session, byte[] Password);
+    private sealed record PendingConnect(long Session, byte[] Password);
 
     private int TakeFirst(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length < 4) return 0;
         int length = BinaryPrimitives.ReadInt32BigEndian(bytes);
         if (FourLetterWords.IsWord(length)) return bytes.Length < FourLetterWords.LengthOf(length) ? 0 : AnswerWord(length);
-        if (length < MinConnectBytes || length > _face.Options.MaxRequestBytes)
+        if (length < MinConnectBytes || length > _frontend.Options.MaxRequestBytes)
         {
             RefuseFrame(length, bytes);
             return 0;
@@ -48,7 +48,7 @@ internal sealed partial class ZooKeeperConnection
     /// <summary>A long text is sent in slices before the connection ends.</summary>
     private int AnswerWord(int length)
     {
-        if (_face.FourLetters.Answer(length, _connection.IsSecure, _connection.Output) is not { } text)
+        if (_frontend.FourLetters.Answer(length, _connection.IsSecure, _connection.Output) is not { } text)
         {
             End();
             return 0;
@@ -56,8 +56,8 @@ internal sealed partial class ZooKeeperConnection
         _stage = Stage.Ending;
         text.Since = _sessions.Now.Micros;
         Begin(text);
-        if (MakeLong()) End();
-        else if (_stage != Stage.Gone) _face.Long.Add(text);
+        if (WriteLongAnswers()) End();
+        else if (_stage != Stage.Gone) _frontend.Long.Add(text);
         return 0;
     }
 
@@ -66,7 +66,7 @@ internal sealed partial class ZooKeeperConnection
         var r = new JuteReader(body);
         r.Int(); // its version is not looked at
         _lastZxidSeen = r.Long();
-        _timeout = _face.Options.Negotiate(r.Int());
+        _timeout = _frontend.Options.Negotiate(r.Int());
         long session = r.Long();
         var password = r.Buffer(out _);
         _readOnlyByte = r.Remaining > 0;
@@ -78,14 +78,14 @@ internal sealed partial class ZooKeeperConnection
         Count(OpCode.Notification, 0);
         if (_lastZxidSeen <= _sessions.LastZxid)
         {
-            Ask(session, password);
+            RequestSession(session, password);
             return;
         }
-        _asked = new Asked(session, password.ToArray());
+        _pendingConnect = new PendingConnect(session, password.ToArray());
         _sessions.Sync(this);
     }
 
-    private void Ask(long session, ReadOnlySpan<byte> password)
+    private void RequestSession(long session, ReadOnlySpan<byte> password)
     {
         if (session != 0) _sessions.Attach(this, session, password, _timeout);
         else if (_sessions.RefuseSession(this, _timeout, ClientAddress.IsLocal(Address)) is { } full) Refuse(2, full);
@@ -97,18 +97,18 @@ internal sealed partial class ZooKeeperConnection
     /// session, so the session and its locks expire (zookeeper.md §1.2). If the session does not exist, the client is told so, or it would
     /// retry forever; this is safe because the state is no older than the request.
     /// </summary>
-    private void GoOnConnecting()
+    private void ResumeHandshake()
     {
-        if (_asked is not { } asked) return;
+        if (_pendingConnect is not { } connect) return;
         if (!_sessions.WindowOpen)
         {
             _sessions.Sync(this);
             return;
         }
-        _asked = null;
-        string zxids = string.Create(s_plain, $" (it saw zxid 0x{_lastZxidSeen:x}, the last one here is 0x{_sessions.LastZxid:x})");
-        if (_lastZxidSeen <= _sessions.LastZxid) Ask(asked.Session, asked.Password);
-        else if (asked.Session != 0 && !_sessions.Knows(asked.Session)) RefuseSession(ClosingReasons.UnknownSession);
+        _pendingConnect = null;
+        string zxids = string.Create(s_invariant, $" (it saw zxid 0x{_lastZxidSeen:x}, the last one here is 0x{_sessions.LastZxid:x})");
+        if (_lastZxidSeen <= _sessions.LastZxid) RequestSession(connect.Session, connect.Password);
+        else if (connect.Session != 0 && !_sessions.Knows(connect.Session)) RefuseSession(ClosingReasons.UnknownSession);
         else Refuse(2, ClosingReasons.ClientAhead, zxids);
     }
 

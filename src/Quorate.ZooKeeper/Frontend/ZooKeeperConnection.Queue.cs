@@ -5,7 +5,7 @@ internal sealed partial class ZooKeeperConnection
 {
     private ParkQueue? _queue;
 
-    private bool Behind => _queue is { Count: > 0 };
+    private bool HasQueued => _queue is { Count: > 0 };
 
     /// <summary>
     /// Answers all requests ahead of the write that is about to be applied, from the state before it and without a budget (sessions.md
@@ -60,7 +60,7 @@ internal sealed partial class ZooKeeperConnection
 
     public override void OnSynced(long token)
     {
-        if (_stage == Stage.Handshaking) GoOnConnecting();
+        if (_stage == Stage.Handshaking) ResumeHandshake();
         if (_stage != Stage.Open || _queue is not { } queue) return;
         for (int i = 0; i < queue.Count; i++)
         {
@@ -92,12 +92,12 @@ internal sealed partial class ZooKeeperConnection
             WaitForWindow();
             return false;
         }
-        if (!numbered && (Behind || op == OpCode.Sync) && Full(r.Remaining)) return false;
-        if (numbered) return op == OpCode.CloseSession ? CloseBehind(xid) : Forward(xid, op, ref r);
+        if (!numbered && (HasQueued || op == OpCode.Sync) && Full(r.Remaining)) return false;
+        if (numbered) return op == OpCode.CloseSession ? QueueClose(xid) : Forward(xid, op, ref r);
         Count(op, xid);
-        _noMore = !IsKnown(op);
-        if (op == OpCode.Sync) AskSync(xid, r.Rest);
-        else if (Behind) Park(ParkedKind.Read, xid, op, 0, r.Rest);
+        _inputEnded = !IsKnown(op);
+        if (op == OpCode.Sync) RequestSync(xid, r.Rest);
+        else if (HasQueued) Park(ParkedKind.Read, xid, op, 0, r.Rest);
         else Answer(xid, op, 0, r.Rest, _sessions.Now.Micros, _identityCount);
         return true;
     }
@@ -105,21 +105,21 @@ internal sealed partial class ZooKeeperConnection
     private bool Forward(int xid, int op, ref JuteReader r)
     {
         int error = ErrorCode.SystemError;
-        var request = _face.Request;
+        var request = _frontend.Request;
         var body = r;
-        if (WriteNeeds.Fits(op, r, _sessions))
+        if (WriteAdmission.Fits(op, r, _sessions))
         {
             request.Clear();
-            _face.Scratch.Clear();
-            error = WriteTranslation.Translate(op, ref r, _identities, request, _face.Scratch);
+            _frontend.Scratch.Clear();
+            error = WriteTranslation.Translate(op, ref r, _identities, request, _frontend.Scratch);
             if (error == ErrorCode.Ok && request.Length > _sessions.MaxRequestBytes) error = ErrorCode.MarshallingError;
         }
         if (error != ErrorCode.Ok)
         {
-            if (Behind && Full(0)) return false;
+            if (HasQueued && Full(0)) return false;
             Count(op, xid);
             if (_audited is not null) AuditRefused(op, body, error);
-            if (Behind) Park(ParkedKind.Refused, xid, op, error, default);
+            if (HasQueued) Park(ParkedKind.Refused, xid, op, error, default);
             else Answer(xid, op, error, default, _sessions.Now.Micros, _identityCount);
             return true;
         }
@@ -131,16 +131,16 @@ internal sealed partial class ZooKeeperConnection
         return true;
     }
 
-    private bool CloseBehind(int xid)
+    private bool QueueClose(int xid)
     {
         Count(OpCode.CloseSession, xid);
-        _noMore = true;
+        _inputEnded = true;
         Park(ParkedKind.Write, xid, OpCode.CloseSession, 0, default);
         _sessions.CloseSession(this);
         return true;
     }
 
-    private void AskSync(int xid, ReadOnlySpan<byte> body)
+    private void RequestSync(int xid, ReadOnlySpan<byte> body)
     {
         Park(ParkedKind.Sync, xid, OpCode.Sync, 0, body);
         int place = _queue!.Count - 1;
@@ -150,7 +150,7 @@ internal sealed partial class ZooKeeperConnection
 
     private void Park(ParkedKind kind, int xid, int op, int error, ReadOnlySpan<byte> body)
     {
-        _queue ??= _face.LendQueue();
+        _queue ??= _frontend.RentQueue();
         _queue.Add(new Parked { Kind = kind, Identities = _identityCount, Xid = xid, Op = op, Error = error, Since = _sessions.Now.Micros }, body);
     }
 
@@ -158,7 +158,7 @@ internal sealed partial class ZooKeeperConnection
     private bool Full(int bytes)
     {
         if (_queue is not { } queue) return false;
-        var options = _face.Options;
+        var options = _frontend.Options;
         if (queue.Waiting < options.MaxParkedRequests && (queue.Waiting == 0 || queue.WaitingBytes + bytes <= options.MaxParkedBytes)) return false;
         Holding(Hold.Parked);
         return true;
@@ -174,8 +174,8 @@ internal sealed partial class ZooKeeperConnection
             AnswerHead(queue);
         }
         if (_stage != Stage.Open) return;
-        if (_queue is { Count: 0 }) GiveQueueBack();
-        if ((_hold & Hold.Parked) != 0 && (_queue is null || _queue.Waiting < _face.Options.MaxParkedRequests)) Release(Hold.Parked);
+        if (_queue is { Count: 0 }) ReturnQueue();
+        if ((_hold & Hold.Parked) != 0 && (_queue is null || _queue.Waiting < _frontend.Options.MaxParkedRequests)) Release(Hold.Parked);
     }
 
     private void AnswerHead(ParkQueue queue)
@@ -201,14 +201,14 @@ internal sealed partial class ZooKeeperConnection
         }
         var answer = _last!;
         answer.Since = since;
-        if (last is null && MakeLong()) return;
-        if (_stage != Stage.Gone) _face.Long.Add(answer);
+        if (last is null && WriteLongAnswers()) return;
+        if (_stage != Stage.Gone) _frontend.Long.Add(answer);
     }
 
-    private void GiveQueueBack()
+    private void ReturnQueue()
     {
         if (_queue is null) return;
-        _face.TakeBack(_queue);
+        _frontend.Return(_queue);
         _queue = null;
     }
 }

@@ -59,7 +59,7 @@ internal sealed partial class ZooKeeperConnection
                 return;
             default:
                 Out.HeaderFrame(xid, -1, ErrorCode.Unimplemented);
-                Refuse(2, ClosingReasons.UnknownOperation, string.Create(s_plain, $": {op}"));
+                Refuse(2, ClosingReasons.UnknownOperation, string.Create(s_invariant, $": {op}"));
                 return;
         }
     }
@@ -78,8 +78,8 @@ internal sealed partial class ZooKeeperConnection
     /// <summary>The path comes back as it came, even null or nonsense.</summary>
     private void Sync(int xid, ref JuteReader r)
     {
-        _face.Scratch.Clear();
-        var path = r.String(_face.Scratch, out bool isNull);
+        _frontend.Scratch.Clear();
+        var path = r.String(_frontend.Scratch, out bool isNull);
         if (r.Failed)
         {
             Refuse(xid, ErrorCode.MarshallingError);
@@ -93,8 +93,8 @@ internal sealed partial class ZooKeeperConnection
     /// <summary>Reads look at no path's form: what is not there is not there, and the empty string is the root (zookeeper.md §2.1).</summary>
     private void ReadNode(int xid, int op, ref JuteReader r, ushort identities)
     {
-        _face.Scratch.Clear();
-        var path = r.String(_face.Scratch, out bool isNull);
+        _frontend.Scratch.Clear();
+        var path = r.String(_frontend.Scratch, out bool isNull);
         bool watch = op is not (OpCode.GetAcl or OpCode.GetAllChildrenNumber) && r.Bool();
         if (isNull || r.Failed)
         {
@@ -106,7 +106,7 @@ internal sealed partial class ZooKeeperConnection
             Refuse(xid, ErrorCode.BadArguments);
             return;
         }
-        var tree = _face.Tree;
+        var tree = _frontend.Tree;
         int node = tree.Find(path);
         if (node != 0 && !Allowed(tree.Access(node), op == OpCode.GetAcl ? TreePerms.Read | TreePerms.Admin : TreePerms.Read, identities))
         {
@@ -122,7 +122,7 @@ internal sealed partial class ZooKeeperConnection
             watch = false;
         }
 #endif
-        if (watch && (node != 0 || op == OpCode.Exists)) _face.Watches.Add(Slot, path, op is OpCode.Exists or OpCode.GetData ? WatchModes.Data : WatchModes.Child);
+        if (watch && (node != 0 || op == OpCode.Exists)) _frontend.Watches.Add(Slot, path, op is OpCode.Exists or OpCode.GetData ? WatchModes.Data : WatchModes.Child);
         if (node == 0)
         {
             Refuse(xid, ErrorCode.NoNode);
@@ -156,8 +156,8 @@ internal sealed partial class ZooKeeperConnection
 
     private LongRead BeginRead(int xid, bool multi)
     {
-        var read = _face.LendRead();
-        read.Name(xid, _sessions.LastZxid);
+        var read = _frontend.RentRead();
+        read.SetHeader(xid, _sessions.LastZxid);
         read.Begin(multi);
         return read;
     }
@@ -165,7 +165,7 @@ internal sealed partial class ZooKeeperConnection
     private void WriteNode(int op, int node, ushort identities)
     {
         var w = Out;
-        var tree = _face.Tree;
+        var tree = _frontend.Tree;
         switch (op)
         {
             case OpCode.GetData:
@@ -184,12 +184,12 @@ internal sealed partial class ZooKeeperConnection
         if (op != OpCode.GetChildren) WriteStat(node);
     }
 
-    private void WriteStat(int node) => _face.Tree.Stat(node).WriteBigEndian(Out.Take(TreeStat.Size));
+    private void WriteStat(int node) => _frontend.Tree.Stat(node).WriteBigEndian(Out.Take(TreeStat.Size));
 
     private void WriteChildren(int node)
     {
         var w = Out;
-        var tree = _face.Tree;
+        var tree = _frontend.Tree;
         var children = tree.SortedChildren(node);
         w.JuteInt(children.Length);
         foreach (int child in children) w.JuteBuffer(tree.Name(child));
@@ -200,7 +200,7 @@ internal sealed partial class ZooKeeperConnection
     {
         var w = Out;
         bool masked = !Allowed(access, TreePerms.Admin, identities);
-        var acl = _face.Tree.Acl(access);
+        var acl = _frontend.Tree.Acl(access);
         w.JuteInt(acl.Count);
         while (acl.Next())
         {
@@ -224,20 +224,20 @@ internal sealed partial class ZooKeeperConnection
     /// </summary>
     private void MultiRead(int xid, ref JuteReader r, ushort identities)
     {
-        var tree = _face.Tree;
+        var tree = _frontend.Tree;
         var read = BeginRead(xid, multi: true);
-        _face.Scratch.Clear();
+        _frontend.Scratch.Clear();
         while (true)
         {
             int type = r.Int();
             bool done = r.Bool();
             r.Int();
             if (r.Ok && done) break;
-            var path = r.String(_face.Scratch, out bool isNull);
+            var path = r.String(_frontend.Scratch, out bool isNull);
             r.Bool();
             if (r.Failed || isNull || type is not (OpCode.GetData or OpCode.GetChildren))
             {
-                _face.TakeBack(read);
+                _frontend.Return(read);
                 Refuse(xid, ErrorCode.MarshallingError);
                 return;
             }
@@ -256,7 +256,7 @@ internal sealed partial class ZooKeeperConnection
     /// </summary>
     private void GetEphemerals(int xid, ref JuteReader r)
     {
-        var scratch = _face.Scratch;
+        var scratch = _frontend.Scratch;
         scratch.Clear();
         var prefix = r.String(scratch, out _);
         if (r.Failed)
@@ -266,8 +266,8 @@ internal sealed partial class ZooKeeperConnection
         }
         var trimmed = prefix.Trim(" \t\r\n\f\v"u8);
         if (trimmed.IsEmpty || trimmed.SequenceEqual("/"u8)) prefix = default;
-        var answer = new LongEphemerals(_face.Tree);
-        answer.Name(xid, _sessions.LastZxid);
+        var answer = new LongEphemerals(_frontend.Tree);
+        answer.SetHeader(xid, _sessions.LastZxid);
         answer.Begin(_sessionId, prefix);
         Begin(answer);
     }
@@ -275,14 +275,14 @@ internal sealed partial class ZooKeeperConnection
     /// <summary>getAllChildrenNumber. ZooKeeper keeps the root under "" and "/" and counts the latter below the former.</summary>
     private void CountBelow(int xid, int node, bool isEmptyPath)
     {
-        var tree = _face.Tree;
+        var tree = _frontend.Tree;
         int count = 0, at = node;
         if (tree.ParentOf(node) == 0) count = tree.NodeCount - (isEmptyPath ? 0 : 1);
         else while (count <= ManyRows && (at = tree.Below(at, node)) != 0) count++;
         if (count > ManyRows && tree.ParentOf(node) != 0)
         {
             var answer = new LongCount(node);
-            answer.Name(xid, _sessions.LastZxid);
+            answer.SetHeader(xid, _sessions.LastZxid);
             Begin(answer);
             return;
         }

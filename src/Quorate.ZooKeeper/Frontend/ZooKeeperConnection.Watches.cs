@@ -10,7 +10,7 @@ internal sealed partial class ZooKeeperConnection
 #if MUTANTS
         Mutants.On(Mutant.EventUnfiltered) ||
 #endif
-        _face.Tree.Allows(access, TreePerms.Read, _identities));
+        _frontend.Tree.Allows(access, TreePerms.Read, _identities));
 
     internal void SendEvent(ReadOnlySpan<byte> frame)
     {
@@ -18,7 +18,7 @@ internal sealed partial class ZooKeeperConnection
         var into = Out;
 #if MUTANTS
         if (Mutants.On(Mutant.EventInsideList)) into = _connection.Output;
-        if (Mutants.On(Mutant.EventAfterReply) && Behind) into = _late;
+        if (Mutants.On(Mutant.EventAfterReply) && HasQueued) into = _late;
 #endif
         into.Bytes(frame);
         _sent++;
@@ -32,7 +32,7 @@ internal sealed partial class ZooKeeperConnection
     /// <summary>WatchRegisteredLate: a watch is registered when the connection's next request is read, not in the step that reads the node.</summary>
     private void RegisterLate()
     {
-        foreach (var (path, modes) in _unregistered) _face.Watches.Add(Slot, path, modes);
+        foreach (var (path, modes) in _unregistered) _frontend.Watches.Add(Slot, path, modes);
         _unregistered.Clear();
     }
 #endif
@@ -40,15 +40,15 @@ internal sealed partial class ZooKeeperConnection
     /// <summary>Checks the memory for one more watch, and answers the request with an error if there is none.</summary>
     private bool MayWatch(int xid, ReadOnlySpan<byte> path)
     {
-        if (_face.Watches.Admits(Slot, path)) return true;
+        if (_frontend.Watches.Admits(Slot, path)) return true;
         Refuse(xid, ErrorCode.SystemError);
         return false;
     }
 
     private void AddWatch(int xid, ref JuteReader r)
     {
-        _face.Scratch.Clear();
-        var path = r.String(_face.Scratch, out bool isNull);
+        _frontend.Scratch.Clear();
+        var path = r.String(_frontend.Scratch, out bool isNull);
         int mode = r.Int();
         if (isNull || r.Failed || (uint)mode > 1)
         {
@@ -56,7 +56,7 @@ internal sealed partial class ZooKeeperConnection
             return;
         }
         if (!MayWatch(xid, path)) return;
-        _face.Watches.Add(Slot, path, mode == 0 ? WatchModes.Persistent : WatchModes.Recursive);
+        _frontend.Watches.Add(Slot, path, mode == 0 ? WatchModes.Persistent : WatchModes.Recursive);
         int frame = BeginReply(xid);
         Out.JuteInt(0);
         EndReply(frame);
@@ -65,8 +65,8 @@ internal sealed partial class ZooKeeperConnection
     /// <summary>Types 1 and 2 touch one-shots only, 4 and 5 one persistent mode each, 3 all (3.9: ZOOKEEPER-4471, ZOOKEEPER-4472).</summary>
     private void CheckWatches(int xid, int op, ref JuteReader r)
     {
-        _face.Scratch.Clear();
-        var path = r.String(_face.Scratch, out _);
+        _frontend.Scratch.Clear();
+        var path = r.String(_frontend.Scratch, out _);
         int type = r.Int();
         var modes = type switch
         {
@@ -82,7 +82,7 @@ internal sealed partial class ZooKeeperConnection
             Refuse(xid, ErrorCode.MarshallingError);
             return;
         }
-        bool had = op == OpCode.RemoveWatches ? _face.Watches.Remove(Slot, path, modes) : (_face.Watches.ModesOf(Slot, path) & modes) != 0;
+        bool had = op == OpCode.RemoveWatches ? _frontend.Watches.Remove(Slot, path, modes) : (_frontend.Watches.ModesOf(Slot, path) & modes) != 0;
         Refuse(xid, had ? ErrorCode.Ok : ErrorCode.NoWatcher);
     }
 
@@ -92,7 +92,7 @@ internal sealed partial class ZooKeeperConnection
     /// </summary>
     private void SetWatches(int xid, int op, JuteReader r)
     {
-        _face.Scratch.Clear();
+        _frontend.Scratch.Clear();
         var check = r;
         check.Long();
         int lists = op == OpCode.SetWatches ? 3 : 5, paths = 0;
@@ -112,7 +112,7 @@ internal sealed partial class ZooKeeperConnection
             Refuse(xid, ErrorCode.MarshallingError);
             return;
         }
-        if (!_face.Watches.Admits(Slot, paths, r.Remaining))
+        if (!_frontend.Watches.Admits(Slot, paths, r.Remaining))
         {
             // Clients ignore an error here and would believe that their watches are set. Disconnected, they try another member.
             Refuse(2, Runtime.Memory.ClientMemory.WatchesFull);
@@ -121,7 +121,7 @@ internal sealed partial class ZooKeeperConnection
         if (paths >= ManyRows)
         {
             var answer = new LongWatches(this, lists, r.Rest);
-            answer.Name(xid, _sessions.LastZxid);
+            answer.SetHeader(xid, _sessions.LastZxid);
             Begin(answer);
             return;
         }
@@ -130,17 +130,17 @@ internal sealed partial class ZooKeeperConnection
         {
             for (int left = r.Count(4, out _); left > 0; left--)
             {
-                _face.Scratch.Clear();
-                ComeBack(Out, list, r.String(_face.Scratch, out _), seen);
+                _frontend.Scratch.Clear();
+                RestoreWatch(Out, list, r.String(_frontend.Scratch, out _), seen);
             }
         }
         Refuse(xid, ErrorCode.Ok);
     }
 
     /// <summary>Restores one watch, or sends the event that it missed. The lists are: data, exist, child, persistent, recursive.</summary>
-    internal void ComeBack(ByteWriter into, int list, ReadOnlySpan<byte> path, long seen)
+    internal void RestoreWatch(ByteWriter into, int list, ReadOnlySpan<byte> path, long seen)
     {
-        var tree = _face.Tree;
+        var tree = _frontend.Tree;
         int node = list < 3 ? tree.Find(path) : 0;
         int missed = list switch
         {
@@ -153,10 +153,10 @@ internal sealed partial class ZooKeeperConnection
         if (missed != 0)
         {
             Rules.Reached(Rule.MissedEventSent);
-            ZooKeeperFace.WriteEvent(into, missed, path, -1);
+            ZooKeeperFrontend.WriteEvent(into, missed, path, -1);
             _sent++;
             return;
         }
-        _face.Watches.Add(Slot, path, list switch { 0 or 1 => WatchModes.Data, 2 => WatchModes.Child, 3 => WatchModes.Persistent, _ => WatchModes.Recursive });
+        _frontend.Watches.Add(Slot, path, list switch { 0 or 1 => WatchModes.Data, 2 => WatchModes.Child, 3 => WatchModes.Persistent, _ => WatchModes.Recursive });
     }
 }

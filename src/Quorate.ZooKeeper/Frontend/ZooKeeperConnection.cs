@@ -12,17 +12,17 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
     /// <summary>Bytes of the longest frame that is called too large; a longer one is no frame at all.</summary>
     private const int MaxFrameBytes = 128 * 1024 * 1024;
 
-    private readonly ZooKeeperFace _face;
-    private bool _noMore; // nothing is read after a close or an unknown operation
+    private readonly ZooKeeperFrontend _frontend;
+    private bool _inputEnded; // nothing is read after a close or an unknown operation
 
-    internal ZooKeeperConnection(ZooKeeperFace face, Connection connection, ISessions sessions, int slot, long now)
-        : base(face.Shares, connection, sessions)
+    internal ZooKeeperConnection(ZooKeeperFrontend frontend, Connection connection, ISessions sessions, int slot, long now)
+        : base(frontend.Shares, connection, sessions)
     {
-        _face = face;
+        _frontend = frontend;
         Slot = slot;
-        (Address, _identities) = face.IdentityOf(ClientAddress.HostOf(connection.RemoteAddress));
+        (Address, _identities) = frontend.IdentityOf(ClientAddress.HostOf(connection.RemoteAddress));
         _established = now;
-        _audited = face.Audit is null ? null : new AuditedClient(face.Audit, connection);
+        _audited = frontend.Audit is null ? null : new AuditedClient(frontend.Audit, connection);
     }
 
     /// <summary>The small number by which the watch table knows it.</summary>
@@ -32,7 +32,7 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
 
     public override void OnClosed(Connection connection, string reason)
     {
-        if (_stage == Stage.Open && !_noMore) _shares.Disconnects.Add(1, ClosingReasons.Disconnected, Remote, _sessionId, ": " + reason);
+        if (_stage == Stage.Open && !_inputEnded) _shares.Disconnects.Add(1, ClosingReasons.Disconnected, Remote, _sessionId, ": " + reason);
         Leave();
     }
 
@@ -61,12 +61,12 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
         HoldInput(bytes.Length - used);
         _called = false;
         Flush();
-        return _stage >= Stage.Ending || _noMore ? bytes.Length : used;
+        return _stage >= Stage.Ending || _inputEnded ? bytes.Length : used;
     }
 
     private int TakeRequest(ReadOnlySpan<byte> bytes)
     {
-        if (_noMore) return bytes.Length;
+        if (_inputEnded) return bytes.Length;
         if (bytes.Length < 4) return 0;
         if (_long is not null)
         {
@@ -74,7 +74,7 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
             return 0;
         }
         int length = BinaryPrimitives.ReadInt32BigEndian(bytes);
-        if (length < 8 || length > _face.Options.MaxRequestBytes)
+        if (length < 8 || length > _frontend.Options.MaxRequestBytes)
         {
             RefuseFrame(length, bytes);
             return 0;
@@ -88,21 +88,21 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
     /// <summary>A length that no frame may have: either the request is too large, or these bytes are no frame.</summary>
     private void RefuseFrame(int length, ReadOnlySpan<byte> bytes)
     {
-        int max = _face.Options.MaxRequestBytes;
+        int max = _frontend.Options.MaxRequestBytes;
         if (length <= max || length > MaxFrameBytes)
         {
             Refuse(2, ClosingReasons.NotZooKeeper, ": it sent " + ClientAddress.Shown(bytes));
             return;
         }
-        string detail = string.Create(s_plain, $": {length:N0} bytes; at most {max:N0} are taken");
+        string detail = string.Create(s_invariant, $": {length:N0} bytes; at most {max:N0} are taken");
         Refuse(2, ClosingReasons.RequestTooLarge, detail + ". Raise jute.maxbuffer at every member and at the client");
     }
 
     private protected override void OnLeft()
     {
         _audited?.Leave();
-        GiveQueueBack();
+        ReturnQueue();
         DropLong();
-        _face.Forget(this);
+        _frontend.Forget(this);
     }
 }

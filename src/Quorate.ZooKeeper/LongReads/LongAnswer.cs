@@ -5,7 +5,7 @@ namespace Quorate.ZooKeeper;
 /// <summary>
 /// A response that is written in slices over several turns of the event loop. It shows the tree as of the zxid at which it began: it is
 /// notified before each change, and retains the old state that it still needs (sessions.md §7.4). Meanwhile, its connection reads no
-/// requests, and later output waits in <see cref="Behind"/>.
+/// requests, and later output waits in <see cref="DeferredOutput"/>.
 /// </summary>
 internal abstract class LongAnswer
 {
@@ -24,7 +24,7 @@ internal abstract class LongAnswer
     public LongAnswer? Next { get; set; }
 
     /// <summary>What leaves after it: events, and replies to writes.</summary>
-    public ByteWriter Behind { get; } = new();
+    public ByteWriter DeferredOutput { get; } = new();
 
     /// <summary>Bytes of memory that it holds beside its output.</summary>
     public virtual long HeldBytes => 0;
@@ -35,17 +35,17 @@ internal abstract class LongAnswer
     /// <summary>Gets whether the response must be notified of every deletion in the tree.</summary>
     public virtual bool HearsAll => false;
 
-    public void Name(int xid, long zxid)
+    public void SetHeader(int xid, long zxid)
     {
         Xid = xid;
         Zxid = zxid;
     }
 
     /// <summary>Writes up to the remaining budget of bytes, and deducts what it used. Returns true when the response is complete.</summary>
-    public abstract bool Go(DataTree tree, ByteWriter output, ref long left);
+    public abstract bool WriteSlice(DataTree tree, ByteWriter output, ref long left);
 
     /// <summary>Adds the rows whose changes the response must be notified of.</summary>
-    public virtual void Need(RowSet rows)
+    public virtual void AddNeededRows(RowSet rows)
     {
         // Most look at no row again.
     }
@@ -65,7 +65,7 @@ internal abstract class LongAnswer
     {
         Next = null;
         IsTooLong = false;
-        if (Behind.Capacity > 64 * 1024) Behind.Release();
-        Behind.Clear();
+        if (DeferredOutput.Capacity > 64 * 1024) DeferredOutput.Release();
+        DeferredOutput.Clear();
     }
 }

@@ -16,7 +16,7 @@ internal sealed class LongAnswers(DataTree tree)
     public void Add(LongAnswer answer)
     {
         _all.Add(answer);
-        answer.Need(_needed);
+        answer.AddNeededRows(_needed);
         if (answer.HearsAll) _hearAll++;
     }
 

@@ -13,7 +13,7 @@ internal sealed class LongCount(int top) : LongAnswer
 
     public override bool HearsAll => true;
 
-    public override bool Go(DataTree tree, ByteWriter output, ref long left)
+    public override bool WriteSlice(DataTree tree, ByteWriter output, ref long left)
     {
         if (_next < 0) _next = tree.Below(top, top);
         while (_next != 0)

@@ -13,7 +13,7 @@ internal sealed class LongEphemerals(DataTree tree) : LongAnswer
 
     public void Begin(long session, ReadOnlySpan<byte> prefix) => _list.BeginEphemerals(session, prefix, Zxid);
 
-    public override bool Go(DataTree tree, ByteWriter output, ref long left)
+    public override bool WriteSlice(DataTree tree, ByteWriter output, ref long left)
     {
         if (!_begun)
         {

@@ -73,7 +73,7 @@ internal sealed class LongRead : LongAnswer
         _lists++;
     }
 
-    public override bool Go(DataTree tree, ByteWriter output, ref long left)
+    public override bool WriteSlice(DataTree tree, ByteWriter output, ref long left)
     {
         for (; _gathered < _count && _lists > 0 && _length <= int.MaxValue; _gathered++)
         {
@@ -96,7 +96,7 @@ internal sealed class LongRead : LongAnswer
         return true;
     }
 
-    public override void Need(RowSet rows)
+    public override void AddNeededRows(RowSet rows)
     {
         for (int i = _written; i < _count; i++)
         {

@@ -18,7 +18,7 @@ internal sealed class LongWatches(ZooKeeperConnection client, int lists, ReadOnl
 
     public override long HeldBytes => _body.Length;
 
-    public override bool Go(DataTree tree, ByteWriter output, ref long left)
+    public override bool WriteSlice(DataTree tree, ByteWriter output, ref long left)
     {
         var r = new JuteReader(_body);
         long seen = r.Long();
@@ -39,7 +39,7 @@ internal sealed class LongWatches(ZooKeeperConnection client, int lists, ReadOnl
             _left--;
             left -= PathBytes;
             _scratch.Clear();
-            client.ComeBack(output, _list, r.String(_scratch, out _), seen);
+            client.RestoreWatch(output, _list, r.String(_scratch, out _), seen);
         }
         output.HeaderFrame(Xid, Zxid, ErrorCode.Ok);
         return true;

@@ -6,7 +6,7 @@ using Quorate.Runtime.Recorder.Capture;
 namespace Quorate.Hosting;
 
 /// <summary>Collects the metrics of a member that serves ZooKeeper and typed clients.</summary>
-internal sealed class TreeFigures(Member member, MemberFaces faces, DataTree tree, Recording? recording) : IFigures
+internal sealed class TreeFigures(Member member, MemberFrontends frontends, DataTree tree, Recording? recording) : IFigures
 {
     private const long WordsMicros = 1_000_000;
     private MemberFigures _last = MemberFigures.Nothing;
@@ -30,14 +30,14 @@ internal sealed class TreeFigures(Member member, MemberFaces faces, DataTree tre
         return _last = WithGroups(now, new MemberFigures
         {
             Formed = formed, LowSpace = formed && sessions.LowSpace, WritesRefused = formed && !(sessions.HasRoom && sessions.HasMemory),
-            Memory = MemoryFigures.Of(member.Memory, faces.Face.Shares.Memory),
+            Memory = MemoryFigures.Of(member.Memory, frontends.Frontend.Shares.Memory),
             TakesClients = member.Serving && sessions.TakesClients,
             Damaged = standing.Marked, DamagedHighest = standing.MarkedHighest, Mended = _mended,
             Role = (int)standing.Role, Term = standing.Term, Leader = standing.Leader.Value, Elections = _elections,
             Commit = standing.Commit, Applied = sessions.AppliedIndex, AppliedBytes = member.Host?.AppliedBytes ?? 0,
             Sessions = sessions.SessionCount, WindowBytes = sessions.WindowBytes,
-            Connections = faces.ConnectionCount, Watches = faces.WatchCount,
-            Received = faces.Received, Sent = faces.Sent, Rejected = faces.Face.Shares.Rejected,
+            Connections = frontends.ConnectionCount, Watches = frontends.WatchCount,
+            Received = frontends.Received, Sent = frontends.Sent, Rejected = frontends.Frontend.Shares.Rejected,
             Nodes = tree.NodeCount, DataBytes = tree.DataBytes,
             Frames = member.Mesh.FramesSent, Refusals = member.Mesh.Refusals, PeerBytes = member.Peers?.SentBytes ?? 0,
             Messages = member.Messages?.Passed ?? 0, MessagesLost = member.Messages?.Lost ?? 0,

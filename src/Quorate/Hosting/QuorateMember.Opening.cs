@@ -22,7 +22,7 @@ public sealed partial class QuorateMember : IRunnable
     private KeyedPlace? _place;
     private SignatureThreads? _signatures;
     private LinkThread? _links;
-    private MemberFaces? _faces;
+    private MemberFrontends? _frontends;
     private DataTree? _tree;
     private Recording? _recording;
     private UsersFile? _users;
@@ -71,21 +71,21 @@ public sealed partial class QuorateMember : IRunnable
         _audit = Options.AuditLog.Length == 0 ? null : new AuditLog(Options.AuditLog, Options.Id, notes);
         if (_audit is not null) _recording?.Name<IAudit>("audit", _audit);
         _meter = new LoadMeter(Options.Data);
-        var face = FaceSettings();
-        OpenFaces(face);
-        var member = new Member(Settings(face), _recording?.Record(disk) ?? disk, Through?.Invoke(network, _runner.Post) ?? network,
-            _recording?.Record(new SystemSeed()) ?? new SystemSeed(), notes, _faces!);
+        var frontend = FrontendSettings();
+        OpenFrontends(frontend);
+        var member = new Member(Settings(frontend), _recording?.Record(disk) ?? disk, Through?.Invoke(network, _runner.Post) ?? network,
+            _recording?.Record(new SystemSeed()) ?? new SystemSeed(), notes, _frontends!);
         if (_users is not null) _users.Http.Member = member;
         if (_recording is { } recording)
         {
             recording.Record(network);
             recording.Name("notes", notes);
             recording.Name("clock", _clock);
-            recording.Of(member, static owner => owner is ZooKeeperConnection or Newcomer, typeof(MemberFaces));
+            recording.Of(member, static owner => owner is ZooKeeperConnection or Newcomer, typeof(MemberFrontends));
         }
-        return new MemberTurn(member, _clock, new TreeFigures(member, _faces!, _tree!, _recording), Describe)
+        return new MemberTurn(member, _clock, new TreeFigures(member, _frontends!, _tree!, _recording), Describe)
         {
-            Syncs = new SyncPlace(member, _faces!, disk, _signatures), Recording = _recording,
+            Syncs = new SyncPlace(member, _frontends!, disk, _signatures), Recording = _recording,
 #if MUTANTS
             Lies = Lies,
 #endif
@@ -126,7 +126,7 @@ public sealed partial class QuorateMember : IRunnable
         _links?.Dispose();
     }
 
-    private FaceOptions FaceSettings() => new()
+    private FrontendOptions FrontendSettings() => new()
     {
         TickTimeMillis = Options.TickTime, MinSessionTimeoutMillis = Options.MinSessionTimeout,
         MaxSessionTimeoutMillis = Options.MaxSessionTimeout, MaxClientCnxns = Options.MaxClientCnxns, SuperDigest = Options.SuperDigest,
@@ -136,7 +136,7 @@ public sealed partial class QuorateMember : IRunnable
         SecureAddress = Options.SecureAddress()?.ToString() ?? "",
     };
 
-    private void OpenFaces(FaceOptions face)
+    private void OpenFrontends(FrontendOptions frontend)
     {
         var machine = new TreeAndSpace(new TreeOptions
         {
@@ -145,10 +145,10 @@ public sealed partial class QuorateMember : IRunnable
         }, _runner.EventLog, OwnKind.Functions(Own), CataloguedViews.Instance);
         _tree = machine.Tree;
         var process = _recording is { } record ? record.Name("process", new ProcessFigures(record.Figure)) : new ProcessFigures();
-        _faces = new MemberFaces(face, machine, _runner.EventLog, _clock, process, _users, _audit, OwnKind.Functions(Own));
+        _frontends = new MemberFrontends(frontend, machine, _runner.EventLog, _clock, process, _users, _audit, OwnKind.Functions(Own));
     }
 
-    private MemberOptions Settings(FaceOptions face)
+    private MemberOptions Settings(FrontendOptions frontend)
     {
         var (self, members) = (new ReplicaId((byte)Options.Id), Members);
         var secure = _runner.Tls?.ForClients(_runner.Network);
@@ -157,14 +157,14 @@ public sealed partial class QuorateMember : IRunnable
         if (peers is not null) _recording?.Name("secure members", peers);
         // sessions.md §6.2: long enough for an election, but always less than half of the minimum session timeout.
         long through = Limits.ServeWithoutLeaderMicros / Limits.ElectionTimeoutMicros * Options.ElectionTimeoutMs * Instant.MicrosPerMilli;
-        long serve = Math.Min(through, (face.Negotiate(0) * Instant.MicrosPerMilli / 2) - 1000);
+        long serve = Math.Min(through, (frontend.Negotiate(0) * Instant.MicrosPerMilli / 2) - 1000);
         var agreement = Options.Agreement() with { ServeWithoutLeaderMicros = serve };
         return new MemberOptions
         {
             Self = self, Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))], PeerAddress = _runner.PeerOf(members),
             Peers = peers, ClientAddress = Options.ZooKeeper, HttpAddress = Http, FormWithQuorum = Options.FormWithQuorum,
             SecureClients = Options.SecureAddress() is { } at && secure is not null ? (at.ToString(), secure) : null,
-            Group = _place?.Group, Signatures = _signatures, Links = _links, Agreement = agreement, Memory = face.Memory,
+            Group = _place?.Group, Signatures = _signatures, Links = _links, Agreement = agreement, Memory = frontend.Memory,
             Groups = Options.WantedGroups(), Labels = Options.OwnLabels(), Release = QuorateVersion.Text,
             HttpLogin = _users?.Http.Hash ?? "",
             Protocol = GroupProtocol.Find(Options.Protocol, agreement with { Rules = _place?.Group.Rules ?? new() })!,
@@ -178,7 +178,7 @@ public sealed partial class QuorateMember : IRunnable
             },
             Sessions = new SessionOptions
             {
-                ServeWithoutLeaderMicros = serve, MaxTimeoutMillis = face.Negotiate(int.MaxValue),
+                ServeWithoutLeaderMicros = serve, MaxTimeoutMillis = frontend.Negotiate(int.MaxValue),
                 SweepMicros = Options.ContainerCheckIntervalMs * Instant.MicrosPerMilli,
                 // The per-minute limit, scaled to one sweep. At least 1, or a short interval would never delete anything.
                 SweepCount = (int)Math.Clamp(

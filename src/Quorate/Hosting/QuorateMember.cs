@@ -331,7 +331,7 @@ public sealed partial class QuorateMember : IServed
             Id = Options.Id, Protocol = Options.Protocol, Words = ProtocolDetailsOf(member), Role = MemberViews.RoleOf(member),
             Serving = formed && sessions.Serving, Term = standing.Term, Leader = standing.Leader.Value, Commit = standing.Commit,
             Applied = sessions.AppliedIndex, Zxid = "0x" + sessions.LastZxid.ToString("x", CultureInfo.InvariantCulture),
-            Sessions = sessions.SessionCount, Connections = _faces!.ConnectionCount, Watches = _faces.WatchCount,
+            Sessions = sessions.SessionCount, Connections = _frontends!.ConnectionCount, Watches = _frontends.WatchCount,
             Nodes = _tree!.NodeCount + RootTwice, DataBytes = _tree.DataBytes,
             Storage = Options.Storage, LowSpace = formed && sessions.LowSpace, WritesRefused = formed && !sessions.HasRoom,
             Damaged = standing.Marked, DamagedHighest = standing.MarkedHighest,

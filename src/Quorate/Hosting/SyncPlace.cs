@@ -9,10 +9,10 @@ namespace Quorate.Hosting;
 /// Under load the journal's thread syncs one batch while the next accumulates (DESIGN §4).
 /// </summary>
 /// <param name="member">The member.</param>
-/// <param name="faces">The frontends, which count requests.</param>
+/// <param name="frontends">The frontends, which count requests.</param>
 /// <param name="disk">The disk.</param>
 /// <param name="signatures">The signing threads, to which the same choice applies; null in groups without keys.</param>
-internal sealed class SyncPlace(Member member, MemberFaces faces, FileDisk disk, SignatureThreads? signatures)
+internal sealed class SyncPlace(Member member, MemberFrontends frontends, FileDisk disk, SignatureThreads? signatures)
 {
     private const int MaxInlineSignatures = 6, MaxInlineWindowBytes = 1024;
     private long _requests, _frames;
@@ -20,7 +20,7 @@ internal sealed class SyncPlace(Member member, MemberFaces faces, FileDisk disk,
     /// <summary>Called once per turn, before the member is polled.</summary>
     public void Choose()
     {
-        long requests = faces.Received, frames = member.Mesh.FramesReceived;
+        long requests = frontends.Received, frames = member.Mesh.FramesReceived;
         disk.MaySyncHere = requests - _requests <= 2 && frames - _frames <= 4;
         if (signatures is not null)
         {

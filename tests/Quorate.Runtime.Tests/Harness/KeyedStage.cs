@@ -54,7 +54,7 @@ internal sealed class KeyedStage
     }
 }
 
-internal sealed class KeyedMember : IResident, IEventLog, IFaceFactory, ISignatures, IKeys, ILinkKeys
+internal sealed class KeyedMember : IResident, IEventLog, IFrontendFactory, ISignatures, IKeys, ILinkKeys
 {
     private readonly KeyedStage _stage;
     private readonly ConfiguredMember _named;
@@ -97,7 +97,7 @@ internal sealed class KeyedMember : IResident, IEventLog, IFaceFactory, ISignatu
     public void Pump(Instant now) => Member.Poll(now);
     public void Log(LogEvent kind, int level, string text) { }
     public IStateMachine CreateMachine() => new DataTree(new TreeOptions { MembersMayLie = true });
-    public IFace CreateFace(IStateMachine machine, ISessions sessions, Member member) => new Resident.Faceless();
+    public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member) => new Resident.Faceless();
 
     // ---- Signatures
 

@@ -66,7 +66,7 @@ internal sealed class MemberStage
     }
 }
 
-internal sealed class Resident : IResident, IEventLog, ISeed, IFaceFactory
+internal sealed class Resident : IResident, IEventLog, ISeed, IFrontendFactory
 {
     public const int EntryBytes = 256 * 1024;
     private Prng _chance;
@@ -116,7 +116,7 @@ internal sealed class Resident : IResident, IEventLog, ISeed, IFaceFactory
     }
 
     public IStateMachine CreateMachine() => Machine;
-    public IFace CreateFace(IStateMachine machine, ISessions sessions, Member member) => new Faceless(this);
+    public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member) => new Faceless(this);
 
     private void Ask()
     {
@@ -125,7 +125,7 @@ internal sealed class Resident : IResident, IEventLog, ISeed, IFaceFactory
         asks?.Invoke();
     }
 
-    internal sealed class Faceless(Resident? resident = null) : IFace
+    internal sealed class Faceless(Resident? resident = null) : IFrontend
     {
         public long NextWake => Instant.Never;
         public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }

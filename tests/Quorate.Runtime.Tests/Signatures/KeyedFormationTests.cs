@@ -42,13 +42,13 @@ public class KeyedFormationTests
         return member;
     }
 
-    private sealed class Nobody : IResident, IEventLog, IFaceFactory
+    private sealed class Nobody : IResident, IEventLog, IFrontendFactory
     {
         public void BeginTurn(Instant now) { }
         public void Pump(Instant now) { }
         public void Log(LogEvent kind, int level, string text) { }
         public IStateMachine CreateMachine() => new ListMachine();
-        public Frontends.IFace CreateFace(IStateMachine machine, Frontends.ISessions sessions, Member member) => new Resident.Faceless();
+        public Frontends.IFrontend CreateFrontend(IStateMachine machine, Frontends.ISessions sessions, Member member) => new Resident.Faceless();
     }
 
     [Fact]

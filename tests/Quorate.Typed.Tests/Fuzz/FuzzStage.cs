@@ -115,7 +115,7 @@ internal sealed class FuzzClient : IConnectionOwner
 }
 
 /// <summary>One member of a <see cref="FuzzStage"/>. It keeps the frames of its peers, and lets no partition fail silently.</summary>
-internal sealed class FuzzedMember : INetwork, IEventLog, ISeed, IFaceFactory
+internal sealed class FuzzedMember : INetwork, IEventLog, ISeed, IFrontendFactory
 {
     private const int EntryBytes = 256 * 1024;
     private readonly Door _peers, _clients;
@@ -176,18 +176,18 @@ internal sealed class FuzzedMember : INetwork, IEventLog, ISeed, IFaceFactory
 
     public void OnBroken(int partition, Exception broken) => Assert.Fail($"partition {partition} failed: {broken}");
 
-    public IFace CreatePartitionFace(IStateMachine machine, ISessions sessions, Member member, int partition) =>
-        new TypedFace(((TreeAndSpace)machine).Space, sessions, _shares!,
+    public IFrontend CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition) =>
+        new TypedFrontend(((TreeAndSpace)machine).Space, sessions, _shares!,
             new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration));
 
-    public IFace CreateFace(IStateMachine machine, ISessions sessions, Member member)
+    public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member)
     {
         var both = (TreeAndSpace)machine;
-        var face = new ZooKeeperFace(both.Tree, sessions, new FaceOptions(), this);
-        var typed = new TypedFace(both.Space, sessions, _shares = face.Shares, new ClusterView(member, this));
+        var face = new ZooKeeperFrontend(both.Tree, sessions, new FrontendOptions(), this);
+        var typed = new TypedFrontend(both.Space, sessions, _shares = face.Shares, new ClusterView(member, this));
         return new ClientPort(face, sessions, (TypedFrames.Magic.ToArray(), typed),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
-            (GossipWire.Magic.ToArray(), new GossipPort(member, typed.Gate, face.Shares)));
+            (GossipWire.Magic.ToArray(), new GossipFrontend(member, typed.Gate, face.Shares)));
     }
 
     private sealed class Beginning(FuzzedMember member) : IResident

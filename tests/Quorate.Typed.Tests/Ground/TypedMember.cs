@@ -16,7 +16,7 @@ using Quorate.ZooKeeper;
 namespace Quorate.Typed.Tests.Ground;
 
 /// <summary>A whole member with its client port, turned by hand: what came from peers and clients is told, then it is pumped.</summary>
-internal sealed class TypedMember : IResident, INetwork, IEventLog, ISeed, IFaceFactory
+internal sealed class TypedMember : IResident, INetwork, IEventLog, ISeed, IFrontendFactory
 {
     private const int EntryBytes = 256 * 1024;
     private readonly Door _peers, _clients;
@@ -61,8 +61,8 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, ISeed, IFace
     public Member Member { get; }
     public ServingLimits Limits { get; }
     public TreeAndSpace Machine { get; }
-    public ZooKeeperFace ZooKeeper { get; private set; } = null!;
-    public TypedFace Face { get; private set; } = null!;
+    public ZooKeeperFrontend ZooKeeper { get; private set; } = null!;
+    public TypedFrontend Face { get; private set; } = null!;
     public string Address => _clients.Address;
     public bool Alive => _clients.Alive;
 
@@ -118,20 +118,20 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, ISeed, IFace
 
     public IGossipGroups? GossipOf(Member member, ICatalogue catalogue) => new GossipGroups(member, catalogue);
 
-    public IFace CreateFace(IStateMachine machine, ISessions sessions, Member member)
+    public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member)
     {
-        ZooKeeper = new ZooKeeperFace(Machine.Tree, sessions, new FaceOptions
+        ZooKeeper = new ZooKeeperFrontend(Machine.Tree, sessions, new FrontendOptions
         {
             MaxClientCnxns = Limits.MaxClientCnxns, MaxAheadBytes = Limits.MaxAheadBytes, MaxParkedBytes = Limits.MaxParkedBytes,
             Memory = Limits.Memory,
         }, this);
-        Face = new TypedFace(Machine.Space, sessions, ZooKeeper.Shares, new ClusterView(member, this))
+        Face = new TypedFrontend(Machine.Space, sessions, ZooKeeper.Shares, new ClusterView(member, this))
         {
             Recent = Recent, Gate = _gate,
         };
         return new ClientPort(ZooKeeper, sessions, (TypedFrames.Magic.ToArray(), Face),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
-            (GossipWire.Magic.ToArray(), new GossipPort(member, _gate, ZooKeeper.Shares)));
+            (GossipWire.Magic.ToArray(), new GossipFrontend(member, _gate, ZooKeeper.Shares)));
     }
 
     private sealed class Beginning(TypedMember member) : IResident

@@ -8,18 +8,18 @@ internal sealed class FaceWorld : IEventLog
     private readonly List<RawClient> _clients = [];
     private long _numbers;
 
-    public FaceWorld(FaceOptions? options = null, TreeOptions? tree = null, bool atOnce = true, IEnsemble? ensemble = null,
+    public FaceWorld(FrontendOptions? options = null, TreeOptions? tree = null, bool atOnce = true, IEnsemble? ensemble = null,
         Runtime.Frontends.IAudit? audit = null)
     {
         Tree = new DataTree(tree ?? new TreeOptions());
         Sessions = new FakeSessions(Tree) { AtOnce = atOnce };
-        Face = new ZooKeeperFace(Tree, Sessions, options ?? new FaceOptions(), this, ensemble: ensemble) { Audit = audit };
+        Face = new ZooKeeperFrontend(Tree, Sessions, options ?? new FrontendOptions(), this, ensemble: ensemble) { Audit = audit };
         Sessions.Face = Face;
     }
 
     public DataTree Tree { get; }
     public FakeSessions Sessions { get; }
-    public ZooKeeperFace Face { get; }
+    public ZooKeeperFrontend Face { get; }
     public List<string> Lines { get; } = [];
 
     /// <summary>What the log says of connections that were closed: level and text.</summary>

@@ -17,7 +17,7 @@ internal sealed class FakeSessions(DataTree tree) : ISessions
     private readonly ByteWriter _result = new();
     private long _sequence, _ids, _tokens;
 
-    public IFace Face { get; set; } = null!;
+    public IFrontend Face { get; set; } = null!;
 
     /// <summary>Applied in the call that numbers it: as early as anything can be.</summary>
     public bool AtOnce { get; set; } = true;

@@ -11,7 +11,7 @@ internal static class Slices
     public static string[] Names(int from, int count) => [.. Enumerable.Range(from, count).Select(NameOf)];
 
     /// <summary>A tree with /p and so many children, in order of their names or the other way round.</summary>
-    public static FaceWorld WorldWith(int children, bool backwards = false, FaceOptions? options = null)
+    public static FaceWorld WorldWith(int children, bool backwards = false, FrontendOptions? options = null)
     {
         var world = new FaceWorld(options);
         world.Connect().Create("/p");

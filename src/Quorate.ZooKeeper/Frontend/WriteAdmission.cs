@@ -4,7 +4,7 @@ using Quorate.Wire;
 namespace Quorate.ZooKeeper;
 
 /// <summary>Classifies ZooKeeper writes by the capacity that they need (sessions.md §4.4, §4.5).</summary>
-internal static class WriteNeeds
+internal static class WriteAdmission
 {
     /// <summary>The largest request for an ephemeral node that counts as a lock or an election rather than as data.</summary>
     private const int MaxLockBytes = 512;

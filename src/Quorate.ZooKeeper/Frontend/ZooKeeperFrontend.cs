@@ -9,12 +9,12 @@ namespace Quorate.ZooKeeper;
 /// metrics), and delivers the tree's events. Events are written while a transaction is applied, before any reply that reflects it
 /// (sessions.md §7.5).
 /// </summary>
-internal sealed class ZooKeeperFace : IFace
+internal sealed class ZooKeeperFrontend : IFrontend
 {
     /// <summary>
     /// The maximum number of watches of closed connections that one turn removes. A slot is reused only after all its watches are gone.
     /// </summary>
-    private const int RemovedATurn = 4096;
+    private const int MaxRemovedPerTurn = 4096;
 
     private readonly ISessions _sessions;
     private readonly IEnsemble? _ensemble;
@@ -22,14 +22,14 @@ internal sealed class ZooKeeperFace : IFace
     private readonly List<ZooKeeperConnection> _overrun = [];
     private readonly List<int> _freeSlots = [];
     private readonly Queue<int> _leaving = new();
-    private int _removable = RemovedATurn;
+    private int _removable = MaxRemovedPerTurn;
     private readonly List<ParkQueue> _spare = [];
     private readonly List<LongRead> _spareReads = [];
     private readonly ByteWriter _event = new(256);
     private (string Written, string Address, byte[] Identities) _newestAddress = ("", "", []);
 
-    public ZooKeeperFace(
-        DataTree tree, ISessions sessions, FaceOptions options, IEventLog eventLog, IMemberFigures? figures = null, IEnsemble? ensemble = null)
+    public ZooKeeperFrontend(
+        DataTree tree, ISessions sessions, FrontendOptions options, IEventLog eventLog, IMemberFigures? figures = null, IEnsemble? ensemble = null)
     {
         Tree = tree;
         _sessions = sessions;
@@ -42,7 +42,7 @@ internal sealed class ZooKeeperFace : IFace
         FourLetters = new FourLetterWords(this, sessions, figures);
     }
 
-    public FaceOptions Options { get; }
+    public FrontendOptions Options { get; }
 
     /// <summary>Gets the audit log, or null if auditing is off.</summary>
     public IAudit? Audit { get; init; }
@@ -143,8 +143,8 @@ internal sealed class ZooKeeperFace : IFace
     public void Poll(Instant now)
     {
         Shares.Poll(now);
-        if (_ensemble is not null && _ensemble.TryRead(out byte[]? text)) ShowEnsemble(text, now);
-        _removable = RemovedATurn;
+        if (_ensemble is not null && _ensemble.TryRead(out byte[]? text)) UpdateEnsemble(text, now);
+        _removable = MaxRemovedPerTurn;
         while (_leaving.Count > 0 && Watches.RemoveOwner(_leaving.Peek(), ref _removable)) _freeSlots.Add(_leaving.Dequeue());
     }
 
@@ -154,7 +154,7 @@ internal sealed class ZooKeeperFace : IFace
     /// Updates /zookeeper/config and notifies its watchers. The change is dated to the next zxid, because a client that reconnects from
     /// another member may have seen the last zxid without it.
     /// </summary>
-    private void ShowEnsemble(byte[]? text, Instant now)
+    private void UpdateEnsemble(byte[]? text, Instant now)
     {
         var node = "/zookeeper/config"u8;
         if (text.AsSpan().SequenceEqual(Tree.Data(Tree.Find(node)))) return;
@@ -187,7 +187,7 @@ internal sealed class ZooKeeperFace : IFace
         return (_newestAddress.Address, _newestAddress.Identities);
     }
 
-    internal ParkQueue LendQueue()
+    internal ParkQueue RentQueue()
     {
         if (_spare.Count == 0) return new ParkQueue();
         var queue = _spare[^1];
@@ -195,13 +195,13 @@ internal sealed class ZooKeeperFace : IFace
         return queue;
     }
 
-    internal void TakeBack(ParkQueue queue)
+    internal void Return(ParkQueue queue)
     {
         queue.Reset();
         if (_spare.Count < 256) _spare.Add(queue);
     }
 
-    internal LongRead LendRead()
+    internal LongRead RentRead()
     {
         if (_spareReads.Count == 0) return new LongRead();
         var read = _spareReads[^1];
@@ -210,7 +210,7 @@ internal sealed class ZooKeeperFace : IFace
     }
 
     /// <summary>Releases a response that is complete or abandoned.</summary>
-    internal void TakeBack(LongAnswer answer)
+    internal void Return(LongAnswer answer)
     {
         Long.Remove(answer);
         answer.Reset();

@@ -26,7 +26,7 @@ internal interface IEnsemble
 /// each member, then version=HEX. Clients such as Curator's EnsembleTracker connect to the client addresses, so unreachable ones are
 /// omitted.
 /// </summary>
-internal static class WriteEnsemble
+internal static class EnsembleConfigWriter
 {
     /// <summary>
     /// Our members elect on the port on which they also talk. ZooKeeper's parser refuses a line whose two ports are the same.

@@ -16,23 +16,23 @@ namespace Quorate.Hosting;
 /// <summary>
 /// Creates a member's state machines and client frontends: the ZooKeeper frontend with its four-letter words, and the typed frontend.
 /// </summary>
-internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, IEventLog eventLog, TurnClock clock, ProcessFigures process,
+internal sealed class MemberFrontends(FrontendOptions options, TreeAndSpace machine, IEventLog eventLog, TurnClock clock, ProcessFigures process,
     IUsers? users = null, IAudit? audit = null, IReadOnlyDictionary<string, OwnFunction>? own = null)
-    : IFaceFactory
+    : IFrontendFactory
 {
     private readonly TypedTally _typed = new();
     private readonly AccessGate _gate = new(users, audit);
 
-    public ZooKeeperFace Face { get; private set; } = null!;
+    public ZooKeeperFrontend Frontend { get; private set; } = null!;
 
     /// <summary>Counts all clients of this member, whereas <c>mntr</c> reports only ZooKeeper clients.</summary>
-    public int ConnectionCount => Face.ConnectionCount + _typed.Connections;
+    public int ConnectionCount => Frontend.ConnectionCount + _typed.Connections;
 
-    public int WatchCount => Face.WatchCount + _typed.Watches;
+    public int WatchCount => Frontend.WatchCount + _typed.Watches;
 
-    public long Received => Face.Received + _typed.Received;
+    public long Received => Frontend.Received + _typed.Received;
 
-    public long Sent => Face.Sent + _typed.Sent;
+    public long Sent => Frontend.Sent + _typed.Sent;
 
     public IStateMachine CreateMachine() => machine;
 
@@ -45,32 +45,32 @@ internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, IEv
 
     public IStateMachine CreatePartitionMachine() => new TreeAndSpace(eventLog: eventLog, own: own);
 
-    public IFace CreatePartitionFace(IStateMachine machine, ISessions sessions, Member member, int partition) =>
-        new TypedFace(((TreeAndSpace)machine).Space, sessions, Face.Shares,
+    public IFrontend CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition) =>
+        new TypedFrontend(((TreeAndSpace)machine).Space, sessions, Frontend.Shares,
             new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration))
         {
             Gate = _gate, Tally = _typed,
         };
 
-    public IFace CreateFace(IStateMachine machine, ISessions sessions, Member member)
+    public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member)
     {
         var both = (TreeAndSpace)machine;
         var values = new FourLetterValues(member, sessions, options, clock, process);
-        Face = new ZooKeeperFace(both.Tree, sessions, options, eventLog, values, new EnsembleView(member)) { Audit = audit };
-        var typed = new TypedFace(both.Space, sessions, Face.Shares, new ClusterView(member, eventLog))
+        Frontend = new ZooKeeperFrontend(both.Tree, sessions, options, eventLog, values, new EnsembleView(member)) { Audit = audit };
+        var typed = new TypedFrontend(both.Space, sessions, Frontend.Shares, new ClusterView(member, eventLog))
         {
             Gate = _gate, Tally = _typed,
         };
-        return new ClientPort(Face, sessions, (TypedFrames.Magic.ToArray(), typed),
+        return new ClientPort(Frontend, sessions, (TypedFrames.Magic.ToArray(), typed),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
-            (GossipWire.Magic.ToArray(), new GossipPort(member, _gate, Face.Shares)));
+            (GossipWire.Magic.ToArray(), new GossipFrontend(member, _gate, Frontend.Shares)));
     }
 
     /// <summary>
     /// Provides the member's values for four-letter words. ZooKeeper's tools expect one leader and its followers, so the member that the
     /// others treat as their leader reports itself as the leader in every protocol.
     /// </summary>
-    internal sealed class FourLetterValues(Member member, ISessions sessions, FaceOptions face, TurnClock clock, ProcessFigures process)
+    internal sealed class FourLetterValues(Member member, ISessions sessions, FrontendOptions frontend, TurnClock clock, ProcessFigures process)
         : IMemberFigures
     {
         private static readonly CultureInfo s_plain = CultureInfo.InvariantCulture;
@@ -121,7 +121,7 @@ internal sealed class MemberFaces(FaceOptions options, TreeAndSpace machine, IEv
         public void AddConfiguration(List<KeyValuePair<string, string>> lines)
         {
             string port = member.PeerAddress[(member.PeerAddress.LastIndexOf(':') + 1)..];
-            long tick = face.TickTimeMillis * Instant.MicrosPerMilli;
+            long tick = frontend.TickTimeMillis * Instant.MicrosPerMilli;
             lines.Add(new("syncLimit", ((Limits.MaxApplyLagMicros + tick - 1) / tick).ToString(s_plain)));
             lines.Add(new("electionPort", port));
             lines.Add(new("quorumPort", port));

@@ -4,7 +4,7 @@ using Quorate.Runtime.Frontends;
 namespace Quorate.Typed.Gossip;
 
 /// <summary>The frontend for clients of gossip groups. It also serves them while the member has no quorum.</summary>
-internal sealed class GossipPort(Member member, AccessGate gate, ClientShares shares) : IFace
+internal sealed class GossipFrontend(Member member, AccessGate gate, ClientShares shares) : IFrontend
 {
     private readonly List<GossipWatch> _watches = [];
     private readonly List<GossipConnection> _metered = [];

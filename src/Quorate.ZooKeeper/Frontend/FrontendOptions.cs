@@ -3,7 +3,7 @@ using Quorate.Runtime.Frontends;
 namespace Quorate.ZooKeeper;
 
 /// <summary>The settings of the ZooKeeper client port. Settings that ZooKeeper also has use its names (DESIGN §8).</summary>
-internal sealed class FaceOptions : ServingLimits
+internal sealed class FrontendOptions : ServingLimits
 {
     /// <summary>user:BASE64 of the digest identity that no access list binds; empty: there is none.</summary>
     public string SuperDigest { get; init; } = "";

@@ -7,7 +7,7 @@ namespace Quorate.Typed;
 /// The frontend for the typed clients of one partition. It creates a <see cref="TypedConnection"/> for each client, and passes changed rows
 /// to their watches and follows.
 /// </summary>
-internal sealed class TypedFace : IFace, IRowWatcher
+internal sealed class TypedFrontend : IFrontend, IRowWatcher
 {
     /// <summary>The number of watches of closed connections that are removed in one turn.</summary>
     private const int RemovalsPerTurn = 4096;
@@ -21,7 +21,7 @@ internal sealed class TypedFace : IFace, IRowWatcher
     /// <param name="sessions">The sessions of the same partition.</param>
     /// <param name="shares">The budgets that are shared with the ZooKeeper frontend, which polls them.</param>
     /// <param name="cluster">What this member knows of the others.</param>
-    public TypedFace(RowSpace space, ISessions sessions, ClientShares shares, ICluster cluster)
+    public TypedFrontend(RowSpace space, ISessions sessions, ClientShares shares, ICluster cluster)
     {
         Space = space;
         _sessions = sessions;

@@ -3,11 +3,11 @@ using Quorate.Runtime.Frontends;
 namespace Quorate.Runtime;
 
 /// <summary>Creates the state machine of a partition and the frontend that serves its clients.</summary>
-internal interface IFaceFactory
+internal interface IFrontendFactory
 {
     IStateMachine CreateMachine();
 
-    IFace CreateFace(IStateMachine machine, ISessions sessions, Member member);
+    IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member);
 
     /// <summary>Gets the group catalog in the root's state, or <see langword="null"/> if groups are not supported.</summary>
     Groups.ICatalogue? CatalogueOf(IStateMachine machine) => null;
@@ -19,7 +19,7 @@ internal interface IFaceFactory
     IStateMachine CreatePartitionMachine() => throw new InvariantException("PartitionsNeedACatalogue", "this member has none");
 
     /// <summary>Creates the frontend of a group's partition. Its clients connect through <see cref="PartitionPort"/>.</summary>
-    IFace CreatePartitionFace(IStateMachine machine, ISessions sessions, Member member, int partition) =>
+    IFrontend CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition) =>
         throw new InvariantException("PartitionsNeedACatalogue", "this member has none");
 
     /// <summary>
