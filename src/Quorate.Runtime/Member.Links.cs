@@ -30,7 +30,7 @@ internal sealed partial class Member : IMeshHandler
         if (_closing || _unsaved is not null) return true;
         switch (kind)
         {
-            case FrameKind.Formation when _formation is not null && !IsFarewell(body):
+            case FrameKind.Formation when _formation is not null && !IsRemovalNotice(body):
                 return _formation.OnFrame(from, body, _kind.Configuration);
             case FrameKind.Facts when _facts is not null:
                 if (!_facts.OnFrame(from, body)) return false;
@@ -44,7 +44,7 @@ internal sealed partial class Member : IMeshHandler
         }
     }
 
-    private static bool IsFarewell(ReadOnlySpan<byte> body) => !body.IsEmpty && (FormationFrame)body[0] == FormationFrame.Removed;
+    private static bool IsRemovalNotice(ReadOnlySpan<byte> body) => !body.IsEmpty && (FormationFrame)body[0] == FormationFrame.Removed;
 
     public void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length)
     {

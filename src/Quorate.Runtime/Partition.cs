@@ -24,7 +24,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     private const long SettleMicros = 1_000_000;
 
     private long _due, _wake, _polledAt;
-    private bool _linksTold, _needsPoll;
+    private bool _linksNotified, _needsPoll;
 
     public int Number => number;
     public SessionHost Sessions => sessions;
@@ -46,7 +46,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     {
         membership.Host = Host = host;
         host.Start(now, sessions.Self, seed, formed);
-        _linksTold = linked.TellWhenBegun(now, host);
+        _linksNotified = linked.TryNotifyLinks(now, host);
     }
 
     /// <summary>
@@ -99,7 +99,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     {
         _needsPoll = sessions.IsCalled = false;
         _polledAt = now.Micros;
-        _linksTold = _linksTold || linked.TellWhenBegun(now, Host!);
+        _linksNotified = _linksNotified || linked.TryNotifyLinks(now, Host!);
         Host!.Poll(now);
         Host.NeedsPoll = false;
         if (number != 0) FollowIncarnations(now);
@@ -188,9 +188,9 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
         if (kind == FrameKind.Protocol) isRead = Host.OnFrame(now, from, body);
         else if (kind == FrameKind.Session)
         {
-            sessions.NoteStanding(Host.Standing);
+            sessions.OnStatus(Host.Standing);
             isRead = sessions.OnFrame(from, body);
-            Host.TellAnswered(now);
+            Host.NotifyAnswered(now);
         }
         _needsPoll = _needsPoll || !IsSettled;
         return isRead;
@@ -209,6 +209,6 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     {
         if (Host is null) return;
         sessions.OnLink(peer);
-        if (peer == Host.Standing.Leader) Host.Tell(now, new Answered(0));
+        if (peer == Host.Standing.Leader) Host.Notify(now, new Answered(0));
     }
 }

@@ -75,10 +75,10 @@ internal sealed class PeerRuns
     }
 
     /// <summary>Notifies a core of the links that came up before it started. Returns false if it has not started yet.</summary>
-    public bool TellWhenBegun(Instant now, ReplicaHost host)
+    public bool TryNotifyLinks(Instant now, ReplicaHost host)
     {
         if (!host.Begun) return false;
-        foreach (var (peer, directory, run) in Standing) host.Tell(now, new LinkUp(peer, directory, run));
+        foreach (var (peer, directory, run) in Standing) host.Notify(now, new LinkUp(peer, directory, run));
         return true;
     }
 }

@@ -96,9 +96,9 @@ internal sealed partial class Mesh
         }
         if (peer.PingDue || _now >= peer.PingAt) Ping(peer);
         WakeAt(peer.PingAt);
-        if (peer.ToldUp) return;
-        if (peer.In != null || _now >= peer.TellAgainAt) TellUp(peer);
-        else WakeAt(peer.TellAgainAt);
+        if (peer.NotifiedUp) return;
+        if (peer.In != null || _now >= peer.NotifyAgainAt) NotifyUp(peer);
+        else WakeAt(peer.NotifyAgainAt);
     }
 
     private void PollBodies(Peer peer)

@@ -99,7 +99,7 @@ internal sealed partial class Mesh
         peer.UnansweredSince = Instant.Never;
         ThereAgain(peer);
         _nextWake = Peer.Soon;
-        TellUp(peer);
+        NotifyUp(peer);
     }
 
     internal void RefusedByPeer(OutgoingLink link, ReadOnlySpan<byte> body)
@@ -292,7 +292,7 @@ internal sealed partial class Mesh
         if (peer.OldUntil != 0) peer.PingDue = true;
         peer.UnansweredSince = Instant.Never;
         if (!stood) return;
-        TellDown(peer);
+        NotifyDown(peer);
         peer.Sending.Fail(null);
     }
 
@@ -343,25 +343,25 @@ internal sealed partial class Mesh
         peer.PongOwed = 0;
         if (peer.OldUntil != 0) peer.PingDue = true;        // the pong may be lost with it
         peer.Receiving.BreakOff(link.Sender, _handler);
-        TellDown(peer);
+        NotifyDown(peer);
         peer.Sending.Fail(peer.Standing ? peer.Out : null);
-        peer.TellAgainAt = _now + LinkLimits.HalfLinkMicros;
+        peer.NotifyAgainAt = _now + LinkLimits.HalfLinkMicros;
         _nextWake = Peer.Soon;
     }
 
-    private void TellUp(Peer peer)
+    private void NotifyUp(Peer peer)
     {
-        if (peer.ToldUp) return;
-        peer.ToldUp = true;
-        peer.TellAgainAt = Instant.Never;
+        if (peer.NotifiedUp) return;
+        peer.NotifiedUp = true;
+        peer.NotifyAgainAt = Instant.Never;
         var link = peer.Out!;
         _handler.OnLinkUp(peer.Id, link.Directory, link.Run, link.Number);
     }
 
-    private void TellDown(Peer peer)
+    private void NotifyDown(Peer peer)
     {
-        if (!peer.ToldUp) return;
-        peer.ToldUp = false;
+        if (!peer.NotifiedUp) return;
+        peer.NotifiedUp = false;
         _handler.OnLinkDown(peer.Id);
     }
 

@@ -39,8 +39,8 @@ internal sealed class Peer(ReplicaId id)
     public bool LoggedGone;
 
     /// <summary>Whether the handler was notified that the link is up.</summary>
-    public bool ToldUp;
-    public long TellAgainAt = Instant.Never;
+    public bool NotifiedUp;
+    public long NotifyAgainAt = Instant.Never;
 
     /// <summary>The number of the last ping on this link; each carries the next.</summary>
     public ulong Pings;

@@ -11,12 +11,12 @@ internal sealed class AnsweredCalls(ClientLoop loop)
     /// <summary>How long the callers of one turn may delay each other.</summary>
     private const long MaxDelayMicros = 1_000;
 
-    private readonly Queue<AnsweredTurn> _told = new();
+    private readonly Queue<AnsweredTurn> _dispatched = new();
     private readonly Stack<AnsweredTurn> _free = new();
     private AnsweredTurn? _turn;
 
-    /// <summary>When <see cref="Tell"/> must be called at the latest.</summary>
-    public long NextWake => _turn is not null ? 0 : _told.TryPeek(out var oldest) ? oldest.Begun + MaxDelayMicros : Instant.Never;
+    /// <summary>When <see cref="Dispatch"/> must be called at the latest.</summary>
+    public long NextWake => _turn is not null ? 0 : _dispatched.TryPeek(out var oldest) ? oldest.Begun + MaxDelayMicros : Instant.Never;
 
     public void Add(IThreadPoolWorkItem call)
     {
@@ -24,11 +24,11 @@ internal sealed class AnsweredCalls(ClientLoop loop)
         _turn.Calls.Add(call);
     }
 
-    public void Tell(long now)
+    public void Dispatch(long now)
     {
-        while (_told.TryPeek(out var oldest) && (oldest.IsOver || now - oldest.Begun >= MaxDelayMicros))
+        while (_dispatched.TryPeek(out var oldest) && (oldest.IsOver || now - oldest.Begun >= MaxDelayMicros))
         {
-            _told.Dequeue();
+            _dispatched.Dequeue();
             if (oldest.IsOver) Free(oldest);
             else oldest.Hurry();
         }
@@ -37,7 +37,7 @@ internal sealed class AnsweredCalls(ClientLoop loop)
         turn.Begun = now;
         if (turn.Calls.Count > 1)
         {
-            _told.Enqueue(turn);
+            _dispatched.Enqueue(turn);
             ThreadPool.UnsafeQueueUserWorkItem(turn, preferLocal: false);
             return;
         }
@@ -48,8 +48,8 @@ internal sealed class AnsweredCalls(ClientLoop loop)
     /// <summary>Dispatches all remaining calls when the client's thread exits.</summary>
     public void End()
     {
-        if (_turn is { } turn) _told.Enqueue(turn);
-        while (_told.TryDequeue(out var told)) told.Hurry();
+        if (_turn is { } turn) _dispatched.Enqueue(turn);
+        while (_dispatched.TryDequeue(out var told)) told.Hurry();
     }
 
     private void Free(AnsweredTurn turn)

@@ -78,7 +78,7 @@ internal sealed class ClientLoop
         while (_joining.TryDequeue(out var client)) _clients.Add(client);
         var now = ClientClock.Now();
         foreach (var client in _clients) client.Hear(now, _sockets);
-        _answered.Tell(now.Micros);
+        _answered.Dispatch(now.Micros);
         foreach (var client in _clients) client.Act(now);
         int over = _clients.RemoveAll(static client => client.IsOver);
         if (over == 0) return;

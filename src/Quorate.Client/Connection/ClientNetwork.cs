@@ -56,7 +56,7 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         if (_connection is not { } connection) return;
         if (connection.IsConnecting && _canWrite) connection.Conclude();
         if (_connection == connection && _canRead) connection.Receive(_buffer);
-        connection.TellClosed();
+        connection.NotifyClosed();
     }
 
     /// <summary>Sends what the core has written.</summary>
@@ -208,7 +208,7 @@ internal sealed class ClientConnection : Connection
     }
 
     /// <summary>Notifies the owner of a failure. Called in the read half of a turn, never from within the owner's own send.</summary>
-    public void TellClosed()
+    public void NotifyClosed()
     {
         if (!HasEnded) return;
         IsOver = true;

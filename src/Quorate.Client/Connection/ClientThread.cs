@@ -103,7 +103,7 @@ internal sealed class ClientThread : ILoopClient
     public void Answered(IThreadPoolWorkItem call) => _loop.Answered(call);
 
     /// <summary>Leaves a wait queue, and completes <paramref name="left"/> when the cluster confirms or is unreachable.</summary>
-    public void LeaveAndTell(Place place, TaskCompletionSource left)
+    public void LeaveAndNotify(Place place, TaskCompletionSource left)
     {
         Core.Waiters.Leave(place);
         if (place.State == PlaceState.Out) left.TrySetResult();
@@ -111,7 +111,7 @@ internal sealed class ClientThread : ILoopClient
     }
 
     /// <summary>Removes a registered row, and completes <paramref name="gone"/> when the cluster confirms or is unreachable.</summary>
-    public void UnregisterAndTell(Registration registration, TaskCompletionSource gone)
+    public void UnregisterAndNotify(Registration registration, TaskCompletionSource gone)
     {
         Core.Registrations.Unregister(registration);
         _leaving.Enqueue((ClientClock.Micros() + LeaveMicros, gone));
@@ -155,7 +155,7 @@ internal sealed class ClientThread : ILoopClient
         if (!Renew()) Core.Lose("the session timeout elapsed");
         _network.Flush();
         Volatile.Write(ref _unservedSince, Core.IsServed ? Instant.Never : Math.Min(_unservedSince, now.Micros));
-        TellLeft(now.Micros);
+        NotifyLeft(now.Micros);
     }
 
     private void Try(Instant now, Action<ClientThread, Instant> half)
@@ -170,7 +170,7 @@ internal sealed class ClientThread : ILoopClient
             // All internal exceptions end here. Every grant counts as lost, and callers receive the reason.
             _failure = broken;
             _log.Log(LogEvent.ClientLost, 3, "the client stopped because of an internal error; please report it: " + broken);
-            TellAll();
+            NotifyAll();
         }
     }
 
@@ -182,14 +182,14 @@ internal sealed class ClientThread : ILoopClient
             Interlocked.MemoryBarrier(); // either Deliver sees the end, or its work is seen here
             _lease.End();
             Drain();
-            TellLeft(Instant.Never);
+            NotifyLeft(Instant.Never);
         }
         _network.Dispose();
         _ended.TrySetResult();
     }
 
     /// <summary>Notifies all holders and waiters after an internal error, as far as the core still can.</summary>
-    private void TellAll()
+    private void NotifyAll()
     {
         try
         {
@@ -217,7 +217,7 @@ internal sealed class ClientThread : ILoopClient
         while (_posted.TryDequeue(out var work)) work(this);
     }
 
-    private void TellLeft(long now)
+    private void NotifyLeft(long now)
     {
         while (_leaving.TryPeek(out var first) && (first.Until <= now || first.Left.Task.IsCompleted || !Core.IsServed))
         {

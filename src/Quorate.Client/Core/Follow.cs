@@ -48,7 +48,7 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     /// <summary>
     /// Gets or sets the version of the newest reply when the follow was confirmed. Older changes may still be in transit.
     /// </summary>
-    internal long ToldBefore { get; set; }
+    internal long ReplyVersionAtConfirmation { get; set; }
 
     /// <summary>
     /// Gets or sets the version up to which all changes to the listed rows were received. Another member resumes from it.
@@ -109,11 +109,11 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
         Report(kept, version, exists, value, isKnown);
     }
 
-    internal void Miss(long version)
+    internal void ReportGap(long version)
     {
         OnMissed(version);
         _hasChanges = true;
-        TellWhole(version);
+        ReportConsistent(version);
     }
 
     /// <summary>Handles a row of a page.</summary>
@@ -138,10 +138,10 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
         foreach (var (key, (version, value, existed)) in _differences.OrderBy(d => d.Value.Version))
             if (value is not null || existed) Report(key, version, value is not null, value, existed);
         _differences.Clear();
-        TellWhole(zxid);
+        ReportConsistent(zxid);
     }
 
-    internal void TellWhole(long version)
+    internal void ReportConsistent(long version)
     {
         if (!_hasChanges) return;
         _hasChanges = false;

@@ -60,7 +60,7 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
 
     private void Suspend(Follow follow)
     {
-        if (follow.IsHeard && LastReplyVersion > follow.ToldBefore)
+        if (follow.IsHeard && LastReplyVersion > follow.ReplyVersionAtConfirmation)
             follow.Whole = Math.Max(follow.Whole, LastReplyVersion);
         (follow.IsHeard, follow.Page) = (false, 0);
     }
@@ -145,7 +145,7 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
         if (r.Failed) return false;
         channel.Observe(version);
         if (!_follows.TryGetValue(id, out var follow)) return true;
-        (follow.IsHeard, follow.WasAnswered, follow.ToldBefore, follow.Whole) = (true, true, LastReplyVersion, version);
+        (follow.IsHeard, follow.WasAnswered, follow.ReplyVersionAtConfirmation, follow.Whole) = (true, true, LastReplyVersion, version);
 #if MUTANTS
         if (Mutants.On(Mutant.FollowListsFirst)) continues = true;
 #endif
@@ -161,7 +161,7 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
             timeouts.Stop(follow); // it has started, and now outlasts outages like a follow whose list is complete
         }
         if (follow.Listed is not null) RequestPage(follow);
-        else if (!continues) follow.Miss(version);
+        else if (!continues) follow.ReportGap(version);
         return true;
     }
 
@@ -190,7 +190,7 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
         Mutants.Swap(Mutant.FollowGoesOnFromPart, ref isLast, true);
         if (!isLast) return true;
         follow.Whole = version;
-        if (follow.Listed is null) follow.TellWhole(version);
+        if (follow.Listed is null) follow.ReportConsistent(version);
         return true;
     }
 

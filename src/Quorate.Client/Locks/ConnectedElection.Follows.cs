@@ -40,7 +40,7 @@ internal sealed class LeaderSight
 {
     /// <summary>The key of the leader's entry, or null if there is no leader or it was learned from a query.</summary>
     private byte[]? _key;
-    private Holder? _leader, _told;
+    private Holder? _leader, _reported;
     private long _highest;
     private bool _hasBegun;
 
@@ -83,8 +83,8 @@ internal sealed class LeaderSight
 
     private bool IsNews(Holder? leader)
     {
-        if (_hasBegun && leader?.Token == _told?.Token) return false;
-        (_hasBegun, _told) = (true, leader);
+        if (_hasBegun && leader?.Token == _reported?.Token) return false;
+        (_hasBegun, _reported) = (true, leader);
         return true;
     }
 }

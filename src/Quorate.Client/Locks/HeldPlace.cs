@@ -135,7 +135,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     public Task GiveBack()
     {
         _wasReleased |= IsHeld;
-        if (TryEnd() && !_at!.TryPost(at => at.LeaveAndTell(this, _left))) _left.TrySetResult();
+        if (TryEnd() && !_at!.TryPost(at => at.LeaveAndNotify(this, _left))) _left.TrySetResult();
         return _left.Task;
     }
 

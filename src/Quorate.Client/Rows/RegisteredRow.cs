@@ -38,7 +38,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
     {
         _isDisposed = true;
         Interlocked.MemoryBarrier(); // either a registration that is being routed again sees it, or its thread is seen here
-        if (_at?.TryPost(at => at.UnregisterAndTell(this, _gone)) != true) _gone.TrySetResult();
+        if (_at?.TryPost(at => at.UnregisterAndNotify(this, _gone)) != true) _gone.TrySetResult();
         await _gone.Task.ConfigureAwait(false);
     }
 

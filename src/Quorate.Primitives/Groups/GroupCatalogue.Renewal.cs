@@ -20,12 +20,12 @@ internal sealed partial class GroupCatalogue
         if (!group.IsForgetful)
             throw new FunctionException($"partition {at.Number} is on disks: it is never given up by itself");
         if (group.Protocol == GroupRow.PrimaryBackup && SomebodyHasAll(rows, group, at)) return AnswerCode.No;
-        Change(rows, group, at with { State = GroupState.Leaving, Said = [], Emptied = [] });
+        Change(rows, group, at with { State = GroupState.Leaving, Reported = [], Emptied = [] });
         return AnswerCode.Done;
     }
 
     /// <summary>Checks whether the view has an in-sync replica. A member that is being removed and is not running does not count.</summary>
-    private bool SomebodyHasAll(Rows rows, GroupRow group, GroupPartition at) => !IsLeft(rows, group, at with { Said = [] })
+    private bool SomebodyHasAll(Rows rows, GroupRow group, GroupPartition at) => !IsLeft(rows, group, at with { Reported = [] })
         && views?.IsLeft(ViewOf(rows, group, at), id => !group.Drained.Contains(id.Value)) != false; // another member is in sync
 
     private AnswerCode Renew(ref ByteReader r, Rows rows)
@@ -83,7 +83,7 @@ internal sealed partial class GroupCatalogue
     /// <summary>Checks whether the partition can no longer commit anything.</summary>
     private bool IsLeft(Rows rows, GroupRow group, GroupPartition at) =>
         group.Protocol != GroupRow.PrimaryBackup || views is null ? at.IsLeft
-        : views.IsLeft(ViewOf(rows, group, at), at.HasSaidOver);
+        : views.IsLeft(ViewOf(rows, group, at), at.HasReportedOver);
 
     /// <summary>
     /// Records that a member stopped a non-durable partition under a new directory, which proves that the known one is gone. Returns null
@@ -94,7 +94,7 @@ internal sealed partial class GroupCatalogue
         int index = CatalogueRows.IndexOf(group, partition);
         var at = group.Partitions[index];
         if (!group.IsForgetful || !at.Names(new ReplicaId(member))) return null;
-        if (at.HasSaidOver(new ReplicaId(member))) return group;
+        if (at.HasReportedOver(new ReplicaId(member))) return group;
         var partitions = group.Partitions.ToArray();
         partitions[index] = at with { Emptied = [.. at.Emptied, member] };
         return group with { Partitions = partitions };
@@ -105,7 +105,7 @@ internal sealed partial class GroupCatalogue
     {
         int index = CatalogueRows.IndexOf(group, partition);
         var at = group.Partitions[index];
-        if (at.State != GroupState.Offered || !at.Formed.Members.All(m => at.Said.Contains(m.Id.Value))) return group;
+        if (at.State != GroupState.Offered || !at.Formed.Members.All(m => at.Reported.Contains(m.Id.Value))) return group;
         var partitions = group.Partitions.ToArray();
         partitions[index] = at with { State = GroupState.Listed };
         return group with { Partitions = partitions };

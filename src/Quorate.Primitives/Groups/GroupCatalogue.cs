@@ -153,7 +153,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         }
         if (group.State == GroupState.Listed)
         {
-            var nobody = group.Partitions.Select(p => p with { Said = [], Emptied = [] });
+            var nobody = group.Partitions.Select(p => p with { Reported = [], Emptied = [] });
             KeepEpochs(rows, group);
             Change(rows, group with { State = GroupState.Leaving, IsForced = isForced, Trouble = "", Partitions = [.. nobody] });
         }
@@ -209,7 +209,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
             Change(rows, BegunAgain(said, partition));
             return AnswerCode.Done;
         }
-        bool all = said.Partitions.All(p => p.Formed.Members.All(m => p.Said.Contains(m.Id.Value)));
+        bool all = said.Partitions.All(p => p.Formed.Members.All(m => p.Reported.Contains(m.Id.Value)));
         Mutants.Swap(Mutant.CatalogueListedEarly, ref all, said.Partitions.All(p => p.HasMajorityReport));
         Change(rows, all ? said with { State = GroupState.Listed, Trouble = "" } : said);
         return AnswerCode.Done;
@@ -279,9 +279,9 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         bool isNamed = at.Names(new ReplicaId(member), directory);
         Mutants.Swap(Mutant.CatalogueAnyDirectory, ref isNamed, at.Names(new ReplicaId(member)));
         if (!isNamed) return null;
-        if (at.Said.Contains(member)) return group;
+        if (at.Reported.Contains(member)) return group;
         var partitions = group.Partitions.ToArray();
-        partitions[index] = at with { Said = [.. at.Said, member] };
+        partitions[index] = at with { Reported = [.. at.Reported, member] };
         return group with { Partitions = partitions };
     }
 

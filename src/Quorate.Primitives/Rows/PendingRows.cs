@@ -72,7 +72,7 @@ internal sealed class PendingRows(RowTable applied)
     {
         int row = Touch(key);
         ref var r = ref _rows[row];
-        if (IsThere(r)) Change(row, value, r.Owner, r.Marks & RowMarks.TellsEnd, RowChanges.Value, version);
+        if (IsThere(r)) Change(row, value, r.Owner, r.Marks & RowMarks.NotifiesOnEnd, RowChanges.Value, version);
         else Change(row, value, 0, RowMarks.None, RowChanges.Value, version);
     }
 
@@ -94,7 +94,7 @@ internal sealed class PendingRows(RowTable applied)
     {
         int row = Touch(key);
         _rows[row].Marks |= RowMarks.Gone;
-        _touched[_sides[row].Touched - 1].What = isTold ? RowChanges.Gone | RowChanges.Told : RowChanges.Gone;
+        _touched[_sides[row].Touched - 1].What = isTold ? RowChanges.Gone | RowChanges.Notify : RowChanges.Gone;
     }
 
     /// <summary>Keeps a row beyond the end of its session. Apply does the same independently, so nothing is logged.</summary>
@@ -251,7 +251,7 @@ internal sealed class PendingRows(RowTable applied)
         if ((what & (RowChanges.Owner | RowChanges.New)) != 0)
         {
             into.Int64(row.Owner);
-            into.Bool((row.Marks & RowMarks.TellsEnd) != 0);
+            into.Bool((row.Marks & RowMarks.NotifiesOnEnd) != 0);
         }
         if ((what & RowChanges.End) == 0) return;
         into.Int64(row.Ends);
@@ -319,5 +319,5 @@ internal enum RowChanges : byte
     End = 32,
 
     /// <summary>The row expired. Its primitive is notified, as at the end of the owner's session.</summary>
-    Told = 64,
+    Notify = 64,
 }

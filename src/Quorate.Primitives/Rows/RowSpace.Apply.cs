@@ -92,7 +92,7 @@ internal sealed partial class RowSpace
     /// <summary>Queues a notification of a row's session end or expiry, if its primitive requested one.</summary>
     private void PutOnDueList(int row, long version)
     {
-        bool tells = (_rows[row].Marks & RowMarks.TellsEnd) != 0;
+        bool tells = (_rows[row].Marks & RowMarks.NotifiesOnEnd) != 0;
         Mutants.Swap(Mutant.SpaceEndUntold, ref tells, false);
         if (!tells) return;
         _due.Clear();
@@ -114,17 +114,17 @@ internal sealed partial class RowSpace
         var value = (what & RowChanges.Value) != 0 ? r.Sized() : default;
         bool owns = (what & (RowChanges.Owner | RowChanges.New)) != 0;
         long owner = owns ? r.Int64() : 0;
-        var marks = owns && r.Bool() ? RowMarks.TellsEnd : RowMarks.None;
+        var marks = owns && r.Bool() ? RowMarks.NotifiesOnEnd : RowMarks.None;
         var end = (what & RowChanges.End) != 0 ? new RowEnd(r.Int64(), r.Int64()) : default;
         if (r.Failed || key.IsEmpty) return;
         int row = _rows.Find(key);
         if (row == 0 && (what & RowChanges.New) == 0) Misfits++;
-        if (row != 0 && (what & RowChanges.Told) != 0) PutOnDueList(row, version);
+        if (row != 0 && (what & RowChanges.Notify) != 0) PutOnDueList(row, version);
         if (row != 0 && (what & (RowChanges.New | RowChanges.Gone)) != 0) Remove(row, version);
         if ((what & RowChanges.Gone) != 0) return;
         if (row == 0 || (what & RowChanges.New) != 0) row = Insert(key, value, version, version, owner, marks, end);
         else Change(row, what, value, version, owner, marks, end);
-        if (IsChange(what)) Tell(key, version, isThere: true, _rows.Value(row));
+        if (IsChange(what)) NotifyWatcher(key, version, isThere: true, _rows.Value(row));
     }
 
     /// <summary>
@@ -165,11 +165,11 @@ internal sealed partial class RowSpace
     {
         BeforeChange(row);
         _digest -= PrintOf(row);
-        Tell(_rows.Key(row), version, isThere: false, default);
+        NotifyWatcher(_rows.Key(row), version, isThere: false, default);
         _rows.Remove(row);
     }
 
-    private void Tell(ReadOnlySpan<byte> full, long version, bool isThere, ReadOnlySpan<byte> value)
+    private void NotifyWatcher(ReadOnlySpan<byte> full, long version, bool isThere, ReadOnlySpan<byte> value)
     {
         if (Watcher is null || !SpaceKeys.TrySplit(full, out var kind, out var name, out var key)) return;
         Watcher.Changed(new RowChange { Kind = kind, Name = name, Key = key, Version = version, IsThere = isThere, Value = value });

@@ -12,7 +12,7 @@ internal sealed partial class RowSpace
     {
         _bucketWatcher = watcher;
         _rows.OrderBuckets();
-        TellBuckets();
+        NotifyBucketWatcher();
     }
 
     /// <summary>Appends the bucket's rows, sorted; nothing for an empty one.</summary>
@@ -34,7 +34,7 @@ internal sealed partial class RowSpace
     private bool IsIn(int bucket, SortedRows<RowsByBucket>.Place place) =>
         _rows.AtBucket(place) is not 0 and var row && BucketOf(_rows[row].Hash) == bucket;
 
-    private void TellBuckets()
+    private void NotifyBucketWatcher()
     {
         int last = -1;
         for (var place = _rows.SeekBucket(0); _rows.AtBucket(place) is not 0 and var row; place = _rows.NextInBuckets(place))

@@ -111,7 +111,7 @@ internal sealed partial class RowSpace
         into.Int64(r.Version);
         into.Int64(r.Created);
         into.Int64(r.Owner);
-        into.Byte((byte)(r.Marks & RowMarks.TellsEnd | (r.Ends != 0 ? RowMarks.HasEnd : RowMarks.None)));
+        into.Byte((byte)(r.Marks & RowMarks.NotifiesOnEnd | (r.Ends != 0 ? RowMarks.HasEnd : RowMarks.None)));
         if (r.Ends == 0) return;
         into.Int64(r.Ends);
         into.Int64(r.Life);
@@ -127,7 +127,7 @@ internal sealed partial class RowSpace
     {
         AbandonSnapshot();
         ResetPending();
-        if (_bucketWatcher is not null) TellBuckets();
+        if (_bucketWatcher is not null) NotifyBucketWatcher();
         _rows.Clear();
         _digest = _restoreDigest = 0;
         _restoreCount = 0;
@@ -165,8 +165,8 @@ internal sealed partial class RowSpace
         var marks = (RowMarks)r.Byte();
         var end = (marks & RowMarks.HasEnd) != 0 ? new RowEnd(r.Int64(), r.Int64()) : default;
         if (r.Failed || key.IsEmpty || key.Length > Limits.MaxEntryBytes) return false;
-        if ((marks & ~(RowMarks.TellsEnd | RowMarks.HasEnd)) != 0 || _rows.Find(key) != 0) return false;
-        Insert(key, value, version, created, owner, marks & RowMarks.TellsEnd, end);
+        if ((marks & ~(RowMarks.NotifiesOnEnd | RowMarks.HasEnd)) != 0 || _rows.Find(key) != 0) return false;
+        Insert(key, value, version, created, owner, marks & RowMarks.NotifiesOnEnd, end);
         return true;
     }
 }

@@ -172,7 +172,7 @@ internal sealed partial class RowSpace
         bool isEnabled = _isLed || _view.Level >= RulesLevel.V1;
         Mutants.Swap(Mutant.OutcomeForgottenLate, ref isEnabled, false);
         if (!isEnabled || !SpaceKeys.TrySplit(_rows.Key(row), out var kind, out var name, out var key)) return;
-        if (kind != PrimitiveKind.Transaction || (_rows[row].Marks & RowMarks.TellsEnd) == 0) return;
+        if (kind != PrimitiveKind.Transaction || (_rows[row].Marks & RowMarks.NotifiesOnEnd) == 0) return;
         _view.BeginCommand(context, kind, name, 0, 0);
         Transactions.Decisions.Forget(new Row { Key = key, Created = _rows[row].Created }, _view);
         _view.BeginCommand(context, default, default, 0, 0);

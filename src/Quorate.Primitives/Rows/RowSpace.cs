@@ -217,7 +217,7 @@ internal sealed partial class RowSpace
         h = Hash64.Mix(h, (ulong)r.Created);
         h = Hash64.Mix(h, (ulong)r.Owner);
         if (r.Ends != 0) h = Hash64.Mix(Hash64.Mix(h, (ulong)r.Ends), (ulong)r.Life);
-        return Hash64.Of(_rows.Value(row), Hash64.Mix(h, (ulong)(r.Marks & RowMarks.TellsEnd)));
+        return Hash64.Of(_rows.Value(row), Hash64.Mix(h, (ulong)(r.Marks & RowMarks.NotifiesOnEnd)));
     }
 }
 

@@ -118,7 +118,7 @@ internal sealed class Rows
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner = 0, bool tellsEnd = false, long lifeMillis = 0)
     {
         SpendChange(key, value);
-        _pending.Put(Changed(key), value, owner, tellsEnd ? RowMarks.TellsEnd : RowMarks.None, EndOf(lifeMillis), Version);
+        _pending.Put(Changed(key), value, owner, tellsEnd ? RowMarks.NotifiesOnEnd : RowMarks.None, EndOf(lifeMillis), Version);
     }
 
     /// <summary>Restarts a row's time to live, or removes it with 0. Does nothing if the row does not exist.</summary>

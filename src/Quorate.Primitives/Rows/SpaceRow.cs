@@ -65,7 +65,7 @@ internal enum RowMarks : byte
     Taken = 1,
 
     /// <summary>The primitive is notified through the due list when the row's session ends or the row expires.</summary>
-    TellsEnd = 2,
+    NotifiesOnEnd = 2,
 
     /// <summary>Among pending changes: the row will be gone.</summary>
     Gone = 4,

@@ -20,7 +20,7 @@ internal sealed partial class TreeCore
         if (reach.Version <= flow.Reach.Version) return;
         bool changed = flow.Reach.Members != reach.Members;
         flow.Reach = reach;
-        if (changed && flow.Kept.Count > 0) Owe(flow, Depending(flow) - from, _options.TellMicros);
+        if (changed && flow.Kept.Count > 0) ScheduleAnnouncement(flow, Depending(flow) - from, _options.AnnounceMicros);
     }
 
     private void OnNews(TreeFlow flow, ReplicaId from, in TreeRange range)

@@ -46,7 +46,7 @@ internal sealed partial class TreeCore
         if (isOver)
         {
             // An earlier life is over. Whoever speaks of it is told the new one; the source itself then rises above it (rule 2).
-            if (S.Up.Has(from)) Owe(flow!, MemberSet.Of(from), _options.TellMicros);
+            if (S.Up.Has(from)) ScheduleAnnouncement(flow!, MemberSet.Of(from), _options.AnnounceMicros);
             return null;
         }
         if (source == S.Self)
@@ -106,7 +106,7 @@ internal sealed partial class TreeCore
     {
         var others = S.Up - packet.From - flow.Source;
         foreach (var peer in others & flow.Eager) Send(peer, packet.Message);
-        Owe(flow, (Depending(flow) & others) - flow.Eager, _options.TellMicros);
+        ScheduleAnnouncement(flow, (Depending(flow) & others) - flow.Eager, _options.AnnounceMicros);
         flow.Kept.Add(packet);
         S.Order.Enqueue(flow);
         S.KeptBytes += packet.Bytes;

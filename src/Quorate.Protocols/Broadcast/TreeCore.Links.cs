@@ -33,8 +33,8 @@ internal sealed partial class TreeCore
 #endif
 
         // What it lacks of the own messages it can only have from others, and they have to know that (rule 3).
-        if (S.Own.Kept.Count > 0) Owe(S.Own, S.Up, _options.TellMicros);
-        if (S.Find(peer) is { Kept.Count: > 0 } flow) Owe(flow, Depending(flow), _options.TellMicros); // it may have ended in the middle
+        if (S.Own.Kept.Count > 0) ScheduleAnnouncement(S.Own, S.Up, _options.AnnounceMicros);
+        if (S.Find(peer) is { Kept.Count: > 0 } flow) ScheduleAnnouncement(flow, Depending(flow), _options.AnnounceMicros); // it may have ended in the middle
     }
 
     /// <summary>
@@ -52,11 +52,11 @@ internal sealed partial class TreeCore
         {
             case TreeGossip m when S.Find(m.Source) is { } flow && flow.Life == m.Life:
                 flow.Eager -= to; // what comes next would come before its turn: it asks when there is room again (rule 7)
-                Owe(flow, MemberSet.Of(to), _options.RetryMicros);
+                ScheduleAnnouncement(flow, MemberSet.Of(to), _options.RetryMicros);
                 break;
             case TreeHave m:
                 foreach (var range in m.Ranges)
-                    if (S.Find(range.Source) is { Kept.Count: > 0 } flow) Owe(flow, MemberSet.Of(to), _options.RetryMicros);
+                    if (S.Find(range.Source) is { Kept.Count: > 0 } flow) ScheduleAnnouncement(flow, MemberSet.Of(to), _options.RetryMicros);
                 break;
         }
     }
@@ -64,8 +64,8 @@ internal sealed partial class TreeCore
     private void Part(ReplicaId peer)
     {
         S.Up -= peer;
-        S.Owed -= peer;
-        if (S.Owed.IsEmpty) S.TellAt = Instant.Never;
+        S.ToAnnounce -= peer;
+        if (S.ToAnnounce.IsEmpty) S.AnnounceAt = Instant.Never;
         foreach (var flow in S.Flows)
         {
 #if MUTANTS
@@ -86,27 +86,27 @@ internal sealed partial class TreeCore
         return S.Up - reached - flow.Source;
     }
 
-    private void Owe(TreeFlow flow, MemberSet peers, long delayMicros)
+    private void ScheduleAnnouncement(TreeFlow flow, MemberSet peers, long delayMicros)
     {
         if (peers.IsEmpty) return;
-        flow.Owed |= peers;
-        S.Owed |= peers;
-        S.TellAt = Math.Min(S.TellAt, S.Now + delayMicros);
+        flow.ToAnnounce |= peers;
+        S.ToAnnounce |= peers;
+        S.AnnounceAt = Math.Min(S.AnnounceAt, S.Now + delayMicros);
     }
 
     /// <summary>One message a member, however much there is to tell (rule 4).</summary>
     private void SendAnnouncements()
     {
-        var owed = S.Owed;
-        S.Owed = default;
-        S.TellAt = Instant.Never;
+        var owed = S.ToAnnounce;
+        S.ToAnnounce = default;
+        S.AnnounceAt = Instant.Never;
         foreach (var peer in owed)
         {
             var ranges = new List<TreeRange>();
             foreach (var flow in S.Flows)
             {
-                if (!flow.Owed.Has(peer)) continue;
-                flow.Owed -= peer;
+                if (!flow.ToAnnounce.Has(peer)) continue;
+                flow.ToAnnounce -= peer;
                 ranges.Add(RangeOf(flow, peer));
             }
             if (ranges.Count > 0) Send(peer, new TreeHave(ranges));

@@ -75,7 +75,7 @@ internal sealed partial class TreeCore
     {
         Enter(now, into);
         Expire();
-        if (S.Now >= S.TellAt) SendAnnouncements();
+        if (S.Now >= S.AnnounceAt) SendAnnouncements();
         for (int i = S.Lacking.Count - 1; i >= 0; i--)
             if (S.Now >= S.Lacking[i].AskAt) SendGraft(S.Lacking[i]);
     }
@@ -85,7 +85,7 @@ internal sealed partial class TreeCore
     {
         get
         {
-            long earliest = S.TellAt;
+            long earliest = S.AnnounceAt;
             foreach (var flow in S.Lacking) earliest = Math.Min(earliest, flow.AskAt);
             return S.Order.Count == 0 ? earliest : Math.Min(earliest, OldestAt + _options.KeepMicros * 5 / 4); // many at once
         }

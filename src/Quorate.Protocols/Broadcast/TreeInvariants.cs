@@ -33,15 +33,15 @@ internal static class TreeInvariants
         Invariant.That(early == s.EarlyBytes && early <= core.Options.EarlyBytes, "BoundedMemory",
             $"{early} bytes came early, {s.EarlyBytes} counted");
         Invariant.That(count == s.Order.Count, "BoundedMemory", $"{count} kept, {s.Order.Count} in their order");
-        bool isIdle = count == 0 && s.Lacking.Count == 0 && s.Owed.IsEmpty;
+        bool isIdle = count == 0 && s.Lacking.Count == 0 && s.ToAnnounce.IsEmpty;
         Invariant.That(isIdle == (core.NextWake == Instant.Never), "IdleIsQuiet", $"next wake {core.NextWake}, idle: {isIdle}");
     }
 
     private static void CheckFlow(TreeState s, TreeFlow flow)
     {
-        Invariant.That((flow.Eager | flow.Owed | flow.Holders | flow.Asked).IsWithin(s.Up), "LinkedOnly",
-            $"{flow.Source}: eager {flow.Eager}, owed {flow.Owed}, holders {flow.Holders}, asked {flow.Asked}, linked {s.Up}");
-        Invariant.That(flow.Owed.IsWithin(s.Owed), "NobodyForgotten", $"{flow.Source}: {flow.Owed} are owed, {s.Owed} will be told");
+        Invariant.That((flow.Eager | flow.ToAnnounce | flow.Holders | flow.Asked).IsWithin(s.Up), "LinkedOnly",
+            $"{flow.Source}: eager {flow.Eager}, owed {flow.ToAnnounce}, holders {flow.Holders}, asked {flow.Asked}, linked {s.Up}");
+        Invariant.That(flow.ToAnnounce.IsWithin(s.ToAnnounce), "NobodyForgotten", $"{flow.Source}: {flow.ToAnnounce} are owed, {s.ToAnnounce} will be told");
         Invariant.That(flow.Lacks == s.Lacking.Contains(flow) && flow.Lacks == (flow.AskAt != Instant.Never), "MissingIsAskedFor",
             $"{flow.Source} at {flow.Next}, top {flow.Top}, {flow.Early.Count} early, asked at {flow.AskAt}");
         long last = flow.Next;

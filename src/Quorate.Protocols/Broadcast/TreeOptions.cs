@@ -7,7 +7,7 @@ internal sealed record TreeOptions
     public int MaxDirect { get; init; } = 30;
 
     /// <summary>How long announcements are batched.</summary>
-    public long TellMicros { get; init; } = 20_000;
+    public long AnnounceMicros { get; init; } = 20_000;
 
     /// <summary>The delay before announcing messages that a full link rejected.</summary>
     public long RetryMicros { get; init; } = 50_000;

@@ -76,7 +76,7 @@ internal sealed class TreeFlow(ReplicaId source, ulong life)
     public MemberSet Eager { get; set; }
 
     /// <summary>They have to be told what is here.</summary>
-    public MemberSet Owed { get; set; }
+    public MemberSet ToAnnounce { get; set; }
 
     /// <summary>Who brings the messages.</summary>
     public ReplicaId Feeder { get; set; }
@@ -108,7 +108,7 @@ internal sealed class TreeFlow(ReplicaId source, ulong life)
     public void Forget(ReplicaId peer)
     {
         Eager -= peer;
-        Owed -= peer;
+        ToAnnounce -= peer;
         Holders -= peer;
         Asked -= peer;
         Gone -= peer;
@@ -142,9 +142,9 @@ internal sealed class TreeState
     public long KeptBytes;
     public long EarlyBytes;
 
-    /// <summary>Somebody has to tell them something, by <see cref="TellAt"/>.</summary>
-    public MemberSet Owed;
-    public long TellAt = Instant.Never;
+    /// <summary>Somebody has to tell them something, by <see cref="AnnounceAt"/>.</summary>
+    public MemberSet ToAnnounce;
+    public long AnnounceAt = Instant.Never;
 
     public TreeFlow? Find(ReplicaId source) => _bySource[source.Value];
 

@@ -77,7 +77,7 @@ internal sealed partial class SwimCore
         if (S.Find(probe.Target) is not { IsHere: true } peer) return;
         _out.Diagnostics.Add(new SwimDiagnostic(SwimDiagnosticKind.ProbeFailed, peer.Id, peer.Incarnation));
         HearSuspect(new Rumour(peer.Id, PeerState.Suspect, peer.Incarnation, S.Self));
-        TellAccused(peer);
+        NotifySuspect(peer);
     }
 
     private void Feel(int worse)

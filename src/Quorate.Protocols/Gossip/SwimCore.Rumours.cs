@@ -72,7 +72,7 @@ internal sealed partial class SwimCore
     }
 
     /// <summary>Notifies the accused peer directly (rule 8).</summary>
-    private void TellAccused(SwimPeer peer)
+    private void NotifySuspect(SwimPeer peer)
     {
         if (peer.Speaker == peer.Id) Send(new GossipMessage(S.Self, peer.Id) { Rumours = Riding(peer.Id) });
     }

@@ -57,7 +57,7 @@ internal sealed partial class SwimCore
         peer.Accusers.Clear();
         Note(peer, word, tookPart);
         Spread(peer, word.By);
-        Say(peer);
+        RaiseEvent(peer);
     }
 
     /// <summary>What it says of itself.</summary>
@@ -76,7 +76,7 @@ internal sealed partial class SwimCore
         if (old && peer.IsHere && rumour.Incarnation > peer.Told)
         {
             Note(peer, rumour, peer.TakesPart);
-            Say(peer);
+            RaiseEvent(peer);
         }
         Mutants.Swap(Mutant.SwimOldWordRevives, ref old, old && peer.State != PeerState.Dead);
         return old;
@@ -99,7 +99,7 @@ internal sealed partial class SwimCore
         peer.Accusers.Add(rumour.By);
         SetDeadline(peer, S.Now + (peer.TakesPart ? SuspicionMicros(0) : ReconnectTimeout(peer, rumour.By)));
         Spread(peer, rumour.By);
-        Say(peer);
+        RaiseEvent(peer);
     }
 
     /// <summary>Each of the first independent accusers shortens the suspicion, and everybody hears of each (rule 7).</summary>
@@ -135,7 +135,7 @@ internal sealed partial class SwimCore
         Spread(peer, rumour.By);
         if (!wasHere) return;
         if (tookPart) S.Here--;
-        Say(peer);
+        RaiseEvent(peer);
         if (tookPart) LoseClientsOf(peer.Id);
     }
 
@@ -148,7 +148,7 @@ internal sealed partial class SwimCore
         return plausible;
     }
 
-    private void Say(SwimPeer peer) => _out.Events.Add(new PeerEvent(peer.Id, peer.State, peer.Incarnation, peer.Properties));
+    private void RaiseEvent(SwimPeer peer) => _out.Events.Add(new PeerEvent(peer.Id, peer.State, peer.Incarnation, peer.Properties));
 
     // ---- Time
 
@@ -190,7 +190,7 @@ internal sealed partial class SwimCore
             else if (peer.State == PeerState.Suspect)
             {
                 HearGone(new Rumour(peer.Id, PeerState.Dead, peer.Incarnation, S.Self));
-                TellAccused(peer);
+                NotifySuspect(peer);
             }
             else
             {

@@ -156,7 +156,7 @@ internal sealed partial class MultiPaxosCore
     {
         p.State = PeerMode.Asked;
         p.AskedRound = -1;
-        p.Told = null;
+        p.LogReport = null;
         p.Delayed = false;
         p.Known = default;
         p.Restamped = [];
@@ -177,15 +177,15 @@ internal sealed partial class MultiPaxosCore
 
     private void TakePeersLog(Sender from, Promised m)
     {
-        if (HeardFrom(from, m.Run, m.SentMicros) is not { State: PeerMode.Asked } p || Assemble(p.Told, from, m) is not { } told)
+        if (HeardFrom(from, m.Run, m.SentMicros) is not { State: PeerMode.Asked } p || Assemble(p.LogReport, from, m) is not { } told)
             return;
-        p.Told = told;
-        if (!IsComplete(p.Told))
+        p.LogReport = told;
+        if (!IsComplete(p.LogReport))
         {
-            AskForMore(p.Told);
+            AskForMore(p.LogReport);
             return;
         }
-        Feed(p, p.Told);
+        Feed(p, p.LogReport);
         SendEntries(p);
         if (p.Known.Index > 0 || p.Restamped.Length > 0) SendBeat(p);
         AdvanceChosen();

@@ -31,7 +31,7 @@ internal sealed class PeerProgress(ReplicaId id, ulong directory) : PeerWindow(i
     public long LastAsked = -1;
 
     /// <summary>The parts of the peer's log report received so far.</summary>
-    public Report? Told;
+    public Report? LogReport;
 
     /// <summary>What the next Accept tells the peer about slots whose values it already holds.</summary>
     public KnownChosen Known;

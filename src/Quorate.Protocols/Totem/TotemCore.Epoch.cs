@@ -15,7 +15,7 @@ internal sealed partial class TotemCore
         S.LogReports.Clear();
         S.LogReportSent = S.Closed = false;
         S.LogReportTicket = _out.LastTicket;
-        S.TermStart = S.NextIndex = S.DecidedTold = 0;
+        S.TermStart = S.NextIndex = S.DecidedPublished = 0;
         S.Owed = default;
         S.Ahead.Clear();
         S.AheadBytes = 0;

@@ -123,22 +123,22 @@ internal sealed partial class TotemCore
     private MemberSet Everybody => Ring.State.Phase == RingPhase.Operational ? Ring.State.Settled.Members : default;
 
     /// <summary>P2, P11: how far the own log of this epoch survives a crash: written on the token, and told at once to those whose entries these are.</summary>
-    private void TellHeld()
+    private void PublishHeld()
     {
         if (S.Epoch == 0 || Ring.State.Settled.Id.Number != S.Epoch || !S.Installed) return;
         long held = S.DurableIndex;
         Mutants.Swap(Mutant.ReceivedCountsAsHeld, ref held, S.Log.Last);
         if (held < S.TermStart) return;
-        Ring.Tell(held, S.Owed, S.Decided);
+        Ring.PublishMark(held, S.Owed, S.Decided);
         S.Owed = default;
     }
 
     /// <summary>A moving token brings everybody what they need to decide for themselves. One that rests does not: then whoever has it says so.</summary>
-    private void TellDecided()
+    private void PublishDecided()
     {
-        if (!IsOpen || Ring.State.Settled is { Holding: false } or { Alone: true } || S.Decided <= S.DecidedTold) return;
-        S.DecidedTold = S.Decided;
-        Ring.Tell(Ring.State.Mark, Ring.State.Settled.Members, S.Decided);
+        if (!IsOpen || Ring.State.Settled is { Holding: false } or { Alone: true } || S.Decided <= S.DecidedPublished) return;
+        S.DecidedPublished = S.Decided;
+        Ring.PublishMark(Ring.State.Mark, Ring.State.Settled.Members, S.Decided);
     }
 
     /// <summary>

@@ -205,11 +205,11 @@ internal sealed partial class TotemCore : IProtocolCore
             PlaceAhead();
             PersistBatch();
             SendLogReport();
-            TellHeld();
+            PublishHeld();
             Decide();
             TellRing();
             Ring.State.Decided = IsOpen ? S.Commit : 0;
-            TellDecided();
+            PublishDecided();
             FormAnewWhenDue();
             Ring.Flush();
         }

@@ -75,7 +75,7 @@ internal sealed class TotemState
 
     /// <summary>Who is to hear how far this log is durable; and how far everybody heard from here that things are decided.</summary>
     public MemberSet Owed;
-    public long DecidedTold;
+    public long DecidedPublished;
 
     /// <summary>The ring has to form anew, for a configuration closed its epoch.</summary>
     public bool ReformDue;

@@ -29,7 +29,7 @@ internal sealed class LearnerProgress(ReplicaId id, ulong directory) : PeerWindo
 
     /// <summary>The discovery steps, in order: CEPOCH was received, NEWEPOCH was sent, and a valid ACK-E was received.</summary>
     public bool Turned;
-    public bool Told;
+    public bool GotNewEpoch;
     public bool Promised;
 
     /// <summary>Whether the learner could lead.</summary>

@@ -167,7 +167,7 @@ internal sealed partial class ZabCore
         p.Turned = true;
         if (!S.Frozen) return;
         if (m.Accepted > S.Accepted) ChooseHigherEpoch();
-        else if (p.State == LearnerState.Away && !p.Told) SendNewEpoch(p); // what is lost goes again with the next beat
+        else if (p.State == LearnerState.Away && !p.GotNewEpoch) SendNewEpoch(p); // what is lost goes again with the next beat
     }
 
     /// <summary>L2: the epoch is chosen when a quorum turned to it, above all that anybody accepted; nobody hears of it before the own acceptance is durable.</summary>
@@ -188,7 +188,7 @@ internal sealed partial class ZabCore
         S.Frozen = false;
         foreach (var p in S.Learners)
         {
-            p.Promised = p.Told = false;
+            p.Promised = p.GotNewEpoch = false;
             p.State = LearnerState.Away;
         }
         FreezeIfTurned();
@@ -196,7 +196,7 @@ internal sealed partial class ZabCore
 
     private void SendNewEpoch(LearnerProgress p)
     {
-        p.Told = true;
+        p.GotNewEpoch = true;
         var after = S.PromisePending ? S.PromiseTicket : Ticket.None;
         Mutants.Swap(Mutant.ZabNewEpochUngated, ref after, Ticket.None);
         _out.Send(p.Id, new NewEpoch(S.Accepted, S.End, S.Role == Role.Leader), after);

@@ -106,7 +106,7 @@ internal sealed partial class ZabCore
         Rules.Reached(Rule.ZabNewRunForgotten, p.Run != 0);
         p.Run = run;
         p.State = LearnerState.Away;
-        p.Turned = p.Told = p.Promised = p.Opened = p.Careful = p.Delayed = false;
+        p.Turned = p.GotNewEpoch = p.Promised = p.Opened = p.Careful = p.Delayed = false;
         p.Attempt = p.Match = p.Begin = p.LostBase = p.Activated = p.AckedRound = 0;
         p.Next = 1;
         p.ClearFlights();

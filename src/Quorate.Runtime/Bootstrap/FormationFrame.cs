@@ -17,6 +17,6 @@ internal enum FormationFrame : byte
     /// <summary>The list that the cluster was formed with.</summary>
     Formed = 4,
 
-    /// <summary>The receiver was removed from the configuration (<see cref="Membership.Farewell"/>).</summary>
+    /// <summary>The receiver was removed from the configuration (<see cref="Membership.RemovalNotifier"/>).</summary>
     Removed = 5,
 }

@@ -14,7 +14,7 @@ internal sealed partial class CertifiedHost
     /// <summary>Encoded bytes a turn: well under a millisecond.</summary>
     private const int SliceBytes = 128 * 1024;
 
-    private readonly Queue<HostMessage> _news = new(); // for the core, when it may be stepped
+    private readonly Queue<HostMessage> _notifications = new(); // for the core, when it may be stepped
     private SnapshotWriter? _writer;
     private Ticket _writingBehind; // the log up to the snapshot is durable with this
     private Stored _writing, _stored;
@@ -82,7 +82,7 @@ internal sealed partial class CertifiedHost
             if (_finished && e.Identity == _writing.Identity)
             {
                 (_writer, _finished) = (null, false);
-                if (stored) TellStored(_writing with { Body = e.Body });
+                if (stored) NotifyStored(_writing with { Body = e.Body });
                 else Receive(Sender.Host, new SnapshotFailed());
             }
             else if (_incoming is { IsWritten: true } taken && taken.Identity == e.Identity)
@@ -93,7 +93,7 @@ internal sealed partial class CertifiedHost
         }
     }
 
-    private void TellStored(in Stored stored)
+    private void NotifyStored(in Stored stored)
     {
         _stored = stored;
         Receive(Sender.Host, new SnapshotParts(stored.Identity.Index, stored.Parts));
@@ -121,7 +121,7 @@ internal sealed partial class CertifiedHost
             throw new InvariantException("SnapshotRestores",
                 $"the snapshot at slot {body.Snapshot.Index} does not restore to the certified state");
         _stored = new Stored(body.Snapshot, _state.SnapshotParts, places, body);
-        _news.Enqueue(new SnapshotParts(body.Snapshot.Index, _state.SnapshotParts));
+        _notifications.Enqueue(new SnapshotParts(body.Snapshot.Index, _state.SnapshotParts));
         return configuration;
     }
 

@@ -26,7 +26,7 @@ internal sealed partial class CertifiedHost
         var identity = new SnapshotIdentity(list.Slot, 1, StateList.RootOf(list.Parts).A);
         if (_stored.Identity == identity)
         {
-            TellAllHeld(list, _stored.Body);
+            NotifyAllHeld(list, _stored.Body);
             return;
         }
         if (_stored.Identity.Index >= list.Slot || _finished || _incoming is { IsWritten: true } || list.Parts.Length != CertifiedState.PartCount) return; // the core gives it up, and asks for a newer one
@@ -35,11 +35,11 @@ internal sealed partial class CertifiedHost
         for (int i = 0; i < own.Length; i++)
             if (own[i] == list.Parts[i]) _incoming.Parts[i] ??= _state.Part(i).ToArray();
         int[] held = [.. Enumerable.Range(0, list.Parts.Length).Where(i => _incoming.Parts[i] is not null)];
-        if (held.Length == list.Parts.Length) WriteIncoming(_incoming, body => TellAllHeld(list, body));
+        if (held.Length == list.Parts.Length) WriteIncoming(_incoming, body => NotifyAllHeld(list, body));
         else Receive(Sender.Host, new PartsHeld(list.Slot, held, 0, held.Sum(i => (long)_incoming.Parts[i]!.Length)));
     }
 
-    private void TellAllHeld(StateList list, BodyHandle body) => Receive(Sender.Host, new PartsHeld(list.Slot, [.. Enumerable.Range(0, list.Parts.Length)], body.Token, body.Bytes));
+    private void NotifyAllHeld(StateList list, BodyHandle body) => Receive(Sender.Host, new PartsHeld(list.Slot, [.. Enumerable.Range(0, list.Parts.Length)], body.Token, body.Bytes));
 
     public override void OnBulkBegin(Instant now, in Sender from, ReadOnlySpan<byte> header, long length)
     {
@@ -100,6 +100,6 @@ internal sealed partial class CertifiedHost
         taken.WhenStored!(body);
         if (_sessions.AppliedIndex < taken.Identity.Index || _core.State.Stored.Index >= taken.Identity.Index) return;
         // The core came there by itself meanwhile: it is a snapshot of its own now.
-        TellStored(new Stored(taken.Identity, taken.List, taken.Places, body));
+        NotifyStored(new Stored(taken.Identity, taken.List, taken.Places, body));
     }
 }

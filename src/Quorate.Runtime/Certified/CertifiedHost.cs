@@ -49,7 +49,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     }
 
     public override long NextWake =>
-        _messagesToSelf.Count + _news.Count > 0 || (_commands.Length > 0 && _sealed.Count < MaxSealed) ? 0 : _commands.Length > 0 ? Math.Min(base.NextWake, _sealed.Peek() + LostMicros) : base.NextWake;
+        _messagesToSelf.Count + _notifications.Count > 0 || (_commands.Length > 0 && _sealed.Count < MaxSealed) ? 0 : _commands.Length > 0 ? Math.Min(base.NextWake, _sealed.Peek() + LostMicros) : base.NextWake;
 
     /// <summary>Signatures are made and verified beside the main loop: each turn may have some.</summary>
     public override bool HasPendingWork => true;
@@ -82,7 +82,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     public override bool BeginTurn(Instant now)
     {
         if (!Begun || !_core.IsLate(now)) return false;
-        Tell(now, new LateBeat());
+        Notify(now, new LateBeat());
         ProcessOutbox();
         return true;
     }
@@ -256,8 +256,8 @@ internal sealed partial class CertifiedHost : ReplicaHost
     private bool TakeFinished(Instant now)
     {
         Enter(now);
-        bool sent = SendLarge(), any = _news.Count + _messagesToSelf.Count > 0;
-        while (_news.TryDequeue(out var news)) Receive(Sender.Host, news);
+        bool sent = SendLarge(), any = _notifications.Count + _messagesToSelf.Count > 0;
+        while (_notifications.TryDequeue(out var news)) Receive(Sender.Host, news);
         while (_messagesToSelf.TryDequeue(out var own))
         {
             if (own is StateList list) LookUp(list);

@@ -24,14 +24,14 @@ internal sealed class DeadEnds(Member member, ICatalogue catalogue, GroupLevels 
     public bool CanEnd(GroupRow group, GroupPartition p)
     {
         bool ends = p.StateIn(group) == GroupState.Leaving; // otherwise the confirmations refer to its creation
-        List<byte> said = ends ? [.. p.Said] : [], emptied = ends ? [.. p.Emptied] : [];
+        List<byte> said = ends ? [.. p.Reported] : [], emptied = ends ? [.. p.Emptied] : [];
         foreach (var m in levels.MembersFor(group).Members)
         {
             if (m.Id != member.Options.Self && !member.Mesh.IsUp(m.Id)) continue;
             if (p.Names(m.Id, p.DirectoryOf(m.Id, m.Directory))) said.Add(m.Id.Value);
             else if (group.IsForgetful && p.Names(m.Id)) emptied.Add(m.Id.Value);
         }
-        var then = p with { Said = [.. said.Distinct()], Emptied = emptied };
+        var then = p with { Reported = [.. said.Distinct()], Emptied = emptied };
         return group.Protocol == GroupRow.PrimaryBackup ? primaries.IsLeft(group, then) : then.IsLeft;
     }
 }

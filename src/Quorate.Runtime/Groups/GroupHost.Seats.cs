@@ -66,7 +66,7 @@ internal sealed partial class GroupHost
             return;
         }
         ulong first = _levels.DirectoryOf(group), held = first + (assignment?.Incarnation ?? 0), directory = p.DirectoryOf(self, held);
-        bool said = p.HasSaidOver(self), isFounder = p.Formed.Names(self, directory), hasLeft = assignment is not null && directory != held;
+        bool said = p.HasReportedOver(self), isFounder = p.Formed.Names(self, directory), hasLeft = assignment is not null && directory != held;
         bool joins = !isFounder && (p.Present.Find(self) is not null || (p.Coming?.Id == self && p.Coming.Directory == directory));
         switch (p.StateIn(group))
         {

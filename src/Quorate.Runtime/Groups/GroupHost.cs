@@ -144,7 +144,7 @@ internal sealed partial class GroupHost
         CloseBroken(); // partitions that failed while input was read
         Reconcile(now);
         AnnounceDirectoryFormat();
-        Primaries.Tell(now, _all);
+        Primaries.NotifyReplicas(now, _all);
         if (_copies.MayBegin)
         {
             foreach (var partition in _all)
@@ -262,7 +262,7 @@ internal sealed partial class GroupHost
     public void Retire(Instant now)
     {
         Gossip?.Retire();
-        foreach (var partition in _all) partition.Guarded(now, static (p, now) => p.Host!.Tell(now, new Retire()));
+        foreach (var partition in _all) partition.Guarded(now, static (p, now) => p.Host!.Notify(now, new Retire()));
     }
 
     /// <summary>Gets a value indicating whether this member leads a partition that another member could lead.</summary>

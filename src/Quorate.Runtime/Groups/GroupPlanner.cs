@@ -206,8 +206,8 @@ internal sealed class GroupPlanner(
     private bool IsStuck(Instant now, string what, GroupRow group, IReadOnlyList<GroupPartition> offered)
     {
         var members = levels.MembersFor(group);
-        bool canFinish = offered.All(p => p.Formed.Members.All(m => p.Said.Contains(m.Id.Value) || CanConfirm(m)));
-        string progress = $"offered {offered[0].Number}, confirmed {offered.Sum(static p => p.Said.Count)}";
+        bool canFinish = offered.All(p => p.Formed.Members.All(m => p.Reported.Contains(m.Id.Value) || CanConfirm(m)));
+        string progress = $"offered {offered[0].Number}, confirmed {offered.Sum(static p => p.Reported.Count)}";
         return LastsFor(now, what, progress, canFinish ? SlowMicros : StuckMicros);
         bool CanConfirm(ConfiguredMember m) => IsHere(m.Id) && members.Names(m.Id, m.Directory);
     }
@@ -237,7 +237,7 @@ internal sealed class GroupPlanner(
     private bool ReportForRemoved(GroupRow group, GroupPartition p)
     {
         if (!group.IsForgetful || IsLeft(group, p)) return false;
-        var removed = LossWatch.MembersOf(p).FirstOrDefault(id => !p.HasSaidOver(id) && losses.IsGivenUp(group, id));
+        var removed = LossWatch.MembersOf(p).FirstOrDefault(id => !p.HasReportedOver(id) && losses.IsGivenUp(group, id));
         if (removed.IsNone) return false;
         client.Enqueue(GroupOperation.Over, w =>
         {

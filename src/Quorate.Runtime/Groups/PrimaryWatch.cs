@@ -22,18 +22,18 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
     private const long CheckIntervalMicros = 25_000;
 
     private readonly SortedDictionary<int, ViewWatch> _watches = []; // of this leadership
-    private readonly Dictionary<int, (byte[]? Row, bool Asked)> _told = [];
+    private readonly Dictionary<int, (byte[]? Row, bool Asked)> _notified = [];
     private readonly Dictionary<int, (long Command, long At)> _proposed = []; // the last proposal for each partition
     private readonly Dictionary<int, (long Command, byte[] Bytes)> _asked = []; // the last question of each replica
     private long _next, _checkedVersion = -1;
     private bool _isNeeded; // by some group
 
-    public long NextWake => _told.Count > 0 && member.Sessions.Leading ? _next : Instant.Never;
+    public long NextWake => _notified.Count > 0 && member.Sessions.Leading ? _next : Instant.Never;
 
     /// <summary>Handles a request from a local replica.</summary>
     public void Ask(Instant now, int partition, in Payload query)
     {
-        _told[partition] = (_told.GetValueOrDefault(partition).Row, true);
+        _notified[partition] = (_notified.GetValueOrDefault(partition).Row, true);
         if (ViewRequest.Decode(query.Span) is not { } request) return;
         if (request.Kind == ViewRequestKind.Report) Report(now, partition, request, query.Span);
         else if (!IsPending(partition, query.Span))
@@ -63,7 +63,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
     }
 
     /// <summary>Passes new views to the local replicas.</summary>
-    public void Tell(Instant now, IReadOnlyList<Partition> here)
+    public void NotifyReplicas(Instant now, IReadOnlyList<Partition> here)
     {
         if (catalogue.Version is var version && version != _checkedVersion)
             (_checkedVersion, _isNeeded) = (version, catalogue.Groups.Any(static g => g.Protocol == GroupRow.PrimaryBackup));
@@ -71,12 +71,12 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
         foreach (var partition in here)
         {
             if (partition.Host is not { Begun: true, Core: PrimaryBackupCore core }) continue;
-            var (row, asked) = _told.GetValueOrDefault(partition.Number);
+            var (row, asked) = _notified.GetValueOrDefault(partition.Number);
             if (catalogue.ViewOf(partition.Number) is not { } newest || (!asked && ReferenceEquals(newest, row))) continue;
-            _told[partition.Number] = (newest, false);
+            _notified[partition.Number] = (newest, false);
             partition.Guarded((now, newest, Watch: this, core), static (p, told) =>
             {
-                p.Host!.Tell(told.now, new Told(Payload.Of(told.newest)));
+                p.Host!.Notify(told.now, new Told(Payload.Of(told.newest)));
                 p.Sessions.Show(told.Watch.WithAddresses(told.core.Configuration));
             });
         }
@@ -116,7 +116,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
 
     /// <summary>Determines whether a deleted partition can no longer acknowledge anything.</summary>
     public bool IsLeft(GroupRow group, GroupPartition p) =>
-        CataloguedViews.Instance.IsLeft(BytesOf(group, p), p.HasSaidOver);
+        CataloguedViews.Instance.IsLeft(BytesOf(group, p), p.HasReportedOver);
 
     /// <summary>
     /// Describes a partition without a primary and the remedy, or returns an empty string. The text is replicated in the catalog.

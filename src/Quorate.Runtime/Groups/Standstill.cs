@@ -24,7 +24,7 @@ internal static class Standstill
         foreach (var p in group.Partitions)
         {
             if (p.StateIn(group) != group.State || (isLeaving && p.IsLeft)) continue;
-            var away = p.Present.Members.Where(m => isAway(m.Id) && !(isLeaving && p.HasSaidOver(m.Id))).ToList();
+            var away = p.Present.Members.Where(m => isAway(m.Id) && !(isLeaving && p.HasReportedOver(m.Id))).ToList();
             int missing = away.Count + p.Present.Members.Count(m => !isAway(m.Id) && isClosed(m.Id, p.Number));
             if (away.Count == 0 || p.Present.Members.Length - missing > p.Present.Members.Length / 2) continue;
             stopped.Add(p.Number);

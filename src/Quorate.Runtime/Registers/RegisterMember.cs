@@ -24,7 +24,7 @@ public sealed class RegisterMember : IMemberKind
     private Member? _member;
     private ReplicaHost? _host;
     private ClusterConfiguration? _dialled;
-    private bool _linksTold, _oldRemoved;
+    private bool _linksNotified, _oldRemoved;
 
     internal RegisterState Registers { get; } = new();
 
@@ -81,7 +81,7 @@ public sealed class RegisterMember : IMemberKind
     void IMemberKind.Poll(Instant now)
     {
         _host!.Poll(now);
-        _linksTold = _linksTold || _member!.Linked.TellWhenBegun(now, _host);
+        _linksNotified = _linksNotified || _member!.Linked.TryNotifyLinks(now, _host);
         if (Group is not { } group) return;
         Dial(now);
         if (_oldRemoved || !group.Votes) return;

@@ -14,7 +14,7 @@ internal sealed class DelayedSends
     private readonly List<Waiting> _waiting = [];
     private readonly EntryFetch[] _fetches = new EntryFetch[MaxConcurrentFetches];
     private readonly Waiting?[] _owners = new Waiting?[MaxConcurrentFetches];
-    private readonly List<ReplicaId> _news = [], _told = [];
+    private readonly List<ReplicaId> _pendingNotifications = [], _notified = [];
 
     private readonly PartitionLog _log;
 
@@ -56,7 +56,7 @@ internal sealed class DelayedSends
     }
 
     /// <summary>Gets a value indicating whether no message and no notification is pending.</summary>
-    public bool IsIdle => _waiting.Count + _news.Count + _told.Count == 0;
+    public bool IsIdle => _waiting.Count + _pendingNotifications.Count + _notified.Count == 0;
 
     /// <summary>Determines whether a message is queued for a peer. Later entries for that peer must then queue too.</summary>
     public bool Has(ReplicaId to)
@@ -80,7 +80,7 @@ internal sealed class DelayedSends
     public void Add(ReplicaId to, ProtocolMessage message, bool reads = true)
     {
         _waiting.Add(new Waiting(to, message, reads));
-        if (!_news.Contains(to)) _news.Add(to);
+        if (!_pendingNotifications.Contains(to)) _pendingNotifications.Add(to);
     }
 
     /// <summary>Drops the messages for a peer, because its link changed or the core restarts replication to it.</summary>
@@ -119,21 +119,21 @@ internal sealed class DelayedSends
     /// <summary>
     /// Returns the next notification for the core: one after messages were queued for a peer, and one when its queue is empty again.
     /// </summary>
-    public Delayed? News()
+    public Delayed? NextNotification()
     {
-        while (_news.Count > 0)
+        while (_pendingNotifications.Count > 0)
         {
-            var to = _news[^1];
-            _news.RemoveAt(_news.Count - 1);
+            var to = _pendingNotifications[^1];
+            _pendingNotifications.RemoveAt(_pendingNotifications.Count - 1);
             if (!Has(to)) continue;
-            if (!_told.Contains(to)) _told.Add(to);
+            if (!_notified.Contains(to)) _notified.Add(to);
             return new Delayed(to, waits: true);
         }
-        for (int i = 0; i < _told.Count; i++)
+        for (int i = 0; i < _notified.Count; i++)
         {
-            var to = _told[i];
+            var to = _notified[i];
             if (Has(to)) continue;
-            _told.RemoveAt(i);
+            _notified.RemoveAt(i);
             return new Delayed(to, waits: false);
         }
         return null;

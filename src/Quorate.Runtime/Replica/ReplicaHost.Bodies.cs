@@ -24,7 +24,7 @@ internal partial class ReplicaHost
         if (!_mesh.IsUp(to) || body.Snapshot.IsNone || body.Snapshot.Index != message.Body.Snapshot.Index
             || _codec.Encode(message, _log, header) != EntryRead.Here)
         {
-            NoteUndelivered(to);
+            MarkUndelivered(to);
             return false;
         }
         if (_inLine.Find(waiting => waiting.To == to) is not { } place)
@@ -45,8 +45,8 @@ internal partial class ReplicaHost
         if (Mutants.On(Mutant.WaitingSnapshotGrowsOld)) return;
 #endif
         if (_inLine.Count == 0) return;
-        foreach (var waiting in _inLine) NoteUndelivered(waiting.To);
-        TellUndelivered();
+        foreach (var waiting in _inLine) MarkUndelivered(waiting.To);
+        NotifyUndelivered();
     }
 
     /// <summary>
@@ -60,7 +60,7 @@ internal partial class ReplicaHost
             bool taken = Standing.Role != Role.Leader || _state.HasApplied(to, index);
             if (!taken && _now.Micros < until) continue;
             _delivered.RemoveAt(i);
-            if (!taken) NoteUndelivered(to);
+            if (!taken) MarkUndelivered(to);
         }
     }
 
@@ -95,7 +95,7 @@ internal partial class ReplicaHost
             host._inLine.Remove(this);
             _stream?.End();
             if (delivered) host._delivered.Add((to, _named.Snapshot.Index, host._now.Micros + InstallTimeoutMicros));
-            else host.NoteUndelivered(to);
+            else host.MarkUndelivered(to);
         }
     }
 }

@@ -9,13 +9,13 @@ internal partial class ReplicaHost
     public void OnLinkUp(Instant now, ReplicaId peer, ulong directory, ulong run)
     {
         DropHeld(peer);
-        Tell(now, new LinkUp(peer, directory, run));
+        Notify(now, new LinkUp(peer, directory, run));
     }
 
     public void OnLinkDown(Instant now, ReplicaId peer)
     {
         DropHeld(peer);
-        Tell(now, new LinkDown(peer));
+        Notify(now, new LinkDown(peer));
     }
 
     /// <summary>Drops the messages held for a peer's old link, because they may claim reports that only that link carried.</summary>
@@ -47,7 +47,7 @@ internal partial class ReplicaHost
         var w = _mesh.Begin(to, FrameKind.Protocol);
         if (w is null)
         {
-            NoteUndelivered(to);
+            MarkUndelivered(to);
             return false;
         }
         switch (_codec.Encode(message, entries, w))
@@ -61,12 +61,12 @@ internal partial class ReplicaHost
                 return false;
             default:
                 _mesh.Cancel(to);
-                NoteUndelivered(to);
+                MarkUndelivered(to);
                 return false;
         }
     }
 
-    private void NoteUndelivered(ReplicaId to)
+    private void MarkUndelivered(ReplicaId to)
     {
         NeedsPoll = true;
         _delayed.Drop(to); // the core resends from the peer's last acknowledgment
@@ -74,11 +74,11 @@ internal partial class ReplicaHost
     }
 
     /// <summary>Notifies the core of undelivered messages, but only for links that are up. Otherwise LinkDown has covered them.</summary>
-    private void TellUndelivered()
+    private void NotifyUndelivered()
     {
         if (_undelivered.Count == 0) return;
         foreach (var to in _undelivered)
-            if (_mesh.IsUp(to)) Tell(_now, new Undelivered(to));
+            if (_mesh.IsUp(to)) Notify(_now, new Undelivered(to));
         _undelivered.Clear();
     }
 }

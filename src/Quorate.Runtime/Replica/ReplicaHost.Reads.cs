@@ -32,9 +32,9 @@ internal partial class ReplicaHost
         return sent;
     }
 
-    private void TellDelayed()
+    private void NotifyDelayed()
     {
-        while (_delayed.News() is { } news) Tell(_now, news);
+        while (_delayed.NextNotification() is { } news) Notify(_now, news);
     }
 
     /// <summary>The next entry to apply. False: its bytes are not here yet.</summary>

@@ -88,7 +88,7 @@ internal partial class ReplicaHost
     private protected virtual void PollSnapshot()
     {
         CheckDelivered();
-        TellUnstored();
+        NotifyUnstored();
         if (_log.LetsTrailingGo || (_shortens && _keepFrom > _log.Map.First)) LetTrailingGo();
         _shortens = _awaitsWriter = false;
         if (_writer is not null)
@@ -137,7 +137,7 @@ internal partial class ReplicaHost
         var newest = _store.Snapshots.Newest(Partition).Snapshot;
         long keepFrom = _log.LetsTrailingGo ? newest.Index + 1 : _keepFrom;
         _log.LetsTrailingGo = false;
-        if (newest.Index > _log.Map.BeginIndex) Tell(_now, new SnapshotStored(newest, keepFrom));
+        if (newest.Index > _log.Map.BeginIndex) Notify(_now, new SnapshotStored(newest, keepFrom));
     }
 
     private void AnswerSnapshot(string text)
@@ -159,7 +159,7 @@ internal partial class ReplicaHost
                     _eventLog.Log(LogEvent.Snapshot, 1, $"snapshot at index {e.Identity.Index} stored");
                     AnswerSnapshot($"snapshot at index {e.Identity.Index} stored");
                     WithdrawWaiting();
-                    Tell(_now, new SnapshotStored(e.Identity, KeepFrom(e.Identity)));
+                    Notify(_now, new SnapshotStored(e.Identity, KeepFrom(e.Identity)));
                     break;
                 case SnapshotEventKind.Failed:
                     _retrySnapshotAt = _now.Micros + _snapshotPause;
@@ -169,11 +169,11 @@ internal partial class ReplicaHost
                         $"a snapshot failed: {e.Reason}; it will be retried");
                     _snapshotFailure = e.Reason;
                     AnswerSnapshot($"the snapshot failed: {e.Reason}");
-                    Tell(_now, new SnapshotFailed());
+                    Notify(_now, new SnapshotFailed());
                     break;
                 case SnapshotEventKind.Received: TakeReceived(e.Body); break;
                 case SnapshotEventKind.ReceiveFailed:
-                    NoteUnstored(e.Identity);
+                    MarkUnstored(e.Identity);
                     _eventLog.Log(LogEvent.SnapshotFailed, 2, $"a received snapshot was not usable: {e.Reason}");
                     break;
             }
@@ -188,7 +188,7 @@ internal partial class ReplicaHost
     /// Schedules a failure notice for the sender. It is delayed, because a cause such as a full disk rarely clears at once, and the sender
     /// would resend at full speed.
     /// </summary>
-    private void NoteUnstored(in SnapshotIdentity identity)
+    private void MarkUnstored(in SnapshotIdentity identity)
     {
         for (int i = _ended.Count - 1; i >= 0; i--)
         {
@@ -198,14 +198,14 @@ internal partial class ReplicaHost
         }
     }
 
-    private void TellUnstored()
+    private void NotifyUnstored()
     {
         for (int i = _unstored.Count - 1; i >= 0; i--)
         {
             var (from, snapshot, at) = _unstored[i];
             if (_now.Micros < at) continue;
             _unstored.RemoveAt(i);
-            Tell(_now, new ReceiveFailed(from, snapshot));
+            Notify(_now, new ReceiveFailed(from, snapshot));
         }
     }
 

@@ -119,7 +119,7 @@ internal partial class ReplicaHost
         if (_recovered is not { } recovered || Unapplied > 0 || Held) return;
         _recovered = null;
         _core.Start(now, Known(_state.Records is { } records ? recovered with { Records = records } : recovered), _outbox);
-        Tell(now, new Answered(0)); // nothing was reported to anybody yet
+        Notify(now, new Answered(0)); // nothing was reported to anybody yet
     }
 
     /// <summary>Starts the core after <see cref="Held"/> was cleared.</summary>
@@ -197,7 +197,7 @@ internal partial class ReplicaHost
     }
 
     /// <summary>Passes a host message to the core.</summary>
-    public void Tell(Instant now, HostMessage message)
+    public void Notify(Instant now, HostMessage message)
     {
         _now = now;
         NeedsPoll = true;
@@ -220,11 +220,11 @@ internal partial class ReplicaHost
     {
         long id = ++_lastProposal;
         _asked.Add(id, answer);
-        Tell(now, new AcceptLoss(id, indexes));
+        Notify(now, new AcceptLoss(id, indexes));
     }
 
     /// <summary>Collects the protocol's own status details for operators.</summary>
-    public virtual void Tell(CoreWords words) => (_core as ITellingCore)?.Tell(words);
+    public virtual void Notify(CoreWords words) => (_core as ITellingCore)?.Tell(words);
 
     /// <summary>A turn begins, and nothing is read yet. True: something is to be sent at once.</summary>
     public virtual bool BeginTurn(Instant now) => false;
@@ -258,13 +258,13 @@ internal partial class ReplicaHost
         {
             _core.Wake(now, _outbox);
             Stepped();
-            _state.CoreWoke(); // before what the core sends
+            _state.OnCoreWoke(); // before what the core sends
         }
         Act();
         TurnParts.Enter(TurnPart.Snapshot);
         PollSnapshot();
         TurnParts.Enter(TurnPart.Protocol);
-        _state.NoteStanding(Standing);
+        _state.OnStatus(Standing);
         _state.EndTurn();
         Act();
         if (BufferBytes < int.MaxValue) TrimBuffers(BufferBytes);
@@ -304,7 +304,7 @@ internal partial class ReplicaHost
         for (int round = 0; round < 16; round++)
         {
             TurnParts.Enter(TurnPart.Protocol);
-            TellAnswered();
+            NotifyAnswered();
             ProposeAll();
             if (ProcessOutbox()) FlushPeers();
             TurnParts.Enter(TurnPart.Journal);
@@ -315,15 +315,15 @@ internal partial class ReplicaHost
             if (applied < TurnEntries) applied += ApplyDelivered(TurnEntries - applied);
             TurnParts.Enter(TurnPart.Protocol);
             bool durable = TakeDurable();
-            TellUndelivered();
-            TellDelayed();
+            NotifyUndelivered();
+            NotifyDelayed();
             if (applied == before && !durable && _outbox.IsEmpty && _state.Proposals.Count == 0) return;
         }
     }
 
     private void ProposeAll()
     {
-        _state.NoteStanding(Standing);
+        _state.OnStatus(Standing);
         if (!IsBusy) _state.TakeProposals();
         // First what was prepared: a transfer or a configuration before it would have it refused, and its numbers were taken
         // (sessions.md §2.4).
@@ -438,7 +438,7 @@ internal partial class ReplicaHost
     private void EndApply()
     {
         _state.EndApply();
-        Tell(_now, new Applied(_state.AppliedIndex));
+        Notify(_now, new Applied(_state.AppliedIndex));
     }
 
     private int ApplyDelivered(int max)
@@ -475,17 +475,17 @@ internal partial class ReplicaHost
     /// <summary>
     /// Tells the core that a report was sent to the leader, before it acknowledges the next frame with an older claim (decision 0005).
     /// </summary>
-    public void TellAnswered(Instant now)
+    public void NotifyAnswered(Instant now)
     {
         _now = now;
-        TellAnswered();
+        NotifyAnswered();
     }
 
-    private void TellAnswered()
+    private void NotifyAnswered()
     {
         if (_state.AnsweredUpTo == _answeredUpTo) return;
         _answeredUpTo = _state.AnsweredUpTo;
-        Tell(_now, new Answered(_answeredUpTo));
+        Notify(_now, new Answered(_answeredUpTo));
     }
 
     private void TakeSpace()
@@ -500,6 +500,6 @@ internal partial class ReplicaHost
             : "the disk of this member has free space again");
         _lowSent = _lowSpace;
         _log.LetsTrailingGo |= _lowSpace;
-        Tell(_now, new LogSpace(_lowSpace));
+        Notify(_now, new LogSpace(_lowSpace));
     }
 }

@@ -73,12 +73,12 @@ internal sealed class Deliveries(ReplicaId self) : IReplicaState
         Configurations++;
         if (present.Outgoing.Length > 0)
         {
-            Tell(_goingOn = new RingDelivery(DeliveryKind.Transitional, Ring!.Ring, members));
+            Notify(_goingOn = new RingDelivery(DeliveryKind.Transitional, Ring!.Ring, members));
             return;
         }
         _goingOn = null;
         Ring = new RingDelivery(DeliveryKind.Ring, new RingName(members[0], present.Members[0].Directory, entry.Term), members);
-        Tell(Ring);
+        Notify(Ring);
     }
 
     private void Deliver(ReadOnlySpan<byte> payload)
@@ -87,18 +87,18 @@ internal sealed class Deliveries(ReplicaId self) : IReplicaState
         var from = new ReplicaId(r.Byte());
         long number = r.Int64();
         Messages++;
-        if (_listeners.Count > 0) Tell(new RingDelivery(DeliveryKind.Message, Ring!.Ring, [], from, payload[HeadBytes..].ToArray()));
+        if (_listeners.Count > 0) Notify(new RingDelivery(DeliveryKind.Message, Ring!.Ring, [], from, payload[HeadBytes..].ToArray()));
         if (from == self && _waiting.Remove(number, out var answer)) answer(true);
     }
 
-    private void Tell(RingDelivery delivery)
+    private void Notify(RingDelivery delivery)
     {
         foreach (var listener in _listeners) listener(delivery);
     }
 
     public void Begin(ClusterConfiguration formed) { }
 
-    public void NoteStanding(in Standing standing) { }
+    public void OnStatus(in Standing standing) { }
 
     public void TakeProposals() { }
 

@@ -260,11 +260,11 @@ internal sealed class SessionHost : ISessions, IReplicaState
         Time.GoOnTo(now);
         _prepare.ClockMillis = _context.ClockMillis;
         _proposals.BeginTurn();
-        NoteStanding(standing);
+        OnStatus(standing);
         if (Share is not null) _window.NotifyIfOpened();
     }
 
-    public void NoteStanding(in Standing standing)
+    public void OnStatus(in Standing standing)
     {
         ref var status = ref _context.Status;
         bool changed = standing.Term != status.Term || standing.Leader != status.Leader || standing.Role != status.Role;
@@ -336,7 +336,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public void Stop() => _gate.Stop();
 
     void IReplicaState.TakeProposals() => TakeNumbers();
-    void IReplicaState.CoreWoke() => _leader.OnCoreWoke();
+    void IReplicaState.OnCoreWoke() => _leader.OnCoreWoke();
     bool IReplicaState.HasClients => Table.Sessions.Count > 0;
     bool IReplicaState.HasApplied(ReplicaId member, long index) => ReportOf(member).Applied >= index;
 

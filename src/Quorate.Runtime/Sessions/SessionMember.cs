@@ -20,7 +20,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     private Member? _member;
     private Partition? _partition;
     private GroupHost? _groups;
-    private Farewell? _farewell;
+    private RemovalNotifier? _notifier;
     private PeerLoads? _loads;
     private RoomWatch? _room;
     private PeerWatch? _peers;
@@ -31,7 +31,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     public Partition Partition => _partition!;
     public GroupHost? Groups => _groups;
     public FenceLookups? Fences { get; private set; }
-    public Farewell Farewell => _farewell!;
+    public RemovalNotifier Farewell => _notifier!;
     public PeerLoads Loads => _loads!;
     public RoomWatch Room => _room!;
 
@@ -85,7 +85,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         sessions.SetFrontend(frontend);
         var membership = new Membership.Membership(sessions, member.Notes, RoomOf(Options), member.Store, ownAddress);
         _partition = new Partition(0, sessions, frontend, membership, member.Linked) { GridMicros = Options.Agreement.RootsGridMicros };
-        _farewell = new Farewell(sessions, member.Mesh, member.Notes);
+        _notifier = new RemovalNotifier(sessions, member.Mesh, member.Notes);
         _loads = new PeerLoads(member.Mesh, sessions, now);
         if (Options.Release.Length == 0) return;
         _peers = new PeerWatch(member.Mesh, Options.Self, Options.CheckInvariants);
@@ -149,7 +149,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         if (!Partition.IsDue(now, 0)) _member!.Store.Poll(now); // completed disk I/O may make it due
         if (Partition.IsDue(now, 0)) Partition.Poll(now);
         _room!.Poll(now, Host!);
-        if (_farewell!.Poll(now)) _dialled = false;
+        if (_notifier!.Poll(now)) _dialled = false;
         DialConfigured();
         CheckMemberList();
         _groups?.Poll(now);
@@ -170,7 +170,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             if (_groups is not null) wake = Math.Min(wake, Math.Min(_groups.NextWake, Fences!.NextWake));
             if (_peers is not null) wake = Math.Min(wake, Math.Min(_peers.NextWake, _messages!.NextWake));
             if (Host is null) return wake;
-            return Math.Min(Math.Min(wake, _room!.NextWake), Math.Min(Partition.NextWake(0), _farewell!.NextWake));
+            return Math.Min(Math.Min(wake, _room!.NextWake), Math.Min(Partition.NextWake(0), _notifier!.NextWake));
         }
     }
 
@@ -178,7 +178,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     {
         Partition.OnLinkUp(now, peer, directory, run);
         _groups?.OnLinkUp(now, peer, directory, run);
-        _farewell!.OnLinkUp(peer); // also before bootstrap, because the link outlasts it
+        _notifier!.OnLinkUp(peer); // also before bootstrap, because the link outlasts it
         _peers?.OnLinkUp(now, peer);
         _messages?.OnLinkUp(peer);
     }
@@ -190,7 +190,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     {
         Partition.OnLinkDown(now, peer);
         _groups?.OnLinkDown(now, peer);
-        _farewell!.OnLinkDown(peer);
+        _notifier!.OnLinkDown(peer);
         _loads!.OnLinkDown(peer, now);
         _peers?.OnLinkDown(now, peer);
         _messages?.OnLinkDown(peer);
@@ -207,7 +207,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         FrameKind.Load => _loads!.OnFrame(from, body, Partition.Standing.Commit),
         FrameKind.Peers => _peers is null || _peers.OnFrame(now, from, body),
         FrameKind.Messages => _messages is null || _messages.OnFrame(from.Id, body),
-        FrameKind.Formation => Host is null || _farewell!.OnFrame(from, body),
+        FrameKind.Formation => Host is null || _notifier!.OnFrame(from, body),
         _ => true,
     };
 
@@ -223,7 +223,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
 
     public void Retire(Instant now)
     {
-        Host?.Tell(now, new Retire());
+        Host?.Notify(now, new Retire());
         _peers?.Leave(now);
         _groups?.Retire(now);
     }
@@ -261,7 +261,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         if (_dialled && _peersOf == index) return;
         _dialled = true;
         _peersOf = index;
-        _member!.Mesh.SetPeers(Places.Of(Options.Self, (logged?.Configuration ?? Configuration).Members, _farewell!.Gone, Options.Members));
+        _member!.Mesh.SetPeers(Places.Of(Options.Self, (logged?.Configuration ?? Configuration).Members, _notifier!.RecentlyRemoved, Options.Members));
     }
 
     /// <summary>

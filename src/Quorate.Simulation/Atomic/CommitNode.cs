@@ -100,7 +100,7 @@ internal sealed class CommitNode
 
     // ---- Inputs
 
-    public void Tell(HostMessage message) => InTurn(Life, () => Step(core => core.Receive(Now, Sender.Host, message, _outbox)));
+    public void Notify(HostMessage message) => InTurn(Life, () => Step(core => core.Receive(Now, Sender.Host, message, _outbox)));
 
     public void Propose(int life, long proposal, CommitRequest request) =>
         InTurn(life, () => Step(core => core.Propose(Now, [new Proposal(proposal, ProposalKind.Command, request.Encode())], _outbox)));

@@ -90,6 +90,6 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
 
     private void Say(Asked asked, ResourceReply says, TransactionId id)
     {
-        if (asked.Life == node.Life) node.Tell(ResourceMessage.Of(says, id));
+        if (asked.Life == node.Life) node.Notify(ResourceMessage.Of(says, id));
     }
 }

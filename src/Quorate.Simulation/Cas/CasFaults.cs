@@ -58,7 +58,7 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
         network.Loss = network.Double = 0;
         network.LateMicros = Math.Min(network.LateMicros, 20_000); // slow links are no reason to stand still
         foreach (var node in Machines)
-            if (node.Alive) world.TellLinks(node);
+            if (node.Alive) world.NotifyLinks(node);
     }
 
     protected override void LingerMore()
@@ -81,12 +81,12 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
     protected override void Ended(CasNode node, bool power)
     {
         foreach (var other in Machines)
-            if (other.Alive && (!power || Chance.Chance(0.3))) other.Tell(new LinkDown(node.Self));
+            if (other.Alive && (!power || Chance.Chance(0.3))) other.Notify(new LinkDown(node.Self));
     }
 
     protected override void Started(CasNode node)
     {
         node.Note(1, $"starts: run {node.Run}, log {node.Log.Map.BeginIndex}..{node.Log.Map.Last}");
-        world.TellLinks(node);
+        world.NotifyLinks(node);
     }
 }

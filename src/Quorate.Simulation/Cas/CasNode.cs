@@ -191,7 +191,7 @@ internal sealed partial class CasNode : SimMachine
         WakeAfter(1);
     }
 
-    public void Tell(HostMessage message)
+    public void Notify(HostMessage message)
     {
         if (!Alive) return;
         _hostInputs.Enqueue(message);

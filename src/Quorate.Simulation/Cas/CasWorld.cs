@@ -142,20 +142,20 @@ internal sealed class CasWorld : ICasPaxosWitness
         Formed = new ClusterConfiguration(list);
         Global = new CasPaxosGlobalInvariants(this, Formed, Plan.EpochRounds);
         foreach (var node in _nodes) node.Begin();
-        foreach (var node in _nodes) TellLinks(node);
+        foreach (var node in _nodes) NotifyLinks(node);
     }
 
     /// <summary>The list that the group was formed with.</summary>
     public ClusterConfiguration Formed { get; private set; } = ClusterConfiguration.None;
 
     /// <summary>A node that has just begun hears of everybody, and everybody of it.</summary>
-    public void TellLinks(CasNode node)
+    public void NotifyLinks(CasNode node)
     {
         foreach (var other in _nodes)
         {
             if (other == node || !other.Alive) continue;
-            other.Tell(new LinkUp(node.Self, node.Directory, node.Run));
-            node.Tell(new LinkUp(other.Self, other.Directory, other.Run));
+            other.Notify(new LinkUp(node.Self, node.Directory, node.Run));
+            node.Notify(new LinkUp(other.Self, other.Directory, other.Run));
         }
     }
 

@@ -27,14 +27,14 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
     protected override void Block(int from, int to)
     {
         network.Block(from, to, true);
-        if (Chance.Chance(0.5)) Machines[to - 1].Tell(new LinkDown(Machines[from - 1].Self));
+        if (Chance.Chance(0.5)) Machines[to - 1].Notify(new LinkDown(Machines[from - 1].Self));
     }
 
     protected override void Unblock(int from, int to)
     {
         network.Block(from, to, false);
         var (sender, receiver) = (Machines[from - 1], Machines[to - 1]);
-        if (sender.Alive && receiver.Alive && Chance.Chance(0.5)) receiver.Tell(new LinkUp(sender.Self, sender.Directory, sender.Run));
+        if (sender.Alive && receiver.Alive && Chance.Chance(0.5)) receiver.Notify(new LinkUp(sender.Self, sender.Directory, sender.Run));
     }
 
     protected override void MendNetwork()
@@ -44,7 +44,7 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
         network.LateMicros = Math.Min(network.LateMicros, 20_000); // slow links are no reason to stand still
         // Whoever runs hears of everybody else who does; who starts now is told of at its start.
         foreach (var node in Machines)
-            if (node.Alive) world.TellLinks(node);
+            if (node.Alive) world.NotifyLinks(node);
     }
 
     protected override void LingerMore()
@@ -70,13 +70,13 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
     protected override void Ended(CoreNode node, bool power)
     {
         foreach (var other in Machines)
-            if (other.Alive && (!power || Chance.Chance(0.3))) other.Tell(new LinkDown(node.Self));
+            if (other.Alive && (!power || Chance.Chance(0.3))) other.Notify(new LinkDown(node.Self));
     }
 
     protected override void Started(CoreNode node)
     {
         node.Note(1, $"starts: run {node.Run}, log {node.Log.Map.BeginIndex}..{node.Log.Map.Last}");
-        world.TellLinks(node);
+        world.NotifyLinks(node);
     }
 
     // With time between them, so that whoever is left can find out.
@@ -107,8 +107,8 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
     {
         var (at, about) = (AnyMachine(), AnyMachine());
         if (at == about || !at.Alive || !about.Alive) return false;
-        at.Tell(new LinkDown(about.Self));
-        at.Tell(new LinkUp(about.Self, about.Directory, about.Run));
+        at.Notify(new LinkDown(about.Self));
+        at.Notify(new LinkUp(about.Self, about.Directory, about.Run));
         return true;
     }
 

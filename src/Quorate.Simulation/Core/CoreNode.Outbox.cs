@@ -130,7 +130,7 @@ internal sealed partial class CoreNode
             _world.Delays++;
             Transmit(to, message, entries);
         }
-        while (_delayed.News() is { } news) _hostInputs.Enqueue(news);
+        while (_delayed.NextNotification() is { } news) _hostInputs.Enqueue(news);
     }
 
     private void Transmit(ReplicaId to, ProtocolMessage message, IEntrySource entries)

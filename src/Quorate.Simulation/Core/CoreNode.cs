@@ -172,7 +172,7 @@ internal sealed partial class CoreNode : SimMachine
         Hear();
     }
 
-    public void Tell(HostMessage message)
+    public void Notify(HostMessage message)
     {
         if (!Alive) return;
         _hostInputs.Enqueue(message);

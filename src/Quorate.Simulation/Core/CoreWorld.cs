@@ -162,7 +162,7 @@ internal sealed partial class CoreWorld
         if (parcel.Body is null) return;
         Schedule.After(200_000, () =>
         {
-            if (!arrived && from.Life == life) from.Tell(new Undelivered(target.Self));
+            if (!arrived && from.Life == life) from.Notify(new Undelivered(target.Self));
         });
     }
 
@@ -181,7 +181,7 @@ internal sealed partial class CoreWorld
             node.Form(node.Number <= Plan.Members ? new ClusterConfiguration(list) : ClusterConfiguration.None);
             node.Begin();
         }
-        foreach (var node in _nodes) TellLinks(node);
+        foreach (var node in _nodes) NotifyLinks(node);
     }
 
     private CoreNode NewNode(int number)
@@ -191,13 +191,13 @@ internal sealed partial class CoreWorld
     }
 
     /// <summary>A node that has just begun hears of everybody, and everybody of it.</summary>
-    public void TellLinks(CoreNode node)
+    public void NotifyLinks(CoreNode node)
     {
         foreach (var other in _nodes)
         {
             if (other == node || !other.Alive) continue;
-            other.Tell(new LinkUp(node.Self, node.Directory, node.Run));
-            node.Tell(new LinkUp(other.Self, other.Directory, other.Run));
+            other.Notify(new LinkUp(node.Self, node.Directory, node.Run));
+            node.Notify(new LinkUp(other.Self, other.Directory, other.Run));
         }
     }
 

@@ -93,7 +93,7 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
     {
         print.Add(p.AskedRound);
         print.Add(p.LastAsked);
-        print.Add(p.Told?.Last ?? -1);
+        print.Add(p.LogReport?.Last ?? -1);
         print.Add(p.Known.Index);
         foreach (var run in p.Restamped) print.Add(run.Last);
         print.Add(p.SnapshotIndex);

@@ -15,7 +15,7 @@ internal sealed partial class ExploredTotem
         var (s, ring) = (StateOf(node), RingOf(node));
         node.Core.AddTo(ref print, ExploredStep.Time(node), node.Durable);
         print.Add(s.Decided);
-        print.Add(s.DecidedTold);
+        print.Add(s.DecidedPublished);
         print.Add(s.FetchNumber);
         print.Add(Math.Max(0, s.LogReportTicket.Value - node.Durable.Value));
         print.Add(s.ChangeProposal);

@@ -216,7 +216,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
         $"{g.Name} {g.State} {g.Trouble} drains ({string.Join(' ', g.Drained)}) [{string.Join(' ', g.Partitions.Select(Describe))}]";
 
     private static string Describe(GroupPartition p) =>
-        $"{p.Number}:{string.Concat(p.Present.Members.Select(static m => m.Id.Value))}+{p.Coming?.Id}-{p.Going?.Id}:{p.Said.Count}";
+        $"{p.Number}:{string.Concat(p.Present.Members.Select(static m => m.Id.Value))}+{p.Coming?.Id}-{p.Going?.Id}:{p.Reported.Count}";
 
     private static string Describe(Partition p) =>
         $"{p.Number} {p.Standing.Role} t{p.Standing.Term} applied {p.Sessions.AppliedIndex}{(p.Sessions.Serving ? ", serving" : "")}, "

@@ -71,7 +71,7 @@ internal sealed class SimNetwork : INetwork
         foreach (var end in _spare)
         {
             end.Marked = false;
-            Tell(end);
+            Notify(end);
         }
         _spare.Clear();
     }
@@ -162,7 +162,7 @@ internal sealed class SimNetwork : INetwork
         else wire.Acceptor.Owner ??= owner;
     }
 
-    private void Tell(SimConnection end)
+    private void Notify(SimConnection end)
     {
         if (end.Over || end.Owner is null || (!end.Stands && end.Ended is null)) return;
         if (end.Connected)

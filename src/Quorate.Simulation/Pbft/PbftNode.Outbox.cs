@@ -60,12 +60,12 @@ internal sealed partial class PbftNode
         var before = Machine.Membership;
         Machine.Apply(entry, (origin, sequence, result) => _world.Executed(this, origin, sequence, result));
         _world.Trace.Add(_world.Schedule.NowMicros, 3, Number, Applied);
-        if (Machine.Membership != before) Tell(new MembershipChanged(Machine.Membership));
+        if (Machine.Membership != before) Notify(new MembershipChanged(Machine.Membership));
         if (Applied % _world.Options.CheckpointEvery != 0) return;
         var (state, snapshot) = Machine.Checkpoint();
         if (!Harmed) _world.GhostOf(this)?.Reached(Self, state);
         if (snapshot is not null) _captured[Applied] = snapshot;
-        Tell(new CheckpointReached(state, Machine.Membership));
+        Notify(new CheckpointReached(state, Machine.Membership));
     }
 
     /// <summary>Puts a message into its bytes; false when its entries have to be read first, and it leaves later.</summary>
@@ -85,6 +85,6 @@ internal sealed partial class PbftNode
     private void SendDelayed()
     {
         while (_delayed!.TryTake(out var to, out var message, out var entries)) _world.Post(this, to, message, 0, entries);
-        while (_delayed.News() is { } news) Tell(news);
+        while (_delayed.NextNotification() is { } news) Notify(news);
     }
 }

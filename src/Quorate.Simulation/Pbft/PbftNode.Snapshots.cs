@@ -48,8 +48,8 @@ internal sealed partial class PbftNode
             if (_writing is { } own && own.Identity == e.Identity)
             {
                 _writing = null;
-                Tell(new SnapshotParts(e.Identity.Index, own.Parts));
-                Tell(new SnapshotStored(e.Identity));
+                Notify(new SnapshotParts(e.Identity.Index, own.Parts));
+                Notify(new SnapshotStored(e.Identity));
             }
             else if (_incoming is { IsWritten: true } taken && taken.Identity == e.Identity)
             {
@@ -66,8 +66,8 @@ internal sealed partial class PbftNode
         taken.WhenStored!(body);
         if (Applied < taken.Identity.Index || _core!.State.Stored.Index >= taken.Identity.Index) return;
         // The core came there by itself meanwhile: it is a snapshot of its own now.
-        Tell(new SnapshotParts(taken.Identity.Index, taken.List));
-        Tell(new SnapshotStored(taken.Identity));
+        Notify(new SnapshotParts(taken.Identity.Index, taken.List));
+        Notify(new SnapshotStored(taken.Identity));
     }
 
     /// <summary>The parts that a file is made of; null when it is gone, or not whole any more.</summary>
@@ -85,7 +85,7 @@ internal sealed partial class PbftNode
         if (PbftMachine.RootOf(parts).A != body.Snapshot.Digest) throw new BreachException("SnapshotRestores", $"n{Number}: the snapshot at {body.Snapshot.Index} is another state");
         _machine = PbftMachine.Restore(parts, _world.Options, _world.Plan.SnapshotBytes);
         Applied = _deliverTo = body.Snapshot.Index;
-        Tell(new SnapshotParts(Applied, PbftMachine.DigestsOf(parts)));
+        Notify(new SnapshotParts(Applied, PbftMachine.DigestsOf(parts)));
     }
 
     private void Install(in BodyHandle body)

@@ -166,7 +166,7 @@ internal sealed partial class PbftNode : SimMachine
     }
 
     /// <summary>The host's word, in the next turn.</summary>
-    private void Tell(HostMessage message)
+    private void Notify(HostMessage message)
     {
         _inputs.Enqueue(() => Receive(Sender.Host, message));
         WakeAfter(1);
@@ -223,7 +223,7 @@ internal sealed partial class PbftNode : SimMachine
         }
         while (HearDurable());
         StoreSnapshot();
-        if (Applied != _appliedTold) Tell(new Applied(_appliedTold = Applied));
+        if (Applied != _appliedTold) Notify(new Applied(_appliedTold = Applied));
         WakeAtOwn(Math.Min(_core.NextWake, _store.NextWake), minPause: 5);
         WatchDisk();
     }

@@ -99,7 +99,7 @@ internal sealed partial class PbftWorld
         }
         if (node.Directory != directory) Oracle.Register(node.Directory, node.Id);
         if (node.Directory != directory || node.Core.State.InactiveReason is not null) Lose(node);
-        TellLinks(node);
+        NotifyLinks(node);
     }
 
     /// <summary>It lost something that it had promised, and speaks no more: one of the f, until it is replaced (pbft.md §17 H6).</summary>
@@ -113,10 +113,10 @@ internal sealed partial class PbftWorld
     private void Begin(PbftNode node)
     {
         node.Begin();
-        TellLinks(node);
+        NotifyLinks(node);
     }
 
-    private void TellLinks(PbftNode node)
+    private void NotifyLinks(PbftNode node)
     {
         foreach (var other in _nodes)
         {

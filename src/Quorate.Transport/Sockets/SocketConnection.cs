@@ -287,7 +287,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         _network.MarkBroken(this);
     }
 
-    public void TellBroken()
+    public void NotifyBroken()
     {
         if (Closed) return;
         _network.Tap?.Closed(this, Broken!);

@@ -154,7 +154,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Bell bell) : INetwork,
         _rest = TurnBytes;
         ReadLate();
         ReadReadyAfterAgain();
-        TellBroken();
+        NotifyBroken();
         if (now < _sweepAt) return;
         Sweep();
     }
@@ -282,9 +282,9 @@ internal abstract class SocketNetwork(IEventLog eventLog, Bell bell) : INetwork,
         _lateNow.Clear();
     }
 
-    private void TellBroken()
+    private void NotifyBroken()
     {
-        for (int i = 0; i < _broken.Count; i++) _broken[i].TellBroken();
+        for (int i = 0; i < _broken.Count; i++) _broken[i].NotifyBroken();
         _broken.Clear();
     }
 

@@ -161,8 +161,8 @@ internal enum GroupState : byte
 /// <summary>The catalog's record of one partition of a group.</summary>
 /// <param name="Number">The partition's number, which is never reused.</param>
 /// <param name="Formed">Its initial configuration, which is index 0 of its log (partitions.md §4.2).</param>
-/// <param name="Said">The members that reported Ready or, once the group is leaving, Over.</param>
-internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, IReadOnlyList<byte> Said)
+/// <param name="Reported">The members that reported Ready or, once the group is leaving, Over.</param>
+internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, IReadOnlyList<byte> Reported)
 {
     /// <summary>Gets the configuration that the partition's leader last reported.</summary>
     public ClusterConfiguration Present { get; init; } = Formed;
@@ -269,15 +269,15 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         {
             if (HasMajorityReport) return true;
             foreach (var m in Present.Members)
-                if (!HasSaidOver(m.Id)) return false;
-            return (Coming is null || HasSaidOver(Coming.Id)) && (Going is null || HasSaidOver(Going.Id));
+                if (!HasReportedOver(m.Id)) return false;
+            return (Coming is null || HasReportedOver(Coming.Id)) && (Going is null || HasReportedOver(Going.Id));
         }
     }
 
-    public bool HasSaidOver(ReplicaId id) => Said.Contains(id.Value) || Emptied.Contains(id.Value);
+    public bool HasReportedOver(ReplicaId id) => Reported.Contains(id.Value) || Emptied.Contains(id.Value);
 
     private bool MajorityReported(ClusterConfiguration configuration) =>
-        configuration.Members.Count(m => m.Voter && Said.Contains(m.Id.Value)) > configuration.VoterCount / 2;
+        configuration.Members.Count(m => m.Voter && Reported.Contains(m.Id.Value)) > configuration.VoterCount / 2;
 
     public bool HasLeft(ReplicaId id, ulong directory)
     {
@@ -299,7 +299,7 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     {
         w.Int32(Number);
         w.Sized(Formed.Encode());
-        w.Sized([.. Said]);
+        w.Sized([.. Reported]);
         w.Int32(Moves);
         w.Int64(PresentAt);
         w.Sized(PresentAt == 0 ? [] : Present.Encode());
@@ -319,7 +319,7 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     /// <summary>Gets the partition as ended, with all members treated as having lost their data.</summary>
     public GroupPartition Abandoned => this with
     {
-        State = GroupState.Leaving, Said = [],
+        State = GroupState.Leaving, Reported = [],
         Emptied = [.. Present.Members.Append(Coming).Append(Going).OfType<ConfiguredMember>().Select(static m => m.Id.Value).Distinct()],
     };
 

@@ -25,7 +25,7 @@ internal sealed class DumpText(ZooKeeperFrontend frontend, ISessions sessions) :
     private int _at, _node;
 
     /// <summary>The node whose path comes next may be deleted before.</summary>
-    public override bool HearsAll => true;
+    public override bool ObservesAllDeletes => true;
 
     public override void Removing(DataTree tree, int row)
     {

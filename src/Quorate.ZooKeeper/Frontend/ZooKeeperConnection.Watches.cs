@@ -6,7 +6,7 @@ namespace Quorate.ZooKeeper;
 internal sealed partial class ZooKeeperConnection
 {
     /// <summary>Checks whether the connection's current identities may receive an event.</summary>
-    internal bool MayHear(int access) => _stage == Stage.Open && (
+    internal bool MayReceiveEvent(int access) => _stage == Stage.Open && (
 #if MUTANTS
         Mutants.On(Mutant.EventUnfiltered) ||
 #endif

@@ -102,7 +102,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
         WriteEvent(_event, type, path, zxid);
         foreach (int slot in listeners)
         {
-            if (_slots[slot] is not { } client || !client.MayHear(access)) continue;
+            if (_slots[slot] is not { } client || !client.MayReceiveEvent(access)) continue;
             if (Shares.Backlog.IsOverrun) _overrun.Add(client);
             else client.SendEvent(_event.Written);
             Shares.Backlog.Wrote(_event.Length);

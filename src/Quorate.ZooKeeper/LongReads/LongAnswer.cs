@@ -33,7 +33,7 @@ internal abstract class LongAnswer
     public bool IsTooLong { get; protected set; }
 
     /// <summary>Gets whether the response must be notified of every deletion in the tree.</summary>
-    public virtual bool HearsAll => false;
+    public virtual bool ObservesAllDeletes => false;
 
     public void SetHeader(int xid, long zxid)
     {

@@ -9,7 +9,7 @@ internal sealed class LongAnswers(DataTree tree)
 {
     private readonly List<LongAnswer> _all = [];
     private readonly RowSet _needed = new();
-    private int _hearAll;
+    private int _deleteObservers;
 
     public int Count => _all.Count;
 
@@ -17,13 +17,13 @@ internal sealed class LongAnswers(DataTree tree)
     {
         _all.Add(answer);
         answer.AddNeededRows(_needed);
-        if (answer.HearsAll) _hearAll++;
+        if (answer.ObservesAllDeletes) _deleteObservers++;
     }
 
     public void Remove(LongAnswer answer)
     {
         if (!_all.Remove(answer)) return;
-        if (answer.HearsAll) _hearAll--;
+        if (answer.ObservesAllDeletes) _deleteObservers--;
         if (_all.Count == 0) _needed.Clear();
     }
 
@@ -35,7 +35,7 @@ internal sealed class LongAnswers(DataTree tree)
 
     public void Removing(int row)
     {
-        if (_all.Count == 0 || (_hearAll == 0 && !_needed.Contains(row) && !_needed.Contains(tree.ParentOf(row)))) return;
+        if (_all.Count == 0 || (_deleteObservers == 0 && !_needed.Contains(row) && !_needed.Contains(tree.ParentOf(row)))) return;
         foreach (var answer in _all) answer.Removing(tree, row);
     }
 }

@@ -11,7 +11,7 @@ internal sealed class LongCount(int top) : LongAnswer
     private readonly RowSet _counted = new();
     private int _next = -1, _count;
 
-    public override bool HearsAll => true;
+    public override bool ObservesAllDeletes => true;
 
     public override bool WriteSlice(DataTree tree, ByteWriter output, ref long left)
     {

@@ -74,7 +74,7 @@ internal sealed class TreeFigures(Member member, MemberFrontends frontends, Data
         if (now.Micros < _nextProtocolValues || member.Host is not { Begun: true } host) return _last.ProtocolValues;
         _nextProtocolValues = now.Micros + WordsMicros;
         var words = new CoreWords();
-        host.Tell(words);
+        host.Notify(words);
         return words.Words;
     }
 }

@@ -350,7 +350,7 @@ public sealed partial class QuorateMember : IServed
     {
         if (member.Host is not { Begun: true } host) return [];
         var words = new CoreWords();
-        host.Tell(words);
+        host.Notify(words);
         return [.. words.Words.Select(w => new ProtocolWord(w.Name, w.Text ?? w.Value.ToString(CultureInfo.InvariantCulture)))];
     }
 

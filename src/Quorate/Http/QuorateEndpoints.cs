@@ -47,14 +47,14 @@ public static class QuorateEndpoints
         var group = endpoints.MapGroup(path);
         foreach (var route in MemberHttp.RoutesOf(member))
             group.MapMethods(route.Path, route.Methods, route.Answer).WithDisplayName("quorate " + route.Shown);
-        TellWhere(endpoints, member, path);
+        AdvertiseAddress(endpoints, member, path);
         // At the root, the application's own routes, such as / or /health, take precedence.
         if (path.Length == 0) ((IEndpointConventionBuilder)group).Add(static endpoint => ((RouteEndpointBuilder)endpoint).Order = 1);
         return group;
     }
 
     /// <summary>Advertises the HTTP address to the other members once the server is listening.</summary>
-    private static void TellWhere(IEndpointRouteBuilder endpoints, IServed member, string path)
+    private static void AdvertiseAddress(IEndpointRouteBuilder endpoints, IServed member, string path)
     {
         if (endpoints.ServiceProvider.GetService<IHostApplicationLifetime>() is not { } lifetime) return;
         var services = endpoints.ServiceProvider;

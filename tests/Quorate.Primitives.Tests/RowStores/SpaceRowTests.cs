@@ -12,8 +12,8 @@ public class SpaceRowTests
     public void Marks_and_the_length_of_the_key_leave_each_other_alone()
     {
         var row = new SpaceRow { Marks = RowMarks.Taken, KeyLength = Limits.MaxEntryBytes };
-        row.Marks |= RowMarks.TellsEnd;
-        Assert.Equal((Limits.MaxEntryBytes, RowMarks.Taken | RowMarks.TellsEnd), (row.KeyLength, row.Marks));
+        row.Marks |= RowMarks.NotifiesOnEnd;
+        Assert.Equal((Limits.MaxEntryBytes, RowMarks.Taken | RowMarks.NotifiesOnEnd), (row.KeyLength, row.Marks));
         row.KeyLength = 3;
         row.Marks = RowMarks.None;
         Assert.Equal((3, RowMarks.None), (row.KeyLength, row.Marks));

@@ -30,7 +30,7 @@ public class StandstillTests
     public void The_name_of_a_deleted_group_waits_for_those_that_have_not_said_that_it_is_over()
     {
         var group = Group("raft", [1, 2, 3]) with { State = GroupState.Leaving };
-        GroupRow Said(params byte[] members) => group with { Partitions = [group.Partitions[0] with { Said = members }] };
+        GroupRow Said(params byte[] members) => group with { Partitions = [group.Partitions[0] with { Reported = members }] };
         Assert.Equal("partition 7 waits for members that are away: start 2, 3", Of(Said(1), [2, 3]));
         Assert.Equal("", Of(Said(1, 2), [2, 3]));
         Assert.Equal("", Of(Said(), [3]));

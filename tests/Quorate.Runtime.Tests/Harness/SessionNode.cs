@@ -84,7 +84,7 @@ internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, ISeed
         var frame = (SessionFrame)body[0];
         if (Loses?.Invoke(frame) == true) return true;
         Received[frame] = Received.GetValueOrDefault(frame) + 1;
-        Sessions.NoteStanding(Standing);
+        Sessions.OnStatus(Standing);
         return Sessions.OnFrame(from, body);
     }
 
@@ -114,7 +114,7 @@ internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, ISeed
 
     private void Act()
     {
-        Sessions.NoteStanding(Standing);
+        Sessions.OnStatus(Standing);
         Sessions.TakeNumbers();
         foreach (var p in Sessions.Proposals)
         {

@@ -148,7 +148,7 @@ public class DelayedSendsTests
     private static List<(int To, bool Waits)> Heard(DelayedSends sends)
     {
         var heard = new List<(int, bool)>();
-        while (sends.News() is { } news) heard.Add((news.To.Value, news.Waits));
+        while (sends.NextNotification() is { } news) heard.Add((news.To.Value, news.Waits));
         return heard;
     }
 

@@ -289,7 +289,7 @@ internal sealed partial class TotemRing
     // ---- What the layer above wants
 
     /// <summary>What this member writes on the token for itself, and who hears it at once.</summary>
-    public void Tell(long mark, MemberSet to, long decided)
+    public void PublishMark(long mark, MemberSet to, long decided)
     {
         if (S.Phase != RingPhase.Operational) return;
         S.Mark = mark;

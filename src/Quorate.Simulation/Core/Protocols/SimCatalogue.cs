@@ -65,7 +65,7 @@ internal sealed class SimCatalogue
         if (IsAway(node.Number)) return;
         if (request.Kind == ViewRequestKind.Report) _watch.Hear(_world.Schedule.NowMicros, request);
         Decide(request);
-        if (request.Kind != ViewRequestKind.Report || request.Version < Row.Version) Tell(node);
+        if (request.Kind != ViewRequestKind.Report || request.Version < Row.Version) Notify(node);
     }
 
     private void Decide(ViewRequest request)
@@ -76,17 +76,17 @@ internal sealed class SimCatalogue
         if (ReferenceEquals(row, Row)) return;
         _ruled(Row = row);
         for (int i = 1; i <= _world.NodeCount; i++)
-            if (_world.NodeAt(i) is { Alive: true } node) Tell(node);
+            if (_world.NodeAt(i) is { Alive: true } node) Notify(node);
     }
 
-    private void Tell(CoreNode node)
+    private void Notify(CoreNode node)
     {
         if (IsAway(node.Number) || (!_world.Healed && _prng.Chance(_loss))) return;
         var word = Row.Encode();
         int life = node.Life;
         _world.Schedule.After(Delay(), () =>
         {
-            if (node.Life == life) node.Tell(new Told(word));
+            if (node.Life == life) node.Notify(new Told(word));
         });
     }
 

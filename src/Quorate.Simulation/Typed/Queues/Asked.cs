@@ -31,20 +31,20 @@ internal sealed class AskedCommand(PrimitiveKind kind, byte[] name, byte operati
     internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
     {
         if (code == AnswerCode.Invalid) throw new BreachException("AnswersFit", $"a command to {Kind} is refused: {rest.Text()}");
-        Tell(code == AnswerCode.NoRoom ? Outcome.Never : Outcome.Answered, code, ref rest);
+        Notify(code == AnswerCode.NoRoom ? Outcome.Never : Outcome.Answered, code, ref rest);
     }
 
-    protected internal override void OnUnavailable(string reason) => Tell(Outcome.Never);
+    protected internal override void OnUnavailable(string reason) => Notify(Outcome.Never);
 
-    protected internal override void OnOutcomeUnknown(string reason) => Tell(Outcome.Unknown);
+    protected internal override void OnOutcomeUnknown(string reason) => Notify(Outcome.Unknown);
 
-    private void Tell(Outcome outcome)
+    private void Notify(Outcome outcome)
     {
         var nothing = default(ByteReader);
-        Tell(outcome, default, ref nothing);
+        Notify(outcome, default, ref nothing);
     }
 
-    private void Tell(Outcome outcome, AnswerCode code, ref ByteReader rest)
+    private void Notify(Outcome outcome, AnswerCode code, ref ByteReader rest)
     {
         if (_isOver) return;
         _isOver = true;

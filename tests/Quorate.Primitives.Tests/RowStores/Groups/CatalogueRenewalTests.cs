@@ -41,7 +41,7 @@ public sealed class CatalogueRenewalTests
         Renew(1);
         _ground.Ready(2, 1);
         Assert.Equal(AnswerCode.Done, Renew(2).Code);
-        Assert.Equal((3, 0), (_ground.Group("cache").Partitions[0].Number, _ground.Group("cache").Partitions[0].Said.Count));
+        Assert.Equal((3, 0), (_ground.Group("cache").Partitions[0].Number, _ground.Group("cache").Partitions[0].Reported.Count));
         Assert.Equal(AnswerCode.No, _ground.Ready(2, 2).Code);
         _ground.Delete("cache");
         for (byte m = 1; m <= 3; m++) _ground.Over(3, m, 1);

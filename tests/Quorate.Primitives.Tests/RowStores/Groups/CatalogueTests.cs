@@ -105,7 +105,7 @@ public sealed class CatalogueTests
         _ground.Ready(1, 3);
         _ground.Delete("orders");
         Assert.Equal(AnswerCode.No, _ground.Over(1, 3, 5, directory: 33).Code);
-        Assert.Empty(_ground.Group("orders").Partitions[0].Said);
+        Assert.Empty(_ground.Group("orders").Partitions[0].Reported);
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class CatalogueTests
         Assert.Equal([4, 5, 6], _ground.Group("orders").Partitions.Select(p => p.Number));
         Assert.Equal(AnswerCode.No, _ground.Ready(1, 2).Code);
         Assert.Equal([false, true, true, true, false, false, false, false], Enumerable.Range(0, 8).Select(_ground.Head.IsGone));
-        Assert.All(_ground.Group("orders").Partitions, p => Assert.Empty(p.Said));
+        Assert.All(_ground.Group("orders").Partitions, p => Assert.Empty(p.Reported));
     }
 
     [Fact]

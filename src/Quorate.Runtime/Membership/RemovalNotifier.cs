@@ -8,24 +8,24 @@ namespace Quorate.Runtime.Membership;
 /// member campaigns forever. Each member therefore keeps dialing a removed member for a while and sends it the index of the removal. An
 /// unlisted member that connects later is notified too.
 /// </summary>
-internal sealed class Farewell(SessionHost sessions, Mesh mesh, IEventLog eventLog)
+internal sealed class RemovalNotifier(SessionHost sessions, Mesh mesh, IEventLog eventLog)
 {
-    private const long TellMicros = 1_000_000;
+    private const long NotifyIntervalMicros = 1_000_000;
     private const long DialMicros = 60_000_000;
 
-    private readonly List<(ConfiguredMember Member, long Until)> _gone = [];
+    private readonly List<(ConfiguredMember Member, long Until)> _removed = [];
     private readonly bool[] _up = new bool[256];
     private ClusterConfiguration _known = ClusterConfiguration.None;
-    private long _knownIndex = -1, _toldIndex, _next;
+    private long _knownIndex = -1, _removedAt, _next;
     private bool _needsCheck;
 
     /// <summary>Gets the highest index at which a serving peer reported this member as removed, or 0.</summary>
-    public long GoneAt => _toldIndex;
+    public long RemovedAt => _removedAt;
 
     /// <summary>Gets the recently removed members, which are still dialed so that they can be notified.</summary>
-    public IReadOnlyList<(ConfiguredMember Member, long Until)> Gone => _gone;
+    public IReadOnlyList<(ConfiguredMember Member, long Until)> RecentlyRemoved => _removed;
 
-    public long NextWake => _needsCheck || _gone.Count > 0 ? _next : Instant.Never;
+    public long NextWake => _needsCheck || _removed.Count > 0 ? _next : Instant.Never;
 
     public void OnLinkUp(ReplicaId peer)
     {
@@ -38,37 +38,37 @@ internal sealed class Farewell(SessionHost sessions, Mesh mesh, IEventLog eventL
     /// <summary>Sends the notices that are due. Returns true if the set of members to dial may have changed.</summary>
     public bool Poll(Instant now)
     {
-        bool changed = NoteWhoLeft(now);
+        bool changed = TrackRemovals(now);
         if (now.Micros < _next) return changed;
-        _next = now.Micros + TellMicros;
-        changed |= DropWhoWasTold(now);
+        _next = now.Micros + NotifyIntervalMicros;
+        changed |= ExpireRemoved(now);
         _needsCheck = false;
         for (byte id = 1; id < 255; id++)
         {
             if (!_up[id] || sessions.Configuration.Find(new ReplicaId(id)) is not null) continue;
             _needsCheck = true;
-            Tell(new ReplicaId(id));
+            Notify(new ReplicaId(id));
         }
         return changed;
     }
 
-    private bool DropWhoWasTold(Instant now) => _gone.RemoveAll(g => now.Micros >= g.Until || sessions.Configuration.Find(g.Member.Id) is not null) > 0;
+    private bool ExpireRemoved(Instant now) => _removed.RemoveAll(g => now.Micros >= g.Until || sessions.Configuration.Find(g.Member.Id) is not null) > 0;
 
-    private bool NoteWhoLeft(Instant now)
+    private bool TrackRemovals(Instant now)
     {
         if (sessions.ConfigurationIndex == _knownIndex) return false;
-        int before = _gone.Count;
+        int before = _removed.Count;
         foreach (var m in _known.Members)
-            if (m.Id != sessions.Self && sessions.Configuration.Find(m.Id) is null) _gone.Add((m, now.Micros + DialMicros));
+            if (m.Id != sessions.Self && sessions.Configuration.Find(m.Id) is null) _removed.Add((m, now.Micros + DialMicros));
         _known = sessions.Configuration;
         _knownIndex = sessions.ConfigurationIndex;
-        if (_gone.Count > before) _next = now.Micros;
+        if (_removed.Count > before) _next = now.Micros;
         _needsCheck = true;
         return true;
     }
 
     /// <summary>Notifies a peer, but only while serving: a lagging member may not know yet that the peer was added.</summary>
-    private void Tell(ReplicaId peer)
+    private void Notify(ReplicaId peer)
     {
         if (!sessions.Serving || sessions.ConfigurationIndex == 0 || sessions.Configuration.Find(peer) is not null) return;
         var w = mesh.Begin(peer, FrameKind.Formation);
@@ -85,9 +85,9 @@ internal sealed class Farewell(SessionHost sessions, Mesh mesh, IEventLog eventL
         r.Byte();
         long index = r.Int64();
         if (r.Failed) return false;
-        if (index < sessions.ConfigurationIndex || index <= _toldIndex) return true;
-        bool first = _toldIndex == 0;
-        _toldIndex = index;
+        if (index < sessions.ConfigurationIndex || index <= _removedAt) return true;
+        bool first = _removedAt == 0;
+        _removedAt = index;
         if (first) eventLog.Log(LogEvent.Removed, 3, $"this member was removed from the cluster: member {from.Id.Value} reports that the "
             + $"configuration at index {index} does not list member {sessions.Self.Value}. It no longer serves "
             + "clients; stop it, or add it again");
