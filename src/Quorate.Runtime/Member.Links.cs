@@ -34,7 +34,7 @@ internal sealed partial class Member : IMeshHandler
                 return _formation.OnFrame(from, body, _kind.Configuration);
             case FrameKind.Facts when _facts is not null:
                 if (!_facts.OnFrame(from, body)) return false;
-                _copies!.Heard(from, _now);
+                _copies!.OnFacts(from, _now);
                 if (_facts.Of(from.Id) is not { } fact) return true;
                 _memory?.OnReport(from.Id, fact.Memory);
                 _kind.OnFacts(from.Id, fact);

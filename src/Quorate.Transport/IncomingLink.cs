@@ -22,8 +22,8 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
     public long Deadline = Instant.Never;
 
     /// <summary>Whether a frame arrived since the last poll, and when the last one arrived.</summary>
-    public bool Heard;
-    public long HeardAt;
+    public bool HasReceived;
+    public long LastReceivedAt;
 
     public void OnConnected(Connection connection) { }
 

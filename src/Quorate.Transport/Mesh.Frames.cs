@@ -6,7 +6,7 @@ internal sealed partial class Mesh
     internal void Deliver(IncomingLink link, FrameKind kind, ReadOnlySpan<byte> body)
     {
         var peer = link.Peer!;
-        link.Heard = true;
+        link.HasReceived = true;
         FramesReceived++;
         switch (kind)
         {
@@ -59,14 +59,14 @@ internal sealed partial class Mesh
     private void PollIncoming(Peer peer, long late)
     {
         if (peer.In is not { } link) return;
-        link.HeardAt = link.Heard ? _now : link.HeardAt + late;
-        link.Heard = false;
-        if (_now - link.HeardAt >= LinkLimits.SilentMicros)
+        link.LastReceivedAt = link.HasReceived ? _now : link.LastReceivedAt + late;
+        link.HasReceived = false;
+        if (_now - link.LastReceivedAt >= LinkLimits.SilentMicros)
         {
             SetDownReason(peer, LinkReasons.NoAnswer);
             BreakIncoming(link, null);
         }
-        else WakeAt(link.HeardAt + LinkLimits.SilentMicros);
+        else WakeAt(link.LastReceivedAt + LinkLimits.SilentMicros);
     }
 
     private void PollOutgoing(Peer peer, long late)

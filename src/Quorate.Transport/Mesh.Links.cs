@@ -188,7 +188,7 @@ internal sealed partial class Mesh
         link.Peer = peer;
         link.Run = theirs.Run;
         link.Sender = new Sender(theirs.Id, theirs.Directory, theirs.Link);
-        link.Heard = true;
+        link.HasReceived = true;
         peer.In = link;
         peer.Http = theirs.Http;
         if (_keys is null)
@@ -212,7 +212,7 @@ internal sealed partial class Mesh
             $"it dialed {NameOf(theirs.Target)}, but {NameOf(_identity.Self)} answers here: the member lists differ");
         if (OtherCluster(theirs)) return (RefusalReason.OtherCluster, "it " + OtherClusterText(theirs));
         // A wiped member returns with a new directory id. If the former directory is still sending, the id is a duplicate.
-        if (_byId[theirs.Id.Value]?.In is { } other && other.Sender.Directory != theirs.Directory && _now - other.HeardAt < LinkLimits.DuplicateMicros && _handler.Admits(theirs.Id, other.Sender.Directory))
+        if (_byId[theirs.Id.Value]?.In is { } other && other.Sender.Directory != theirs.Directory && _now - other.LastReceivedAt < LinkLimits.DuplicateMicros && _handler.Admits(theirs.Id, other.Sender.Directory))
             return (RefusalReason.DuplicateId,
                 $"another {NameOf(theirs.Id)} with another data directory is connected to {NameOf(_identity.Self)}");
         return default;

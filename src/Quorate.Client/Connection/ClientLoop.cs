@@ -77,7 +77,7 @@ internal sealed class ClientLoop
         Wait();
         while (_joining.TryDequeue(out var client)) _clients.Add(client);
         var now = ClientClock.Now();
-        foreach (var client in _clients) client.Hear(now, _sockets);
+        foreach (var client in _clients) client.Receive(now, _sockets);
         _answered.Dispatch(now.Micros);
         foreach (var client in _clients) client.Act(now);
         int over = _clients.RemoveAll(static client => client.IsOver);
@@ -107,7 +107,7 @@ internal interface ILoopClient
     long WaitWith(PolledSockets sockets);
 
     /// <summary>Runs the first half of a turn, in which it finds out what has arrived.</summary>
-    void Hear(Instant now, PolledSockets sockets);
+    void Receive(Instant now, PolledSockets sockets);
 
     /// <summary>Runs the second half: what callers have posted, and what is due.</summary>
     void Act(Instant now);

@@ -127,7 +127,7 @@ internal sealed class ClientThread : ILoopClient
         return Math.Min(Core.NextWake, _leaving.TryPeek(out var first) ? first.Until : Instant.Never);
     }
 
-    public void Hear(Instant now, PolledSockets sockets)
+    public void Receive(Instant now, PolledSockets sockets)
     {
         bool isReady = _network.IsReady(sockets);
         _isTurning = isReady || Core.NextWake <= now.Micros || (_leaving.TryPeek(out var first) && first.Until <= now.Micros);

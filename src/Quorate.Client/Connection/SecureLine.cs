@@ -22,14 +22,14 @@ internal sealed class SecureLine(SslClientAuthenticationOptions options, Action<
     private SslStream? _stream;
     private ValueTask<int>? _reading;
     private string? _failure;
-    private bool _heard;
+    private bool _hasReceived;
 
     /// <summary>Gets whether encrypted bytes wait for room in the socket.</summary>
     public bool HasUnsent => _transport is { HasUnsent: true };
 
     /// <summary>Gets why there is nothing more to read.</summary>
     public string FailureText => _failure is not null ? "TLS: " + _failure
-        : _heard ? "the member closed the connection"
+        : _hasReceived ? "the member closed the connection"
         : "TLS: the member closed the connection right after the handshake; it may require a trusted client certificate";
 
     /// <summary>Takes the socket for the handshake.</summary>
@@ -55,7 +55,7 @@ internal sealed class SecureLine(SslClientAuthenticationOptions options, Action<
             if (_reading is not { IsCompleted: true } read) return WouldBlock;
             _reading = null;
             int count = read.Result;
-            _heard |= count > 0;
+            _hasReceived |= count > 0;
             return count;
         }
         catch (Exception broken) when (broken is IOException or AuthenticationException or InvalidOperationException)
@@ -114,7 +114,7 @@ internal sealed class SecureLine(SslClientAuthenticationOptions options, Action<
                 stream?.Dispose();
                 return;
             }
-            (_handshaking, _transport, _stream, _heard) = (null, transport, stream, false);
+            (_handshaking, _transport, _stream, _hasReceived) = (null, transport, stream, false);
             greeted(socket, failure);
         });
     }

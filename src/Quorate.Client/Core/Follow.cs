@@ -43,7 +43,7 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     internal long Page { get; set; }
 
     /// <summary>Gets or sets whether the member has confirmed the follow on this connection.</summary>
-    internal bool IsHeard { get; set; }
+    internal bool IsConfirmed { get; set; }
 
     /// <summary>
     /// Gets or sets the version of the newest reply when the follow was confirmed. Older changes may still be in transit.
@@ -93,7 +93,7 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     internal bool HasListed(ReadOnlySpan<byte> key) => Listed is null || key.SequenceCompareTo(Listed) < 0;
 
     /// <summary>Handles a change. Changes of a partly received version may arrive again after a reconnect.</summary>
-    internal void Hear(ReadOnlySpan<byte> key, long version, bool exists, ReadOnlySpan<byte> value)
+    internal void Receive(ReadOnlySpan<byte> key, long version, bool exists, ReadOnlySpan<byte> value)
     {
         if (!IsListed)
         {
@@ -117,7 +117,7 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     }
 
     /// <summary>Handles a row of a page.</summary>
-    internal void Hear(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
+    internal void Receive(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
     {
         byte[] kept = key.ToArray();
         bool isKnown = _rows.TryGetValue(kept, out var row);

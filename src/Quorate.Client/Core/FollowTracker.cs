@@ -60,9 +60,9 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
 
     private void Suspend(Follow follow)
     {
-        if (follow.IsHeard && LastReplyVersion > follow.ReplyVersionAtConfirmation)
+        if (follow.IsConfirmed && LastReplyVersion > follow.ReplyVersionAtConfirmation)
             follow.Whole = Math.Max(follow.Whole, LastReplyVersion);
-        (follow.IsHeard, follow.Page) = (false, 0);
+        (follow.IsConfirmed, follow.Page) = (false, 0);
     }
 
     /// <summary>Queues all follows for a new connection. Each resumes from its last complete version.</summary>
@@ -145,7 +145,7 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
         if (r.Failed) return false;
         channel.Observe(version);
         if (!_follows.TryGetValue(id, out var follow)) return true;
-        (follow.IsHeard, follow.WasAnswered, follow.ReplyVersionAtConfirmation, follow.Whole) = (true, true, LastReplyVersion, version);
+        (follow.IsConfirmed, follow.WasAnswered, follow.ReplyVersionAtConfirmation, follow.Whole) = (true, true, LastReplyVersion, version);
 #if MUTANTS
         if (Mutants.On(Mutant.FollowListsFirst)) continues = true;
 #endif
@@ -186,7 +186,7 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
         if (r.Failed) return false;
         channel.Observe(version);
         if (!_follows.TryGetValue(id, out var follow)) return true;
-        if (follow.HasListed(key)) follow.Hear(key, version, exists, value);
+        if (follow.HasListed(key)) follow.Receive(key, version, exists, value);
         Mutants.Swap(Mutant.FollowGoesOnFromPart, ref isLast, true);
         if (!isLast) return true;
         follow.Whole = version;
@@ -211,7 +211,7 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
             long version = r.Int64();
             var value = r.Sized();
             if (r.Failed) return false;
-            follow.Hear(key, version, value);
+            follow.Receive(key, version, value);
             if (left == 1) last = [.. key, 0]; // the smallest key after it
         }
         bool hasMore = r.Bool();

@@ -64,7 +64,7 @@ internal sealed class GossipLine : ILoopClient
 
     long ILoopClient.WaitWith(PolledSockets sockets) => _network.WaitWith(sockets) ? _core.NextWake : 0;
 
-    void ILoopClient.Hear(Instant now, PolledSockets sockets) => _isReady = _network.IsReady(sockets);
+    void ILoopClient.Receive(Instant now, PolledSockets sockets) => _isReady = _network.IsReady(sockets);
 
     void ILoopClient.Act(Instant now)
     {

@@ -85,7 +85,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     {
         using var ending = subscription;
         using var either = CancellationTokenSource.CreateLinkedTokenSource(subscribed, cancellationToken);
-        var heard = new HeardMessages();
+        var heard = new MessageDeduplicator();
         for (long position = 0; ;)
         {
             // Without a token, the reader gets an exception when no member answers for the session timeout.
@@ -95,7 +95,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         }
     }
 
-    private static List<Message<T>> Read<T>(byte[] answer, DataRows topic, HeardMessages heard, ref long position)
+    private static List<Message<T>> Read<T>(byte[] answer, DataRows topic, MessageDeduplicator heard, ref long position)
     {
         var messages = new List<Message<T>>();
         var r = new ByteReader(answer);

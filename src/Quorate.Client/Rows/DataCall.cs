@@ -186,7 +186,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     /// <summary>Claims the call's result. The answer, the timeout and cancellation can race, and only the first one counts.</summary>
     private bool TrySettle() => Interlocked.Exchange(ref _isSettled, 1) == 0;
 
-    private void Hear(AnswerCode code, ref ByteReader rest)
+    private void OnResponse(AnswerCode code, ref ByteReader rest)
     {
         if (!TrySettle()) return;
         if (code is AnswerCode.Done or AnswerCode.No)
@@ -271,7 +271,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
 
         internal override void Write(ByteWriter into) => into.Bytes(call.Arguments.Written);
 
-        internal override void OnAnswer(AnswerCode code, ref ByteReader rest) => call.Hear(code, ref rest);
+        internal override void OnAnswer(AnswerCode code, ref ByteReader rest) => call.OnResponse(code, ref rest);
 
         protected internal override void OnUnavailable(string reason) => call.OnUnavailable(reason);
 
@@ -291,7 +291,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
 
         protected internal override void Write(ByteWriter into) => into.Bytes(call.Arguments.Written);
 
-        protected internal override void OnReply(AnswerCode code, ref ByteReader rest) => call.Hear(code, ref rest);
+        protected internal override void OnReply(AnswerCode code, ref ByteReader rest) => call.OnResponse(code, ref rest);
 
         protected internal override void OnUnavailable(string reason) => call.OnUnavailable(reason);
     }

@@ -11,9 +11,9 @@ internal sealed class FollowedRows : IDisposable
 {
     private const int Credit = 1024 * 1024, KeptBytes = 64 * 1024;
     private readonly PartitionClient _client;
-    private readonly Hearing _hearing;
+    private readonly Receiver _receiver;
     private readonly Lock _gate = new();
-    private ByteWriter _heard = new(), _read = new();
+    private ByteWriter _received = new(), _read = new();
     private TaskCompletionSource _news = NewSignal();
     private Exception? _end;
     private bool _isPaused;
@@ -25,10 +25,10 @@ internal sealed class FollowedRows : IDisposable
 
     private volatile bool _isDisposed;
 
-    private FollowedRows(PartitionClient client, Hearing hearing)
+    private FollowedRows(PartitionClient client, Receiver receiver)
     {
-        (_client, _hearing) = (client, hearing);
-        hearing.Rows = this;
+        (_client, _receiver) = (client, receiver);
+        receiver.Rows = this;
     }
 
     /// <summary>Starts a follow. With a cancellation token, it waits through outages of any length.</summary>
@@ -37,9 +37,9 @@ internal sealed class FollowedRows : IDisposable
     {
         if (range.IsEmpty) range = KeyRange.None;
         RequestSize.Check(range.First.Length + range.End.Length, "The keys that bound the watched range have");
-        var hearing = new Hearing(kind, name, range) { WaitsIndefinitely = cancellationToken.CanBeCanceled, IsListed = isListed };
-        var rows = new FollowedRows(client, hearing);
-        if (!client.TryPost(hearing, rows.Begin)) rows.End(client.Closed());
+        var receiver = new Receiver(kind, name, range) { WaitsIndefinitely = cancellationToken.CanBeCanceled, IsListed = isListed };
+        var rows = new FollowedRows(client, receiver);
+        if (!client.TryPost(receiver, rows.Begin)) rows.End(client.Closed());
         return rows;
     }
 
@@ -63,7 +63,7 @@ internal sealed class FollowedRows : IDisposable
             if (TryTake(out var news, out bool wasPaused))
             {
                 _limited?.ThrowIfReplaced();
-                if (wasPaused) Post(at => at.Core.Follows.Resume(_hearing));
+                if (wasPaused) Post(at => at.Core.Follows.Resume(_receiver));
                 if (_fenced is { } view) await view.CheckFenceAsync(cancellationToken).ConfigureAwait(false);
                 return _read;
             }
@@ -75,7 +75,7 @@ internal sealed class FollowedRows : IDisposable
     {
         _isDisposed = true;
         _fenceEnding.Dispose();
-        _client.End(_hearing, at => at.Core.Follows.Pause(_hearing));
+        _client.End(_receiver, at => at.Core.Follows.Pause(_receiver));
     }
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -86,10 +86,10 @@ internal sealed class FollowedRows : IDisposable
         {
             news = _news.Task;
             wasPaused = _isPaused;
-            if (_heard.Length == 0) return _end is null ? false : throw _end;
-            (_heard, _read) = (_read, _heard);
-            if (_heard.Capacity > KeptBytes) _heard.Release();
-            _heard.Clear();
+            if (_received.Length == 0) return _end is null ? false : throw _end;
+            (_received, _read) = (_read, _received);
+            if (_received.Capacity > KeptBytes) _received.Release();
+            _received.Clear();
             _isPaused = false;
             if (_end is null) _news = NewSignal();
             return true;
@@ -99,13 +99,13 @@ internal sealed class FollowedRows : IDisposable
     private void Begin(ClientThread at)
     {
         _at = at;
-        if (!_isDisposed) at.Core.Follows.Begin(_hearing);
+        if (!_isDisposed) at.Core.Follows.Begin(_receiver);
     }
 
     /// <summary>A follow waits for a lost partition only if it was never answered. In a replaced cluster it always begins again.</summary>
     private void OnUnavailable(string reason)
     {
-        if ((!_hearing.WasAnswered || _at is { Core.IsReplaced: true }) && _client.TryRepost(_at, _hearing, Begin)) _at = null;
+        if ((!_receiver.WasAnswered || _at is { Core.IsReplaced: true }) && _client.TryRepost(_at, _receiver, Begin)) _at = null;
         else End(_client.Unavailable(_at, reason));
     }
 
@@ -121,33 +121,33 @@ internal sealed class FollowedRows : IDisposable
         _news.TrySetResult();
     }
 
-    private void Hear(in RowNews news)
+    private void Receive(in RowNews news)
     {
         bool isFull;
         lock (_gate)
         {
-            news.Write(_heard);
-            isFull = _heard.Length > Credit && !_isPaused;
+            news.Write(_received);
+            isFull = _received.Length > Credit && !_isPaused;
             _isPaused |= isFull;
             _news.TrySetResult();
         }
-        if (isFull) _at!.Core.Follows.Pause(_hearing);
+        if (isFull) _at!.Core.Follows.Pause(_receiver);
     }
 
     /// <summary>Receives the follow's callbacks on the client's thread.</summary>
-    private sealed class Hearing(PrimitiveKind kind, byte[] name, KeyRange range) : Follow(kind, name, range.First, range.End)
+    private sealed class Receiver(PrimitiveKind kind, byte[] name, KeyRange range) : Follow(kind, name, range.First, range.End)
     {
         public FollowedRows Rows { get; set; } = null!;
 
         protected internal override void OnChange(ReadOnlySpan<byte> key, long version, bool isThere, ReadOnlySpan<byte> value) =>
-            Rows.Hear(new RowNews
+            Rows.Receive(new RowNews
             {
                 Kind = isThere ? RowNewsKind.There : RowNewsKind.Gone, IsExisting = !HasBegun, Version = version, Key = key, Value = value,
             });
 
-        protected internal override void OnWhole(long version) => Rows.Hear(new RowNews { Kind = RowNewsKind.Whole, Version = version });
+        protected internal override void OnWhole(long version) => Rows.Receive(new RowNews { Kind = RowNewsKind.Whole, Version = version });
 
-        protected internal override void OnMissed(long version) => Rows.Hear(new RowNews { Kind = RowNewsKind.Missed, Version = version });
+        protected internal override void OnMissed(long version) => Rows.Receive(new RowNews { Kind = RowNewsKind.Missed, Version = version });
 
         protected internal override void OnRefused(string reason) =>
             Rows.End(new InvalidOperationException($"The cluster rejected the watch: {reason}"));

@@ -90,7 +90,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
         var call = AtRoot();
         await StartUndecidedAsync(call, TransactionOperation.Begin, "begin", default).ConfigureAwait(false);
         long session = new ByteReader(call.Bytes.Written).Int64();
-        Heard(call);
+        RecordVersion(call);
         return session;
     }
 
@@ -111,7 +111,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
     }
 
     /// <summary>Records the root's version, which every later decision exceeds, and recycles the call.</summary>
-    private void Heard(DataCall call)
+    private void RecordVersion(DataCall call)
     {
         lock (_gate) _newest = Math.Max(_newest, call.Version);
         call.Recycle();
@@ -194,7 +194,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
         bool isDone = await call.Start((DataOperation)TransactionOperation.Decide, "decide", default).ConfigureAwait(false);
         bool isOver = !isDone && new ByteReader(call.Bytes.Written).Int32() < 0;
         var code = isOver || inRoot is null ? isDone ? AnswerCode.Done : AnswerCode.Busy : inRoot.Judge(isDone, call.Bytes.Written);
-        Heard(call);
+        RecordVersion(call);
         if (isOver)
             lock (_gate) _session = null; // the client may have a new session by now
         return code;
@@ -241,7 +241,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
             {
                 bool happens = await call.Start((DataOperation)TransactionOperation.Ask, "ask", cancellationToken).ConfigureAwait(false);
                 bool isForgotten = !happens && new ByteReader(call.Bytes.Written).Bool();
-                Heard(call);
+                RecordVersion(call);
                 return isForgotten ? null : happens;
             }
             catch (QuorateOutcomeUnknownException)

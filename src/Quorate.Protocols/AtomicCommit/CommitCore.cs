@@ -31,7 +31,7 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
         if (recovered.Configurations.Count > 0) S.Configuration = recovered.Configurations[^1].Configuration;
         S.Records.Begin(recovered.FirstRecord);
         Resume(recovered);
-        HearOneself();
+        ReceiveLoopback();
     }
 
     public void Propose(Instant now, ReadOnlySpan<Proposal> proposals, Outbox outbox)
@@ -42,15 +42,15 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
             if (p.Kind == ProposalKind.Command && CommitRequest.Decode(p.Payload.Span) is { } request) BeginVote(p.Id, request);
             else _out.Answer(p.Id, AnswerKind.Refused, reason: $"{Name} accepts only commit requests");
         }
-        HearOneself();
+        ReceiveLoopback();
     }
 
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
     {
         Begin(now, outbox);
         if (message is Told told && from.Id.IsNone) OnResource(ResourceMessage.Decode(told.Decision.Span));
-        else if (message is CommitMessage m && S.Configuration.Find(from.Id) is not null) Take(from.Id, m);
-        HearOneself();
+        else if (message is CommitMessage m && S.Configuration.Find(from.Id) is not null) OnMessage(from.Id, m);
+        ReceiveLoopback();
     }
 
     public void Durable(Instant now, Ticket upTo, Outbox outbox)
@@ -62,7 +62,7 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
             S.Deciding.Dequeue();
             OnDecided(id);
         }
-        HearOneself();
+        ReceiveLoopback();
     }
 
     public void Wake(Instant now, Outbox outbox)
@@ -73,7 +73,7 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
             S.Timers.Remove(due);
             OnDue(due);
         }
-        HearOneself();
+        ReceiveLoopback();
     }
 
     private void Begin(Instant now, Outbox outbox)
@@ -93,7 +93,7 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
 
     private protected abstract void OnResource(ResourceMessage word);
 
-    private protected abstract void Take(ReplicaId from, CommitMessage message);
+    private protected abstract void OnMessage(ReplicaId from, CommitMessage message);
 
     /// <summary>Of the record of its outcome; none: it is over.</summary>
     private protected abstract Ticket TicketOf(TransactionId id);
@@ -111,7 +111,7 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
         else _out.Send(to, message, after);
     }
 
-    private void HearOneself()
+    private void ReceiveLoopback()
     {
         for (int i = 0; i < S.Loopback.Count;)
         {
@@ -122,7 +122,7 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
                 continue;
             }
             S.Loopback.RemoveAt(i);
-            Take(S.Self, message);
+            OnMessage(S.Self, message);
             i = 0;
         }
     }

@@ -125,7 +125,7 @@ internal sealed partial class ThreePhaseCore
         Invariant.That(!m.Commits || t.State == SiteState.Committed, "Agreement", $"{m.Id} aborted here, and committed at {from}"); // AC1
         if (m.Commits != (t.State == SiteState.Committed)) return; // who has forgotten a commit answers a late question with an abort
         Send(from, new Acknowledged(m.Id), t.Ticket);
-        Knows(t, from);
+        OnAcknowledged(t, from);
     }
 
     /// <summary>
@@ -161,7 +161,7 @@ internal sealed partial class ThreePhaseCore
         Arm(t, _now + _options.RepeatMicros);
     }
 
-    private void Knows(Site t, ReplicaId who)
+    private void OnAcknowledged(Site t, ReplicaId who)
     {
         t.Unaware = [.. t.Unaware.Where(p => p != who)];
         ForgetIfKnown(t);

@@ -45,7 +45,7 @@ internal sealed partial class ThreePhaseCore : CommitCore<ThreePhaseState>
         else TakeOver(t, ofAll: false);
     }
 
-    private protected override void Take(ReplicaId from, CommitMessage message)
+    private protected override void OnMessage(ReplicaId from, CommitMessage message)
     {
         S.Sites.TryGetValue(message.Id, out var t);
         switch (message)
@@ -55,7 +55,7 @@ internal sealed partial class ThreePhaseCore : CommitCore<ThreePhaseState>
             case PreCommit m when t is not null: OnPreCommit(from, t, m); break;
             case PreAcknowledged m: OnPreAcknowledged(from, t, m); break;
             case Decision m: OnDecision(from, t, m); break;
-            case Acknowledged when t is { IsDecided: true }: Knows(t, from); break;
+            case Acknowledged when t is { IsDecided: true }: OnAcknowledged(t, from); break;
             case StateRequest m: OnStateRequest(from, t, m); break;
             case StateReport m: OnStateReport(from, t, m); break;
             case Inquiry m: OnInquiry(from, t, m); break;

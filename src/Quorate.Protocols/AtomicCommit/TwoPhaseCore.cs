@@ -31,7 +31,7 @@ internal sealed partial class TwoPhaseCore : CommitCore<TwoPhaseState>
         else ParticipantDue(S.Joined[due.Id]);
     }
 
-    private protected override void Take(ReplicaId from, CommitMessage message)
+    private protected override void OnMessage(ReplicaId from, CommitMessage message)
     {
         switch (message)
         {

@@ -140,7 +140,7 @@ internal sealed partial class TreeCore
     {
         if (flow.Early.Count > 0) number = Math.Min(number, flow.Early[0].Number);
         if (number <= flow.Next) return;
-        long missed = flow.IsHeard ? number - flow.Next : 0;
+        long missed = flow.HasDelivered ? number - flow.Next : 0;
         Mutants.Swap(Mutant.TreeMissedUnsaid, ref missed, 0);
         flow.Missed += missed;
         flow.Next = number;

@@ -92,7 +92,7 @@ internal sealed partial class TreeCore
             S.EarlyBytes -= packet.Bytes;
             flow.Next = packet.Number + 1;
             _out.Deliveries.Add(new TreeDelivery(flow.Source, flow.Life, packet.Number, packet.Message.Payload, flow.Missed));
-            (flow.IsHeard, flow.Missed) = (true, 0);
+            (flow.HasDelivered, flow.Missed) = (true, 0);
             Take(flow, packet with { At = S.Now });
         }
         if (done == 0) return;

@@ -61,7 +61,7 @@ internal sealed class TreeFlow(ReplicaId source, ulong life)
     public long Top { get; set; }
 
     /// <summary>Something of this life was delivered here: from then on what is missed is counted.</summary>
-    public bool IsHeard { get; set; }
+    public bool HasDelivered { get; set; }
 
     /// <summary>Given up since the last delivery.</summary>
     public long Missed { get; set; }

@@ -57,7 +57,7 @@ internal sealed partial class CasPaxosCore
     private void SendEpoch(ReplicaId to) => _out.Send(to, new EpochTold(S.Epoch));
 
     /// <summary>Whoever knows a newer one than is told says so.</summary>
-    private void OnTold(ReplicaId from, Epoch epoch)
+    private void OnEpochReceived(ReplicaId from, Epoch epoch)
     {
         if (epoch.Number < S.Epoch.Number) SendEpoch(from);
         else Enter(epoch);

@@ -76,7 +76,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
         if (message is not RegisterMessage m) return;
         if (m is EpochTold told)
         {
-            OnTold(from.Id, told.Epoch);
+            OnEpochReceived(from.Id, told.Epoch);
             return;
         }
         if (!IsOfThisEpoch(m))

@@ -34,7 +34,7 @@ internal sealed partial class SwimCore
         if (S.Find(client) is not { IsConnected: true } known || known.Incarnation.Start != connection) return;
         known.IsConnected = false;
         var state = leaves ? PeerState.Left : PeerState.Suspect;
-        Hear(new Rumour(client, state, known.Incarnation, S.Self));
+        OnRumor(new Rumour(client, state, known.Incarnation, S.Self));
     }
 
     /// <summary>
@@ -62,7 +62,7 @@ internal sealed partial class SwimCore
         Mutants.Swap(Mutant.SwimStrangerKept, ref isStranger, false);
         if (!isStranger) return false;
         if (known is not null && known.Incarnation >= rumour.Incarnation) Spread(known, S.Self);
-        else HearGone(new Rumour(rumour.Id, PeerState.Dead, rumour.Incarnation, S.Self));
+        else OnDeadOrLeft(new Rumour(rumour.Id, PeerState.Dead, rumour.Incarnation, S.Self));
         return true;
     }
 
@@ -74,7 +74,7 @@ internal sealed partial class SwimCore
         {
             var peer = S.Peers[i];
             if (peer.Speaker == member && peer.Id != member && peer.State == PeerState.Alive)
-                HearSuspect(new Rumour(peer.Id, PeerState.Suspect, peer.Incarnation, S.Self));
+                OnSuspect(new Rumour(peer.Id, PeerState.Suspect, peer.Incarnation, S.Self));
         }
     }
 

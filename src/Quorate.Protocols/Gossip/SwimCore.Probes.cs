@@ -76,7 +76,7 @@ internal sealed partial class SwimCore
         Feel(probe.HadHelpers ? probe.Silent : 1);
         if (S.Find(probe.Target) is not { IsHere: true } peer) return;
         _out.Diagnostics.Add(new SwimDiagnostic(SwimDiagnosticKind.ProbeFailed, peer.Id, peer.Incarnation));
-        HearSuspect(new Rumour(peer.Id, PeerState.Suspect, peer.Incarnation, S.Self));
+        OnSuspect(new Rumour(peer.Id, PeerState.Suspect, peer.Incarnation, S.Self));
         NotifySuspect(peer);
     }
 

@@ -88,7 +88,7 @@ internal sealed partial class SwimCore
         else if (theirs.State == PeerState.Alive && mine.Id != S.Self) wanted.Add(theirs.Id);
         else
         {
-            HearOfEnd(new Rumour(theirs.Id, theirs.State, theirs.Incarnation, from), from);
+            OnSyncedDeparture(new Rumour(theirs.Id, theirs.State, theirs.Incarnation, from), from);
             if (mine.Id == S.Self) rows.Add(RowOf(mine));
         }
     }
@@ -97,8 +97,8 @@ internal sealed partial class SwimCore
     {
         foreach (var row in message.Rows)
         {
-            if (row.State == PeerState.Alive) Hear(row);
-            else HearOfEnd(row, message.From);
+            if (row.State == PeerState.Alive) OnRumor(row);
+            else OnSyncedDeparture(row, message.From);
         }
         if (message.Wanted.Count == 0) return;
         var rows = new List<Rumour>();
@@ -111,14 +111,14 @@ internal sealed partial class SwimCore
     /// Handles a departure reported by table synchronization. The report may be stale, so the peer is only notified and probed (rule 11),
     /// unless it left voluntarily or the report is from the client's own member.
     /// </summary>
-    private void HearOfEnd(in Rumour rumour, PeerId from)
+    private void OnSyncedDeparture(in Rumour rumour, PeerId from)
     {
         var known = S.Find(rumour.Id);
         bool itself = rumour.Id == S.Self || rumour.State == PeerState.Left || known?.IsConnected == true || known?.Speaker == from;
         Mutants.Swap(Mutant.SwimHearsayKills, ref itself, true);
         if (itself)
         {
-            Hear(rumour);
+            OnRumor(rumour);
             return;
         }
         if (known is not { IsHere: true } peer || rumour.Incarnation < peer.Incarnation) return;

@@ -3,17 +3,17 @@ namespace Quorate.Protocols.Gossip;
 /// <summary>Applies rumors to the peer table according to the override order (rules 1 to 3, 7, 10, 12, 13).</summary>
 internal sealed partial class SwimCore
 {
-    private void Hear(in Rumour rumour)
+    private void OnRumor(in Rumour rumour)
     {
-        if (rumour.Id == S.Self) HearOfSelf(rumour);
+        if (rumour.Id == S.Self) OnRumorAboutSelf(rumour);
         else if (IsAnswered(rumour)) return; // by this member, for its client
-        else if (rumour.State == PeerState.Alive) HearAlive(rumour);
-        else if (rumour.State == PeerState.Suspect) HearSuspect(rumour);
-        else HearGone(rumour);
+        else if (rumour.State == PeerState.Alive) OnAlive(rumour);
+        else if (rumour.State == PeerState.Suspect) OnSuspect(rumour);
+        else OnDeadOrLeft(rumour);
     }
 
     /// <summary>Somebody believes an end of it, or remembers a life that it forgot: it speaks above that (rule 3).</summary>
-    private void HearOfSelf(in Rumour rumour)
+    private void OnRumorAboutSelf(in Rumour rumour)
     {
         var own = S.Own.Incarnation;
         if (rumour.Incarnation < own || (rumour.Incarnation == own && rumour.State == PeerState.Alive)) return;
@@ -31,7 +31,7 @@ internal sealed partial class SwimCore
         _out.Diagnostics.Add(new SwimDiagnostic(SwimDiagnosticKind.Refuted, rumour.By, next));
     }
 
-    private void HearAlive(in Rumour rumour)
+    private void OnAlive(in Rumour rumour)
     {
         if (rumour.Properties is null) return;
         var peer = S.Find(rumour.Id);
@@ -82,7 +82,7 @@ internal sealed partial class SwimCore
         return old;
     }
 
-    private void HearSuspect(in Rumour rumour)
+    private void OnSuspect(in Rumour rumour)
     {
         // Of an unknown one there is nothing to doubt, and against an end a suspicion says nothing.
         if (S.Find(rumour.Id) is not { IsHere: true } peer) return;
@@ -113,7 +113,7 @@ internal sealed partial class SwimCore
         Spread(peer, by);
     }
 
-    private void HearGone(in Rumour rumour)
+    private void OnDeadOrLeft(in Rumour rumour)
     {
         var peer = S.Find(rumour.Id);
         if (!IsPlausible(rumour, peer?.Incarnation)) return;
@@ -189,7 +189,7 @@ internal sealed partial class SwimCore
             if (peer.Deadline > S.Now) S.PeerAt = Math.Min(S.PeerAt, peer.Deadline);
             else if (peer.State == PeerState.Suspect)
             {
-                HearGone(new Rumour(peer.Id, PeerState.Dead, peer.Incarnation, S.Self));
+                OnDeadOrLeft(new Rumour(peer.Id, PeerState.Dead, peer.Incarnation, S.Self));
                 NotifySuspect(peer);
             }
             else

@@ -66,7 +66,7 @@ internal sealed partial class SwimCore
             _out.Diagnostics.Add(new SwimDiagnostic(SwimDiagnosticKind.Misdirected, message.To, default)); // rule 5
             return;
         }
-        foreach (var rumour in message.Rumours) Hear(rumour);
+        foreach (var rumour in message.Rumours) OnRumor(rumour);
         switch (message)
         {
             case Ping m: Send(new Ack(S.Self, m.From, m.Number, true) { Rumours = Riding(m.From) }); break;

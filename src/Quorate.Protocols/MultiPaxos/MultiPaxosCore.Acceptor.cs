@@ -149,7 +149,7 @@ internal sealed partial class MultiPaxosCore
             if (!S.LeaderSuspected) SuspectLeader();
             return;
         }
-        S.HeardLeader = S.CountedNow;
+        S.LeaderContactAt = S.CountedNow;
         S.LeaderSuspected = false;
         S.HintedTries = S.LostBallots = 0;
         ArmElection();

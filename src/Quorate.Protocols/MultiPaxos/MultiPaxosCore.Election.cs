@@ -115,7 +115,7 @@ internal sealed partial class MultiPaxosCore
     {
         if (S.Role == Role.Leader) return true;
         if (S.LeaderSuspected || asker == S.Leader) return false;
-        return S.CountedNow - S.HeardLeader < _options.ElectionTimeoutMicros;
+        return S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros;
     }
 
     /// <summary>No timer, no promise. A round that was promised already is another candidate's: let it finish.</summary>
@@ -228,7 +228,7 @@ internal sealed partial class MultiPaxosCore
     /// <summary>No quorum spoke within the least time-out: it steps down. What was heard counts, not what was sent.</summary>
     private void CheckQuorum()
     {
-        long heard = QuorumHeardAt;
+        long heard = QuorumContactAt;
         if (heard < S.CountedNow - _options.ElectionTimeoutMicros)
         {
             Rules.Reached(Rule.QuorumLost);
@@ -238,7 +238,7 @@ internal sealed partial class MultiPaxosCore
         S.QuorumDeadline = Math.Min(heard, S.CountedNow) + _options.ElectionTimeoutMicros + 1;
     }
 
-    private long QuorumHeardAt => QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, new PeerValues(S, Counted.Contact, S.CountedNow));
+    private long QuorumContactAt => QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, new PeerValues(S, Counted.Contact, S.CountedNow));
 
     // ---- Hints
 
@@ -294,7 +294,7 @@ internal sealed partial class MultiPaxosCore
         }
         return best;
 
-        bool Better(PeerProgress a, PeerProgress b) => RecentlyHeard(a) != RecentlyHeard(b) ? RecentlyHeard(a) : a.Match > b.Match;
+        bool Better(PeerProgress a, PeerProgress b) => HasRecentContact(a) != HasRecentContact(b) ? HasRecentContact(a) : a.Match > b.Match;
     }
 
     private void BeginTransfer(PeerProgress target)

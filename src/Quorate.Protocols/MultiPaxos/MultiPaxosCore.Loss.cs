@@ -116,7 +116,7 @@ internal sealed partial class MultiPaxosCore
     {
         if (S.Mark.Count == 0) return "nothing is damaged at this member";
         if (indexes.Count == 0) return "no index was specified; the damaged indexes are " + MarkAsText();
-        if (!S.Leader.IsNone && !S.LeaderSuspected && S.CountedNow - S.HeardLeader < _options.ElectionTimeoutMicros)
+        if (!S.Leader.IsNone && !S.LeaderSuspected && S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros)
             return $"member {S.Leader.Value} is the leader and will repair the damage: nothing needs to be accepted";
         long lowest = indexes.Min();
         foreach (long index in indexes)

@@ -54,7 +54,7 @@ internal sealed partial class MultiPaxosCore
         foreach (var m in next.Members)
         {
             if (!m.Voter || m.Id == S.Self || S.Configuration.IsVoter(m.Id, m.Directory)) continue;
-            bool caughtUp = S.Peer(m.Id) is { State: PeerMode.Fed } p && p.Directory == m.Directory && RecentlyHeard(p)
+            bool caughtUp = S.Peer(m.Id) is { State: PeerMode.Fed } p && p.Directory == m.Directory && HasRecentContact(p)
                 && p.Match >= S.Log.BeginIndex && S.Log.BytesOf(p.Match + 1, S.Log.Last) <= _options.CaughtUpBytes;
             if (!caughtUp) return m.Id;
         }

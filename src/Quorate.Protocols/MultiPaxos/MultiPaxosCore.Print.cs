@@ -46,7 +46,7 @@ internal sealed partial class MultiPaxosCore
                 if (other < mine) earlier++;
             print.Add(mine == Instant.Never ? -1L : earlier);
         }
-        print.Add(S.CountedNow - S.HeardLeader < _options.ElectionTimeoutMicros);
+        print.Add(S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros);
     }
 
     private void AddCandidate(ref Fingerprint print)

@@ -46,7 +46,7 @@ internal sealed partial class MultiPaxosCore
         if (!current) return;
         if (S.Role == Role.Leader)
         {
-            TakePeersLog(from, m);
+            ReceiveLogReport(from, m);
             return;
         }
         if (S.Role != Role.Candidate) return;

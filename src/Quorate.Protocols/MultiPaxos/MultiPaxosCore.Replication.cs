@@ -78,7 +78,7 @@ internal sealed partial class MultiPaxosCore
     {
         S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
         // Use the election timeout instead of counting heartbeats, because the host may skip some (partitions.md §2).
-        S.Connected = QuorumHeardAt >= S.CountedNow - 2 * _options.ElectionTimeoutMicros / 3;
+        S.Connected = QuorumContactAt >= S.CountedNow - 2 * _options.ElectionTimeoutMicros / 3;
         StartRound();
         foreach (var p in S.Peers)
         {
@@ -97,14 +97,14 @@ internal sealed partial class MultiPaxosCore
         }
     }
 
-    private bool RecentlyHeard(PeerProgress p) => S.CountedNow - p.Contact < _options.ElectionTimeoutMicros;
+    private bool HasRecentContact(PeerProgress p) => S.CountedNow - p.Contact < _options.ElectionTimeoutMicros;
 
     private void SendEntries(PeerProgress p)
     {
         if (p.Delayed || p.State != PeerMode.Fed) return;
         if (TakesOnlySnapshots(p))
         {
-            if (RecentlyHeard(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // a silent peer gets only heartbeats
+            if (HasRecentContact(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // a silent peer gets only heartbeats
             return;
         }
         while (p.TryReserve(S.Log, S.Tip, Window, out long first, out long last)) SendAccept(p, first - 1, last);
@@ -175,9 +175,9 @@ internal sealed partial class MultiPaxosCore
         AskLater(to);
     }
 
-    private void TakePeersLog(Sender from, Promised m)
+    private void ReceiveLogReport(Sender from, Promised m)
     {
-        if (HeardFrom(from, m.Run, m.SentMicros) is not { State: PeerMode.Asked } p || Assemble(p.LogReport, from, m) is not { } told)
+        if (AcceptSender(from, m.Run, m.SentMicros) is not { State: PeerMode.Asked } p || Assemble(p.LogReport, from, m) is not { } told)
             return;
         p.LogReport = told;
         if (!IsComplete(p.LogReport))
@@ -291,7 +291,7 @@ internal sealed partial class MultiPaxosCore
     {
         bool current = m.Ballot == S.Promised;
         Mutants.Swap(Mutant.SlotsStaleVoteCounted, ref current, true);
-        if (S.Role != Role.Leader || !current || HeardFrom(from, m.Run, m.SentMicros) is not { } p) return;
+        if (S.Role != Role.Leader || !current || AcceptSender(from, m.Run, m.SentMicros) is not { } p) return;
         if (!from.Old) TakeRound(p, m);
         p.Ruling = Math.Max(p.Ruling, m.Ruling);
         if (m.Missed > p.Match && p.State == PeerMode.Fed)
@@ -311,7 +311,7 @@ internal sealed partial class MultiPaxosCore
     /// Records contact with the sender and returns its progress. Returns null unless the message is from the latest run of a configured
     /// member and directory.
     /// </summary>
-    private PeerProgress? HeardFrom(Sender from, ulong run, long sentMicros)
+    private PeerProgress? AcceptSender(Sender from, ulong run, long sentMicros)
     {
         if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !NoteRun(p, run)) return null;
         p.RecordContact(from, S.CountedNow, sentMicros);

@@ -26,7 +26,7 @@ internal sealed partial class MultiPaxosCore
         long begin = Math.Max(TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
         long bound = TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
         foreach (var p in S.Peers)
-            if (p.State == PeerMode.Snapshot && RecentlyHeard(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
+            if (p.State == PeerMode.Snapshot && HasRecentContact(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
         S.Log.BeginAt(begin);
         ForgetConfigurations();
         _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
@@ -67,7 +67,7 @@ internal sealed partial class MultiPaxosCore
     private void OnInstalled(Sender from, Installed m)
     {
         S.SeenRound = Math.Max(S.SeenRound, m.Ballot.Round);
-        if (S.Role != Role.Leader || m.Ballot > S.Promised || HeardFrom(from, m.Run, m.SentMicros) is not { } p) return;
+        if (S.Role != Role.Leader || m.Ballot > S.Promised || AcceptSender(from, m.Run, m.SentMicros) is not { } p) return;
         if (m.TooOld && p.State == PeerMode.Snapshot) p.RefusedSnapshot = p.SnapshotIndex;
         if (p.State != PeerMode.Snapshot) return;
         // Where it stands now its promise tells. When the snapshot came to nothing there, nothing is sent at once: the next beat asks.
@@ -82,7 +82,7 @@ internal sealed partial class MultiPaxosCore
     {
         foreach (var p in S.Peers)
             if (p.State != PeerMode.Asked && TakesOnlySnapshots(p)
-                && p.RefusedSnapshot >= S.Snapshot.Index && RecentlyHeard(p)) return true;
+                && p.RefusedSnapshot >= S.Snapshot.Index && HasRecentContact(p)) return true;
         return false;
     }
 

@@ -58,7 +58,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         S.Role = Role.Follower;
 
         // The replica may have heard from a leader just before the restart, so it waits a full timeout.
-        S.HeardLeader = S.CountedNow;
+        S.LeaderContactAt = S.CountedNow;
         if (S.SoleVoter) S.ElectionDeadline = S.CountedNow;
         else ArmElection();
         _out.Log("recovered: round, last, chosen", S.Promised.Round, S.Log.Last, S.Chosen);

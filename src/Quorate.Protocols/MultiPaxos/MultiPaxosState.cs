@@ -105,7 +105,7 @@ internal sealed class MultiPaxosState
     public long ElectionDeadline = Instant.Never;
 
     /// <summary>When this replica last heard from a leader that is in contact with a quorum.</summary>
-    public long HeardLeader;
+    public long LeaderContactAt;
 
     /// <summary>
     /// Whether the leader's link was reset or the leader reported losing its quorum. Stickiness is off until it is heard again.

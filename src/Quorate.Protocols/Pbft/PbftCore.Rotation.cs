@@ -34,6 +34,6 @@ internal sealed partial class PbftCore
 #if MUTANTS
         if (Mutants.On(Mutant.PbftWaitsForTheGone)) return false;
 #endif
-        return S.Peer(S.Primary) is not { Lost: false } next || S.CountedNow - next.Heard >= S.Timeout;
+        return S.Peer(S.Primary) is not { Lost: false } next || S.CountedNow - next.LastContact >= S.Timeout;
     }
 }

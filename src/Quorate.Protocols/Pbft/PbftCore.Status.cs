@@ -39,7 +39,7 @@ internal sealed partial class PbftCore
         if (S.Active)
         {
             wants |= passedOver;
-            wants |= !S.IsPrimary && (S.CountedNow - Math.Max(S.ViewSince, S.Peer(S.Primary)?.Heard ?? 0) >= timeout || S.Peer(S.Primary)?.Said?.View > S.View); // silent, or gone from its own view
+            wants |= !S.IsPrimary && (S.CountedNow - Math.Max(S.ViewSince, S.Peer(S.Primary)?.LastContact ?? 0) >= timeout || S.Peer(S.Primary)?.Said?.View > S.View); // silent, or gone from its own view
             wants |= _options.MonitorsPrimary && !S.IsPrimary && S.Pace.IsSlow;
             wants |= FillsTooSlowly(timeout);
         }
@@ -131,7 +131,7 @@ internal sealed partial class PbftCore
     {
         if (m.Round <= peer.Round) return;
         peer.Round = m.Round;
-        if (!old) (peer.Heard, peer.Lost) = (S.CountedNow, false);
+        if (!old) (peer.LastContact, peer.Lost) = (S.CountedNow, false);
         if (m.EchoTo == S.Self.Directory) peer.Echoed = Math.Max(peer.Echoed, Math.Min(m.Echo, S.Round));
         ProveServing();
     }

@@ -11,7 +11,7 @@ internal sealed class PbftPeer(Signer who)
     public Status? Said;
 
     /// <summary>Judged time of its last word, and of the last help that it was given: who asks all the time is helped once a beat.</summary>
-    public long Heard;
+    public long LastContact;
     public long Helped;
 
     /// <summary>The newest of its rounds that came here, and the newest own round that it echoed.</summary>

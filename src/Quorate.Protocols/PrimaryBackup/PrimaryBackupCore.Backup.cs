@@ -7,7 +7,7 @@ internal sealed partial class PrimaryBackupCore
 {
     private void OnAppend(Sender from, Append m)
     {
-        if (!HearsPrimary(from, m.Term, m.Round)) return;
+        if (!AcceptPrimary(from, m.Term, m.Round)) return;
         TakeProof(from, m);
         if (S.NeedsState || !Follows(m, out bool diverged))
         {
@@ -31,7 +31,7 @@ internal sealed partial class PrimaryBackupCore
     /// Returns whether the message is from the current primary. If the terms differ, the side with the older view is sent the newer one
     /// (§3.6).
     /// </summary>
-    private bool HearsPrimary(Sender from, ulong term, long round)
+    private bool AcceptPrimary(Sender from, ulong term, long round)
     {
         bool present = term == S.Term;
         Mutants.Swap(Mutant.OldTermTaken, ref present, present || (term < S.Term && !S.Leads));
@@ -44,7 +44,7 @@ internal sealed partial class PrimaryBackupCore
         if (S.View.Primary.IsNone) return false; // that incarnation has ended, so it is no longer the primary
         bool its = from.Id == S.View.Primary.Id || term < S.Term;
         Invariant.That(its, "OnePrimaryPerTerm", $"{from.Id} orders in term {term}, which is {S.View.Primary}'s");
-        if (!from.Old) S.HeardPrimary = S.CountedNow;
+        if (!from.Old) S.PrimaryContactAt = S.CountedNow;
 
         // Echoing a round grants a lease, which this replica must wait out if it takes over (§5.2).
         if (round > 0) S.GrantUntil = Math.Max(S.GrantUntil, S.LastNow + _options.GrantMicros);

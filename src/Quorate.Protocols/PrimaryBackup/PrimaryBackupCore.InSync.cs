@@ -34,7 +34,7 @@ internal sealed partial class PrimaryBackupCore
             if (!p.Gates || !Lags(p)) continue;
             _out.Log("asks for the removal of, match, last", p.Id.Value, p.Match, S.Log.Last, level: 1);
             Rules.Reached(Rule.BackupRemovalAsked);
-            Rules.Reached(Rule.BackupDiskLags, RecentlyHeard(p));
+            Rules.Reached(Rule.BackupDiskLags, HasRecentContact(p));
             Change(ViewRequestKind.Remove, p);
             return;
         }
@@ -85,10 +85,10 @@ internal sealed partial class PrimaryBackupCore
     {
         bool holds = p.Match >= Math.Max(S.Commit, S.TermStart);
         Mutants.Swap(Mutant.JoinsBehind, ref holds, true);
-        return holds && RecentlyHeard(p) && S.Log.BytesOf(Math.Max(p.Match, S.Log.BeginIndex) + 1, S.Log.Last) <= _options.JoinLagBytes;
+        return holds && HasRecentContact(p) && S.Log.BytesOf(Math.Max(p.Match, S.Log.BeginIndex) + 1, S.Log.Last) <= _options.JoinLagBytes;
     }
 
-    private bool RecentlyHeard(PeerProgress p) => S.CountedNow - p.Contact < _options.SilenceMicros;
+    private bool HasRecentContact(PeerProgress p) => S.CountedNow - p.Contact < _options.SilenceMicros;
 
     /// <summary>The end of the log at the time when the peer last was caught up with what was the end then.</summary>
     private void MeasureLag(PeerProgress p)

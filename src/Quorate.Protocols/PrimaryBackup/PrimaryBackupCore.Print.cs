@@ -24,7 +24,7 @@ internal sealed partial class PrimaryBackupCore : ITellingCore
         print.Add(S.PromisePending ? S.PromiseTicket.Value - durable.Value : 0);
         S.Spans.AddTo(ref print, durable);
         print.Add(S.GrantUntil > S.LastNow);
-        print.Add(S.CountedNow - S.HeardPrimary < _options.SilenceMicros);
+        print.Add(S.CountedNow - S.PrimaryContactAt < _options.SilenceMicros);
         print.Add(S.Reads.Forwarded.Count);
         ReadOnlySpan<long> deadlines = [S.ReportDeadline, S.AskDeadline, S.BeaconDeadline, S.HandoverDeadline];
         foreach (long mine in deadlines)

@@ -52,7 +52,7 @@ internal sealed partial class PrimaryBackupCore
         if (p.IsBlocked) return;
         if (TakesOnlySnapshots(p))
         {
-            if (RecentlyHeard(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // a silent peer gets only heartbeats
+            if (HasRecentContact(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // a silent peer gets only heartbeats
             return;
         }
         if (p.State == ProgressState.Probe)
@@ -115,7 +115,7 @@ internal sealed partial class PrimaryBackupCore
     {
         StopReplicating(peer);
         if (S.Place != Place.Backup || peer != S.View.Primary.Id) return;
-        S.HeardPrimary = S.CountedNow - _options.SilenceMicros; // only a hint: the management group needs more than one report
+        S.PrimaryContactAt = S.CountedNow - _options.SilenceMicros; // only a hint: the management group needs more than one report
         S.ReportDeadline = S.CountedNow;
     }
 
@@ -123,7 +123,7 @@ internal sealed partial class PrimaryBackupCore
 
     private void OnAppendReply(Sender from, AppendReply m)
     {
-        if (!S.Leads || HeardFrom(from, m) is not { } p) return;
+        if (!S.Leads || AcceptSender(from, m) is not { } p) return;
         if (m.Verdict == AppendVerdict.OtherTerm && m.Term < S.Term) SendView(p.Id);
         if (m.Term != S.Term) return;
         if (!from.Old) TakeEcho(p, m.Round);
@@ -149,7 +149,7 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>
     /// Records contact with the sender and returns its progress. Returns null unless the view lists this incarnation (§12, race 24).
     /// </summary>
-    private PeerProgress? HeardFrom(Sender from, AppendReply m)
+    private PeerProgress? AcceptSender(Sender from, AppendReply m)
     {
         if (S.Peer(from.Id) is not { } p) return null;
         bool itself = p.Identity.Directory == from.Directory && p.Identity.Run == m.Run;

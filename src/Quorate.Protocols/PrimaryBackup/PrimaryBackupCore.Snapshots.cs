@@ -29,7 +29,7 @@ internal sealed partial class PrimaryBackupCore
         long begin = Math.Max(TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
         long bound = TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
         foreach (var p in S.Peers)
-            if (p.State == ProgressState.Snapshot && RecentlyHeard(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
+            if (p.State == ProgressState.Snapshot && HasRecentContact(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
         if (begin > S.Log.BeginIndex) S.Log.BeginAt(begin);
         _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
         _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
@@ -57,7 +57,7 @@ internal sealed partial class PrimaryBackupCore
     {
         if (!S.TermIsOpen) return false;
         foreach (var p in S.Peers)
-            if (TakesOnlySnapshots(p) && p.RefusedSnapshot >= S.Snapshot.Index && RecentlyHeard(p)) return true;
+            if (TakesOnlySnapshots(p) && p.RefusedSnapshot >= S.Snapshot.Index && HasRecentContact(p)) return true;
         return false;
     }
 
@@ -79,7 +79,7 @@ internal sealed partial class PrimaryBackupCore
 
     private void OnInstallSnapshot(Sender from, InstallSnapshot m)
     {
-        if (!HearsPrimary(from, m.Term, 0)) return;
+        if (!AcceptPrimary(from, m.Term, 0)) return;
         var snapshot = m.Body.Snapshot;
         if (S.NeedsState && snapshot.Index < S.Log.BeginIndex)
         {

@@ -126,7 +126,7 @@ internal sealed partial class PrimaryBackupCore
         {
             if (!S.View.IsInSync(p.Identity)) continue;
             if (p.Id == named) return p;
-            if (named.IsNone && RecentlyHeard(p) && (best is null || p.Match > best.Match)) best = p;
+            if (named.IsNone && HasRecentContact(p) && (best is null || p.Match > best.Match)) best = p;
         }
         return best;
     }

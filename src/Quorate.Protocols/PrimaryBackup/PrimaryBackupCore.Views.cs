@@ -32,7 +32,7 @@ internal sealed partial class PrimaryBackupCore
         }
         S.ReportDeadline = S.CountedNow + _options.ReportMicros;
         if (S.NeedsState) return; // it could not take over: nobody is to count on it
-        bool hears = S.Leads ? !OwnDiskHangs : (!S.View.Primary.IsNone && S.CountedNow - S.HeardPrimary < _options.SilenceMicros);
+        bool hears = S.Leads ? !OwnDiskHangs : (!S.View.Primary.IsNone && S.CountedNow - S.PrimaryContactAt < _options.SilenceMicros);
         SendRequest(NewRequest(ViewRequestKind.Report, S.View.Term, hears));
     }
 
@@ -118,7 +118,7 @@ internal sealed partial class PrimaryBackupCore
         S.EchoedRound = S.AckedMatch = 0;
         S.AckedGate = Ticket.None;
         S.AnsweredUpTo = Math.Min(S.AnsweredUpTo, 0); // what was reported went to another primary (sessions.md §6.1)
-        S.HeardPrimary = S.CountedNow;
+        S.PrimaryContactAt = S.CountedNow;
         S.Reads.RefuseForwarded(_out);
     }
 

@@ -78,7 +78,7 @@ internal sealed class PrimaryBackupState
     public long GrantUntil;
 
     /// <summary>The counted time of the primary's last message.</summary>
-    public long HeardPrimary;
+    public long PrimaryContactAt;
     public long ReportDeadline = Instant.Never;
 
     /// <summary>

@@ -12,20 +12,20 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
     /// <summary>Patience with which a partition is left without a primary when nobody could take over: haste gains nothing.</summary>
     private const int VacantAfter = 8;
 
-    private readonly List<(long At, ViewRequest Report)> _heard = []; // the newest of each replica
+    private readonly List<(long At, ViewRequest Report)> _reports = []; // the newest of each replica
     private long _missedAt = Instant.Never; // when somebody could have taken over first
     private long _spokenAt; // when somebody who could take over spoke last
 
-    public void Hear(long now, ViewRequest report)
+    public void Receive(long now, ViewRequest report)
     {
-        int at = _heard.FindIndex(h => h.Report.By.Id == report.By.Id);
-        if (at < 0) _heard.Add((now, report));
-        else if (_heard[at].Report.By.Directory != report.By.Directory
-            || _heard[at].Report.By.Run <= report.By.Run) _heard[at] = (now, report);
+        int at = _reports.FindIndex(h => h.Report.By.Id == report.By.Id);
+        if (at < 0) _reports.Add((now, report));
+        else if (_reports[at].Report.By.Directory != report.By.Directory
+            || _reports[at].Report.By.Run <= report.By.Run) _reports[at] = (now, report);
     }
 
     /// <summary>The link to this member broke. A hint: if it lives it says so again, and another one must miss it, too.</summary>
-    public void Lost(ReplicaId member) => _heard.RemoveAll(h => h.Report.By.Id == member);
+    public void Lost(ReplicaId member) => _reports.RemoveAll(h => h.Report.By.Id == member);
 
     /// <summary>What is to be proposed now; null: nothing.</summary>
     public ViewRequest? Next(long now, View row)
@@ -112,7 +112,7 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
 
     private (long At, ViewRequest Report)? ReportOf(ReplicaIncarnation incarnation)
     {
-        foreach (var heard in _heard)
+        foreach (var heard in _reports)
             if (heard.Report.By == incarnation) return heard;
         return null;
     }

@@ -177,7 +177,7 @@ internal sealed partial class RaftCore
     {
         if (S.Role == Role.Leader) return true;
         if (S.LeaderSuspected || asker == S.Leader) return false;
-        return S.CountedNow - S.HeardLeader < _options.ElectionTimeoutMicros;
+        return S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros;
     }
 
     /// <summary>P §5.4.1, against the whole own log, durable or not, and against what was lost of it (storage.md §2.4).</summary>
@@ -203,7 +203,7 @@ internal sealed partial class RaftCore
         bool granted = m.NextTerm > S.Term && UpToDate(m.LastTerm, m.LastIndex) && !Sticky(from.Id);
 #if MUTANTS
         if (Mutants.On(Mutant.LearnerRefusesVotes) && !S.SelfVotes) granted = false;
-        if (Mutants.On(Mutant.PreVoteGrantIsContact) && granted) S.HeardLeader = S.CountedNow;
+        if (Mutants.On(Mutant.PreVoteGrantIsContact) && granted) S.LeaderContactAt = S.CountedNow;
         if (Mutants.On(Mutant.TimerResetByRefusedVote) && !granted) ArmElection();
 #endif
         Rules.Reached(Rule.PreVoteGranted, granted);

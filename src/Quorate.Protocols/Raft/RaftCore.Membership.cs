@@ -59,7 +59,7 @@ internal sealed partial class RaftCore
         foreach (var m in next.Members)
         {
             if (!m.Voter || m.Id == S.Self || S.Configuration.IsVoter(m.Id, m.Directory)) continue;
-            bool caughtUp = S.Peer(m.Id) is { State: ProgressState.Replicate } p && p.Directory == m.Directory && RecentlyHeard(p)
+            bool caughtUp = S.Peer(m.Id) is { State: ProgressState.Replicate } p && p.Directory == m.Directory && HasRecentContact(p)
                 && p.Match >= S.Log.BeginIndex && S.Log.BytesOf(p.Match + 1, S.Log.Last) <= _options.CaughtUpBytes;
             Rules.Reached(Rule.LearnerNotCaughtUp, !caughtUp);
             if (!caughtUp) return m.Id;

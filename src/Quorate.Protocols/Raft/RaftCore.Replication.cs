@@ -47,7 +47,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    private bool RecentlyHeard(PeerProgress p) => S.CountedNow - p.Contact < _options.ElectionTimeoutMicros;
+    private bool HasRecentContact(PeerProgress p) => S.CountedNow - p.Contact < _options.ElectionTimeoutMicros;
 
     /// <summary>Sends the entries or the snapshot that the peer's state allows (raft.md §6).</summary>
     private void SendEntries(PeerProgress p)
@@ -55,7 +55,7 @@ internal sealed partial class RaftCore
         if (p.IsBlocked) return;
         if (TakesOnlySnapshots(p))
         {
-            if (RecentlyHeard(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // a silent peer gets only heartbeats
+            if (HasRecentContact(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // a silent peer gets only heartbeats
             return;
         }
         if (p.State == ProgressState.Probe)
@@ -212,7 +212,7 @@ internal sealed partial class RaftCore
         Rules.Reached(Rule.OldWordOfALeader, from.Old);
         if (from.Old) return true;
         Rules.Reached(Rule.HeardLeader);
-        S.HeardLeader = S.CountedNow;
+        S.LeaderContactAt = S.CountedNow;
         S.LeaderSuspected = false;
         S.HintedTries = 0;
         ArmElection();
@@ -377,7 +377,7 @@ internal sealed partial class RaftCore
         if (AdoptIfHigher(m.Term)) return;
         bool current = m.Term == S.Term;
         Mutants.Swap(Mutant.StaleAckTaken, ref current, true);
-        if (S.Role != Role.Leader || !current || HeardFrom(from, m.Run, m.SentMicros) is not { } p) return;
+        if (S.Role != Role.Leader || !current || AcceptSender(from, m.Run, m.SentMicros) is not { } p) return;
         if (!from.Old) p.AckedRound = Math.Max(p.AckedRound, m.Round);
         if (m.Ok) TakeMatch(p, m.Match);
         else if (m.RejectedPrev != AppendReply.OnlyTheTerm) TakeRejection(p, m);
@@ -391,7 +391,7 @@ internal sealed partial class RaftCore
     /// Records contact with the sender and returns its progress. Returns null unless the message is from the latest run of a configured
     /// member and directory.
     /// </summary>
-    private PeerProgress? HeardFrom(Sender from, ulong run, long sentMicros)
+    private PeerProgress? AcceptSender(Sender from, ulong run, long sentMicros)
     {
         if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !NoteRun(p, run)) return null;
         p.RecordContact(from, S.CountedNow, sentMicros);

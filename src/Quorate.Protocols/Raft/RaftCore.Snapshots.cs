@@ -26,7 +26,7 @@ internal sealed partial class RaftCore
         long begin = Math.Max(TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
         long bound = TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
         foreach (var p in S.Peers)
-            if (p.State == ProgressState.Snapshot && RecentlyHeard(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
+            if (p.State == ProgressState.Snapshot && HasRecentContact(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
         Rules.Reached(Rule.LogHeldForAStream, S.Peers.Length > 0 && Array.Exists(S.Peers, p => p.State == ProgressState.Snapshot));
         if (begin > S.Log.BeginIndex) S.Log.BeginAt(begin);
         while (S.Configurations.Count > 1 && S.Configurations[1].Index <= S.Log.BeginIndex) S.Configurations.RemoveAt(0);
@@ -65,7 +65,7 @@ internal sealed partial class RaftCore
         if (AdoptIfHigher(m.Term)) return;
         bool current = m.Term == S.Term;
         Mutants.Swap(Mutant.StaleAckTaken, ref current, true);
-        if (S.Role != Role.Leader || !current || HeardFrom(from, m.Run, m.SentMicros) is not { } p) return;
+        if (S.Role != Role.Leader || !current || AcceptSender(from, m.Run, m.SentMicros) is not { } p) return;
         Rules.Reached(Rule.SnapshotRefusedAsTooOld, m.TooOld);
         if (m.TooOld && p.State == ProgressState.Snapshot) p.RefusedSnapshot = p.SnapshotIndex;
         TakeMatch(p, m.Match);
@@ -90,7 +90,7 @@ internal sealed partial class RaftCore
         if (Mutants.On(Mutant.LostBaseUnfed)) return false;
 #endif
         foreach (var p in S.Peers)
-            if (TakesOnlySnapshots(p) && p.RefusedSnapshot >= S.Snapshot.Index && RecentlyHeard(p)) return true;
+            if (TakesOnlySnapshots(p) && p.RefusedSnapshot >= S.Snapshot.Index && HasRecentContact(p)) return true;
         return false;
     }
 

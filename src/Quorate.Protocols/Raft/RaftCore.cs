@@ -58,7 +58,7 @@ internal sealed partial class RaftCore : IProtocolCore
         S.Role = Role.Follower;
 
         // The replica may have heard from a leader just before the restart, so it waits a full timeout (raft.md §2.5).
-        S.HeardLeader = S.CountedNow;
+        S.LeaderContactAt = S.CountedNow;
         if (S.SoleVoter) S.ElectionDeadline = S.CountedNow;
         else ArmElection();
         _out.Log("recovered: term, last, commit", (long)S.Term, S.Log.Last, S.Commit);
@@ -325,7 +325,7 @@ internal sealed partial class RaftCore : IProtocolCore
                 if (other < mine) earlier++;
             print.Add(mine == Instant.Never ? -1L : earlier);
         }
-        print.Add(S.CountedNow - S.HeardLeader < _options.ElectionTimeoutMicros);
+        print.Add(S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros);
     }
 
     private void AddLeader(ref Fingerprint print)

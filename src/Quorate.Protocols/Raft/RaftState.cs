@@ -96,7 +96,7 @@ internal sealed class RaftState
 
     /// <summary>Deadlines are in counted time, and <see cref="Instant.Never"/> when not set.</summary>
     public long ElectionDeadline = Instant.Never;
-    public long HeardLeader;
+    public long LeaderContactAt;
 
     /// <summary>Whether the link to the leader was reset. Stickiness is off until the leader is heard again (raft.md §16.3).</summary>
     public bool LeaderSuspected;

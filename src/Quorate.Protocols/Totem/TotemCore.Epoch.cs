@@ -40,7 +40,7 @@ internal sealed partial class TotemCore
     /// <summary>What it would say of its log now.</summary>
     public LogReport LogReport => new(S.Self, S.Directory, S.Claim, S.Whole, S.Latest, new LogClaim(S.Log.BeginTerm, S.Log.BeginIndex), S.Whole || S.Claim.Last > S.Log.Last ? [] : [.. S.Configurations.Select(c => c.Configuration)]);
 
-    private void TakeWord(Regular message)
+    private void OnLogReport(Regular message)
     {
         if (S.Epoch != 0 || message.Ring != Ring.State.Settled.Id || LogReport.Decode(message.Entries[0].Payload.Span) is not { } word || word.Id != message.Origin) return;
         S.LogReports.RemoveAll(w => w.Id == word.Id);

@@ -46,7 +46,7 @@ internal sealed partial class TotemCore
         foreach (var m in next.Members)
         {
             if (!m.Voter || m.Id == S.Self || S.Configuration.IsVoter(m.Id, m.Directory)) continue;
-            bool heard = Ring.State.Peer(m.Id) is { Greeting: not null } p && p.Directory == m.Directory && Ring.State.CountedNow - p.HeardAt < 5 * _options.ProbeMicros;
+            bool heard = Ring.State.Peer(m.Id) is { Greeting: not null } p && p.Directory == m.Directory && Ring.State.CountedNow - p.LastContact < 5 * _options.ProbeMicros;
             if (!heard || Lacks(Ring.State.Peer(m.Id)!.Greeting!.Claim) > _options.CaughtUpBytes) return m.Id;
         }
         return null;

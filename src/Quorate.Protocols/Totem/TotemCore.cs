@@ -242,7 +242,7 @@ internal sealed partial class TotemCore : IProtocolCore
     {
         switch (e.Kind)
         {
-            case RingEventKind.Message when e.Message!.Content == RingContent.LogWord: TakeWord(e.Message); break;
+            case RingEventKind.Message when e.Message!.Content == RingContent.LogWord: OnLogReport(e.Message); break;
             case RingEventKind.Message: TakeEntries(e.Message!, e.BehindHole); break;
             case RingEventKind.Installed: BeginEpoch(); break;
             case RingEventKind.Knock: OnKnock(e); break;

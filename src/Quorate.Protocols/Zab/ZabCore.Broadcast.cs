@@ -63,7 +63,7 @@ internal sealed partial class ZabCore
         HandOverTo(S.Self, "the counter of its epoch is used up");
     }
 
-    private bool RecentlyHeard(LearnerProgress p) => S.CountedNow - p.Contact < _options.SilenceMicros;
+    private bool HasRecentContact(LearnerProgress p) => S.CountedNow - p.Contact < _options.SilenceMicros;
 
     /// <summary>Sends what the learner's state allows. An observer receives only committed entries (INFORM).</summary>
     private void SendEntries(LearnerProgress p)
@@ -72,7 +72,7 @@ internal sealed partial class ZabCore
         if (TakesOnlySnapshots(p))
         {
             // A silent peer gets only heartbeats.
-            if (RecentlyHeard(p) && S.Snapshot.Index > 0 && S.Snapshot.Index >= p.LostBase) SendSnapshot(p);
+            if (HasRecentContact(p) && S.Snapshot.Index > 0 && S.Snapshot.Index >= p.LostBase) SendSnapshot(p);
             return;
         }
         long end = p.Votes ? S.Log.Last : Math.Max(S.Commit, p.Begin);
@@ -158,7 +158,7 @@ internal sealed partial class ZabCore
     {
         bool current = m.Epoch == S.Accepted;
         Mutants.Swap(Mutant.ZabOldAckTaken, ref current, m.Match <= S.Log.Last);
-        if (S.Role != Role.Leader || !current || HeardFrom(from, m.Run, m.SentMicros) is not { } p) return;
+        if (S.Role != Role.Leader || !current || AcceptSender(from, m.Run, m.SentMicros) is not { } p) return;
         if (!from.Old) p.AckedRound = Math.Max(p.AckedRound, m.Round);
         p.Activated = Math.Max(p.Activated, m.Activated);
         TakeMatch(p, m.Match);

@@ -144,7 +144,7 @@ internal sealed partial class ZabCore
             else if (S.Leader == from.Id && S.Phase == ZabPhase.Discovery) Look("the one it turned to leads nobody");
             return;
         }
-        if (S.Role == Role.Candidate && S.Phase == ZabPhase.Discovery && YieldToWhoIsAhead(from.Id, m.Stands, m.End) || HeardFrom(from, m.Run, 0) is not { } p) return;
+        if (S.Role == Role.Candidate && S.Phase == ZabPhase.Discovery && YieldToWhoIsAhead(from.Id, m.Stands, m.End) || AcceptSender(from, m.Run, 0) is not { } p) return;
         if (S.Role == Role.Candidate)
         {
             TakeCEpoch(p, m);
@@ -205,7 +205,7 @@ internal sealed partial class ZabCore
     /// <summary>ACK-E (L3), or a learner's wish for a new stream.</summary>
     private void OnAckEpoch(Sender from, AckEpoch m)
     {
-        if (!S.Frozen || m.Epoch != S.Accepted || HeardFrom(from, m.Run, m.SentMicros) is not { } p) return;
+        if (!S.Frozen || m.Epoch != S.Accepted || AcceptSender(from, m.Run, m.SentMicros) is not { } p) return;
         if (p.State != LearnerState.Away && m.Attempt <= p.Attempt) return; // doubled, or overtaken by a later one
         OpenStream(p, m);
         if (S.Role == Role.Leader)
@@ -277,7 +277,7 @@ internal sealed partial class ZabCore
             if (S.Opened) TurnTo(new Vote(from.Id, m.End)); // it led, and begins anew
             else
             {
-                Hear(from);
+                RecordLeaderContact(from);
                 SendCEpoch(from.Id, turns: true);
             }
         }
@@ -344,13 +344,13 @@ internal sealed partial class ZabCore
         S.LeaderEnd = end;
         S.Doubted = ReplicaId.None;
         _election!.Found(from.Id, epoch, end);
-        Hear(from);
+        RecordLeaderContact(from);
         if (again) SendAckEpoch(); // it is on its way, or was lost
         else AskForStream();
     }
 
     /// <summary>A leader's word: silence begins anew. One that was handed over as old moves no timer (DESIGN §3, Time).</summary>
-    private void Hear(in Sender from)
+    private void RecordLeaderContact(in Sender from)
     {
         if (!from.Old || S.SilenceDeadline == Instant.Never) S.SilenceDeadline = S.CountedNow + _options.SilenceMicros;
     }

@@ -69,11 +69,11 @@ internal sealed partial class ZabCore
 #endif
         if (!mine)
         {
-            HearStranger(from, m);
+            OnForeignStream(from, m);
             return false;
         }
         Rules.Reached(Rule.ZabHeardLeader);
-        Hear(from);
+        RecordLeaderContact(from);
         S.InitDeadline = S.LossDeadline = Instant.Never; // the elected leader will repair any damage
         if (from.Old || m.ProvenMicros == 0) return true;
         S.MayServeUntil = Math.Max(S.MayServeUntil, m.ProvenMicros + _options.ServeWithoutLeaderMicros);
@@ -85,10 +85,10 @@ internal sealed partial class ZabCore
     /// Handles a stream message from an earlier attempt or run, or from a leader that this member does not follow yet. Heartbeats are
     /// answered, so that a lost message cannot stall either side.
     /// </summary>
-    private void HearStranger(Sender from, StreamMessage m)
+    private void OnForeignStream(Sender from, StreamMessage m)
     {
         bool joined = S.Role == Role.Follower && S.Leader == from.Id && S.Phase >= ZabPhase.Synchronisation && m.Epoch == S.Accepted;
-        if (joined) Hear(from);
+        if (joined) RecordLeaderContact(from);
         if (m is not Ping) return;
         if (m.Epoch < S.Accepted)
         {

@@ -183,7 +183,7 @@ internal sealed partial class ZabCore
         {
             if (!S.Configuration.IsVoter(p.Id, p.Directory) || !Electors().MayLead(p.Id)) continue;
             if (p.Id == named) return p;
-            if (named.IsNone && (best is null || (RecentlyHeard(p) != RecentlyHeard(best) ? RecentlyHeard(p) : p.Match > best.Match))) best = p;
+            if (named.IsNone && (best is null || (HasRecentContact(p) != HasRecentContact(best) ? HasRecentContact(p) : p.Match > best.Match))) best = p;
         }
         return best;
     }

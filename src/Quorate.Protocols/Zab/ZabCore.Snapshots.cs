@@ -26,7 +26,7 @@ internal sealed partial class ZabCore
         long begin = Math.Max(TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
         long bound = TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
         foreach (var p in S.Learners)
-            if (p.State == LearnerState.Snapshot && RecentlyHeard(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
+            if (p.State == LearnerState.Snapshot && HasRecentContact(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
         if (begin > S.Log.BeginIndex) S.Log.BeginAt(begin);
         while (S.Configurations.Count > 1 && S.Configurations[1].Index <= S.Log.BeginIndex) S.Configurations.RemoveAt(0);
         _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
@@ -65,7 +65,7 @@ internal sealed partial class ZabCore
     private bool WantsSnapshot()
     {
         foreach (var p in S.Learners)
-            if (p.State == LearnerState.Streaming && TakesOnlySnapshots(p) && S.Snapshot.Index < Math.Max(p.LostBase, 1) && RecentlyHeard(p)) return true;
+            if (p.State == LearnerState.Streaming && TakesOnlySnapshots(p) && S.Snapshot.Index < Math.Max(p.LostBase, 1) && HasRecentContact(p)) return true;
         return false;
     }
 

@@ -91,7 +91,7 @@ internal sealed partial class ZabCore
     }
 
     /// <summary>Whose word it is: (member, directory) as the own configurations name it, of its newest run. Null: nobody's.</summary>
-    private LearnerProgress? HeardFrom(in Sender from, ulong run, long sentMicros)
+    private LearnerProgress? AcceptSender(in Sender from, ulong run, long sentMicros)
     {
         if (S.Learner(from.Id) is not { } p || p.Directory != from.Directory || !NoteRun(p, run)) return null;
         p.RecordContact(from, S.CountedNow, sentMicros);

@@ -30,14 +30,14 @@ internal sealed partial class CertifiedHost
 
     internal static void Encode(ProtocolMessage message, ByteWriter into) => s_messages.Encode(message, into);
 
-    internal void Verify(AskedWork work) => _door.Submit(work);
+    internal void Verify(VerifyRequestsWork work) => _door.Submit(work);
 
     internal void Forget(DirectConnection connection)
     {
         foreach (ulong client in _askers.Where(a => a.Value.Connection == connection).Select(a => a.Key).ToArray()) _askers.Remove(client);
     }
 
-    private void OnAsked(AskedWork work)
+    private void OnAsked(VerifyRequestsWork work)
     {
         work.From.Verified(work.Count);
         if (work.ValidRequests.Count < work.Count) work.From.HangUp(); // each invalid signature costs a verification (AA §4.1)

@@ -106,14 +106,14 @@ internal sealed partial class CertifiedHost : ReplicaHost
 
     // ---- Signatures
 
-    private protected override void Hear(in Sender from, ProtocolMessage message)
+    private protected override void OnPeerMessage(in Sender from, ProtocolMessage message)
     {
         if (message is Status status) Receive(from, new Heard(status)); // liveness must not wait for signature verification
         if (!_core.Needs(message) || (message is Request request && !MayBring(from, request))) return;
         ref int waiting = ref _unverified[from.Id.Value];
         if (waiting >= MaxUnverified || (message is Decisions decisions && !MayCatchUp(from, decisions))) return;
         waiting++;
-        _door.Submit(new HeardWork(from, message, _domain));
+        _door.Submit(new VerifyMessageWork(from, message, _domain));
     }
 
     /// <summary>
@@ -268,7 +268,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
             any = true;
             switch (work)
             {
-                case HeardWork heard:
+                case VerifyMessageWork heard:
                     _unverified[heard.From.Id.Value]--;
                     if (heard.Message is Decisions decisions) _undecided[heard.From.Id.Value] -= decisions.Entries.Length;
                     if (heard.IsValid) Receive(heard.From, heard.Message);
@@ -277,7 +277,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
                     said.IsTaken = true;
                     foreach (var to in said.To) sent |= Dispatch(to, said.Signed!);
                     break;
-                case AskedWork asked: OnAsked(asked); break;
+                case VerifyRequestsWork asked: OnAsked(asked); break;
                 case EnvelopeWork own:
                     Propose([new Proposal(0, ProposalKind.Command, own.Envelope)]);
                     break;

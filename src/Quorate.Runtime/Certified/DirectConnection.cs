@@ -42,7 +42,7 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
         {
             _unverified += came.Count;
             connection.Reading = _unverified < MaxUnverified;
-            host.Verify(new AskedWork(this, came, host.Domain));
+            host.Verify(new VerifyRequestsWork(this, came, host.Domain));
         }
         return used;
     }

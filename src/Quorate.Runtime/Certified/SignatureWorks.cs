@@ -4,7 +4,7 @@ using Quorate.Runtime.Signatures;
 namespace Quorate.Runtime.Certified;
 
 /// <summary>Verifies all signatures in a peer's message (<see cref="Claims"/>) before the core sees it.</summary>
-internal sealed class HeardWork(Sender from, ProtocolMessage message, Digest domain) : SignatureWork
+internal sealed class VerifyMessageWork(Sender from, ProtocolMessage message, Digest domain) : SignatureWork
 {
     public Sender From { get; } = from;
     public ProtocolMessage Message { get; } = message;
@@ -22,7 +22,7 @@ internal sealed class HeardWork(Sender from, ProtocolMessage message, Digest dom
 }
 
 /// <summary>Verifies a batch of requests from direct clients, each one independently.</summary>
-internal sealed class AskedWork(DirectConnection from, List<ClientRequest> requests, Digest domain) : SignatureWork
+internal sealed class VerifyRequestsWork(DirectConnection from, List<ClientRequest> requests, Digest domain) : SignatureWork
 {
     public DirectConnection From { get; } = from;
     public int Count => requests.Count;
@@ -35,7 +35,7 @@ internal sealed class AskedWork(DirectConnection from, List<ClientRequest> reque
         foreach (var request in requests)
         {
             claims.Clear();
-            if (Claims.Collect(request, domain, claims) && HeardWork.VerifyAll(claims, keys)) ValidRequests.Add(request);
+            if (Claims.Collect(request, domain, claims) && VerifyMessageWork.VerifyAll(claims, keys)) ValidRequests.Add(request);
         }
     }
 }

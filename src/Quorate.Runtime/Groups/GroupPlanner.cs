@@ -336,7 +336,7 @@ internal sealed class GroupPlanner(
     }
 
     /// <summary>Determines whether a member is linked and has announced its labels.</summary>
-    public bool IsHere(ReplicaId id) => id == member.Options.Self || (member.Mesh.IsUp(id) && member.Facts.HasSpoken(id));
+    public bool IsHere(ReplicaId id) => id == member.Options.Self || (member.Mesh.IsUp(id) && member.Facts.HasAnnounced(id));
 
     private IReadOnlyList<Label> LabelsOf(ReplicaId id) =>
         id == member.Options.Self ? member.Options.Labels : member.Facts.Of(id)?.Labels ?? [];

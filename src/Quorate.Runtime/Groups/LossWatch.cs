@@ -31,7 +31,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
     /// <summary>How long all members must report a loss. It is longer than an election.</summary>
     private const long ConfirmMicros = 2_000_000;
 
-    private readonly SortedDictionary<(int Partition, byte Member), long> _heard = [];
+    private readonly SortedDictionary<(int Partition, byte Member), long> _reportedAt = [];
     private readonly Dictionary<int, long> _lostSince = [];
     private long _next;
 
@@ -50,7 +50,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
 
     public void OnLinkDown(ReplicaId peer)
     {
-        foreach (var known in _heard.Keys.Where(k => k.Member == peer.Value).ToArray()) _heard.Remove(known);
+        foreach (var known in _reportedAt.Keys.Where(k => k.Member == peer.Value).ToArray()) _reportedAt.Remove(known);
     }
 
     public void Poll(Instant now, IReadOnlyList<Partition> here)
@@ -64,12 +64,12 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
         if (levels.HasForgetful) Report(now, here);
         if (!member.Sessions.Leading)
         {
-            _heard.Clear();
+            _reportedAt.Clear();
             _lostSince.Clear();
             Lacks.Clear();
             return;
         }
-        foreach (var old in _heard.Where(h => now.Micros - h.Value >= ReportTimeoutMicros).ToArray()) _heard.Remove(old.Key);
+        foreach (var old in _reportedAt.Where(h => now.Micros - h.Value >= ReportTimeoutMicros).ToArray()) _reportedAt.Remove(old.Key);
         foreach (var group in catalogue.Groups)
             if (IsWatched(group))
                 foreach (var p in group.Partitions) CheckForLoss(now, group, p);
@@ -79,7 +79,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
     public bool OnFrame(Instant now, ReplicaId from, ReadOnlySpan<byte> body)
     {
         var r = new ByteReader(body);
-        for (int left = r.Count(4); left > 0; left--) _heard[(r.Int32(), from.Value)] = now.Micros;
+        for (int left = r.Count(4); left > 0; left--) _reportedAt[(r.Int32(), from.Value)] = now.Micros;
         return r.Ok;
     }
 
@@ -125,7 +125,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
         var leader = member.Standing.Leader;
         if (lost.Count == 0 || leader.IsNone) return;
         if (leader == member.Options.Self)
-            foreach (int partition in lost) _heard[(partition, leader.Value)] = now.Micros;
+            foreach (int partition in lost) _reportedAt[(partition, leader.Value)] = now.Micros;
         else if (member.Mesh.Begin(leader, FrameKind.Losses) is { } w)
         {
             w.Int32(lost.Count);
@@ -168,7 +168,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
 
     private bool IsHere(ReplicaId id) => id == member.Options.Self || member.Mesh.IsUp(id);
 
-    private bool HasReported(GroupPartition p, ReplicaId id) => _heard.ContainsKey((p.Number, id.Value));
+    private bool HasReported(GroupPartition p, ReplicaId id) => _reportedAt.ContainsKey((p.Number, id.Value));
 
     public static IEnumerable<ReplicaId> MembersOf(GroupPartition p) =>
         p.Present.Members.Append(p.Coming).Append(p.Going).OfType<ConfiguredMember>().Select(static m => m.Id).Distinct();

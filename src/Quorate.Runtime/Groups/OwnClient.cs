@@ -134,7 +134,7 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
         Answered = command.Number;
         var r = new ByteReader(result);
         r.Int64();
-        command.Heard?.Invoke((AnswerCode)r.Byte());
+        command.OnAnswer?.Invoke((AnswerCode)r.Byte());
     }
 
     private void OnBroken(Link link)
@@ -146,7 +146,7 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
 
     private void OnClosed(Link link) => sessions.Gone(link);
 
-    private sealed record OwnCommand(long Number, byte[] Bytes, Action<AnswerCode>? Heard, Action? Lost);
+    private sealed record OwnCommand(long Number, byte[] Bytes, Action<AnswerCode>? OnAnswer, Action? Lost);
 
     /// <summary>The connection of one session.</summary>
     private sealed class Link(OwnClient client) : SessionConnection

@@ -53,7 +53,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
         var r = new ByteReader(body);
         int partition = r.Int32();
         if (ViewRequest.Decode(r.Sized()) is not { } request || r.Failed) return false;
-        Hear(now, partition, request);
+        OnReport(now, partition, request);
         return true;
     }
 
@@ -161,7 +161,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
     private void Report(Instant now, int partition, ViewRequest request, ReadOnlySpan<byte> bytes)
     {
         var leader = member.Standing.Leader;
-        if (leader == member.Options.Self) Hear(now, partition, request);
+        if (leader == member.Options.Self) OnReport(now, partition, request);
         else if (!leader.IsNone && member.Mesh.Begin(leader, FrameKind.Reports) is { } w)
         {
             w.Int32(partition);
@@ -170,9 +170,9 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
         }
     }
 
-    private void Hear(Instant now, int partition, ViewRequest request)
+    private void OnReport(Instant now, int partition, ViewRequest request)
     {
-        if (member.Sessions.Leading) WatchOf(now, partition).Hear(now.Micros, request);
+        if (member.Sessions.Leading) WatchOf(now, partition).Receive(now.Micros, request);
     }
 
     private long Send(int partition, byte[] request) => client.Enqueue(GroupOperation.View, w =>

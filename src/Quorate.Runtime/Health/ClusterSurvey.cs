@@ -13,7 +13,7 @@ internal sealed class ClusterSurvey(Member member)
     private ReplicaId Self => member.Options.Self;
 
     /// <summary>Determines whether a member is this one, or is linked and has introduced itself.</summary>
-    public bool IsReachable(ReplicaId id) => id == Self || (member.Mesh.IsUp(id) && member.Facts.HasSpoken(id));
+    public bool IsReachable(ReplicaId id) => id == Self || (member.Mesh.IsUp(id) && member.Facts.HasAnnounced(id));
 
     /// <summary>Surveys the root. Every member holds it, so no reports are needed.</summary>
     public PartitionHealth OfRoot()

@@ -115,7 +115,7 @@ internal sealed class CopyWatch
     }
 
     /// <summary>Processes a peer's facts and its acknowledgment of this member.</summary>
-    public void Heard(in Sender from, Instant now)
+    public void OnFacts(in Sender from, Instant now)
     {
         if (_facts.Of(from.Id) is not { Directory.Run: not 0 } fact) return; // release 0.1.0 sends no directory facts
         CheckPeer(from, fact.Directory, fact.Life, now);

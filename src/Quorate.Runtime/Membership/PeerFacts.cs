@@ -87,7 +87,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 {
     private const int MaxTextBytes = 256, MaxLabelsBytes = Labels.MaxCount * 2 * (Labels.MaxChars + 1);
     private readonly PeerFact?[] _facts = new PeerFact?[256];
-    private readonly bool[] _said = new bool[256]; // since its link came up
+    private readonly bool[] _received = new bool[256]; // since its link came up
     private readonly bool[] _dropped = new bool[256]; // the newest facts did not fit into its link
     private PeerFact _own = own;
 
@@ -129,14 +129,14 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
     /// <summary>Whether it announced this feature, and has not come back since as a release that announces nothing.</summary>
     public bool Has(ReplicaId peer, ulong feature) =>
-        _facts[peer.Value] is { } fact && (fact.Features & feature) != 0 && (_said[peer.Value] || !mesh.IsUp(peer));
+        _facts[peer.Value] is { } fact && (fact.Features & feature) != 0 && (_received[peer.Value] || !mesh.IsUp(peer));
 
     /// <summary>Determines whether a linked peer has announced its features without this one.</summary>
     public bool Lacks(ReplicaId peer, ulong feature) =>
-        _facts[peer.Value] is { } fact && (fact.Features & feature) == 0 && _said[peer.Value] && mesh.IsUp(peer);
+        _facts[peer.Value] is { } fact && (fact.Features & feature) == 0 && _received[peer.Value] && mesh.IsUp(peer);
 
     /// <summary>Determines whether a peer has announced its facts since its link came up.</summary>
-    public bool HasSpoken(ReplicaId peer) => _said[peer.Value];
+    public bool HasAnnounced(ReplicaId peer) => _received[peer.Value];
 
     /// <summary>Gets or sets the source of the directory facts.</summary>
     public CopyWatch? Copies { get; set; }
@@ -199,7 +199,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     public void OnLinkUp(ReplicaId peer)
     {
         Changes++;
-        _said[peer.Value] = false;
+        _received[peer.Value] = false;
         Announce(peer);
     }
 
@@ -259,7 +259,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         fact = fact with { Closed = [.. closed], Unlisted = [.. unlisted] };
         if (_facts[from.Id.Value]?.Client != fact.Client) Changes++;
         _facts[from.Id.Value] = fact;
-        _said[from.Id.Value] = true;
+        _received[from.Id.Value] = true;
         return true;
     }
 

@@ -67,11 +67,11 @@ internal sealed partial class Messenger
         var r = new ByteReader(body);
         return (MessageFrame)r.Byte() switch
         {
-            MessageFrame.Topics => HearTopics(from, ref r),
-            MessageFrame.Known => HearKnown(from, ref r),
-            MessageFrame.One => HearOne(from, ref r),
-            MessageFrame.End => HearEnd(ref r),
-            MessageFrame.Tree => HearTree(from, ref r),
+            MessageFrame.Topics => ReceiveTopics(from, ref r),
+            MessageFrame.Known => ReceiveKnown(from, ref r),
+            MessageFrame.One => ReceiveOne(from, ref r),
+            MessageFrame.End => ReceiveEnd(ref r),
+            MessageFrame.Tree => ReceiveTree(from, ref r),
             _ => true, // of a later release
         };
     }
@@ -123,7 +123,7 @@ internal sealed partial class Messenger
         return true;
     }
 
-    private bool HearOne(ReplicaId from, ref ByteReader r)
+    private bool ReceiveOne(ReplicaId from, ref ByteReader r)
     {
         ulong number = r.UInt64(), to = r.UInt64();
         long until = _now.Micros + r.Int32() * Instant.MicrosPerMilli;
@@ -164,7 +164,7 @@ internal sealed partial class Messenger
 
     private void SendResult(ReplicaId to, ulong number, MessageEnd end, ReadOnlySpan<byte> value)
     {
-        if (to == _self) Hear(number, end, value);
+        if (to == _self) OnResult(number, end, value);
         else _reports.Enqueue(new Report(to, number, end, value.ToArray()));
     }
 
@@ -184,16 +184,16 @@ internal sealed partial class Messenger
         }
     }
 
-    private bool HearEnd(ref ByteReader r)
+    private bool ReceiveEnd(ref ByteReader r)
     {
         ulong number = r.UInt64();
         var end = (MessageEnd)r.Byte();
         if (r.Failed) return false;
-        Hear(number, end, r.Bytes(r.Remaining));
+        OnResult(number, end, r.Bytes(r.Remaining));
         return true;
     }
 
-    private void Hear(ulong number, MessageEnd end, ReadOnlySpan<byte> value)
+    private void OnResult(ulong number, MessageEnd end, ReadOnlySpan<byte> value)
     {
         if (!_unicasts.TryGetValue(number, out var request)) return; // it was too late
         if (end == MessageEnd.Nobody) Send(request);

@@ -18,7 +18,7 @@ internal sealed partial class Messenger
         return new MessageId(_self.Value, _tree.Life, _tree.State.Own.Next - 1);
     }
 
-    private bool HearTree(ReplicaId from, ref ByteReader r)
+    private bool ReceiveTree(ReplicaId from, ref ByteReader r)
     {
         if (TreeCodec.Decode(r.Bytes(r.Remaining)) is not { } message) return false;
         _tree.Receive(_now, from, message, _treeOutbox);

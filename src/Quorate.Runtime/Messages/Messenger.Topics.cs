@@ -209,7 +209,7 @@ internal sealed partial class Messenger
         return true;
     }
 
-    private bool HearTopics(ReplicaId from, ref ByteReader r)
+    private bool ReceiveTopics(ReplicaId from, ref ByteReader r)
     {
         long change = r.Int64();
         if (r.Bool()) _topics.Forget(from);
@@ -228,7 +228,7 @@ internal sealed partial class Messenger
         return true;
     }
 
-    private bool HearKnown(ReplicaId from, ref ByteReader r)
+    private bool ReceiveKnown(ReplicaId from, ref ByteReader r)
     {
         long change = r.Int64();
         if (_others.Find(o => o.Id == from) is { } other) other.Knows = Math.Max(other.Knows, change);

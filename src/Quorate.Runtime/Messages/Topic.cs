@@ -9,7 +9,7 @@ internal readonly record struct TopicKey(TopicRole Role, string Name);
 internal sealed class Topic(TopicKey key)
 {
     private readonly List<(ReplicaId Member, int Count)> _others = []; // by their ids
-    private readonly List<(ReplicaId Source, ulong Life, long Last)> _heard = [];
+    private readonly List<(ReplicaId Source, ulong Life, long Last)> _lastReceived = [];
     private uint _turn, _turnHere;
 
     public TopicKey Key => key;
@@ -35,14 +35,14 @@ internal sealed class Topic(TopicKey key)
     /// <summary>How many messages of that member are lost before this one.</summary>
     public long MissedBefore(ReplicaId source, ulong life, long number)
     {
-        for (int i = 0; i < _heard.Count; i++)
+        for (int i = 0; i < _lastReceived.Count; i++)
         {
-            var (known, its, last) = _heard[i];
+            var (known, its, last) = _lastReceived[i];
             if (known != source) continue;
-            _heard[i] = (source, life, number);
+            _lastReceived[i] = (source, life, number);
             return its == life && number > last ? number - last - 1 : 0;
         }
-        _heard.Add((source, life, number));
+        _lastReceived.Add((source, life, number));
         return 0;
     }
 

@@ -157,12 +157,12 @@ internal partial class ReplicaHost
         _now = now;
         if (!Begun) return true;
         if (_codec.Decode(body, _chunks, default) is not { } message) return false;
-        Hear(from, message);
+        OnPeerMessage(from, message);
         return true;
     }
 
     /// <summary>A peer's message, decoded.</summary>
-    private protected virtual void Hear(in Sender from, ProtocolMessage message) => Receive(from, message);
+    private protected virtual void OnPeerMessage(in Sender from, ProtocolMessage message) => Receive(from, message);
 
     /// <summary>What is done from here on is done at this time.</summary>
     private protected void Enter(Instant now) => _now = now;

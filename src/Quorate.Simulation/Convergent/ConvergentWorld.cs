@@ -86,11 +86,11 @@ internal sealed class ConvergentWorld
             return;
         }
         long late = !_hasFaults ? 500 : _chance.Chance(0.1) ? _chance.Below(2 * Second) : _chance.Between(50, 2_000);
-        Schedule.After(late, () => Hear(from, to, frame));
-        if (_hasFaults && _chance.Chance(0.05)) Schedule.After(late + _chance.Below(Second), () => Hear(from, to, frame));
+        Schedule.After(late, () => Receive(from, to, frame));
+        if (_hasFaults && _chance.Chance(0.05)) Schedule.After(late + _chance.Below(Second), () => Receive(from, to, frame));
     }
 
-    private void Hear(ConvergentNode from, byte to, byte[] frame)
+    private void Receive(ConvergentNode from, byte to, byte[] frame)
     {
         Trace.Add(Schedule.NowMicros, from.Number, to, frame.Length);
         if (!from.IsDown) _nodes[to - 1].Receive(from.Number, frame);

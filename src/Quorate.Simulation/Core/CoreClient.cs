@@ -88,7 +88,7 @@ internal sealed class CoreClient : Timed
     }
 
     /// <summary>The node has something to say to what it waits for.</summary>
-    public void Hear(Reply reply, long value, long version)
+    public void Receive(Reply reply, long value, long version)
     {
         _waits = false;
         _timeout.Clear();

@@ -77,7 +77,7 @@ internal sealed partial class CoreNode
             var command = RegisterCommand.Decode(entry.Payload);
             var (done, version) = Machine.Apply(command);
             var client = _world.ClientAt(command.Client);
-            if (client.WaitsFor(command.Asking, this)) client.Hear(done ? Reply.Done : Reply.Unfit, command.Value, version);
+            if (client.WaitsFor(command.Asking, this)) client.Receive(done ? Reply.Done : Reply.Unfit, command.Value, version);
         }
         else if (entry.Kind == EntryKind.Configuration && ClusterConfiguration.Decode(entry.Payload) is { } configuration) Machine.Configuration = new ConfigurationAt(index, configuration);
         _world.Ghost.OnDigest(Number, index, Machine.Digest);
@@ -94,7 +94,7 @@ internal sealed partial class CoreNode
             return;
         }
         if (_world.Trace.Verbose) _world.Log(this, $"answers {asked.Kind}: {verb.Answer} {verb.Text}");
-        if (asked.Kind == RequestKind.Read && _world.ClientAt(asked.Client) is var client && client.WaitsFor(asked.Asking, this)) client.Hear(Reply.Refused, 0, 0);
+        if (asked.Kind == RequestKind.Read && _world.ClientAt(asked.Client) is var client && client.WaitsFor(asked.Asking, this)) client.Receive(Reply.Refused, 0, 0);
     }
 
     private void AnswerReads()
@@ -113,7 +113,7 @@ internal sealed partial class CoreNode
         var client = _world.ClientAt(asked.Client);
         if (!client.WaitsFor(asked.Asking, this)) return;
         var (value, version) = Machine[client.Key];
-        client.Hear(Reply.Done, value, version);
+        client.Receive(Reply.Done, value, version);
     }
 
     private void Send(ReplicaId to, ProtocolMessage message)

@@ -300,7 +300,7 @@ internal sealed partial class CoreNode : SimMachine
                     var payload = request.Command.Encode(_chunks, _world.Plan.ValueBytes);
                     if (payload.Length > room)
                     {
-                        if (request.Client!.WaitsFor(request.Command.Asking, this)) request.Client.Hear(Reply.Refused, 0, 0);
+                        if (request.Client!.WaitsFor(request.Command.Asking, this)) request.Client.Receive(Reply.Refused, 0, 0);
                         continue;
                     }
                     room -= payload.Length;

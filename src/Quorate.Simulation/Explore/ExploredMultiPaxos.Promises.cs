@@ -67,7 +67,7 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
         var s = StateOf(node);
         node.Core.AddTo(ref print, ExploredStep.Time(node), node.Durable);
         long judged = Judged(node, ViewOf(node));
-        print.Add(Math.Min(judged - s.HeardLeader, _options.ElectionTimeoutMicros));
+        print.Add(Math.Min(judged - s.LeaderContactAt, _options.ElectionTimeoutMicros));
         foreach (long deadline in (ReadOnlySpan<long>)[s.ElectionDeadline, s.HeartbeatDeadline, s.QuorumDeadline, s.TransferDeadline]) print.Add(deadline == Instant.Never ? -1 : Math.Max(0, deadline - judged));
         print.Add(s.EchoedRound);
         print.Add(s.AckedUpTo);

@@ -33,7 +33,7 @@ internal sealed partial class ExploredMultiPaxos(ExploreBounds bounds) : Explore
     {
         var s = StateOf(node);
         bool leads = s.Role == Role.Leader;
-        return new LeaderView(leads, s.Configuration, s.LastNow, s.CountedNow, leads ? s.HeartbeatDeadline : Instant.Never, s.QuorumDeadline, s.TransferDeadline, s.ElectionDeadline, Math.Max(s.ElectionDeadline, s.HeardLeader + _options.ElectionTimeoutMicros));
+        return new LeaderView(leads, s.Configuration, s.LastNow, s.CountedNow, leads ? s.HeartbeatDeadline : Instant.Never, s.QuorumDeadline, s.TransferDeadline, s.ElectionDeadline, Math.Max(s.ElectionDeadline, s.LeaderContactAt + _options.ElectionTimeoutMicros));
     }
 
     protected override byte[] CommandOf(ExploredNode node) => [(byte)StateOf(node).Promised.Round, StateOf(node).Promised.Owner.Value, (byte)node.Memory.Last];

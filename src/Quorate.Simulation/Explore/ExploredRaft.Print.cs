@@ -50,7 +50,7 @@ internal sealed partial class ExploredRaft
     private void AddTimes(ref Fingerprint print, ExploredNode node, RaftState s)
     {
         long judged = Judged(node, ViewOf(node));
-        print.Add(Math.Min(judged - s.HeardLeader, _options.ElectionTimeoutMicros));
+        print.Add(Math.Min(judged - s.LeaderContactAt, _options.ElectionTimeoutMicros));
         print.Add(Until(s.ElectionDeadline, judged));
         print.Add(Until(s.HeartbeatDeadline, judged));
         print.Add(Until(s.QuorumDeadline, judged));

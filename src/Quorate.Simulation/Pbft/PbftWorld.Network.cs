@@ -88,7 +88,7 @@ internal sealed partial class PbftWorld
     {
         if (Codec.Decode(bytes, to.Chunks, default) is not { } message) return;
         if (Trace.Verbose) Log(to, $"<- n{from.Number} {PbftWords.Of(message)}");
-        if (_puppets.TryGetValue(to.Id, out var puppet)) puppet.Hear(message);
+        if (_puppets.TryGetValue(to.Id, out var puppet)) puppet.Receive(message);
         // A host verifies everything; what those say that do not lie always holds.
         if (IsLiar(from) && !Oracle.Verifies(message)) return;
         if (message is Status) to.Heard[from.Id] = Math.Max(to.Heard.GetValueOrDefault(from.Id, long.MinValue), sent);

@@ -16,7 +16,7 @@ internal sealed class Puppet(Lie lies, ulong seed, PbftOptions options, Oracle o
     public bool Does(Lie lie) => (lies & lie) != 0;
 
     /// <summary>Everything that comes to it can be shown to anybody later (B9).</summary>
-    public void Hear(ProtocolMessage message)
+    public void Receive(ProtocolMessage message)
     {
         if (_heard.Count < Remembered) _heard.Add(message);
         else _heard[(int)_chance.Below(Remembered)] = message;

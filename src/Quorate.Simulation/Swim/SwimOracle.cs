@@ -18,7 +18,7 @@ internal sealed class SwimOracle(SwimWorld world)
     /// <summary>After each step of a peer.</summary>
     public void Check(SwimNode node, SwimOutbox step)
     {
-        Hear(node);
+        Receive(node);
         foreach (var e in step.Events)
         {
             Events++;
@@ -62,7 +62,7 @@ internal sealed class SwimOracle(SwimWorld world)
             throw new BreachException("RefutedInTime", $"{node.Id} buried {e.Id} at {e.Incarnation}, and nothing was wrong"); // M4
     }
 
-    private void Hear(SwimNode node)
+    private void Receive(SwimNode node)
     {
         var (incarnation, properties) = (node.Core.Incarnation, node.Core.State.Own.Properties!);
         if (_said.TryGetValue((node.Id, incarnation), out var said) && said != properties && !node.IsRestored)

@@ -54,7 +54,7 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
     /// <summary>Its client was shown this row by a reply.</summary>
     public void Saw(int row, long version)
     {
-        if (_follow is { IsHeard: true, Listed: null, HasBegun: true } follow && !_isPaused && follow.VersionOf(row) < version)
+        if (_follow is { IsConfirmed: true, Listed: null, HasBegun: true } follow && !_isPaused && follow.VersionOf(row) < version)
             throw new BreachException("FollowersSeeStates",
                 $"client {client.Number} is shown row {row} at 0x{version:x}, " +
                 $"and its follower was told of 0x{follow.VersionOf(row):x} only");

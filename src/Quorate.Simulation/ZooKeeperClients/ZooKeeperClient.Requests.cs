@@ -177,7 +177,7 @@ internal sealed partial class ZooKeeperClient
         _connection.Flush();
     }
 
-    private void Hear(ReadOnlySpan<byte> frame)
+    private void Receive(ReadOnlySpan<byte> frame)
     {
         var r = new JuteReader(frame);
         int xid = r.Int();

@@ -20,7 +20,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
     private Connection? _connection;
     private bool _shaken, _closing;
     private long _giveUpAt = Instant.Never, _dialAt = Instant.Never;
-    private long _lastSent, _lastHeard;
+    private long _lastSent, _lastReceived;
     private byte[] _password = new byte[16];
     private Instant _now;
 
@@ -103,7 +103,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         if (_connection is not null && !_shaken && _giveUpAt <= now.Micros) Drop();
         if (_shaken && Silence * 3 >= TimeoutMicros * 2) Drop();
         else if (_shaken && now.Micros - _lastSent >= TimeoutMicros / 3) Ping();
-        NextWake = _shaken ? Math.Min(_lastSent + TimeoutMicros / 3, _lastHeard + TimeoutMicros * 2 / 3) : _connection is not null ? _giveUpAt : _dialAt;
+        NextWake = _shaken ? Math.Min(_lastSent + TimeoutMicros / 3, _lastReceived + TimeoutMicros * 2 / 3) : _connection is not null ? _giveUpAt : _dialAt;
     }
 
     public void OnConnected(Connection connection)
@@ -125,7 +125,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
         if (!ReferenceEquals(connection, _connection)) return bytes.Length;
-        _lastHeard = _now.Micros;
+        _lastReceived = _now.Micros;
         int used = 0;
         while (bytes.Length - used >= 4 && ReferenceEquals(connection, _connection))
         {
@@ -138,7 +138,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
             if (bytes.Length - used - 4 < length) break;
             var frame = bytes.Slice(used + 4, length);
             used += 4 + length;
-            if (_shaken) Hear(frame);
+            if (_shaken) Receive(frame);
             else ShakeHands(frame);
         }
         return ReferenceEquals(connection, _connection) ? used : bytes.Length;
@@ -151,7 +151,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
     }
 
     private long TimeoutMicros => Math.Max(1, NegotiatedTimeoutMillis) * Instant.MicrosPerMilli;
-    private long Silence => _now.Micros - _lastHeard;
+    private long Silence => _now.Micros - _lastReceived;
 
     private void Dial()
     {
@@ -188,7 +188,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         _shaken = true;
         _failures = 0;
         _giveUpAt = Instant.Never;
-        _lastHeard = _lastSent = _now.Micros;
+        _lastReceived = _lastSent = _now.Micros;
         BringBack();
         SendHeld(); // before anybody hears of it and asks more
         Become(ClientState.Connected);

@@ -7,7 +7,7 @@ namespace Quorate.Transport.Sockets;
 internal sealed class SecureConnection(SocketNetwork network, SecureSide side, HandshakeFailureLog notes) : SocketConnection(network)
 {
     private SecureStream? _stream;
-    private bool _heard;
+    private bool _hasReceived;
     private int _marked;
 
     /// <summary>The index in the list of open connections, and whether it is in the list of ready ones.</summary>
@@ -60,10 +60,10 @@ internal sealed class SecureConnection(SocketNetwork network, SecureSide side, H
         int count = _stream!.Read(into);
         if (count == WouldBlock) return count;
         // A peer that rejects the local certificate reports it only after the local handshake has completed, or simply disconnects.
-        if (!_heard && count == Failed) notes.Log(RemoteAddress, FailureText, TlsErrors.IsRefusal(FailureText) ? 2 : 1);
+        if (!_hasReceived && count == Failed) notes.Log(RemoteAddress, FailureText, TlsErrors.IsRefusal(FailureText) ? 2 : 1);
         // members that dial each other at once do that
-        else if (!_heard && count == 0) notes.Log(RemoteAddress, TlsErrors.Gone, notes.AreMembers ? 0 : 1);
-        _heard = true;
+        else if (!_hasReceived && count == 0) notes.Log(RemoteAddress, TlsErrors.Gone, notes.AreMembers ? 0 : 1);
+        _hasReceived = true;
         return count;
     }
 

@@ -106,7 +106,7 @@ internal sealed class SecureStream
                 var flushed = _in.Writer.FlushAsync();
                 _ready();
                 if (!(await flushed.ConfigureAwait(false)).IsCompleted) continue;
-                await HearOutAsync().ConfigureAwait(false);
+                await DrainAsync().ConfigureAwait(false);
                 break;
             }
         }
@@ -122,7 +122,7 @@ internal sealed class SecureStream
     }
 
     /// <summary>Discards incoming data after the reader has closed.</summary>
-    private async Task HearOutAsync()
+    private async Task DrainAsync()
     {
         byte[] drop = new byte[RecordBytes];
         while (await _stream.ReadAsync(drop).ConfigureAwait(false) > 0)

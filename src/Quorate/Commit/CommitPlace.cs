@@ -30,7 +30,7 @@ internal sealed class CommitPlace : IDisposable
     {
         Number = new ReplicaId((byte)number);
         (_log, _turn) = (log, turn);
-        Resource = new ResourceCalls(number, resource, post, Hear, eventLog);
+        Resource = new ResourceCalls(number, resource, post, OnResourceResponse, eventLog);
     }
 
     public ReplicaId Number { get; }
@@ -88,7 +88,7 @@ internal sealed class CommitPlace : IDisposable
     /// <summary>
     /// Passes a resource's response to the core. A transaction whose coordinator is unknown stays prepared until an operator resolves it.
     /// </summary>
-    private void Hear(ResourceMessage word)
+    private void OnResourceResponse(ResourceMessage word)
     {
         if (_turn.IsClosing || (word.Reply == ResourceReply.Holds && !_turn.Knows(Number, word.Id))) return;
         Receive(_turn.Now, Sender.Host, ResourceMessage.Of(word.Reply, word.Id));

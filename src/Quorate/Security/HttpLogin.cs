@@ -29,7 +29,7 @@ internal sealed class HttpLogin
         {
             if (peer.Id == member.Options.Self) continue;
             if (member.Facts.Of(peer.Id)?.HttpLogin == hash) return LoginResult.Accepted;
-            if (!member.Facts.IsLinked(peer.Id) || !member.Facts.HasSpoken(peer.Id)) result = LoginResult.Busy;
+            if (!member.Facts.IsLinked(peer.Id) || !member.Facts.HasAnnounced(peer.Id)) result = LoginResult.Busy;
         }
         return result;
     }

@@ -27,7 +27,7 @@ public class OnceTests
     [Fact]
     public void Who_goes_to_a_member_that_is_behind_hears_nothing_twice()
     {
-        var heard = new HeardMessages();
+        var heard = new MessageDeduplicator();
         MessageId Of(byte source, ulong life, long number) => new(source, life, number);
         Assert.True(heard.IsNew(Of(1, 7, 1)) && heard.IsNew(Of(1, 7, 3)) && heard.IsNew(Of(2, 5, 1)));
         Assert.False(heard.IsNew(Of(1, 7, 2)) || heard.IsNew(Of(1, 7, 3)));

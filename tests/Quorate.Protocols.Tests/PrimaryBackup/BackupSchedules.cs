@@ -119,7 +119,7 @@ public static class BackupSchedules
         b.Write(1, 2);
         b.PassWithoutDisk(700_000, 1);
         var watch = new ViewWatch(b.Now, 250_000);
-        foreach (var report in b.Reports.Values) watch.Hear(b.Now, report);
+        foreach (var report in b.Reports.Values) watch.Receive(b.Now, report);
         var proposed = watch.Next(b.Now, b.Row);
         Assert.Equal(b[2].Seat, proposed?.Of);
         Assert.Null(b.Judge(proposed!).Refusal);
@@ -134,13 +134,13 @@ public static class BackupSchedules
         var seats = Enumerable.Range(1, 2).Select(i => new ReplicaIncarnation(new ReplicaId((byte)i), (ulong)i, 1)).ToArray();
         var row = new View { Term = 1, Version = 4, Primary = seats[0], InSync = seats };
         var watch = new ViewWatch(0, 100);
-        watch.Hear(50, new ViewRequest(ViewRequestKind.Report, seats[1]));
+        watch.Receive(50, new ViewRequest(ViewRequestKind.Report, seats[1]));
         Assert.Null(watch.Next(60, row)); // it took office lately: it would have heard nobody yet
-        watch.Hear(190, new ViewRequest(ViewRequestKind.Report, seats[1]) { Well = true });
+        watch.Receive(190, new ViewRequest(ViewRequestKind.Report, seats[1]) { Well = true });
         Assert.Null(watch.Next(200, row));
-        watch.Hear(210, new ViewRequest(ViewRequestKind.Report, seats[1]));
+        watch.Receive(210, new ViewRequest(ViewRequestKind.Report, seats[1]));
         Assert.Equal(seats[1], watch.Next(220, row)!.Of);
-        watch.Hear(230, new ViewRequest(ViewRequestKind.Report, seats[0]) { Well = true });
+        watch.Receive(230, new ViewRequest(ViewRequestKind.Report, seats[0]) { Well = true });
         Assert.Null(watch.Next(240, row));
     }
 
@@ -219,15 +219,15 @@ public static class BackupSchedules
         ViewRequest Report(int member, long last, bool hears) =>
             new(ViewRequestKind.Report, seats[member - 1]) { Term = 1, LastTerm = 1, Last = last, Well = hears };
         var watch = new ViewWatch(0, 100);
-        watch.Hear(900, Report(2, 10, hears: true));
-        watch.Hear(910, Report(3, 12, hears: false));
+        watch.Receive(900, Report(2, 10, hears: true));
+        watch.Receive(910, Report(3, 12, hears: false));
         Assert.Null(watch.Next(920, row));
-        watch.Hear(930, Report(2, 14, hears: false));
+        watch.Receive(930, Report(2, 14, hears: false));
         Assert.Equal(seats[1], watch.Next(940, row)?.Of);
-        watch.Hear(950, Report(2, 10, hears: true)); // who goes on to hear 1 is not waited for for ever
+        watch.Receive(950, Report(2, 10, hears: true)); // who goes on to hear 1 is not waited for for ever
         Assert.Null(watch.Next(960, row));
-        watch.Hear(1_010, Report(2, 10, hears: true));
-        watch.Hear(1_010, Report(3, 12, hears: false));
+        watch.Receive(1_010, Report(2, 10, hears: true));
+        watch.Receive(1_010, Report(3, 12, hears: false));
         Assert.Equal(seats[2], watch.Next(1_030, row)?.Of);
     }
 

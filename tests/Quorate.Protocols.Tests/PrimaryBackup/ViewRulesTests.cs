@@ -28,7 +28,7 @@ public class ViewRulesTests
         var (one, two) = (new ReplicaIncarnation(new ReplicaId(1), 1, 1), new ReplicaIncarnation(new ReplicaId(2), 2, 1));
         var row = new View { Term = 3, Version = 9, Primary = one, InSync = [one], Learners = [two] };
         var watch = new ViewWatch(0, 100);
-        watch.Hear(1_000, new ViewRequest(ViewRequestKind.Report, two) { LastTerm = 2, Last = 7 });
+        watch.Receive(1_000, new ViewRequest(ViewRequestKind.Report, two) { LastTerm = 2, Last = 7 });
         Assert.Null(watch.Next(790, row));
         var vacant = ViewRules.Decide(row, watch.Next(1_010, row)!).View; // 1 was silent for long, and nobody hears it
         Assert.Equal("term 3 version 10: nobody, in sync n1@1, learners n2@1", vacant.ToString());

@@ -110,7 +110,7 @@ internal sealed class KeyedMember : IResident, IEventLog, IFrontendFactory, ISig
     public bool SignaturesWait { get; set; }
 
     /// <summary>What other members said, and is not verified yet.</summary>
-    internal IEnumerable<ProtocolMessage> Unverified => _works.OfType<HeardWork>().Select(static work => work.Message);
+    internal IEnumerable<ProtocolMessage> Unverified => _works.OfType<VerifyMessageWork>().Select(static work => work.Message);
 
     public bool TryComplete(out SignatureWork work)
     {

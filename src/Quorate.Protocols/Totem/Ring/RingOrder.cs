@@ -5,7 +5,7 @@ namespace Quorate.Protocols.Totem;
 /// </summary>
 internal sealed class RingOrder
 {
-    private List<Regular?> _came = []; // from Discarded + 1 on
+    private List<Regular?> _received = []; // from Discarded + 1 on
 
     public RingOrder(RingId id, Seat[] assignments)
     {
@@ -82,7 +82,7 @@ internal sealed class RingOrder
     public bool Alone => Seats.Length == 1;
 
     /// <summary>The message with this place, if it is kept here.</summary>
-    public Regular? this[long seq] => seq > Discarded && seq - Discarded <= _came.Count ? _came[(int)(seq - Discarded) - 1] : null;
+    public Regular? this[long seq] => seq > Discarded && seq - Discarded <= _received.Count ? _received[(int)(seq - Discarded) - 1] : null;
 
     public int SeatOf(ReplicaId id)
     {
@@ -98,12 +98,12 @@ internal sealed class RingOrder
     public bool Store(Regular message, int max)
     {
         long at = message.Seq - Discarded - 1;
-        if (at < 0 || at >= max || (at < _came.Count && _came[(int)at] is not null)) return false;
-        while (_came.Count <= at) _came.Add(null);
-        _came[(int)at] = message;
+        if (at < 0 || at >= max || (at < _received.Count && _received[(int)at] is not null)) return false;
+        while (_received.Count <= at) _received.Add(null);
+        _received[(int)at] = message;
         High = Math.Max(High, message.Seq);
         if (message.Safe) HighSafe = Math.Max(HighSafe, message.Seq);
-        while (Aru - Discarded < _came.Count && _came[(int)(Aru - Discarded)] is not null) Aru++;
+        while (Aru - Discarded < _received.Count && _received[(int)(Aru - Discarded)] is not null) Aru++;
         return true;
     }
 
@@ -113,14 +113,14 @@ internal sealed class RingOrder
         long upTo = Math.Min(Stable, Delivered);
         Mutants.Swap(Mutant.DiscardOnOneVisit, ref upTo, Math.Min(Token.Aru, Delivered));
         if (upTo <= Discarded) return;
-        _came.RemoveRange(0, (int)Math.Min(upTo - Discarded, _came.Count));
+        _received.RemoveRange(0, (int)Math.Min(upTo - Discarded, _received.Count));
         Discarded = upTo;
     }
 
     public RingOrder Copy()
     {
         var copy = (RingOrder)MemberwiseClone();
-        copy._came = [.. _came];
+        copy._received = [.. _received];
         copy.Requests = [.. Requests];
         copy.Marks = [.. Marks];
         copy.Exchange = [.. Exchange];

@@ -27,7 +27,7 @@ internal sealed class RingPeer(ReplicaId id)
     public ulong Run;
 
     /// <summary>Judged time of its last word; a word handed over as old does not count.</summary>
-    public long HeardAt = -1_000_000_000;
+    public long LastContact = -1_000_000_000;
 
     /// <summary>The link was reset and does not stand again yet; and when.</summary>
     public bool Down;

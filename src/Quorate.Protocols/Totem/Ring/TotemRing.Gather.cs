@@ -130,7 +130,7 @@ internal sealed partial class TotemRing
 
     private void OnJoin(Sender from, Join join)
     {
-        if (from.Old || Hear(from, join.Run) is not { } peer || join.Number <= peer.GreetingNumber) return; // totem.md §17 H7, race 15
+        if (from.Old || RecordContact(from, join.Run) is not { } peer || join.Number <= peer.GreetingNumber) return; // totem.md §17 H7, race 15
         peer.GreetingNumber = join.Number;
         peer.Greeting = join;
         S.HighestNumber = Math.Max(S.HighestNumber, join.RingNumber);
@@ -179,7 +179,7 @@ internal sealed partial class TotemRing
 
     private void OnProbe(Sender from, Probe probe)
     {
-        if (from.Old || Hear(from, probe.Run) is not { } peer || probe.Number <= peer.GreetingNumber) return;
+        if (from.Old || RecordContact(from, probe.Run) is not { } peer || probe.Number <= peer.GreetingNumber) return;
         peer.GreetingNumber = probe.Number;
         bool known = Mutual().Has(peer.Id) && S.HeardSent.Has(peer.Id);
         peer.Greeting = probe;

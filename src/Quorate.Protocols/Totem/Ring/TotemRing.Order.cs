@@ -10,7 +10,7 @@ internal sealed partial class TotemRing
 
     private void OnToken(Sender from, Token token)
     {
-        Hear(from);
+        RecordContact(from);
         if (S.Turning is not { } ring || token.Ring != ring.Id || from.Old) return; // of a ring that is left, or from before a pause (totem.md §17 H7)
         bool copy = token.Number <= ring.TokenNumber;
         Rules.Reached(Rule.TokenCopyDropped, copy);
@@ -244,7 +244,7 @@ internal sealed partial class TotemRing
 
     private void OnRegular(Sender from, Regular message)
     {
-        Hear(from);
+        RecordContact(from);
         if (message.Ring == S.Settled.Id && S.Phase is RingPhase.Operational or RingPhase.Gather)
         {
             // Old messages are dropped in Commit and Recovery: this member did not report them in the commit token, so the others
@@ -270,7 +270,7 @@ internal sealed partial class TotemRing
 
     private void OnWanted(Sender from, Wanted m)
     {
-        Hear(from);
+        RecordContact(from);
         if (S.Phase != RingPhase.Operational || m.Ring != S.Settled.Id) return;
         Rules.Reached(Rule.RestCancelled, S.Settled.Holding);
         if (S.Settled.Holding) Pass(S.Settled);
@@ -279,7 +279,7 @@ internal sealed partial class TotemRing
 
     private void OnHeld(Sender from, Held m)
     {
-        Hear(from);
+        RecordContact(from);
         if (m.Ring != S.Settled.Id || S.Phase != RingPhase.Operational) return;
         int assignment = S.Settled.SeatOf(from.Id);
         if (assignment >= 0) S.Settled.Marks[assignment] = Math.Max(S.Settled.Marks[assignment], m.Mark);

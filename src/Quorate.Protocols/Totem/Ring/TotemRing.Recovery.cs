@@ -17,7 +17,7 @@ internal sealed partial class TotemRing
 
     private void OnCommitToken(Sender from, CommitToken token)
     {
-        Hear(from);
+        RecordContact(from);
         if (from.Old) return;
         if (S.Phase == RingPhase.Gather)
         {

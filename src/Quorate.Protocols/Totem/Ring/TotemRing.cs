@@ -167,21 +167,21 @@ internal sealed partial class TotemRing
     }
 
     /// <summary>A word of a peer that does not name its run.</summary>
-    private void Hear(Sender from)
+    private void RecordContact(Sender from)
     {
         var peer = Know(from.Id);
-        if (!from.Old && peer.Directory == from.Directory) peer.HeardAt = S.CountedNow;
+        if (!from.Old && peer.Directory == from.Directory) peer.LastContact = S.CountedNow;
     }
 
     /// <summary>A word of this very run of a peer; null when it is of an older one. Runs of one directory count up; another directory is believed when the link says so, or when the one before is silent.</summary>
-    private RingPeer? Hear(Sender from, ulong run, bool linked = false)
+    private RingPeer? RecordContact(Sender from, ulong run, bool linked = false)
     {
         var peer = Know(from.Id);
         bool same = peer.Directory == from.Directory;
-        if (same ? run < peer.Run : !linked && peer.Run != 0 && S.CountedNow - peer.HeardAt <= Acquaintance) return null;
+        if (same ? run < peer.Run : !linked && peer.Run != 0 && S.CountedNow - peer.LastContact <= Acquaintance) return null;
         if (peer.Run != run || !same) BeginAnew(peer, from.Directory, run);
         if (from.Old) return peer;
-        peer.HeardAt = S.CountedNow;
+        peer.LastContact = S.CountedNow;
         if (S.CountedNow - peer.DownAt > _options.HintMicros) peer.Down = false; // what the reset link had still brought proves nothing
         return peer;
     }
@@ -202,7 +202,7 @@ internal sealed partial class TotemRing
 
     public void OnLinkUp(LinkUp m)
     {
-        if (Hear(new Sender(m.Peer, m.Directory), m.Run, linked: true) is not { } peer) return;
+        if (RecordContact(new Sender(m.Peer, m.Directory), m.Run, linked: true) is not { } peer) return;
         peer.Down = false;
         if (S.Phase == RingPhase.Gather) SendJoin();
         else if (S.Phase == RingPhase.Operational && !S.Settled.Members.Has(m.Peer)) Answer(m.Peer, feeds: false);
@@ -243,7 +243,7 @@ internal sealed partial class TotemRing
     {
         var heard = MemberSet.Of(S.Self);
         foreach (var p in S.Peers)
-            if (S.CountedNow - p.HeardAt <= within) heard |= p.Id;
+            if (S.CountedNow - p.LastContact <= within) heard |= p.Id;
         return heard;
     }
 
@@ -251,11 +251,11 @@ internal sealed partial class TotemRing
     {
         var mutual = MemberSet.Of(S.Self);
         foreach (var p in S.Peers)
-            if (S.CountedNow - p.HeardAt <= Acquaintance && p.Greeting is { } g && g.Heard.Has(S.Self)) mutual |= p.Id;
+            if (S.CountedNow - p.LastContact <= Acquaintance && p.Greeting is { } g && g.Heard.Has(S.Self)) mutual |= p.Id;
         return mutual;
     }
 
-    private bool Hears(RingPeer peer) => S.CountedNow - peer.HeardAt <= _options.HeardMicros;
+    private bool Hears(RingPeer peer) => S.CountedNow - peer.LastContact <= _options.HeardMicros;
 
     private void Multicast(RingOrder ring, TotemMessage message)
     {

@@ -173,7 +173,7 @@ internal sealed class AuthFastLeaderElection : IElection
         {
             print.Add((ulong)letter.To.Value);
             print.Add(letter.Challenge != 0);
-            WordsHeard.Add(ref print, letter.Word.Vote);
+            ReceivedVotes.Add(ref print, letter.Word.Vote);
         }
     }
 }

@@ -8,8 +8,8 @@ namespace Quorate.Protocols.Zab;
 internal sealed class FastLeaderElection : IElection
 {
     private readonly ElectionOptions _options;
-    private WordsHeard _proposed = new(); // lookers' votes of this round, the own included, and what followers of it say
-    private WordsHeard _found = new();    // what members that are not looking say, of whatever round
+    private ReceivedVotes _proposed = new(); // lookers' votes of this round, the own included, and what followers of it say
+    private ReceivedVotes _found = new();    // what members that are not looking say, of whatever round
     private Electorate? _electorate;
     private bool _looking;
     private long _round;
@@ -78,10 +78,10 @@ internal sealed class FastLeaderElection : IElection
             if (voterState.State == ElectionState.Looking && voterState.Round < _round) outbox.Send(from.Id, new Notification(Own));
             return Vote.None;
         }
-        return voterState.State == ElectionState.Looking ? HearLooker(now, from, voterState, outbox) : HearMember(from, voterState);
+        return voterState.State == ElectionState.Looking ? ReceiveFromLooking(now, from, voterState, outbox) : ReceiveFromSettled(from, voterState);
     }
 
-    private Vote HearLooker(long now, in Sender from, in VoterState voterState, Outbox outbox)
+    private Vote ReceiveFromLooking(long now, in Sender from, in VoterState voterState, Outbox outbox)
     {
         if (voterState.Round < _round)
         {
@@ -114,7 +114,7 @@ internal sealed class FastLeaderElection : IElection
     }
 
     /// <summary>Rule J: an ensemble stands. First among the votes of this round, then of any; and only when the leader itself says that it leads, or two lookers persuade each other that a dead one does (ZOOKEEPER-975).</summary>
-    private Vote HearMember(in Sender from, in VoterState voterState)
+    private Vote ReceiveFromSettled(in Sender from, in VoterState voterState)
     {
         if (voterState.Round == _round)
         {
@@ -127,7 +127,7 @@ internal sealed class FastLeaderElection : IElection
         return Decide(voterState.Vote);
     }
 
-    private bool Leads(WordsHeard heard, in VoterState voterState, bool anyEpoch)
+    private bool Leads(ReceivedVotes heard, in VoterState voterState, bool anyEpoch)
     {
         bool says = voterState.Vote.Leader == _electorate!.Self ? voterState.Round == _round : heard.Of(voterState.Vote.Leader) is { State: ElectionState.Leading };
         Mutants.Swap(Mutant.ElectionLeaderUnasked, ref says, true);
@@ -173,8 +173,8 @@ internal sealed class FastLeaderElection : IElection
     {
         print.Add(_looking);
         print.Add(_round);
-        WordsHeard.Add(ref print, _proposal);
-        WordsHeard.Add(ref print, _leader.Vote);
+        ReceivedVotes.Add(ref print, _proposal);
+        ReceivedVotes.Add(ref print, _leader.Vote);
         _proposed.AddTo(ref print);
         _found.AddTo(ref print);
         print.Add(_decideAt != Instant.Never);

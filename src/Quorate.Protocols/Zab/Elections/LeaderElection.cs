@@ -9,7 +9,7 @@ namespace Quorate.Protocols.Zab;
 internal sealed class LeaderElection : IElection
 {
     private readonly ElectionOptions _options;
-    private WordsHeard _heard = new();
+    private ReceivedVotes _heard = new();
     private Electorate? _electorate;
     private bool _looking;
     private Vote _own, _vote;
@@ -130,14 +130,14 @@ internal sealed class LeaderElection : IElection
     {
         print.Add(_looking);
         print.Add(_asked);
-        WordsHeard.Add(ref print, _vote);
-        WordsHeard.Add(ref print, _leader.Vote);
+        ReceivedVotes.Add(ref print, _vote);
+        ReceivedVotes.Add(ref print, _leader.Vote);
         _heard.AddTo(ref print);
         print.Add(_deadline != Instant.Never);
     }
 
     /// <summary>Supplies 1 for each voter that names this candidate, ignoring the log end, which varies over time (zab.md §3.3).</summary>
-    private readonly struct Namers(WordsHeard heard, ReplicaId leader) : Quorums.IVoterValues
+    private readonly struct Namers(ReceivedVotes heard, ReplicaId leader) : Quorums.IVoterValues
     {
         public long ValueOf(ConfiguredMember voter) => heard.Of(voter.Id, voter.Directory) is { } w && w.Vote.Leader == leader ? 1 : 0;
     }

@@ -44,7 +44,7 @@ internal sealed class Recording : NetworkTap, IDisposable
     private readonly List<Func<Connection, IConnectionOwner?>> _listeners = [];
     private readonly Dictionary<Connection, MaskedClient> _connections = new(ReferenceEqualityComparer.Instance);
     private readonly List<(long Number, Connection Connection)> _open = [];
-    private readonly ByteWriter _unheard = new();
+    private readonly ByteWriter _discarded = new();
     private readonly ImageExternals _externals;
     private readonly ImageWriter _image;
     private RecordingDisk? _disk;
@@ -195,7 +195,7 @@ internal sealed class Recording : NetworkTap, IDisposable
     {
         if (!_on)
         {
-            Follow(connection, fresh, _unheard);
+            Follow(connection, fresh, _discarded);
             return;
         }
         var e = Begin(RecordEvent.Read)!;
@@ -293,9 +293,9 @@ internal sealed class Recording : NetworkTap, IDisposable
     /// <summary>Copies what a connection was sent. A client's goes through its mask first, which follows the frames from the first byte on.</summary>
     private void Follow(Connection connection, ReadOnlySpan<byte> fresh, ByteWriter into)
     {
-        if (into == _unheard) into.Clear();
+        if (into == _discarded) into.Clear();
         bool client = connection.Owner is { } owner && _isClient(owner);
-        if (!client && into == _unheard) return;
+        if (!client && into == _discarded) return;
         var copy = into.Take(fresh.Length);
         fresh.CopyTo(copy);
         if (!client) return;

@@ -273,7 +273,7 @@ internal sealed class Replay
         int length = (int)_record.Var(), unsent = (int)_record.Var();
         Trace($"sent c{number}: {unsent} bytes are left");
         var connection = _network[number];
-        _network.Hear(connection);
+        _network.HashOutput(connection);
         connection.Left(length, unsent);
     }
 

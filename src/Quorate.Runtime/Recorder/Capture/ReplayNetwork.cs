@@ -64,7 +64,7 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : I
 
     public void MarkDirty(ReplayConnection connection) => (connection.Urgent ? _urgent : _dirty).Add(connection);
 
-    public void Hear(ReplayConnection connection)
+    public void HashOutput(ReplayConnection connection)
     {
         var fresh = connection.Fresh;
         Sends++;
@@ -77,7 +77,7 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : I
         for (int i = 0; i < marked.Count; i++)
         {
             var connection = marked[i];
-            if (!connection.Closed) Hear(connection);
+            if (!connection.Closed) HashOutput(connection);
             connection.Dirty = false;
             if (record.Peek() == RecordEvent.Left && record.PeekVar() == Sends)
             {
@@ -96,7 +96,7 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : I
 internal sealed class ReplayConnection(ReplayNetwork network) : Connection
 {
     private byte[] _held = [];
-    private int _sent, _heard;
+    private int _sent, _hashed;
 
     public bool Connecting, Closing, Closed, Dirty;
 
@@ -105,13 +105,13 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
     public override bool Reading { get; set; } = true;
 
     /// <summary>Output that the print has not seen.</summary>
-    public ReadOnlySpan<byte> Fresh => Output.Written[_heard..];
+    public ReadOnlySpan<byte> Fresh => Output.Written[_hashed..];
 
     /// <summary>Restores the connection's buffers from a state image.</summary>
     public void Resume(byte[] output, int sent, int heard, byte[] held)
     {
         Output.Bytes(output);
-        (_sent, _heard, _held) = (sent, heard, held);
+        (_sent, _hashed, _held) = (sent, heard, held);
     }
 
     public override void Flush()
@@ -174,7 +174,7 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
         if (length > Output.Length) throw new ReplayDifference($"connection {Number} holds {Output.Length} bytes of output; it held {length}");
         Output.Consume(Output.Length - length);
         _sent = length - unsent;
-        _heard = length;
+        _hashed = length;
         if (unsent == 0 && Closing) Shut();
     }
 
@@ -189,7 +189,7 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
         Closed = true;
         _held = [];
         Output.Release();
-        _sent = _heard = 0;
+        _sent = _hashed = 0;
         network.Forget(this);
     }
 }

@@ -55,15 +55,15 @@ internal sealed class SimCatalogue
             _world.Schedule.After(Delay(), () =>
             {
                 if (request.Kind != ViewRequestKind.Report) _onTheWay--;
-                Hear(node, request);
+                Receive(node, request);
             });
         }
     }
 
-    private void Hear(CoreNode node, ViewRequest request)
+    private void Receive(CoreNode node, ViewRequest request)
     {
         if (IsAway(node.Number)) return;
-        if (request.Kind == ViewRequestKind.Report) _watch.Hear(_world.Schedule.NowMicros, request);
+        if (request.Kind == ViewRequestKind.Report) _watch.Receive(_world.Schedule.NowMicros, request);
         Decide(request);
         if (request.Kind != ViewRequestKind.Report || request.Version < Row.Version) Notify(node);
     }

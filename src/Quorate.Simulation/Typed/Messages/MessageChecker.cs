@@ -21,7 +21,7 @@ internal sealed class MessageChecker
     /// <param name="listener">Who, and on which of his connections.</param>
     /// <param name="publisher">Of whom, and on which of his.</param>
     /// <param name="number">Which one.</param>
-    public void Hear((int Client, long Connection) listener, (int Client, long Connection) publisher, long number)
+    public void Receive((int Client, long Connection) listener, (int Client, long Connection) publisher, long number)
     {
         if (!_heard.Add((listener.Client, publisher.Client, number)))
             throw new BreachException("MessagesOnce", $"client {listener.Client} hears {number} of client {publisher.Client} again");

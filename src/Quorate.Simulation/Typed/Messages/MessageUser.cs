@@ -12,7 +12,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
 {
     private const int MaxOpen = 4;
     private static readonly byte[] s_topic = "news"u8.ToArray();
-    private readonly HeardMessages _heard = new();
+    private readonly MessageDeduplicator _heard = new();
     private readonly List<Take> _later = [];
     private Prng _prng = new(seed);
     private bool _listens, _answers, _finishing, _hearsItself, _isAnswered;
@@ -57,7 +57,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         // Whoever was done heard itself.
     }
 
-    private void Hear(ref ByteReader r)
+    private void Receive(ref ByteReader r)
     {
         r.Int64(); // missed: it was slow, or others were
         r.Int64();
@@ -74,7 +74,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         var publisher = ((int)value.Int64(), value.Int64());
         long number = value.Int64();
         if (!isNew) return;
-        world.Messages.Hear((client.Number, client.Connections), publisher, number);
+        world.Messages.Receive((client.Number, client.Connections), publisher, number);
         _hearsItself |= publisher.Item1 == client.Number && number > _since;
     }
 
@@ -169,7 +169,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
         {
             Check(code, ref rest);
-            for (int left = rest.Int32(); left > 0; left--) User.Hear(ref rest);
+            for (int left = rest.Int32(); left > 0; left--) User.Receive(ref rest);
             if (!rest.Ok || !rest.AtEnd) throw new BreachException("AnswersFit", $"client {User.Number} cannot read its messages");
             User.GoOn(new Take(User, role, number));
         }

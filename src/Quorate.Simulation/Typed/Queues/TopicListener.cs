@@ -55,7 +55,7 @@ internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong
         if (!Done) throw new BreachException("SeesEnough", $"client {client.Number} {this} at the end");
     }
 
-    private void Hear(long position, long value)
+    private void Receive(long position, long value)
     {
         world.Work.Topic.Seen(position, value);
         world.Work.Sights.Messages++;
@@ -68,7 +68,7 @@ internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong
     private sealed class Listening(TopicListener user) : Follow(PrimitiveKind.Topic, RecordUser.Name, [], [])
     {
         protected internal override void OnChange(ReadOnlySpan<byte> key, long version, bool isThere, ReadOnlySpan<byte> value) =>
-            user.Hear(DataRows.Number(value), DataRows.Number(value[(2 * sizeof(long))..]));
+            user.Receive(DataRows.Number(value), DataRows.Number(value[(2 * sizeof(long))..]));
 
         protected internal override void OnWhole(long version)
         {

@@ -3,7 +3,7 @@ using Quorate.Protocols.Quorums;
 namespace Quorate.Protocols.Zab;
 
 /// <summary>The latest state received from each voter, so that voters are counted instead of messages.</summary>
-internal sealed class WordsHeard
+internal sealed class ReceivedVotes
 {
     public readonly record struct Heard(ReplicaId Id, ulong Directory, VoterState Word);
 
@@ -37,9 +37,9 @@ internal sealed class WordsHeard
 
     public IReadOnlyList<Heard> All => _heard;
 
-    public WordsHeard Copy()
+    public ReceivedVotes Copy()
     {
-        var copy = new WordsHeard();
+        var copy = new ReceivedVotes();
         copy._heard.AddRange(_heard);
         return copy;
     }
@@ -64,7 +64,7 @@ internal sealed class WordsHeard
 }
 
 /// <summary>Supplies 1 for each voter that proposes exactly this vote.</summary>
-internal readonly struct ProposersOf(WordsHeard heard, Vote vote) : IVoterValues
+internal readonly struct ProposersOf(ReceivedVotes heard, Vote vote) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter) => heard.Of(voter.Id, voter.Directory) is { } w && w.Vote == vote ? 1 : 0;
 }
@@ -73,7 +73,7 @@ internal readonly struct ProposersOf(WordsHeard heard, Vote vote) : IVoterValues
 /// Supplies 1 for each voter that names this leader in this epoch. <paramref name="anyEpoch"/> also includes looking voters that propose
 /// it. Other fields of a vote are ignored, because each member rewrites them when it joins (ZOOKEEPER-1732, 1805).
 /// </summary>
-internal readonly struct FollowersOf(WordsHeard heard, VoterState voterState, bool anyEpoch) : IVoterValues
+internal readonly struct FollowersOf(ReceivedVotes heard, VoterState voterState, bool anyEpoch) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
     {

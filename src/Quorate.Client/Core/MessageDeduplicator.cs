@@ -3,7 +3,7 @@ using Quorate.Wire;
 namespace Quorate.Client.Core;
 
 /// <summary>Filters out the messages that a subscription has already received, possibly from another member.</summary>
-internal sealed class HeardMessages
+internal sealed class MessageDeduplicator
 {
     /// <summary>The maximum number of member incarnations, one per start, that are tracked. The oldest is evicted.</summary>
     private const int MostLives = 1024;
