@@ -23,7 +23,7 @@ internal static class Telemetry
         "quorate.client.grants.lost", "{grant}", "Locks that were lost before they were released.");
 
     /// <summary>Gets whether there is a listener. Frequent calls need not prepare their names otherwise.</summary>
-    public static bool IsHeard => s_duration.Enabled || s_source.HasListeners();
+    public static bool HasListeners => s_duration.Enabled || s_source.HasListeners();
 
     /// <summary>Counts held grants. It is called on the client's thread, so the listeners are called later.</summary>
     public static void Held(int change)
@@ -37,7 +37,7 @@ internal static class Telemetry
     }
 
     /// <summary>Begins an operation. The span is named after the operation alone, because the names of primitives are often ids.</summary>
-    public static Telling Begin(string operation, string name, PartitionClient client)
+    public static Measurement Begin(string operation, string name, PartitionClient client)
     {
         Activity? activity = null;
         try
@@ -48,11 +48,11 @@ internal static class Telemetry
         {
             s_listeners.Report(listener);
         }
-        return new Telling(operation, client, activity, Stopwatch.GetTimestamp());
+        return new Measurement(operation, client, activity, Stopwatch.GetTimestamp());
     }
 
     /// <summary>Measures one operation, and records its span and duration when it is disposed.</summary>
-    internal sealed class Telling(string operation, PartitionClient client, Activity? activity, long began) : IDisposable
+    internal sealed class Measurement(string operation, PartitionClient client, Activity? activity, long began) : IDisposable
     {
         private string? _error;
 

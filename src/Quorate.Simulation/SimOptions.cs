@@ -100,13 +100,13 @@ internal sealed record SimOptions
 internal sealed record SimOutcome(ulong Seed, ulong Hash, string? Broken, string Detail, long SimulatedMicros, long Steps, long Operations, int Undecided, long Faults, FaultTally FaultsByKind)
 {
     /// <summary>Lock statistics, or null if the run had no typed clients.</summary>
-    public Typed.LockSights? Locks { get; init; }
+    public Typed.LockStats? Locks { get; init; }
 
     /// <summary>Map and counter statistics, or null if the run had no such clients.</summary>
-    public Typed.DataSights? Data { get; init; }
+    public Typed.DataStats? Data { get; init; }
 
     /// <summary>Statistics on queues and related primitives, or null if the run had no such clients.</summary>
-    public Typed.Queues.WorkSights? Work { get; init; }
+    public Typed.Queues.WorkStats? Work { get; init; }
 
     /// <summary>Gets the drawn limits that were reached.</summary>
     public SmallLimits.LimitKinds Reached { get; init; }

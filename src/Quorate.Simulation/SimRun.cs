@@ -100,12 +100,12 @@ internal static class SimRun
         var world = new ServedWorld(seed, options);
         var (broken, detail) = Watch(world.Run);
         if (broken is not null) options.Story?.Happens("faults", Picture.Moment.Breach, world.Schedule.NowMicros, detail);
-        return new SimOutcome(seed, world.Trace.Hash, broken, detail, world.Schedule.NowMicros, world.Schedule.Steps, world.Operations, world.Data.Sights.Undecided, world.Faults.Total, world.Faults)
+        return new SimOutcome(seed, world.Trace.Hash, broken, detail, world.Schedule.NowMicros, world.Schedule.Steps, world.Operations, world.Data.Stats.Undecided, world.Faults.Total, world.Faults)
         {
             Reached = world.Limits?.Reached ?? default,
-            Locks = world.IsTyped ? world.Sights : null,
-            Work = options.World == WorldKind.Queues ? world.Work.Sights : null,
-            Data = options.World is WorldKind.Typed or WorldKind.Groups or WorldKind.Rumours ? world.Data.Sights : null,
+            Locks = world.IsTyped ? world.Stats : null,
+            Work = options.World == WorldKind.Queues ? world.Work.Stats : null,
+            Data = options.World is WorldKind.Typed or WorldKind.Groups or WorldKind.Rumours ? world.Data.Stats : null,
         };
     }
 

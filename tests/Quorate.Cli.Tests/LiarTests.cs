@@ -88,7 +88,7 @@ public sealed class LiarTests : IDisposable
     /// <summary>One of them says in its status that member 1 was caught; that is made anew once a second.</summary>
     private static async Task CaughtAsync(QuorateMember[] honest)
     {
-        while (!honest.Any(m => m.Figures.ProtocolValues.Any(w => w.Name == "caught" && w.Text!.Contains("1 (", StringComparison.Ordinal)))) await Task.Delay(100);
+        while (!honest.Any(m => m.Metrics.ProtocolValues.Any(w => w.Name == "caught" && w.Text!.Contains("1 (", StringComparison.Ordinal)))) await Task.Delay(100);
     }
 
     /// <summary>It is hung up, and so costs its member one verification.</summary>

@@ -57,14 +57,14 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
 
     public async Task<IReadOnlyList<Holder>> GetHoldersAsync(CancellationToken cancellationToken)
     {
-        using var telling = Telemetry.Begin(_holders, name, client);
+        using var measurement = Telemetry.Begin(_holders, name, client);
         try
         {
             return await client.WithTimeoutAsync(Subject, QueryHoldersAsync, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failed)
         {
-            telling.Failed(failed);
+            measurement.Failed(failed);
             throw;
         }
     }

@@ -66,7 +66,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     public async Task<Grant?> EnterAsync(string operation, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        using var telling = Telemetry.Begin(operation, Text, client);
+        using var measurement = Telemetry.Begin(operation, Text, client);
         var granted = _granted!.Task; // read before posting, because the grant clears the field
         if (!client.TryPost(this, BeginAt)) _granted?.TrySetException(client.Closed());
         try
@@ -76,12 +76,12 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
             using var fenced = (View?.FenceEnded ?? default).UnsafeRegister(static entered => ((HeldPlace)entered!).OnFenceEnded(), this);
             Blocking.Wait(granted);
             var grant = await granted.ConfigureAwait(false);
-            if (grant is not null) telling.Granted(Token);
+            if (grant is not null) measurement.Granted(Token);
             return grant;
         }
         catch (Exception failed)
         {
-            telling.Failed(failed);
+            measurement.Failed(failed);
             throw;
         }
     }

@@ -29,7 +29,7 @@ internal sealed class ConnectedCountdown(PartitionClient client, DataRows rows, 
     public override async Task WaitAsync(CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        using var telling = Telemetry.Begin(rows.Told("wait"), Name, client);
+        using var measurement = Telemetry.Begin(rows.OperationName("wait"), Name, client);
         try
         {
             using var follow = await rows.InThisCluster().FollowAsync(KeyRange.All, cancellationToken).ConfigureAwait(false);
@@ -40,7 +40,7 @@ internal sealed class ConnectedCountdown(PartitionClient client, DataRows rows, 
         }
         catch (Exception failed)
         {
-            telling.Failed(failed);
+            measurement.Failed(failed);
             throw;
         }
     }

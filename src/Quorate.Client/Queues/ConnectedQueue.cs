@@ -42,7 +42,7 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
         {
             View = rows, Hand = static put => new SharedGrant(put), IsOnce = true, WaitsIndefinitely = cancellationToken.CanBeCanceled,
         };
-        var room = await place.EnterAsync(rows.Told("enqueue"), cancellationToken).ConfigureAwait(false);
+        var room = await place.EnterAsync(rows.OperationName("enqueue"), cancellationToken).ConfigureAwait(false);
         if (room is null) return; // the item was added just before its wait was ended
         if (!place.HasWaited) place.Drop();
         _ = room.DisposeAsync().AsTask(); // removes the waiter's row; this never throws, and the caller need not wait for it

@@ -77,7 +77,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
                 TakenAfter = _terms.LifeMillis * Instant.MicrosPerMilli,
                 View = rows, Hand = taken => new HeldItem<T>(this, (ItemPlace)taken), WaitsIndefinitely = cancellationToken.CanBeCanceled,
             };
-            var item = (HeldItem<T>)(await place.EnterAsync(rows.Told("take"), cancellationToken).ConfigureAwait(false))!;
+            var item = (HeldItem<T>)(await place.EnterAsync(rows.OperationName("take"), cancellationToken).ConfigureAwait(false))!;
             try
             {
                 if (await WithoutTimeout.PrepareAsync(place, cancellationToken).ConfigureAwait(false)) return item;

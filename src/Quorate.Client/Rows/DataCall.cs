@@ -20,7 +20,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     private bool _isDone;
     private CancellationTokenRegistration _cancelling, _fenceEnding, _expiring;
     private Deadline? _deadline;
-    private Telemetry.Telling? _telling;
+    private Telemetry.Measurement? _measurement;
     private DataRows _rows;
     private bool _isReading;
 
@@ -84,7 +84,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         cancellationToken.ThrowIfCancellationRequested();
         RequestSize.Check(Arguments.Length, _rows.Kind == PrimitiveKind.Transaction ? "The transaction has" : "The key and value have");
         if (_rows.FailsFast) _client.Guard.ThrowIfDown(_rows, Timeout!.Value);
-        _telling = Telemetry.IsHeard ? Telemetry.Begin(_rows.Told(told), _rows.Name, _client) : null;
+        _measurement = Telemetry.HasListeners ? Telemetry.Begin(_rows.OperationName(told), _rows.Name, _client) : null;
         bool isRead = _isReading = Reads(operation), isWaitedFor = _isWaitedFor = Blocking.IsOn;
         Call call = isRead ? _read.Aim(_rows, operation) : _write.Aim(_rows, operation);
         (call.WaitsIndefinitely, call.Generation) = (cancellationToken.CanBeCanceled || Timeout is not null, Generation);
@@ -116,8 +116,8 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         _expiring.Dispose();
         _deadline?.Dispose();
         _deadline = null;
-        if (_telling is not { } telling) return _answer.GetResult(token);
-        using (telling)
+        if (_measurement is not { } measurement) return _answer.GetResult(token);
+        using (measurement)
         {
             try
             {
@@ -125,7 +125,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
             }
             catch (Exception failed)
             {
-                telling.Failed(failed);
+                measurement.Failed(failed);
                 throw;
             }
         }

@@ -28,7 +28,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     public override string ToString() => $"the {kind} \"{name}\"";
 
     /// <summary>Gets an operation's name in traces and metrics.</summary>
-    public string Told(string operation) => $"{kind switch
+    public string OperationName(string operation) => $"{kind switch
     {
         PrimitiveKind.Map => "map",
         PrimitiveKind.Variable => "variable",

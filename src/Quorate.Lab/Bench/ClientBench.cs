@@ -17,10 +17,10 @@ internal sealed class ClientBench(
 
     public async Task<List<ClientFigure>> RunAsync(bool writesOnly, CancellationToken cancelled)
     {
-        var figures = new List<ClientFigure>();
+        var metrics = new List<ClientFigure>();
         void Add(string what, double value, string unit)
         {
-            figures.Add(new ClientFigure(what, value, unit));
+            metrics.Add(new ClientFigure(what, value, unit));
             say(what);
         }
 
@@ -31,7 +31,7 @@ internal sealed class ClientBench(
             var maps = all.Select((client, i) => MapOf(client, i)).ToList();
             Add("map set, 100 bytes", await ManyAsync(maps, (map, key) => map.SetAsync(key, _value, cancelled), cancelled)
                 .ConfigureAwait(false), "/s");
-            if (writesOnly) return figures;
+            if (writesOnly) return metrics;
             Add("map get, linearizable", await ManyAsync(maps, (map, key) => map.GetAsync(key, cancelled), cancelled)
                 .ConfigureAwait(false), "/s");
             maps = [.. maps.Select(map => map.WithReads(ReadConsistency.Session))];
@@ -52,7 +52,7 @@ internal sealed class ClientBench(
         {
             foreach (var client in all) await client.DisposeAsync().ConfigureAwait(false);
         }
-        return figures;
+        return metrics;
     }
 
     /// <summary>Changes of maps alone.</summary>

@@ -49,11 +49,11 @@ internal static class ClientCommand
                 bool asJson = parsed.GetValue(json);
                 Action<string> say = asJson ? _ => { } : what => Console.Error.WriteLine("measured: " + what);
                 var bench = new ClientBench(at, parsed.GetValue(group)!, count, each, length, say);
-                var figures = await bench.RunAsync(parsed.GetValue(writesOnly), cancelled).ConfigureAwait(false);
-                if (asJson) Console.WriteLine(JsonSerializer.Serialize(figures.ToDictionary(f => f.What, f => Math.Round(f.Value, 1))));
+                var metrics = await bench.RunAsync(parsed.GetValue(writesOnly), cancelled).ConfigureAwait(false);
+                if (asJson) Console.WriteLine(JsonSerializer.Serialize(metrics.ToDictionary(f => f.What, f => Math.Round(f.Value, 1))));
                 else
                 {
-                    foreach (var f in figures)
+                    foreach (var f in metrics)
                         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{f.What,-50} {f.Value,12:#,0.#} {f.Unit}"));
                 }
                 return 0;

@@ -22,16 +22,16 @@ internal sealed class SimHunt(ulong from, ulong to, SimWorlds worlds, SimOptions
     /// <summary>Runs one world; tests put others in its place.</summary>
     internal Func<ulong, SimOptions, SimOutcome> RunOne { get; init; } = SimRun.Run;
 
-    public readonly record struct Figures(ulong Worlds, ulong Wanted, ulong Broken, long Operations, long Faults, long Undecided, long Micros, ulong Hash, double Seconds, string Doing, IReadOnlyList<(string Kind, long Count)> FaultsByKind);
+    public readonly record struct Metrics(ulong Worlds, ulong Wanted, ulong Broken, long Operations, long Faults, long Undecided, long Micros, ulong Hash, double Seconds, string Doing, IReadOnlyList<(string Kind, long Count)> FaultsByKind);
 
     public bool Cancelled => cancelled.IsCancellationRequested;
 
-    public Figures Now
+    public Metrics Now
     {
         get
         {
             lock (_lock)
-                return new Figures(_worlds, _wanted, _broken, _operations, _faults, _undecided, _micros, _hash, Stopwatch.GetElapsedTime(_start).TotalSeconds, _doing,
+                return new Metrics(_worlds, _wanted, _broken, _operations, _faults, _undecided, _micros, _hash, Stopwatch.GetElapsedTime(_start).TotalSeconds, _doing,
                     [.. FaultTally.Kinds.Where(k => _faultsByKind[k] > 0).OrderByDescending(k => _faultsByKind[k]).ThenBy(k => k).Select(k => (FaultTally.NameOf(k), _faultsByKind[k]))]);
         }
     }

@@ -1,22 +1,22 @@
 namespace Quorate.Protocols.MultiPaxos;
 
 /// <summary>Reports the metrics of Multi-Paxos.</summary>
-internal sealed partial class MultiPaxosCore : ITellingCore
+internal sealed partial class MultiPaxosCore : ICoreMetricsSource
 {
-    public void Tell(CoreWords words)
+    public void CollectMetrics(CoreMetrics words)
     {
-        words.Says("promised", "the promised ballot, as round and owner", S.Promised.ToString());
-        words.Is("chosen", "the slot up to which all values are known to be chosen", S.Chosen);
-        words.Is("accepted", "the slot up to which all values are chosen or accepted in the promised ballot", S.AcceptedUpTo);
-        words.Is("configuration", "the slot of the active configuration, or 0 for the initial one", S.Ruling);
-        words.Is("log.begin", "the slot just before the first log entry", S.Log.BeginIndex);
-        words.Is("log.last", "the last slot of the log", S.Log.Last);
-        words.Is("log.durable", "the last slot that is durable on this member", S.DurableIndex);
+        words.Info("promised", "the promised ballot, as round and owner", S.Promised.ToString());
+        words.Gauge("chosen", "the slot up to which all values are known to be chosen", S.Chosen);
+        words.Gauge("accepted", "the slot up to which all values are chosen or accepted in the promised ballot", S.AcceptedUpTo);
+        words.Gauge("configuration", "the slot of the active configuration, or 0 for the initial one", S.Ruling);
+        words.Gauge("log.begin", "the slot just before the first log entry", S.Log.BeginIndex);
+        words.Gauge("log.last", "the last slot of the log", S.Log.Last);
+        words.Gauge("log.durable", "the last slot that is durable on this member", S.DurableIndex);
         if (S.Role != Role.Leader) return;
-        words.Is("proposed", "the last slot that was proposed", S.Tip);
-        words.Is("round", "the latest heartbeat round that the leader started", S.Round);
-        words.Is("round.confirmed", "the latest round that a quorum acknowledged", S.Reads.Confirmed);
+        words.Gauge("proposed", "the last slot that was proposed", S.Tip);
+        words.Gauge("round", "the latest heartbeat round that the leader started", S.Round);
+        words.Gauge("round.confirmed", "the latest round that a quorum acknowledged", S.Reads.Confirmed);
         foreach (var p in S.Peers)
-            words.Is($"accepted.{p.Id.Value}", "the slot up to which that member has durably accepted everything", p.Match);
+            words.Gauge($"accepted.{p.Id.Value}", "the slot up to which that member has durably accepted everything", p.Match);
     }
 }

@@ -3,7 +3,7 @@ using Quorate.Protocols.Leading;
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>Computes the fingerprint of the canonical state and reports metrics.</summary>
-internal sealed partial class PrimaryBackupCore : ITellingCore
+internal sealed partial class PrimaryBackupCore : ICoreMetricsSource
 {
     /// <summary>
     /// Adds the canonical state to a fingerprint (DESIGN §3). Deadlines count only by their order, tickets relative to the last durable
@@ -68,18 +68,18 @@ internal sealed partial class PrimaryBackupCore : ITellingCore
         }
     }
 
-    public void Tell(CoreWords words)
+    public void CollectMetrics(CoreMetrics words)
     {
-        words.Is("term", "the current term", (long)S.Term);
-        words.Is("version", "the version of the latest view that this member knows", S.View.Version);
-        words.Says("in.sync", "the replicas in the in-sync set", string.Join(' ', S.View.InSync));
-        words.Says("eligible", "out-of-sync replicas that still hold every committed entry", string.Join(' ', S.View.Eligible));
-        words.Is("log.begin", "the index just before the first log entry", S.Log.BeginIndex);
-        words.Is("log.last", "the last index of the log", S.Log.Last);
-        words.Is("log.durable", "the last index that is durable on this member", S.DurableIndex);
-        words.Counted("lost", "entries that this member delivered and the group then lost", S.Lost);
+        words.Gauge("term", "the current term", (long)S.Term);
+        words.Gauge("version", "the version of the latest view that this member knows", S.View.Version);
+        words.Info("in.sync", "the replicas in the in-sync set", string.Join(' ', S.View.InSync));
+        words.Info("eligible", "out-of-sync replicas that still hold every committed entry", string.Join(' ', S.View.Eligible));
+        words.Gauge("log.begin", "the index just before the first log entry", S.Log.BeginIndex);
+        words.Gauge("log.last", "the last index of the log", S.Log.Last);
+        words.Gauge("log.durable", "the last index that is durable on this member", S.DurableIndex);
+        words.Counter("lost", "entries that this member delivered and the group then lost", S.Lost);
         if (!S.Leads) return;
-        words.Is("lease", "1 if the primary holds a read lease, otherwise 0", HoldsLease ? 1 : 0);
-        foreach (var p in S.Peers) words.Is($"match.{p.Id.Value}", "the last index that this peer has acknowledged", p.Match);
+        words.Gauge("lease", "1 if the primary holds a read lease, otherwise 0", HoldsLease ? 1 : 0);
+        foreach (var p in S.Peers) words.Gauge($"match.{p.Id.Value}", "the last index that this peer has acknowledged", p.Match);
     }
 }

@@ -1,22 +1,22 @@
 namespace Quorate.Protocols.Zab;
 
 /// <summary>Reports ZAB's metrics.</summary>
-internal sealed partial class ZabCore : ITellingCore
+internal sealed partial class ZabCore : ICoreMetricsSource
 {
-    public void Tell(CoreWords words)
+    public void CollectMetrics(CoreMetrics words)
     {
-        words.Says("phase", "the protocol phase: looking, discovery, synchronisation or broadcast", PhaseText());
-        words.Says("election", "the leader election algorithm", _options.Election.ToString().ToLowerInvariant());
-        words.Is("accepted.epoch", "the lowest epoch whose leader this member may follow", (long)S.Accepted);
-        words.Is("current.epoch", "the epoch whose history this log holds", (long)S.Log.LastTerm);
-        words.Is("log.begin", "the index just before the first log entry", S.Log.BeginIndex);
-        words.Is("log.last", "the last index of the log", S.Log.Last);
-        words.Is("log.durable", "the last index that is durable on this member", S.DurableIndex);
-        words.Is("configuration", "the index of the active configuration, or 0 for the initial one", S.Latest.Index);
+        words.Info("phase", "the protocol phase: looking, discovery, synchronisation or broadcast", PhaseText());
+        words.Info("election", "the leader election algorithm", _options.Election.ToString().ToLowerInvariant());
+        words.Gauge("accepted.epoch", "the lowest epoch whose leader this member may follow", (long)S.Accepted);
+        words.Gauge("current.epoch", "the epoch whose history this log holds", (long)S.Log.LastTerm);
+        words.Gauge("log.begin", "the index just before the first log entry", S.Log.BeginIndex);
+        words.Gauge("log.last", "the last index of the log", S.Log.Last);
+        words.Gauge("log.durable", "the last index that is durable on this member", S.DurableIndex);
+        words.Gauge("configuration", "the index of the active configuration, or 0 for the initial one", S.Latest.Index);
         if (S.Role != Role.Leader) return;
-        words.Is("round", "the latest heartbeat round that the leader started", S.Round);
-        words.Is("round.confirmed", "the latest round that a quorum acknowledged", S.Reads.Confirmed);
-        foreach (var p in S.Learners) words.Is($"acknowledged.{p.Id.Value}", "the last index that this learner has acknowledged", p.Match);
+        words.Gauge("round", "the latest heartbeat round that the leader started", S.Round);
+        words.Gauge("round.confirmed", "the latest round that a quorum acknowledged", S.Reads.Confirmed);
+        foreach (var p in S.Learners) words.Gauge($"acknowledged.{p.Id.Value}", "the last index that this learner has acknowledged", p.Match);
     }
 
     private string PhaseText() => S.Phase switch

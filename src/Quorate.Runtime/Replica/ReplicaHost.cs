@@ -224,7 +224,7 @@ internal partial class ReplicaHost
     }
 
     /// <summary>Collects the protocol's own status details for operators.</summary>
-    public virtual void Notify(CoreWords words) => (_core as ITellingCore)?.Tell(words);
+    public virtual void Notify(CoreMetrics words) => (_core as ICoreMetricsSource)?.CollectMetrics(words);
 
     /// <summary>A turn begins, and nothing is read yet. True: something is to be sent at once.</summary>
     public virtual bool BeginTurn(Instant now) => false;

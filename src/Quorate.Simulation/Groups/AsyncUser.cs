@@ -7,7 +7,7 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Groups;
 
 /// <summary>Statistics on the responses that clients of an asynchronous partition received.</summary>
-internal sealed class AsyncSights
+internal sealed class AsyncStats
 {
     /// <summary>The highest version that anybody was answered with.</summary>
     public long Highest { get; set; }
@@ -26,11 +26,11 @@ internal sealed class AsyncUser : IEventLog
     private readonly ServedWorld _world;
     private readonly Turns _turns;
     private readonly ClientCore _core;
-    private readonly AsyncSights _sights;
+    private readonly AsyncStats _sights;
     private readonly string _name;
     private bool _isGone;
 
-    public AsyncUser(ServedWorld world, SimClock clock, int number, int partition, AsyncSights sights)
+    public AsyncUser(ServedWorld world, SimClock clock, int number, int partition, AsyncStats sights)
     {
         (_world, _sights, _name) = (world, sights, "async" + number);
         _turns = new Turns(this, world.Fabric, clock);

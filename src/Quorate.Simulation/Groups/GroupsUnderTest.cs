@@ -27,7 +27,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     private readonly SortedDictionary<int, LossyHistory?> _lossy = [];
     private readonly GroupMoves _moves = new(world, members, seed);
     private readonly List<AsyncUser> _users = [];
-    private readonly AsyncSights _sights = new();
+    private readonly AsyncStats _sights = new();
     private GroupFounder? _founder;
     private FleetingUsers? _fleeting;
     private BankUsers? _bank;

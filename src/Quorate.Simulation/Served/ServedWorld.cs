@@ -52,7 +52,7 @@ internal sealed class ServedWorld : IMemberWorld
         _faults = new ServedFaults(this, _members, _clients, NextSeed()) { Script = options.Script, Record = options.Record };
         _checker = new MemberChecker(Trace, Digests);
         Lines = new LineChecker(Holders);
-        Shared = new SharedLockChecker(Sights);
+        Shared = new SharedLockChecker(Stats);
         Plan.Choose(options.Protocol, seed);
         if (IsTyped) Plan.BeTyped(seed);
         if (options.World == WorldKind.Groups) _groups = new GroupsUnderTest(this, _members, seed);
@@ -116,7 +116,7 @@ internal sealed class ServedWorld : IMemberWorld
     public WorkChecker Work { get; } = new();
 
     /// <summary>What clients of typed primitives met with.</summary>
-    public LockSights Sights { get; } = new();
+    public LockStats Stats { get; } = new();
     public bool Loaded { get; private set; }
     public FaultTally Faults => _faults.Tally;
     public long Operations => _history.Count + Data.Operations + (_groups?.Operations ?? 0);
@@ -358,8 +358,8 @@ internal sealed class ServedWorld : IMemberWorld
         long min = 0;
         foreach (var client in _clients)
             if (client is TypedClient typed) min += typed.CheckOver();
-        (Sights.Grants, Sights.HandOvers) = (Holders.Grants, Holders.HandOvers);
-        if (Sights.Grants < min) throw new BreachException("SeesEnough", $"{Sights.Grants} grants, where {min} are the least");
+        (Stats.Grants, Stats.HandOvers) = (Holders.Grants, Holders.HandOvers);
+        if (Stats.Grants < min) throw new BreachException("SeesEnough", $"{Stats.Grants} grants, where {min} are the least");
     }
 
     private void RunUntil(long until)

@@ -17,7 +17,7 @@ internal sealed class DataChecker
     private readonly long[] _marked = new long[DataRows.Guarded], _newestMark = new long[DataRows.Guarded];
 
     public RowHistory Rows { get; } = new();
-    public DataSights Sights { get; } = new();
+    public DataStats Stats { get; } = new();
     public int Operations => _asked.Count;
 
     public void Asked(AskedData asked)
@@ -47,7 +47,7 @@ internal sealed class DataChecker
     /// <summary>A client was told that a later holder was there.</summary>
     public void ToldFenced(int line, long token)
     {
-        Sights.Fenced++;
+        Stats.Fenced++;
         if (_newestMark[line] <= token)
             throw new BreachException("Fencing", $"0x{token:x} is refused for lock {line}, and nobody has marked a later grant");
     }
@@ -55,7 +55,7 @@ internal sealed class DataChecker
     /// <summary>Something was done under a grant, and a mark stood when it was asked.</summary>
     public void ToldDone(int line, long token, long mark, bool writes)
     {
-        if (writes) Sights.FencedWrites++;
+        if (writes) Stats.FencedWrites++;
         if (token < mark)
             throw new BreachException("Fencing", $"something is done under 0x{token:x} of lock {line}, and 0x{mark:x} was marked before");
     }
@@ -63,8 +63,8 @@ internal sealed class DataChecker
     /// <summary>A write was answered; its client may know the version only roughly, as <c>Command.Version</c> says.</summary>
     public void ToldWritten(AskedData asked, long version)
     {
-        Sights.Writes++;
-        if (DataRows.IsCounter(asked.Row)) Sights.Additions++;
+        Stats.Writes++;
+        if (DataRows.IsCounter(asked.Row)) Stats.Additions++;
         else if (version > 0 && Rows.At(asked.Row, version) != new RowState(version, asked.Value))
             throw new BreachException("AnswersFit",
                 $"{asked} is done at 0x{version:x}, where row {asked.Row} is {Rows.At(asked.Row, version)}");
@@ -121,7 +121,7 @@ internal sealed class DataChecker
             if (++_removals[row] > asked) throw new BreachException("NothingAcknowledgedLost", $"{write} is gone, and nobody removed it");
             return;
         }
-        Sights.Ends++;
+        Stats.Ends++;
         bool hasLived = write.LifeMillis > 0 && micros - write.Micros >= (write.LifeMillis - 1) * 999; // clocks drift, and count whole ones
         if (!hasLived && !(write.IsOwned && !write.IsSessionAlive()))
             throw new BreachException("NothingAcknowledgedLost", $"{write} is gone at {micros}: " +
@@ -146,7 +146,7 @@ internal sealed class DataChecker
     {
         var operations = history.ConvertAll(static a => a.ToOperation());
         var verdict = Linearizability.Check(new EntryModel(), operations, out _);
-        if (verdict == Verdict.Undecided) Sights.Undecided++;
+        if (verdict == Verdict.Undecided) Stats.Undecided++;
         if (verdict == Verdict.Broken) Break(row, operations);
         long removed = history.Count(static a => a is { IsRead: false, Value: 0, Fate: DataFate.Done });
         if (_removals[row] < removed)

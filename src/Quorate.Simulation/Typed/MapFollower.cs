@@ -99,7 +99,7 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
 
         protected internal override void OnChange(ReadOnlySpan<byte> key, long version, bool isThere, ReadOnlySpan<byte> value)
         {
-            _world.Data.Sights.Changes++;
+            _world.Data.Stats.Changes++;
             IsWhole = false;
             int row = DataRows.Find(Kind, Name, key);
             if (version <= _rows[row].Version || (HasBegun && version < _last))
@@ -111,7 +111,7 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
 
         protected internal override void OnWhole(long version)
         {
-            _world.Data.Sights.Wholes++;
+            _world.Data.Stats.Wholes++;
             IsWhole = true;
             if (version < _last || version < seen || Difference(version) is not null)
                 throw new BreachException("FollowersSeeStates",
@@ -125,7 +125,7 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
         protected internal override void OnUnavailable(string reason)
         {
             if (user.IsClosed) return;
-            _world.Sights.Unavailable++;
+            _world.Stats.Unavailable++;
             user.BeginAgain();
         }
     }

@@ -123,7 +123,7 @@ internal sealed class TypedClient : IServedClient, IEventLog
     public void Enter(Place wanted)
     {
         _places.Add(wanted);
-        _world.Sights.Joins++;
+        _world.Stats.Joins++;
         Core.Waiters.Enter(wanted);
     }
 
@@ -161,11 +161,11 @@ internal sealed class TypedClient : IServedClient, IEventLog
     {
         TraceLine(text);
         _world.Trace.Add(_world.Schedule.NowMicros, 8, Number, (long)kind);
-        if (kind == LogEvent.ClientLost) _world.Sights.Losses++;
+        if (kind == LogEvent.ClientLost) _world.Stats.Losses++;
         if (kind != LogEvent.ClientConnected) return;
         Connections++;
-        _world.Sights.Connections++;
-        if (_lastServer.Length > 0 && _lastServer != Core.Server) _world.Sights.Moves++;
+        _world.Stats.Connections++;
+        if (_lastServer.Length > 0 && _lastServer != Core.Server) _world.Stats.Moves++;
         _lastServer = Core.Server;
     }
 

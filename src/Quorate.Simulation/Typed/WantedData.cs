@@ -46,7 +46,7 @@ internal sealed class WantedChange(ServedWorld world, TypedClient client, DataUs
                 var value = rest.Sized();
                 asked[0].Seen = isThere ? DataRows.Number(value) : 0;
                 End(asked[0], DataFate.No);
-                world.Data.Sights.Refusals++;
+                world.Data.Stats.Refusals++;
                 break;
             case AnswerCode.Fenced:
                 EndAll(DataFate.Never);
@@ -63,13 +63,13 @@ internal sealed class WantedChange(ServedWorld world, TypedClient client, DataUs
     protected internal override void OnUnavailable(string reason)
     {
         EndAll(DataFate.Never);
-        world.Sights.Unavailable++;
+        world.Stats.Unavailable++;
         Over(false);
     }
 
     protected internal override void OnOutcomeUnknown(string reason)
     {
-        world.Data.Sights.Unknown++;
+        world.Data.Stats.Unknown++;
         Over(false);
     }
 
@@ -183,8 +183,8 @@ internal sealed class WantedLook : Query
         _world.Data.ToldRead(_asked, _client.Core.Zxid, version);
         if (code == AnswerCode.Done && !DataRows.IsCounter(_asked.Row)) _client.Saw(_asked.Row, version);
         if (_asked.Token != 0) _world.Data.ToldDone(line, _asked.Token, _mark, writes: false);
-        if (IsLinearizable) _world.Data.Sights.Reads++;
-        else _world.Data.Sights.SessionReads++;
+        if (IsLinearizable) _world.Data.Stats.Reads++;
+        else _world.Data.Stats.SessionReads++;
         _client.TraceLine($"{_asked} shows {_asked.Seen} of 0x{version:x}");
         _user.Over(true, _asked, version);
     }
@@ -192,7 +192,7 @@ internal sealed class WantedLook : Query
     protected internal override void OnUnavailable(string reason)
     {
         _asked.Fate = DataFate.Never;
-        _world.Sights.Unavailable++;
+        _world.Stats.Unavailable++;
         _user.Over(false, _asked, 0);
     }
 }

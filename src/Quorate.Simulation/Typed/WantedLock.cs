@@ -50,7 +50,7 @@ internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser
     protected internal override void OnLost()
     {
         client.TraceLine($"has lost lock {line}");
-        world.Sights.LocksLost++;
+        world.Stats.LocksLost++;
         Forget();
         user.Over(this);
     }
@@ -58,7 +58,7 @@ internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser
     protected internal override void OnUnavailable(string reason)
     {
         client.TraceLine($"gives up on lock {line}: {reason}");
-        world.Sights.Unavailable++;
+        world.Stats.Unavailable++;
         user.Over(this);
     }
 
@@ -89,9 +89,9 @@ internal sealed class HolderQuery(ServedWorld world, int line)
         int count = rest.Int32();
         var entry = count == 0 ? default : LineEntry.Read(ref rest);
         if (!rest.Ok || count > 1) throw new BreachException("AnswersFit", $"{count} holders of lock {line}");
-        world.Sights.Looks++;
+        world.Stats.Looks++;
         world.Lines.ToldHolder(line, count == 0 ? null : new EntryName(entry.Session, entry.Number), _asked, world.Schedule.NowMicros);
     }
 
-    protected internal override void OnUnavailable(string reason) => world.Sights.Unavailable++;
+    protected internal override void OnUnavailable(string reason) => world.Stats.Unavailable++;
 }

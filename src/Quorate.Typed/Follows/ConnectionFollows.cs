@@ -48,7 +48,7 @@ internal sealed class ConnectionFollows(FramedConnection client)
             _feed.KeepChanges(applied);
             var follow = _feed.Follows.Add(this, id, kind, name, from.ToArray(), to.ToArray());
             _follows.Add(id, follow);
-            client.Frontend.Tally.Watches++;
+            client.Frontend.Metrics.Watches++;
             bool continues = version >= _feed.Recent.Since && version <= applied;
             WriteFollowing(id, continues ? version : applied, continues);
             if (!continues) return true;
@@ -64,12 +64,12 @@ internal sealed class ConnectionFollows(FramedConnection client)
         if (!_follows.Remove(id, out var follow)) return;
         client.Charges.Charge(-CostOf(follow.Range.Scope.Length - 1, follow.Range.From.Length, follow.Range.To.Length));
         _feed.Follows.Remove(follow);
-        client.Frontend.Tally.Watches--;
+        client.Frontend.Metrics.Watches--;
     }
 
     public void Close()
     {
-        client.Frontend.Tally.Watches -= _follows.Count;
+        client.Frontend.Metrics.Watches -= _follows.Count;
         foreach (var follow in _follows.Values) _feed.Follows.Remove(follow);
     }
 
@@ -98,7 +98,7 @@ internal sealed class ConnectionFollows(FramedConnection client)
         BinaryPrimitives.WriteInt64LittleEndian(to[RecentChanges.IdAt..], follow.Id);
         to[RecentChanges.LastAt] = isLast ? (byte)1 : (byte)0;
         client.CountBytes(frame.Length);
-        client.Frontend.Tally.Sent++;
+        client.Frontend.Metrics.Sent++;
     }
 
     private void WriteFollowing(long id, long version, bool continues)

@@ -63,7 +63,7 @@ internal abstract class FramedConnection : PacedConnection
     {
         TypedFrames.End(Out, start);
         Spend(Out.Length - start);
-        Frontend.Tally.Sent++;
+        Frontend.Metrics.Sent++;
     }
 
     internal void RefuseFrame(ClientFrame frame, long id, AnswerCode code, string reason)

@@ -117,7 +117,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         if (waits || _stage >= Stage.Ending) return false;
         consumed = 4 + frame.Length;
         _turnRequests++;
-        Frontend.Tally.Received++;
+        Frontend.Metrics.Received++;
         return true;
     }
 

@@ -40,7 +40,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     public int WatchCount => Watches.Count + Feed.Follows.Count;
 
     /// <summary>Gets the counters, which all typed frontends of a member share.</summary>
-    public TypedTally Tally { get; init; } = new();
+    public TypedMetrics Metrics { get; init; } = new();
 
     internal RowSpace Space { get; }
     internal ClientShares Shares { get; }
@@ -64,7 +64,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         var client = new TypedConnection(this, connection, _sessions) { ListIndex = _clients.Count };
         if (!client.Enter()) return null;
         _clients.Add(client);
-        Tally.Connections++;
+        Metrics.Connections++;
         return client;
     }
 
@@ -122,7 +122,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         _clients[client.ListIndex] = last;
         last.ListIndex = client.ListIndex;
         _clients.RemoveAt(_clients.Count - 1);
-        Tally.Connections--;
+        Metrics.Connections--;
     }
 
     /// <summary>Queues the watches of a closed connection for removal, which is spread over several turns.</summary>

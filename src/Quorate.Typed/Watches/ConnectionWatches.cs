@@ -36,7 +36,7 @@ internal sealed class ConnectionWatches(FramedConnection client)
         {
             var watch = client.Frontend.Watches.Add(this, id, kind, name, key);
             _watches.Add(id, watch);
-            client.Frontend.Tally.Watches++;
+            client.Frontend.Metrics.Watches++;
             WriteCurrent(watch);
         }
         return true;
@@ -48,7 +48,7 @@ internal sealed class ConnectionWatches(FramedConnection client)
         if (!_watches.Remove(id, out var watch)) return false;
         client.Charges.Charge(-CostOf(watch.Name, watch.Key));
         client.Frontend.Watches.Remove(watch);
-        client.Frontend.Tally.Watches--;
+        client.Frontend.Metrics.Watches--;
         return true;
     }
 
@@ -86,7 +86,7 @@ internal sealed class ConnectionWatches(FramedConnection client)
 
     public void Close()
     {
-        client.Frontend.Tally.Watches -= _watches.Count;
+        client.Frontend.Metrics.Watches -= _watches.Count;
         client.Frontend.RemoveLater(_watches.Values);
     }
 

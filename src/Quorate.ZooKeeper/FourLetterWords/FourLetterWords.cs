@@ -9,7 +9,7 @@ namespace Quorate.ZooKeeper;
 /// Answers four-letter-word commands, which arrive as the first four bytes of a connection and close it (zookeeper.md §3.4). Monitoring
 /// tools parse the output, so every value must be accurate.
 /// </summary>
-internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sessions, IMemberFigures? figures)
+internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sessions, IMemberMetrics? metrics)
 {
     private const string NotServing = "This ZooKeeper instance is not currently serving requests\n";
 
@@ -97,10 +97,10 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
             case "wchs": return Watches();
             case "hash": return frontend.Digests.Text(sessions.LastZxid);
             case "crst":
-                foreach (var client in frontend.Slots) client?.ResetFigures();
+                foreach (var client in frontend.Slots) client?.ResetMetrics();
                 return "Connection stats reset.\n";
             case "srst":
-                frontend.ResetFigures();
+                frontend.ResetMetrics();
                 return "Server stats reset.\n";
             default: return string.Create(s_invariant, $"datadir_size: {SnapshotBytes}\nlogdir_size: {JournalBytes}\n");
         }
@@ -113,10 +113,10 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
         return string.Create(s_invariant, $"{owners}\nTotal watches:{watches.DataCount}\n");
     }
 
-    private string Mode => figures?.Mode ?? (sessions.Alone ? "standalone" : sessions.Leading ? "leader" : "follower");
-    private string ClientAddress => figures is { ClientAddress.Length: > 0 } told ? told.ClientAddress : frontend.Options.ClientAddress;
-    private long SnapshotBytes => figures?.SnapshotBytes ?? 0;
-    private long JournalBytes => figures?.JournalBytes ?? 0;
+    private string Mode => metrics?.Mode ?? (sessions.Alone ? "standalone" : sessions.Leading ? "leader" : "follower");
+    private string ClientAddress => metrics is { ClientAddress.Length: > 0 } told ? told.ClientAddress : frontend.Options.ClientAddress;
+    private long SnapshotBytes => metrics?.SnapshotBytes ?? 0;
+    private long JournalBytes => metrics?.JournalBytes ?? 0;
     private int NodeCount => frontend.Tree.NodeCount + 1; // ZooKeeper enters the root twice
 
     private string Version() => string.Create(s_invariant, $"Zookeeper version: {frontend.Options.VersionText}\n");
@@ -156,11 +156,11 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
         Line("global_sessions", sessions.SessionCount);
         Line("local_sessions", 0);
         Line("connection_rejected", frontend.Shares.Rejected);
-        if (figures is null) return text.ToString();
-        Line("uptime", figures.UptimeMillis);
-        Line("term", figures.Term);
+        if (metrics is null) return text.ToString();
+        Line("uptime", metrics.UptimeMillis);
+        Line("term", metrics.Term);
         var more = new List<KeyValuePair<string, string>>();
-        figures.AddTo(more);
+        metrics.AddTo(more);
         foreach (var (key, value) in more) Line(key, value);
         return text.ToString();
     }
@@ -176,9 +176,9 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
         text.Append(s_invariant, $"tickTime={o.TickTimeMillis}\nmaxClientCnxns={o.MaxClientCnxns}\n");
         text.Append(s_invariant, $"minSessionTimeout={o.SmallestTimeout}\nmaxSessionTimeout={o.LargestTimeout}\n");
         text.Append(s_invariant, $"clientPortListenBacklog=-1\nserverId={sessions.Self.Value}\n");
-        if (figures is null || sessions.Alone) return text.ToString();
+        if (metrics is null || sessions.Alone) return text.ToString();
         var more = new List<KeyValuePair<string, string>>();
-        figures.AddConfiguration(more);
+        metrics.AddConfiguration(more);
         foreach (var (key, value) in more) text.Append(s_invariant, $"{key}={value}\n");
         text.Append("membership: \n").Append(Encoding.UTF8.GetString(frontend.Tree.Data(frontend.Tree.Find("/zookeeper/config"u8))));
         return text.Append('\n').ToString();

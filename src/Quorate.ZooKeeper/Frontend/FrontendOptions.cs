@@ -43,7 +43,7 @@ internal sealed class FrontendOptions : ServingLimits
 }
 
 /// <summary>The member's metrics that four-letter words report.</summary>
-internal interface IMemberFigures
+internal interface IMemberMetrics
 {
     /// <summary>standalone, leader, follower or observer.</summary>
     string Mode { get; }

@@ -10,9 +10,9 @@ internal sealed partial class ZooKeeperConnection
     private readonly long _established;
     private long _received, _sent, _lastZxid = -1, _lastAnswer;
     private int _lastOp, _lastXid = -1;
-    private LatencyFigures _latency;
+    private LatencyMetrics _latency;
 
-    internal void ResetFigures()
+    internal void ResetMetrics()
     {
         _received = _sent = 0;
         _latency = default;
@@ -56,7 +56,7 @@ internal sealed partial class ZooKeeperConnection
 }
 
 /// <summary>Tracks the minimum, maximum, mean and last latency, in milliseconds as ZooKeeper reports them.</summary>
-internal struct LatencyFigures
+internal struct LatencyMetrics
 {
     private long _count, _sum, _min, _max, _last;
 

@@ -29,7 +29,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
     private (string Written, string Address, byte[] Identities) _newestAddress = ("", "", []);
 
     public ZooKeeperFrontend(
-        DataTree tree, ISessions sessions, FrontendOptions options, IEventLog eventLog, IMemberFigures? figures = null, IEnsemble? ensemble = null)
+        DataTree tree, ISessions sessions, FrontendOptions options, IEventLog eventLog, IMemberMetrics? metrics = null, IEnsemble? ensemble = null)
     {
         Tree = tree;
         _sessions = sessions;
@@ -39,7 +39,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
         Digests = new Digests(tree);
         Shares = new ClientShares(options, eventLog);
         Watches = new WatchTable(Shares.Memory);
-        FourLetters = new FourLetterWords(this, sessions, figures);
+        FourLetters = new FourLetterWords(this, sessions, metrics);
     }
 
     public FrontendOptions Options { get; }
@@ -71,7 +71,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
 
     internal ByteWriter Request { get; } = new(4096);
     internal ByteWriter Scratch { get; } = new(1024);
-    internal LatencyFigures Latency;
+    internal LatencyMetrics Latency;
     internal IReadOnlyList<ZooKeeperConnection?> Slots => _slots;
 
     /// <summary>Accepts a connection. Returns null if it exceeds a connection limit.</summary>
@@ -225,7 +225,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
         ConnectionCount--;
     }
 
-    internal void ResetFigures()
+    internal void ResetMetrics()
     {
         Received = Sent = 0;
         Latency = default;

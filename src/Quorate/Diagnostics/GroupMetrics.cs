@@ -6,7 +6,7 @@ namespace Quorate.Shell;
 /// <summary>Formats the metrics of register groups and rings for Prometheus, from the snapshot that the event loop publishes.</summary>
 public static class GroupMetrics
 {
-    private static readonly Figure<RegisterFigures>[] s_registers =
+    private static readonly MetricDefinition<RegisterMetrics>[] s_registers =
     [
         new("quorate.registers.serving", "", "1 while this member accepts changes", false, f => f.Serving ? 1 : 0),
         new("quorate.registers", "{register}", "registers stored at this member", false, f => f.Registers),
@@ -17,7 +17,7 @@ public static class GroupMetrics
         new("quorate.journal.low_space", "", "1 while changes are rejected for lack of disk space", false, f => f.LowSpace ? 1 : 0),
     ];
 
-    private static readonly Figure<RingFigures>[] s_ring =
+    private static readonly MetricDefinition<RingMetrics>[] s_ring =
     [
         new("quorate.ring.serving", "", "1 while this member is on a ring", false, f => f.Serving ? 1 : 0),
         new("quorate.ring.members", "{member}", "members on the current ring", false, f => f.Members),
@@ -28,16 +28,16 @@ public static class GroupMetrics
     ];
 
     /// <summary>Returns the metrics of a register group member in the Prometheus text format.</summary>
-    public static string Prometheus(RegisterGroup group) => Text(s_registers, group.Figures, group);
+    public static string Prometheus(RegisterGroup group) => Text(s_registers, group.Metrics, group);
 
     /// <summary>Returns the metrics of a ring member in the Prometheus text format.</summary>
-    public static string Prometheus(RingGroup ring) => Text(s_ring, ring.Figures, ring);
+    public static string Prometheus(RingGroup ring) => Text(s_ring, ring.Metrics, ring);
 
-    private static string Text<T>(Figure<T>[] figures, T values, IServed member) where T : LoopFigures
+    private static string Text<T>(MetricDefinition<T>[] metrics, T values, IServed member) where T : LoopMetrics
     {
         int id = MemberRunner.Of(member).Options.Id;
         var text = new StringBuilder(2048);
-        PrometheusText.Add(text, figures, values, id);
+        PrometheusText.Add(text, metrics, values, id);
         LevelMetric.AddTo(text, member);
         values.Links.AddTo(text, id);
         return text.ToString();

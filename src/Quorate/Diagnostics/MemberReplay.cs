@@ -28,7 +28,7 @@ public static class MemberReplay
             Named =
             [
                 ("digest", digest), ("audit", new Unheard()), ("clock", clock), ("notes", new CallbackEventLog(note)),
-                ("process", new ProcessFigures(_ => Figure(record), isReplay: true)),
+                ("process", new ProcessMetrics(_ => ReadProcessMetric(record), isReplay: true)),
             ],
             Pumped = [typeof(MemberFrontends)],
             Clock = now => clock.Now = now,
@@ -54,7 +54,7 @@ public static class MemberReplay
         return record.Text();
     }
 
-    private static long Figure(RecordReader record)
+    private static long ReadProcessMetric(RecordReader record)
     {
         if (record.Take() is var found && found != RecordEvent.Figure)
             throw new ReplayDifference($"a process metric is requested, but the recording has {found}");

@@ -4,17 +4,17 @@ using System.Text;
 namespace Quorate.Hosting;
 
 /// <summary>Defines a metric, which is exposed both as an instrument of the meter and in /metrics.</summary>
-internal sealed record Figure<T>(string Name, string Unit, string About, bool Counts, Func<T, double> Read);
+internal sealed record MetricDefinition<T>(string Name, string Unit, string Description, bool IsCounter, Func<T, double> Read);
 
 /// <summary>Writes the Prometheus text format. Dots become underscores, counters end in _total, and sizes end in _bytes.</summary>
 internal static class PrometheusText
 {
-    public static void Add<T>(StringBuilder text, IEnumerable<Figure<T>> figures, T values, int id)
+    public static void Add<T>(StringBuilder text, IEnumerable<MetricDefinition<T>> metrics, T values, int id)
     {
-        foreach (var figure in figures)
+        foreach (var definition in metrics)
         {
-            string unit = figure.Unit switch { "By" => "_bytes", "s" => "_seconds", _ => "" };
-            Add(text, figure.Name.Replace('.', '_') + unit, figure.About, figure.Counts, figure.Read(values), id);
+            string unit = definition.Unit switch { "By" => "_bytes", "s" => "_seconds", _ => "" };
+            Add(text, definition.Name.Replace('.', '_') + unit, definition.Description, definition.IsCounter, definition.Read(values), id);
         }
     }
 

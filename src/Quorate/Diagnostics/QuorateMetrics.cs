@@ -14,7 +14,7 @@ public sealed class QuorateMetrics : IDisposable
     /// <summary>The name of the meter, for use with <c>AddMeter</c>.</summary>
     public const string MeterName = "Quorate";
 
-    private static readonly Figure<MemberFigures>[] s_figures =
+    private static readonly MetricDefinition<MemberMetrics>[] s_metrics =
     [
         new("quorate.replica.serving", "", "1 while clients are served", false, f => f.Serving ? 1 : 0),
         new("quorate.replica.role", "", "0 follower, 1 pre-candidate, 2 candidate, 3 leader, 4 learner, 5 peer (leaderless)", false,
@@ -37,7 +37,7 @@ public sealed class QuorateMetrics : IDisposable
         new("quorate.journal.low_space", "", "1 while the disk of this member is full", false, f => f.LowSpace ? 1 : 0),
         new("quorate.writes.refused", "", "1 while new writes are refused because too many disks are full, or a member's memory is", false,
             f => f.WritesRefused ? 1 : 0),
-        .. MemoryFigures.Table,
+        .. MemoryMetrics.Table,
         new("quorate.journal.damaged", "{entry}", "damaged entries of this member's log that are not repaired yet", false, f => f.Damaged),
         new("quorate.journal.damaged.highest", "{entry}", "the highest damaged log index, 0 for none", false, f => f.DamagedHighest),
         new("quorate.journal.mended", "{entry}",
@@ -87,17 +87,17 @@ public sealed class QuorateMetrics : IDisposable
     {
         _meter = factory?.Create(new MeterOptions(MeterName)) ?? new Meter(MeterName, QuorateVersion.Text);
         var tag = new KeyValuePair<string, object?>("quorate.replica.id", member.Options.Id);
-        foreach (var figure in s_figures)
+        foreach (var definition in s_metrics)
         {
-            string? unit = figure.Unit.Length == 0 ? null : figure.Unit;
-            Measurement<double> Measure() => new(figure.Read(member.Figures), tag);
-            if (figure.Counts) _meter.CreateObservableCounter(figure.Name, Measure, unit, figure.About);
-            else _meter.CreateObservableGauge(figure.Name, Measure, unit, figure.About);
+            string? unit = definition.Unit.Length == 0 ? null : definition.Unit;
+            Measurement<double> Measure() => new(definition.Read(member.Metrics), tag);
+            if (definition.IsCounter) _meter.CreateObservableCounter(definition.Name, Measure, unit, definition.Description);
+            else _meter.CreateObservableGauge(definition.Name, Measure, unit, definition.Description);
         }
-        _meter.CreateObservableGauge(LevelMetric.Name, () => new Measurement<int>(LevelMetric.Of(member), tag), null, LevelMetric.About);
+        _meter.CreateObservableGauge(LevelMetric.Name, () => new Measurement<int>(LevelMetric.Of(member), tag), null, LevelMetric.Description);
         AddLinks(member, tag);
-        PartitionFigures.AddTo(_meter, member, tag);
-        _meter.CreateObservableGauge("quorate.protocol", () => member.Figures.ProtocolValues.Where(w => w.Text is null)
+        PartitionMetrics.AddTo(_meter, member, tag);
+        _meter.CreateObservableGauge("quorate.protocol", () => member.Metrics.ProtocolValues.Where(w => w.Text is null)
             .Select(w => new Measurement<double>(w.Value, tag, new("quorate.protocol.name", member.Options.Protocol),
                 new("quorate.protocol.figure", w.Name))), description: "protocol-specific metrics, identified by name");
     }
@@ -105,13 +105,13 @@ public sealed class QuorateMetrics : IDisposable
     /// <summary>Adds the instruments for connections to other members.</summary>
     private void AddLinks(QuorateMember member, KeyValuePair<string, object?> tag)
     {
-        _meter.CreateObservableGauge("quorate.members.voting", () => new Measurement<int>(member.Figures.Links.Voting, tag), "{member}",
+        _meter.CreateObservableGauge("quorate.members.voting", () => new Measurement<int>(member.Metrics.Links.Voting, tag), "{member}",
             "voting members of the cluster");
-        _meter.CreateObservableGauge("quorate.members.linked", () => new Measurement<int>(member.Figures.Links.VotingLinked, tag),
+        _meter.CreateObservableGauge("quorate.members.linked", () => new Measurement<int>(member.Metrics.Links.VotingLinked, tag),
             "{member}",
             "voting members connected to this member, including itself");
         _meter.CreateObservableGauge("quorate.member.linked",
-            () => member.Figures.Links.Others.Select(o => new Measurement<int>(o.Linked ? 1 : 0, tag,
+            () => member.Metrics.Links.Others.Select(o => new Measurement<int>(o.Linked ? 1 : 0, tag,
                 new("quorate.member.id", (int)o.Id))), null,
             "1 while this member is connected to the other member");
     }
@@ -126,21 +126,21 @@ public sealed class QuorateMetrics : IDisposable
     public static string Prometheus(QuorateMember member)
     {
         var text = new StringBuilder(4096);
-        var (figures, id) = (member.Figures, member.Options.Id);
-        PrometheusText.Add(text, s_figures, figures, id);
+        var (metrics, id) = (member.Metrics, member.Options.Id);
+        PrometheusText.Add(text, s_metrics, metrics, id);
         LevelMetric.AddTo(text, member);
-        figures.Links.AddTo(text, id);
-        PartitionFigures.AddTo(text, id, figures.Partitions);
+        metrics.Links.AddTo(text, id);
+        PartitionMetrics.AddTo(text, id, metrics.Partitions);
         string protocol = "quorate_" + member.Options.Protocol.Replace('-', '_') + "_";
-        foreach (var word in figures.ProtocolValues.Where(static w => w.Text is null))
-            PrometheusText.Add(text, protocol + word.Name.Replace('.', '_'), word.About, word.Counts, word.Value, id);
-        OfProcess(text, "process_resident_memory_bytes", "resident memory", false, Environment.WorkingSet);
-        OfProcess(text, "dotnet_gc_pause_seconds_total", "time that garbage collections stopped the process", true,
+        foreach (var word in metrics.ProtocolValues.Where(static w => w.Text is null))
+            PrometheusText.Add(text, protocol + word.Name.Replace('.', '_'), word.Description, word.IsCounter, word.Value, id);
+        AddProcessMetric(text, "process_resident_memory_bytes", "resident memory", false, Environment.WorkingSet);
+        AddProcessMetric(text, "dotnet_gc_pause_seconds_total", "time that garbage collections stopped the process", true,
             GC.GetTotalPauseDuration().TotalSeconds);
         return text.ToString();
     }
 
-    private static void OfProcess<T>(StringBuilder text, string name, string about, bool counts, T value) where T : IFormattable
+    private static void AddProcessMetric<T>(StringBuilder text, string name, string about, bool counts, T value) where T : IFormattable
     {
         PrometheusText.Heading(text, name, about, counts);
         text.Append(CultureInfo.InvariantCulture, $"{name} {value}\n");

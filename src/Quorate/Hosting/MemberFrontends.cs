@@ -16,11 +16,11 @@ namespace Quorate.Hosting;
 /// <summary>
 /// Creates a member's state machines and client frontends: the ZooKeeper frontend with its four-letter words, and the typed frontend.
 /// </summary>
-internal sealed class MemberFrontends(FrontendOptions options, TreeAndSpace machine, IEventLog eventLog, TurnClock clock, ProcessFigures process,
+internal sealed class MemberFrontends(FrontendOptions options, TreeAndSpace machine, IEventLog eventLog, TurnClock clock, ProcessMetrics process,
     IUsers? users = null, IAudit? audit = null, IReadOnlyDictionary<string, OwnFunction>? own = null)
     : IFrontendFactory
 {
-    private readonly TypedTally _typed = new();
+    private readonly TypedMetrics _typed = new();
     private readonly AccessGate _gate = new(users, audit);
 
     public ZooKeeperFrontend Frontend { get; private set; } = null!;
@@ -49,7 +49,7 @@ internal sealed class MemberFrontends(FrontendOptions options, TreeAndSpace mach
         new TypedFrontend(((TreeAndSpace)machine).Space, sessions, Frontend.Shares,
             new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration))
         {
-            Gate = _gate, Tally = _typed,
+            Gate = _gate, Metrics = _typed,
         };
 
     public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member)
@@ -59,7 +59,7 @@ internal sealed class MemberFrontends(FrontendOptions options, TreeAndSpace mach
         Frontend = new ZooKeeperFrontend(both.Tree, sessions, options, eventLog, values, new EnsembleView(member)) { Audit = audit };
         var typed = new TypedFrontend(both.Space, sessions, Frontend.Shares, new ClusterView(member, eventLog))
         {
-            Gate = _gate, Tally = _typed,
+            Gate = _gate, Metrics = _typed,
         };
         return new ClientPort(Frontend, sessions, (TypedFrames.Magic.ToArray(), typed),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
@@ -70,8 +70,8 @@ internal sealed class MemberFrontends(FrontendOptions options, TreeAndSpace mach
     /// Provides the member's values for four-letter words. ZooKeeper's tools expect one leader and its followers, so the member that the
     /// others treat as their leader reports itself as the leader in every protocol.
     /// </summary>
-    internal sealed class FourLetterValues(Member member, ISessions sessions, FrontendOptions frontend, TurnClock clock, ProcessFigures process)
-        : IMemberFigures
+    internal sealed class FourLetterValues(Member member, ISessions sessions, FrontendOptions frontend, TurnClock clock, ProcessMetrics process)
+        : IMemberMetrics
     {
         private static readonly CultureInfo s_plain = CultureInfo.InvariantCulture;
         private readonly long _began = clock.Now.Micros;

@@ -100,13 +100,13 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// <summary>Null before the start.</summary>
     public Member? Member => _turn?.Member;
 
-    public LoopFigures? Figures => _turn?.Figures;
+    public LoopMetrics? Metrics => _turn?.Metrics;
 
     /// <summary>Whether the event loop has run within the last ten seconds.</summary>
     public bool IsLive => !_ended.Task.IsCompleted && _turn is { Ended: false } turn
-        && BootClock.Micros() - turn.Figures.AtMicros < LiveMicros;
+        && BootClock.Micros() - turn.Metrics.AtMicros < LiveMicros;
 
-    public bool IsServing => !_ended.Task.IsCompleted && Figures is { Serving: true };
+    public bool IsServing => !_ended.Task.IsCompleted && Metrics is { Serving: true };
 
     public double UptimeSeconds => Math.Round((BootClock.Micros() - _began) / 1e6, 1);
 

@@ -10,11 +10,11 @@ namespace Quorate.Hosting;
 /// or <see cref="HandOverMicros"/> have passed; (2) disconnect and write the pending batch and an empty batch after it, for at most
 /// <see cref="CloseMicros"/>; (3) run the last turn.
 /// </summary>
-internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figures, Func<Member, MemberStatus> describe) : IPollable
+internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource source, Func<Member, MemberStatus> describe) : IPollable
 {
-    private const long FigureMicros = 100_000, LevelMicros = 1_000_000, HandOverMicros = 2_000_000, CloseMicros = 1_000_000;
-    private LoopFigures _figures = LoopFigures.None;
-    private long _retiringUntil, _closingUntil, _nextFigures, _nextLevel;
+    private const long MetricsIntervalMicros = 100_000, LevelMicros = 1_000_000, HandOverMicros = 2_000_000, CloseMicros = 1_000_000;
+    private LoopMetrics _metrics = LoopMetrics.None;
+    private long _retiringUntil, _closingUntil, _nextMetrics, _nextLevel;
 
     public Member Member => member;
 
@@ -50,7 +50,7 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figure
 
     public bool Ended { get; private set; }
 
-    public LoopFigures Figures => Volatile.Read(ref _figures);
+    public LoopMetrics Metrics => Volatile.Read(ref _metrics);
 
     /// <summary>Begins a graceful stop. Called on the event loop.</summary>
     public void Retire()
@@ -103,19 +103,19 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figure
         Ended = true;
         Recording?.End(failed?.Message ?? "asked to"); // the shutdown that follows is not recorded
         member.Dispose();
-        Volatile.Write(ref _figures, _figures with { Serving = false });
+        Volatile.Write(ref _metrics, _metrics with { Serving = false });
         Strand!.Stop();
     }
 
     private void Publish(Instant now)
     {
-        figures.Watch();
+        source.Observe();
         var (serving, caughtUp) = (member.Serving, member.HasCaughtUp);
-        bool hasChanged = serving != _figures.Serving || caughtUp != _figures.CaughtUp;
-        if (now.Micros < _nextFigures && !hasChanged) return;
-        _nextFigures = now.Micros + FigureMicros;
+        bool hasChanged = serving != _metrics.Serving || caughtUp != _metrics.CaughtUp;
+        if (now.Micros < _nextMetrics && !hasChanged) return;
+        _nextMetrics = now.Micros + MetricsIntervalMicros;
         var watch = Strand!.Watch;
-        Volatile.Write(ref _figures, figures.Look(now) with
+        Volatile.Write(ref _metrics, source.Collect(now) with
         {
             AtMicros = now.Micros, Serving = serving, SlowTurns = watch.SlowTurns, LongestTurnMicros = watch.LongestMicros,
             AllocatedBytes = GC.GetAllocatedBytesForCurrentThread(), CaughtUp = caughtUp, Level = LevelAt(now, hasChanged),
@@ -135,7 +135,7 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IFigures figure
     /// <summary>Describing the member allocates, so the level is refreshed only once per second, or when serving changes.</summary>
     private string LevelAt(Instant now, bool hasChanged)
     {
-        if (now.Micros < _nextLevel && !hasChanged) return _figures.Level;
+        if (now.Micros < _nextLevel && !hasChanged) return _metrics.Level;
         _nextLevel = now.Micros + LevelMicros;
         return describe(member).Level;
     }

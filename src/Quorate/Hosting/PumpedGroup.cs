@@ -10,7 +10,7 @@ namespace Quorate.Shell;
 /// The base class for members without a client port: <see cref="RegisterGroup"/> and <see cref="RingGroup"/>. This type is thread-safe.
 /// </summary>
 /// <typeparam name="TMember">The implementation of this kind of member.</typeparam>
-public abstract class PumpedGroup<TMember> : IServed, IRunnable, IFigures where TMember : class
+public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource where TMember : class
 {
     private readonly MemberRunner _runner;
 
@@ -50,7 +50,7 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IFigures where 
     /// <summary>The kind-specific part of the member. Use it only on the event loop.</summary>
     private protected TMember Kind { get; }
 
-    private protected LoopFigures? Published => _runner.Figures;
+    private protected LoopMetrics? Published => _runner.Metrics;
 
     private protected abstract GroupProtocol Protocol { get; }
 
@@ -98,13 +98,13 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IFigures where 
         return new MemberTurn(member, new TurnClock(), this, Describe);
     }
 
-    LoopFigures IFigures.Look(Instant now) => Look(_runner.Member!);
+    LoopMetrics IMetricsSource.Collect(Instant now) => CollectMetrics(_runner.Member!);
 
     private protected abstract StorageOptions StorageOf(StorageOptions common);
 
     private protected abstract MemberStatus Describe(Member member);
 
-    private protected abstract LoopFigures Look(Member member);
+    private protected abstract LoopMetrics CollectMetrics(Member member);
 
     /// <summary>Returns the status that register groups and rings have in common: no leader and no sessions.</summary>
     private protected MemberStatus StatusOf(Member member)

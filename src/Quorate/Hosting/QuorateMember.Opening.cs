@@ -83,7 +83,7 @@ public sealed partial class QuorateMember : IRunnable
             recording.Name("clock", _clock);
             recording.Of(member, static owner => owner is ZooKeeperConnection or Newcomer, typeof(MemberFrontends));
         }
-        return new MemberTurn(member, _clock, new TreeFigures(member, _frontends!, _tree!, _recording), Describe)
+        return new MemberTurn(member, _clock, new MemberMetricsSource(member, _frontends!, _tree!, _recording), Describe)
         {
             Syncs = new SyncPlace(member, _frontends!, disk, _signatures), Recording = _recording,
 #if MUTANTS
@@ -105,7 +105,7 @@ public sealed partial class QuorateMember : IRunnable
         }
         try
         {
-            var load = _meter!.Measure(Figures.Received, Http);
+            var load = _meter!.Measure(Metrics.Received, Http);
             _runner.Post(member =>
             {
                 _recording?.Ask(RecordAsk.Load, [load.FreeBytes, load.DiskBytes, load.RequestsPerSecond, load.BusyPercent], load.Http);
@@ -144,7 +144,7 @@ public sealed partial class QuorateMember : IRunnable
             EnforceQuota = Options.EnforceQuota, MembersMayLie = _place is not null,
         }, _runner.EventLog, OwnKind.Functions(Own), CataloguedViews.Instance);
         _tree = machine.Tree;
-        var process = _recording is { } record ? record.Name("process", new ProcessFigures(record.Figure)) : new ProcessFigures();
+        var process = _recording is { } record ? record.Name("process", new ProcessMetrics(record.Figure)) : new ProcessMetrics();
         _frontends = new MemberFrontends(frontend, machine, _runner.EventLog, _clock, process, _users, _audit, OwnKind.Functions(Own));
     }
 

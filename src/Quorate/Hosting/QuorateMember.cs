@@ -88,19 +88,19 @@ public sealed partial class QuorateMember : IServed
     /// <summary>The password with which this process logs in to its own client port, if a users file is configured.</summary>
     internal string? OwnPassword => _users?.Password;
 
-    internal MemberFigures Figures => _runner.Figures as MemberFigures ?? MemberFigures.Nothing;
+    internal MemberMetrics Metrics => _runner.Metrics as MemberMetrics ?? MemberMetrics.Nothing;
 
     /// <inheritdoc/>
     public bool IsLive => _runner.IsLive;
 
     /// <inheritdoc/>
-    public bool IsServing => _runner.IsServing && Figures.TakesClients;
+    public bool IsServing => _runner.IsServing && Metrics.TakesClients;
 
     /// <summary>Gets a value indicating whether <see cref="IsServing"/> holds and the member has caught up since it started.</summary>
-    public bool IsReady => IsServing && Figures.CaughtUp;
+    public bool IsReady => IsServing && Metrics.CaughtUp;
 
     /// <summary>Gets the leader's ID, or 0 if this member knows of no leader.</summary>
-    public int Leader => Figures.Leader;
+    public int Leader => Metrics.Leader;
 
     /// <inheritdoc/>
     public void Start()
@@ -349,9 +349,9 @@ public sealed partial class QuorateMember : IServed
     private static ProtocolWord[] ProtocolDetailsOf(Member member)
     {
         if (member.Host is not { Begun: true } host) return [];
-        var words = new CoreWords();
+        var words = new CoreMetrics();
         host.Notify(words);
-        return [.. words.Words.Select(w => new ProtocolWord(w.Name, w.Text ?? w.Value.ToString(CultureInfo.InvariantCulture)))];
+        return [.. words.Metrics.Select(w => new ProtocolWord(w.Name, w.Text ?? w.Value.ToString(CultureInfo.InvariantCulture)))];
     }
 
     /// <summary>

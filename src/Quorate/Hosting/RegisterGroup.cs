@@ -17,7 +17,7 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
 {
     private static readonly TimeSpan s_changeTimeout = TimeSpan.FromSeconds(12); // shorter than the timeout of HTTP callers
 
-    internal RegisterFigures Figures => Published as RegisterFigures ?? RegisterFigures.Nothing;
+    internal RegisterMetrics Metrics => Published as RegisterMetrics ?? RegisterMetrics.Nothing;
 
     /// <summary>Reads or changes one register.</summary>
     /// <returns>
@@ -69,12 +69,12 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
         SnapshotDueBytes = Options.SnapshotDueBytes, OwnRecords = true, MayBeginAnew = Membership.OthersAreAQuorum,
     };
 
-    private protected override LoopFigures Look(Member member)
+    private protected override LoopMetrics CollectMetrics(Member member)
     {
         var state = Kind.Registers;
-        return new RegisterFigures
+        return new RegisterMetrics
         {
-            Links = MemberLinks.Of(Kind.Configuration, member.Options.Self, member.Mesh, Figures.Links), LowSpace = state.LowSpace,
+            Links = MemberLinks.Of(Kind.Configuration, member.Options.Self, member.Mesh, Metrics.Links), LowSpace = state.LowSpace,
             Registers = Kind.Count, Bytes = state.Table.Bytes, Applied = state.AppliedIndex, Waiting = state.Waiting,
             Answered = state.Answered,
         };
@@ -104,9 +104,9 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
 }
 
 /// <summary>The metrics snapshot of a register group member.</summary>
-internal sealed record RegisterFigures : LoopFigures
+internal sealed record RegisterMetrics : LoopMetrics
 {
-    public static RegisterFigures Nothing { get; } = new();
+    public static RegisterMetrics Nothing { get; } = new();
 
     public bool LowSpace { get; init; }
     public int Registers { get; init; }

@@ -24,7 +24,7 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
     /// <summary>The limit on bytes queued for one listener, and the overhead counted per delivery.</summary>
     private const long MaxWaitingBytes = 64 * 1024 * 1024, DeliveryBytes = 200;
 
-    internal RingFigures Figures => Published as RingFigures ?? RingFigures.Nothing;
+    internal RingMetrics Metrics => Published as RingMetrics ?? RingMetrics.Nothing;
 
     /// <summary>
     /// Sends a message and completes when it is delivered at this member. Every member that stays on the ring with this one receives it at
@@ -83,12 +83,12 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
     /// <summary>A ring stores nothing.</summary>
     private protected override StorageOptions StorageOf(StorageOptions common) => common with { Level = StorageLevel.Memory };
 
-    private protected override LoopFigures Look(Member member)
+    private protected override LoopMetrics CollectMetrics(Member member)
     {
         var heard = Kind.Deliveries;
-        return new RingFigures
+        return new RingMetrics
         {
-            Links = MemberLinks.Of(member.Listed, member.Options.Self, member.Mesh, Figures.Links),
+            Links = MemberLinks.Of(member.Listed, member.Options.Self, member.Mesh, Metrics.Links),
             Members = heard.Ring?.Members.Count ?? 0, Messages = heard.Messages, Configurations = heard.Configurations,
             Waiting = heard.Waiting,
         };
@@ -120,9 +120,9 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
 }
 
 /// <summary>The metrics snapshot of a ring member.</summary>
-internal sealed record RingFigures : LoopFigures
+internal sealed record RingMetrics : LoopMetrics
 {
-    public static RingFigures Nothing { get; } = new();
+    public static RingMetrics Nothing { get; } = new();
 
     public int Members { get; init; }
     public long Messages { get; init; }

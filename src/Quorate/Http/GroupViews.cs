@@ -14,11 +14,11 @@ internal static class GroupViews
     public static IReadOnlyList<GroupStatus> Of(Member member, ClusterHealth health)
     {
         if (health.Groups.Count == 0) return [];
-        var held = PartitionFigures.Of(member).ToLookup(p => p.Group, StringComparer.OrdinalIgnoreCase);
+        var held = PartitionMetrics.Of(member).ToLookup(p => p.Group, StringComparer.OrdinalIgnoreCase);
         return [.. health.Groups.Select(g => Of(g.Row, g.Trouble, [.. held[g.Row.Name]], member.Options.Self))];
     }
 
-    private static GroupStatus Of(GroupRow row, string trouble, PartitionFigures[] held, ReplicaId self) => new()
+    private static GroupStatus Of(GroupRow row, string trouble, PartitionMetrics[] held, ReplicaId self) => new()
     {
         Name = row.Name, Protocol = row.Protocol, Partitions = row.PartitionCount, Trouble = trouble,
         State = GroupJson.NameOf(row.State switch

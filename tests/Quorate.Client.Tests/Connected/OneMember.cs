@@ -12,7 +12,7 @@ public sealed class OneMember : IAsyncLifetime
 
     public string Address => _member.ZooKeeper;
 
-    internal MemberFigures Figures => _member.Figures;
+    internal MemberMetrics Figures => _member.Metrics;
 
     public QuorateClient Connect(double seconds = 10) =>
         QuorateClient.Create(new QuorateClientOptions { ConnectionString = Address, SessionTimeout = TimeSpan.FromSeconds(seconds) });

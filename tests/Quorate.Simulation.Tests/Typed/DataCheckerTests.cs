@@ -70,7 +70,7 @@ public class DataCheckerTests
         Ask(Mortal + 1, 11, lifeMillis: 50);
         Apply(Mortal + 1, 26, 11);
         Apply(Mortal + 1, 27, 0, micros: 50_000);
-        Assert.Equal(4, _data.Sights.Ends);
+        Assert.Equal(4, _data.Stats.Ends);
     }
 
     [Fact]

@@ -20,8 +20,8 @@ public class GroupWorldTests(ITestOutputHelper output)
     public void Every_promise_holds_in_the_partition_of_a_group(string protocol, int seeds)
     {
         if (Amounts.Full) seeds = 500;
-        var seen = new LockSights();
-        var data = new DataSights();
+        var seen = new LockStats();
+        var data = new DataStats();
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)
         {
             var outcome = SimRun.Run(seed, s_options with { Protocol = protocol });

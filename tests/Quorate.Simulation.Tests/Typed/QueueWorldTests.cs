@@ -29,8 +29,8 @@ public class QueueWorldTests(ITestOutputHelper output)
     public void Every_promise_of_queues_and_the_like_holds(string protocol, int seeds)
     {
         if (Amounts.Full) seeds = 1_000;
-        var seen = new WorkSights();
-        var locks = new LockSights();
+        var seen = new WorkStats();
+        var locks = new LockStats();
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)
         {
             var outcome = SimRun.Run(seed, s_options with { Protocol = protocol });

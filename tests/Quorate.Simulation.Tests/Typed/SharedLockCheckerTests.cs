@@ -10,7 +10,7 @@ namespace Quorate.Simulation.Tests.Typed;
 public class SharedLockCheckerTests
 {
     private static readonly EntryName s_x = new(0x11, 1), s_y = new(0x22, 1), s_z = new(0x33, 7);
-    private readonly LockSights _sights = new();
+    private readonly LockStats _sights = new();
     private readonly SharedLockChecker _lock;
 
     public SharedLockCheckerTests() => _lock = new SharedLockChecker(_sights);

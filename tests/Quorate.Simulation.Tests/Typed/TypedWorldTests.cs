@@ -52,8 +52,8 @@ public class TypedWorldTests(ITestOutputHelper output)
     public void Every_promise_of_locks_and_data_holds(string protocol, int seeds)
     {
         if (Amounts.Full) seeds = 1_000;
-        var seen = new LockSights();
-        var data = new DataSights();
+        var seen = new LockStats();
+        var data = new DataStats();
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)
         {
             var outcome = SimRun.Run(seed, Options with { Protocol = protocol });

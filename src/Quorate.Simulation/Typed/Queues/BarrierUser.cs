@@ -73,7 +73,7 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
 /// Checks Together for a barrier: everyone released in a phase arrived before the first was released, and their number equals the
 /// participant count, although some may not have been notified.
 /// </summary>
-internal sealed class BarrierChecker(WorkSights sights)
+internal sealed class BarrierChecker(WorkStats sights)
 {
     private readonly SortedDictionary<long, List<(long Called, long Returned)>> _phases = [];
 

@@ -88,7 +88,7 @@ internal sealed class CountdownUser(ServedWorld world, TypedClient client, ulong
             user.Work.Countdown.Heard(_begun, version, isZero);
             if (!isZero) return;
             user.Client.Core.Follows.Pause(this);
-            user.Work.Sights.Counted++;
+            user.Work.Stats.Counted++;
             user.End(this, isZero: true);
         }
 

@@ -4,7 +4,7 @@ namespace Quorate.Simulation.Typed.Queues;
 /// Checks queue items. LockExclusion and FencingGrows apply to each item as to a lock. ExactlyOnce: only one completion counts, and the
 /// item is never delivered after it. NothingAcknowledgedLost: an added item remains until it is completed.
 /// </summary>
-internal sealed class ItemChecker(WorkSights sights)
+internal sealed class ItemChecker(WorkStats sights)
 {
     private readonly SortedDictionary<long, Item> _items = [];
     private readonly HolderChecker _holders = new();

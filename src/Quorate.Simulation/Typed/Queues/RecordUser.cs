@@ -43,7 +43,7 @@ internal sealed class RecordUser(ServedWorld world, TypedClient client, ulong se
             if (outcome == Outcome.Answered)
             {
                 checker.Told(asked, rest.Int64(), World.NextOrder());
-                Work.Sights.Records++;
+                Work.Stats.Records++;
             }
             then(outcome == Outcome.Answered);
         });

@@ -58,7 +58,7 @@ internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong
     private void Receive(long position, long value)
     {
         world.Work.Topic.Seen(position, value);
-        world.Work.Sights.Messages++;
+        world.Work.Stats.Messages++;
         if (position <= _last || (position > _last + 1 && !_hasMissed))
             throw new BreachException("FollowersSeeStates", $"client {client.Number} hears message {position} behind {_last}");
         (_last, _hasMissed) = (position, false);

@@ -71,7 +71,7 @@ internal sealed class TransferUser(ServedWorld world, TypedClient client, ulong 
 /// Checks transfers. AllOrNothing: the total of the two maps is the same at every version, and each transaction moves one unit.
 /// ExactlyOnce: the number of transfers is at least the number acknowledged and at most the number requested.
 /// </summary>
-internal sealed class TransferChecker(WorkSights sights)
+internal sealed class TransferChecker(WorkStats sights)
 {
     public const long Each = 1_000;
     public static readonly byte[][] Names = ["bank:a"u8.ToArray(), "bank:b"u8.ToArray(), "bank:moves"u8.ToArray()];

@@ -63,7 +63,7 @@ internal sealed class WantedItem(ServedWorld world, TypedClient client, QueueUse
     protected internal override void OnLost()
     {
         client.TraceLine($"has lost item {Value}");
-        world.Sights.LocksLost++;
+        world.Stats.LocksLost++;
         Forget();
         user.Over(this);
     }

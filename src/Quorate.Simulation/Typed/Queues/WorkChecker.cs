@@ -8,7 +8,7 @@ namespace Quorate.Simulation.Typed.Queues;
 /// <summary>Holds the checkers for queues, logs, topics, barriers, countdowns and transactions.</summary>
 internal sealed class WorkChecker
 {
-    public WorkSights Sights { get; } = new();
+    public WorkStats Stats { get; } = new();
     public ItemChecker Items { get; }
     public RecordChecker Log { get; } = new("log");
     public RecordChecker Topic { get; } = new("topic");
@@ -18,9 +18,9 @@ internal sealed class WorkChecker
 
     public WorkChecker()
     {
-        Items = new ItemChecker(Sights);
-        Barrier = new BarrierChecker(Sights);
-        Transfers = new TransferChecker(Sights);
+        Items = new ItemChecker(Stats);
+        Barrier = new BarrierChecker(Stats);
+        Transfers = new TransferChecker(Stats);
     }
 
     /// <summary>Some member has applied this.</summary>

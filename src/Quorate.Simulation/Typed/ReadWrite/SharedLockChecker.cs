@@ -13,13 +13,13 @@ internal sealed class SharedLockChecker
     private readonly SharedLineModel _line;
     private long _highestTold;
 
-    public SharedLockChecker(LockSights sights)
+    public SharedLockChecker(LockStats sights)
     {
-        Sights = sights;
+        Stats = sights;
         _line = new SharedLineModel(LetIn);
     }
 
-    private LockSights Sights { get; }
+    private LockStats Stats { get; }
 
     /// <summary>Some member has applied this change of the line.</summary>
     public void Applied(in RowChange change) => _line.Applied(change);
@@ -32,8 +32,8 @@ internal sealed class SharedLockChecker
         _highestTold = Math.Max(_highestTold, holding.Token);
         ThrowIfOtherwise(holding);
         _holdings.Add(holding);
-        if (holding.IsShared) Sights.Reads++;
-        else Sights.Writes++;
+        if (holding.IsShared) Stats.Reads++;
+        else Stats.Writes++;
     }
 
     /// <summary>A writer asks to be a reader. Until it gives that back, or its session is lost, no writer may be let in.</summary>
@@ -48,7 +48,7 @@ internal sealed class SharedLockChecker
     public void ToldShared(Holding reader)
     {
         ThrowIfOtherwise(reader);
-        Sights.Downgrades++;
+        Stats.Downgrades++;
     }
 
     public void Over(Holding holding) => _holdings.Remove(holding);

@@ -124,14 +124,14 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
 
         protected internal override void OnLost()
         {
-            _user.World.Sights.LocksLost++;
+            _user.World.Stats.LocksLost++;
             Forget();
             _user.End(this);
         }
 
         protected internal override void OnUnavailable(string reason)
         {
-            _user.World.Sights.Unavailable++;
+            _user.World.Stats.Unavailable++;
             _user.End(this);
         }
     }

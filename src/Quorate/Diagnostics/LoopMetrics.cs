@@ -3,9 +3,9 @@ namespace Quorate.Hosting;
 /// <summary>
 /// An immutable snapshot of metrics that the event loop publishes up to ten times per second, and that any thread can read.
 /// </summary>
-internal record LoopFigures
+internal record LoopMetrics
 {
-    public static LoopFigures None { get; } = new();
+    public static LoopMetrics None { get; } = new();
 
     /// <summary>The monotonic time of the turn that published the snapshot, in microseconds.</summary>
     public long AtMicros { get; init; }
@@ -31,14 +31,14 @@ internal record LoopFigures
 }
 
 /// <summary>Collects the metrics of one kind of member on the event loop.</summary>
-internal interface IFigures
+internal interface IMetricsSource
 {
     /// <summary>Called on every turn, to count events that could be missed between snapshots.</summary>
-    void Watch()
+    void Observe()
     {
         // Optional.
     }
 
     /// <summary>Takes a snapshot. The caller fills in the properties that all kinds of member share.</summary>
-    LoopFigures Look(Instant now);
+    LoopMetrics Collect(Instant now);
 }

@@ -3,10 +3,10 @@ using Quorate.Runtime.Memory;
 namespace Quorate.Hosting;
 
 /// <summary>The metrics of a member's memory budgets (docs/memory.md).</summary>
-internal readonly record struct MemoryFigures(
+internal readonly record struct MemoryMetrics(
     long Used, long Limit, MemoryLevel Level, long Refused, long Watches, long WatchesLimit, long WatchesRefused)
 {
-    public static IReadOnlyList<Figure<MemberFigures>> Table { get; } =
+    public static IReadOnlyList<MetricDefinition<MemberMetrics>> Table { get; } =
     [
         new("quorate.memory.used", "By", "memory of this member's data that counts against memoryBudget", false, f => f.Memory.Used),
         new("quorate.memory.limit", "By", "memoryBudget: above it, writes that add data are refused", false, f => f.Memory.Limit),
@@ -22,6 +22,6 @@ internal readonly record struct MemoryFigures(
             f => f.Memory.WatchesRefused),
     ];
 
-    public static MemoryFigures Of(MemoryWatch data, ClientMemory clients) =>
+    public static MemoryMetrics Of(MemoryWatch data, ClientMemory clients) =>
         new(data.Used, data.Limits.Data, data.Level, data.Refused, clients.Watches, data.Limits.Watches, clients.Refused);
 }

@@ -1,7 +1,7 @@
 namespace Quorate.Simulation.Typed;
 
 /// <summary>Statistics on map and counter operations. Tests use them to verify that a run did enough to be meaningful.</summary>
-internal sealed record DataSights
+internal sealed record DataStats
 {
     /// <summary>Writes that were done, additions among them.</summary>
     public long Writes { get; set; }
@@ -31,7 +31,7 @@ internal sealed record DataSights
     /// <summary>Histories that the search for an order gave up on.</summary>
     public int Undecided { get; set; }
 
-    public void Add(DataSights other)
+    public void Add(DataStats other)
     {
         Writes += other.Writes;
         Additions += other.Additions;

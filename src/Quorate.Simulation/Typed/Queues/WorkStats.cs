@@ -4,7 +4,7 @@ namespace Quorate.Simulation.Typed.Queues;
 /// Statistics on queues, logs, topics, barriers, countdowns and transactions. Tests use them to verify that a run did enough to be
 /// meaningful.
 /// </summary>
-internal sealed record WorkSights
+internal sealed record WorkStats
 {
     /// <summary>Items that were given out, and those of them that were completed.</summary>
     public long Given { get; set; }
@@ -28,7 +28,7 @@ internal sealed record WorkSights
     public long Moves { get; set; }
     public long Conflicts { get; set; }
 
-    public void Add(WorkSights other)
+    public void Add(WorkStats other)
     {
         Given += other.Given;
         Completed += other.Completed;

@@ -13,9 +13,9 @@ namespace Quorate.Hosting;
 /// <param name="Serving">Whether the replica serves clients.</param>
 /// <param name="Leader">The leader's ID, or 0 if it is unknown.</param>
 /// <param name="Applied">The last applied log index.</param>
-internal sealed record PartitionFigures(string Group, int Number, bool Serving, int Leader, long Applied)
+internal sealed record PartitionMetrics(string Group, int Number, bool Serving, int Leader, long Applied)
 {
-    private static readonly (string Name, string About, Func<PartitionFigures, double> Read)[] s_figures =
+    private static readonly (string Name, string About, Func<PartitionMetrics, double> Read)[] s_metrics =
     [
         ("quorate.partition.serving", "1 while this member serves clients of the partition", p => p.Serving ? 1 : 0),
         ("quorate.partition.leader", "the ID of the partition's leader, 0 for none", p => p.Leader),
@@ -25,25 +25,25 @@ internal sealed record PartitionFigures(string Group, int Number, bool Serving, 
     /// <summary>
     /// Collects the metrics on the event loop. Includes assigned replicas that are not running because their records are damaged.
     /// </summary>
-    public static IReadOnlyList<PartitionFigures> Of(Member member)
+    public static IReadOnlyList<PartitionMetrics> Of(Member member)
     {
         if (member.Groups is not { } groups) return [];
-        var all = new List<PartitionFigures>();
+        var all = new List<PartitionMetrics>();
         foreach (var assignment in groups.Assignments)
         {
             if (assignment.State != AssignmentState.Begun) continue;
             var partition = groups.Find(assignment.Partition);
-            all.Add(new PartitionFigures(assignment.Group, assignment.Partition, partition?.Sessions.Serving == true,
+            all.Add(new PartitionMetrics(assignment.Group, assignment.Partition, partition?.Sessions.Serving == true,
                 partition?.Standing.Leader.Value ?? 0, partition?.Sessions.AppliedIndex ?? 0));
         }
         return all;
     }
 
     /// <summary>Appends the metrics in the Prometheus text format.</summary>
-    public static void AddTo(StringBuilder text, int id, IReadOnlyList<PartitionFigures> partitions)
+    public static void AddTo(StringBuilder text, int id, IReadOnlyList<PartitionMetrics> partitions)
     {
         if (partitions.Count == 0) return;
-        foreach (var (dotted, about, read) in s_figures)
+        foreach (var (dotted, about, read) in s_metrics)
         {
             string name = dotted.Replace('.', '_');
             text.Append("# HELP ").Append(name).Append(' ').Append(about).Append("\n# TYPE ").Append(name).Append(" gauge\n");
@@ -55,8 +55,8 @@ internal sealed record PartitionFigures(string Group, int Number, bool Serving, 
 
     public static void AddTo(Meter meter, QuorateMember member, KeyValuePair<string, object?> tag)
     {
-        foreach (var (name, about, read) in s_figures)
-            meter.CreateObservableGauge(name, () => member.Figures.Partitions.Select(p => new Measurement<double>(read(p), tag,
+        foreach (var (name, about, read) in s_metrics)
+            meter.CreateObservableGauge(name, () => member.Metrics.Partitions.Select(p => new Measurement<double>(read(p), tag,
                 new("quorate.group", p.Group), new("quorate.partition.id", p.Number))), null, about);
     }
 }

@@ -1,7 +1,7 @@
 namespace Quorate.Typed;
 
 /// <summary>Counts a member's typed connections, watches and frames for its metrics.</summary>
-internal sealed class TypedTally
+internal sealed class TypedMetrics
 {
     public int Connections { get; set; }
 

@@ -1,9 +1,9 @@
 namespace Quorate.Hosting;
 
 /// <summary>The metrics snapshot of a member that serves ZooKeeper and typed clients.</summary>
-internal sealed record MemberFigures : LoopFigures
+internal sealed record MemberMetrics : LoopMetrics
 {
-    public static MemberFigures Nothing { get; } = new();
+    public static MemberMetrics Nothing { get; } = new();
 
     public bool Formed { get; init; }
 
@@ -13,7 +13,7 @@ internal sealed record MemberFigures : LoopFigures
     /// <summary>Whether writes are rejected because too many disks are full, or a member's memory is.</summary>
     public bool WritesRefused { get; init; }
 
-    public MemoryFigures Memory { get; init; }
+    public MemoryMetrics Memory { get; init; }
 
     /// <summary>New sessions can be opened.</summary>
     public bool TakesClients { get; init; }
@@ -52,10 +52,10 @@ internal sealed record MemberFigures : LoopFigures
     public long Batches { get; init; }
 
     /// <summary>The protocol-specific status values.</summary>
-    public IReadOnlyList<CoreWord> ProtocolValues { get; init; } = [];
+    public IReadOnlyList<CoreMetric> ProtocolValues { get; init; } = [];
 
     /// <summary>The partitions that have a replica at this member; updated once per second.</summary>
-    public IReadOnlyList<PartitionFigures> Partitions { get; init; } = [];
+    public IReadOnlyList<PartitionMetrics> Partitions { get; init; } = [];
 
     /// <summary>Gets the number of groups whose status shows trouble; updated once a second.</summary>
     public int TroubledGroups { get; init; }

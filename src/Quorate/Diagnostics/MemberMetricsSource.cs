@@ -6,15 +6,15 @@ using Quorate.Runtime.Recorder.Capture;
 namespace Quorate.Hosting;
 
 /// <summary>Collects the metrics of a member that serves ZooKeeper and typed clients.</summary>
-internal sealed class TreeFigures(Member member, MemberFrontends frontends, DataTree tree, Recording? recording) : IFigures
+internal sealed class MemberMetricsSource(Member member, MemberFrontends frontends, DataTree tree, Recording? recording) : IMetricsSource
 {
-    private const long WordsMicros = 1_000_000;
-    private MemberFigures _last = MemberFigures.Nothing;
+    private const long RefreshMicros = 1_000_000;
+    private MemberMetrics _last = MemberMetrics.Nothing;
     private Kernel.Role _role;
     private long _elections, _mended, _nextProtocolValues, _nextGroups;
     private int _marked;
 
-    public void Watch()
+    public void Observe()
     {
         var standing = member.Standing;
         bool stands = standing.Role is Kernel.Role.Candidate or Kernel.Role.Leader;
@@ -24,13 +24,13 @@ internal sealed class TreeFigures(Member member, MemberFrontends frontends, Data
         _marked = standing.Marked;
     }
 
-    public LoopFigures Look(Instant now)
+    public LoopMetrics Collect(Instant now)
     {
         var (standing, sessions, formed) = (member.Standing, member.Sessions, member.Formed);
-        return _last = WithGroups(now, new MemberFigures
+        return _last = WithGroups(now, new MemberMetrics
         {
             Formed = formed, LowSpace = formed && sessions.LowSpace, WritesRefused = formed && !(sessions.HasRoom && sessions.HasMemory),
-            Memory = MemoryFigures.Of(member.Memory, frontends.Frontend.Shares.Memory),
+            Memory = MemoryMetrics.Of(member.Memory, frontends.Frontend.Shares.Memory),
             TakesClients = member.Serving && sessions.TakesClients,
             Damaged = standing.Marked, DamagedHighest = standing.MarkedHighest, Mended = _mended,
             Role = (int)standing.Role, Term = standing.Term, Leader = standing.Leader.Value, Elections = _elections,
@@ -45,36 +45,36 @@ internal sealed class TreeFigures(Member member, MemberFrontends frontends, Data
             RecordedBytes = recording?.Written ?? 0, RecordGaps = recording?.Gaps ?? 0,
             RecordOpeningMicros = recording?.OpeningMicros ?? 0,
             Links = MemberLinks.Of(sessions.Configuration, member.Options.Self, member.Mesh, _last.Links),
-            ProtocolValues = Told(now), EmptiedPartitions = member.Health.Emptied.Count,
+            ProtocolValues = ProtocolValuesAt(now), EmptiedPartitions = member.Health.Emptied.Count,
         });
     }
 
     // Refreshed only once per second, because there may be many groups.
-    private MemberFigures WithGroups(Instant now, MemberFigures figures)
+    private MemberMetrics WithGroups(Instant now, MemberMetrics metrics)
     {
-        if (now.Micros < _nextGroups && figures.TakesClients == _last.TakesClients)
-            return figures with
+        if (now.Micros < _nextGroups && metrics.TakesClients == _last.TakesClients)
+            return metrics with
             {
                 Partitions = _last.Partitions, TroubledGroups = _last.TroubledGroups, MovingPartitions = _last.MovingPartitions,
                 ClusterMayFail = _last.ClusterMayFail, SafeToStop = _last.SafeToStop,
             };
-        _nextGroups = now.Micros + WordsMicros;
+        _nextGroups = now.Micros + RefreshMicros;
         var health = ClusterHealth.Of(member);
-        return figures with
+        return metrics with
         {
-            Partitions = PartitionFigures.Of(member), TroubledGroups = health.Groups.Count(static g => g.Trouble.Length > 0),
+            Partitions = PartitionMetrics.Of(member), TroubledGroups = health.Groups.Count(static g => g.Trouble.Length > 0),
             MovingPartitions = health.Groups.Sum(static g => g.Row.Partitions.Count(static p => p.IsMoving)),
             ClusterMayFail = health.MayFail, SafeToStop = health.IsSafeToStop,
         };
     }
 
     // Refreshed only once per second, because it allocates strings.
-    private IReadOnlyList<CoreWord> Told(Instant now)
+    private IReadOnlyList<CoreMetric> ProtocolValuesAt(Instant now)
     {
         if (now.Micros < _nextProtocolValues || member.Host is not { Begun: true } host) return _last.ProtocolValues;
-        _nextProtocolValues = now.Micros + WordsMicros;
-        var words = new CoreWords();
+        _nextProtocolValues = now.Micros + RefreshMicros;
+        var words = new CoreMetrics();
         host.Notify(words);
-        return words.Words;
+        return words.Metrics;
     }
 }

@@ -1,7 +1,7 @@
 namespace Quorate.Simulation.Typed;
 
 /// <summary>Statistics on lock operations. Tests use them to verify that a run did enough to be meaningful.</summary>
-internal sealed record LockSights
+internal sealed record LockStats
 {
     /// <summary>Locks that a caller asked for.</summary>
     public long Joins { get; set; }
@@ -37,7 +37,7 @@ internal sealed record LockSights
     /// <summary>Writers that became readers in place, and were told so.</summary>
     public long Downgrades { get; set; }
 
-    public void Add(LockSights other)
+    public void Add(LockStats other)
     {
         Joins += other.Joins;
         Grants += other.Grants;
