@@ -68,9 +68,9 @@ internal sealed class QuorateCache(SeatMap map)
     {
         var found = await map.FindAsync(key, cancellationToken).ConfigureAwait(false);
         if (found is null) return null;
-        var life = CacheLife.Read(SeatMap.ValueOf(found, out long version), out var value) ?? throw new QuorateException(
+        var life = CacheExpiration.Read(SeatMap.ValueOf(found, out long version), out var value) ?? throw new QuorateException(
             $"Cannot read the entry \"{key}\" of {map}: it was not written by this cache. Give the cache a map of its own.");
-        bool isOver = life.IsOver(DateTimeOffset.UtcNow, out long left);
+        bool isOver = life.IsExpired(DateTimeOffset.UtcNow, out long left);
         if (!isOver) into?.Write(value);
         byte[] array = isArray ? value.ToArray() : [];
         found.Recycle();
@@ -88,7 +88,7 @@ internal sealed class QuorateCache(SeatMap map)
         string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var life = CacheLife.Of(options, DateTimeOffset.UtcNow, out long left);
+        var life = CacheExpiration.Of(options, DateTimeOffset.UtcNow, out long left);
         var call = map.Begin(key, out int keyLength);
         life.Write(call.Bytes);
         foreach (var part in value) call.Bytes.Bytes(part.Span);

@@ -109,7 +109,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
         _mesh.SetPeers([.. _options.Members.Where(m => m.Id != _options.Self)]);
         if (_kind.UnformedCluster == 0) StartFormation(stored);
         BeginWhenFormed();
-        var fact = _kind.Listen(PeerFacts.LifeOf(now));
+        var fact = _kind.Listen(PeerFacts.NonceOf(now));
         if (_formation is not null) StartFacts(fact);
         _kind.Start(now);
         StartMemory();
@@ -126,7 +126,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
     private void StartFacts(PeerFact own)
     {
         _facts = new PeerFacts(_mesh!, own with { Labels = _options.Labels, HttpLogin = _options.HttpLogin });
-        _facts.Copies = _copies = new CopyWatch(_kind.State as SessionHost, _store!, Seed, _facts, Notes, own.Life)
+        _facts.Copies = _copies = new CopyWatch(_kind.State as SessionHost, _store!, Seed, _facts, Notes, own.ProcessNonce)
         {
             KnownByDirectory = _options.Storage.Prepared,
         };

@@ -45,7 +45,7 @@ internal sealed class SeenDirectories
             w.Byte(s.Member.Value);
             w.UInt64(s.Directory);
             w.UInt64(s.Run);
-            w.UInt64(s.Life);
+            w.UInt64(s.Incarnation);
             w.UInt64(s.Written);
         }
     }

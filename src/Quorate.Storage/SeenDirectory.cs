@@ -7,6 +7,6 @@ namespace Quorate.Storage;
 /// <param name="Member">The member.</param>
 /// <param name="Directory">The directory id. Progress is comparable only under the same id.</param>
 /// <param name="Run">The number of starts.</param>
-/// <param name="Life">The process incarnation, which distinguishes two copies that were started equally often.</param>
+/// <param name="Incarnation">The process incarnation, which distinguishes two copies that were started equally often.</param>
 /// <param name="Written">The newest journal batch known to be durable.</param>
-internal readonly record struct SeenDirectory(ReplicaId Member, ulong Directory, ulong Run, ulong Life, ulong Written);
+internal readonly record struct SeenDirectory(ReplicaId Member, ulong Directory, ulong Run, ulong Incarnation, ulong Written);

@@ -6,13 +6,13 @@ namespace Quorate.AspNetCore;
 
 /// <summary>
 /// Takes tokens from the shared bucket for one instance. A request gets all of its tokens or none, and concurrent requests share a round
-/// trip. A busy instance takes some tokens ahead while the bucket has plenty, and returns the unused ones after <see cref="Hold"/>.
+/// trip. A busy instance takes some tokens ahead while the bucket has plenty, and returns the unused ones after <see cref="PrefetchLifetime"/>.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "Its semaphores have no wait handle.")]
 internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOptions options)
 {
     /// <summary>How long tokens are held ahead, and so for how long an answer that there are too few is trusted.</summary>
-    public static readonly TimeSpan Hold = TimeSpan.FromMilliseconds(100);
+    public static readonly TimeSpan PrefetchLifetime = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The last so many tokens are never taken ahead, unless more than that are added per second.</summary>
     private const int Exact = 1_000;
@@ -75,7 +75,7 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
         int needed = Math.Max(tokens, 1);
         lock (_gate)
         {
-            if (_held < needed) return _held + bucket.Tokens < needed && bucket.Age < Hold ? false : null;
+            if (_held < needed) return _held + bucket.Tokens < needed && bucket.Age < PrefetchLifetime ? false : null;
             _held -= tokens;
             return true;
         }
@@ -87,7 +87,7 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
         int[] others;
         lock (_gate)
         {
-            _ahead = now - _fetchedAt < Hold.TotalMicroseconds / 2 ? Math.Min(2 * _ahead + 1, options.TokenLimit) : _ahead / 4;
+            _ahead = now - _fetchedAt < PrefetchLifetime.TotalMicroseconds / 2 ? Math.Min(2 * _ahead + 1, options.TokenLimit) : _ahead / 4;
             (own, _held, ahead, others, _fetchedAt) = (_held, 0, _ahead, [.. _wanted], now);
         }
         try
@@ -114,7 +114,7 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
 
     private async Task ReturnLaterAsync()
     {
-        await Task.Delay(Hold).ConfigureAwait(false);
+        await Task.Delay(PrefetchLifetime).ConfigureAwait(false);
         await ReturnAsync().ConfigureAwait(false);
     }
 }

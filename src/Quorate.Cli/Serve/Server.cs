@@ -53,7 +53,7 @@ internal static class Server
         using var look = certificates is null ? null : new Timer(_ => certificates.Look(), null, s_look, s_look);
         var log = new ServeLog(options);
         var member = Make(options, log);
-        var (life, notes) = (MemberRunner.Of(member).Life, MemberRunner.Of(member).EventLog);
+        var (life, notes) = (MemberRunner.Of(member).Lifecycle, MemberRunner.Of(member).EventLog);
         RequestDelegate answer = new PlainRouter(MemberHttp.RoutesOf(member)).AnswerAsync;
         await using var stopping = asked.Register(() => life.Stopping(interrupt.Reason));
         using var pid = PidFile.Write(options.PidFile);

@@ -73,7 +73,7 @@ internal sealed class SeatMap
         ChangeAsync(call, new DataChange
         {
             Action = DataAction.Set, Condition = condition, Version = _keys.Family.Code, Key = call.Bytes.Written[..keyLength],
-            Value = call.Bytes.Written[keyLength..], LifeMillis = lifeMillis,
+            Value = call.Bytes.Written[keyLength..], TtlMillis = lifeMillis,
         }, "set", cancellationToken);
 
     /// <summary>Restarts the time to live of this version. An entry that another writer has replaced keeps its own.</summary>
@@ -83,7 +83,7 @@ internal sealed class SeatMap
         return ChangeAsync(call, new DataChange
         {
             Action = DataAction.Expire, Condition = DataCondition.HasVersion, Version = version, Key = call.Bytes.Written,
-            LifeMillis = lifeMillis,
+            TtlMillis = lifeMillis,
         }, "expire_after", cancellationToken);
     }
 

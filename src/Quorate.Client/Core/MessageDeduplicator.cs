@@ -6,7 +6,7 @@ namespace Quorate.Client.Core;
 internal sealed class MessageDeduplicator
 {
     /// <summary>The maximum number of member incarnations, one per start, that are tracked. The oldest is evicted.</summary>
-    private const int MostLives = 1024;
+    private const int MaxIncarnations = 1024;
 
     private readonly List<MessageId> _last = [];
 
@@ -16,13 +16,13 @@ internal sealed class MessageDeduplicator
         for (int i = 0; i < _last.Count; i++)
         {
             // Incarnations are derived from clocks, which may have been set back, so they cannot be ordered.
-            if (_last[i].Source != name.Source || _last[i].Life != name.Life) continue;
+            if (_last[i].Source != name.Source || _last[i].Incarnation != name.Incarnation) continue;
             bool isNew = name.Number > _last[i].Number;
             Mutants.Swap(Mutant.MessageHeardTwice, ref isNew, true);
             if (isNew) _last[i] = name;
             return isNew;
         }
-        if (_last.Count == MostLives) _last.RemoveAt(0);
+        if (_last.Count == MaxIncarnations) _last.RemoveAt(0);
         _last.Add(name);
         return true;
     }

@@ -23,7 +23,7 @@ internal sealed class LeasedLock(PartitionClient client, string name)
         {
             w.Int64(place.Number);
             w.Int64(place.Token);
-            w.Int64(Lives.Millis(lease));
+            w.Int64(TimesToLive.Millis(lease));
         }).ConfigureAwait(false);
         if (!isLeased) throw new QuorateLostException($"The lock \"{name}\" was lost before its lease began. Try again.");
         place.Drop();
@@ -34,7 +34,7 @@ internal sealed class LeasedLock(PartitionClient client, string name)
     public Task<bool> RenewAsync(long token, TimeSpan lease) => SendAsync(LineOperation.Renew, "renew", w =>
     {
         w.Int64(token);
-        w.Int64(Lives.Millis(lease));
+        w.Int64(TimesToLive.Millis(lease));
     });
 
     /// <summary>Releases the lock. Returns false if this token no longer holds it.</summary>

@@ -45,19 +45,19 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     }
 
     public override Task<long> SetAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
-        SetAsync(key, value, DataChange.KeepLife, cancellationToken);
+        SetAsync(key, value, DataChange.KeepTtl, cancellationToken);
 
     public override Task<long> SetAsync(TKey key, TValue value, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
-        SetAsync(key, value, Lives.Millis(timeToLive), cancellationToken);
+        SetAsync(key, value, TimesToLive.Millis(timeToLive), cancellationToken);
 
     public override Task<long?> TryAddAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         TrySetAsync(key, value, DataCondition.IsAbsent, 0, 0, "add", cancellationToken);
 
     public override Task<long?> TryAddAsync(TKey key, TValue value, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
-        TrySetAsync(key, value, DataCondition.IsAbsent, 0, Lives.Millis(timeToLive), "add", cancellationToken);
+        TrySetAsync(key, value, DataCondition.IsAbsent, 0, TimesToLive.Millis(timeToLive), "add", cancellationToken);
 
     public override Task<long?> TryUpdateAsync(TKey key, TValue value, long version, CancellationToken cancellationToken = default) =>
-        TrySetAsync(key, value, DataCondition.HasVersion, version, DataChange.KeepLife, "update", cancellationToken);
+        TrySetAsync(key, value, DataCondition.HasVersion, version, DataChange.KeepTtl, "update", cancellationToken);
 
     public override async Task<Entry<TKey, TValue>> UpdateAsync(
         TKey key, Func<Entry<TKey, TValue>?, TValue> change, CancellationToken cancellationToken = default)
@@ -69,7 +69,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         {
             var value = change(entry);
             var condition = entry is null ? DataCondition.IsAbsent : DataCondition.HasVersion;
-            var call = Begin(key, value, condition, entry?.Version ?? 0, DataChange.KeepLife);
+            var call = Begin(key, value, condition, entry?.Version ?? 0, DataChange.KeepTtl);
             call.Generation = generation;
             if (await rows.ChangeAsync(call, "update", cancellationToken).ConfigureAwait(false))
                 return new(key, value, DataRows.End(call));
@@ -79,7 +79,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     }
 
     public override Task<bool> ExpireAfterAsync(TKey key, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
-        ChangeAsync(key, DataAction.Expire, DataCondition.IsThere, 0, Lives.Millis(timeToLive), "expire_after", cancellationToken);
+        ChangeAsync(key, DataAction.Expire, DataCondition.IsThere, 0, TimesToLive.Millis(timeToLive), "expire_after", cancellationToken);
 
     public override Task<bool> RemoveAsync(TKey key, CancellationToken cancellationToken = default) =>
         ChangeAsync(key, DataAction.Remove, DataCondition.IsThere, 0, 0, "remove", cancellationToken);
@@ -139,7 +139,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         if (condition == DataCondition.HasVersion) call.Generation = client.Generation;
         call.Change(new DataChange
         {
-            Action = action, Condition = condition, Version = version, Key = call.Bytes.Written, LifeMillis = life,
+            Action = action, Condition = condition, Version = version, Key = call.Bytes.Written, TtlMillis = life,
         });
         bool done = await rows.ChangeAsync(call, told, cancellationToken).ConfigureAwait(false);
         call.Recycle();
@@ -157,7 +157,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         call.Change(new DataChange
         {
             Action = DataAction.Set, Condition = condition, Version = version, Key = written[..length], Value = written[length..],
-            LifeMillis = life,
+            TtlMillis = life,
         });
         return call;
     }
@@ -212,7 +212,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
 }
 
 /// <summary>Validates and converts times to live.</summary>
-internal static class Lives
+internal static class TimesToLive
 {
     /// <summary>Converts a time to live to whole milliseconds, rounding up.</summary>
     public static long Millis(TimeSpan timeToLive) => timeToLive > TimeSpan.Zero ? (long)Math.Ceiling(timeToLive.TotalMilliseconds)

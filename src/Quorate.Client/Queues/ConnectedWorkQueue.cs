@@ -7,7 +7,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     : QuorateWorkQueue<T>
 {
     private readonly TakeTerms _terms =
-        new(part, ItemPlace.LifeOf(options.MaxDuration), options.MaxAttempts, (long)Math.Ceiling(options.RetryDelay.TotalMilliseconds));
+        new(part, ItemPlace.ReservationMillis(options.MaxDuration), options.MaxAttempts, (long)Math.Ceiling(options.RetryDelay.TotalMilliseconds));
 
     public override string Name => rows.Name;
 
@@ -73,8 +73,8 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
             await rows.WithoutTimeout().StandAsync(cancellationToken).ConfigureAwait(false);
             var place = new ItemPlace(client, rows, _terms)
             {
-                HeldFor = _terms.LifeMillis == 0 ? Instant.Never : (long)options.MaxDuration.TotalMicroseconds,
-                TakenAfter = _terms.LifeMillis * Instant.MicrosPerMilli,
+                HeldFor = _terms.TtlMillis == 0 ? Instant.Never : (long)options.MaxDuration.TotalMicroseconds,
+                TakenAfter = _terms.TtlMillis * Instant.MicrosPerMilli,
                 View = rows, Hand = taken => new HeldItem<T>(this, (ItemPlace)taken), WaitsIndefinitely = cancellationToken.CanBeCanceled,
             };
             var item = (HeldItem<T>)(await place.EnterAsync(rows.OperationName("take"), cancellationToken).ConfigureAwait(false))!;

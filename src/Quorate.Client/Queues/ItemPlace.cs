@@ -21,7 +21,7 @@ internal sealed class ItemPlace(PartitionClient client, DataRows rows, TakeTerms
     public bool MayBeCompleted { get; set; }
 
     /// <summary>Gets how long the members reserve an item. It exceeds the worker's own limit, to allow for a delayed grant.</summary>
-    public static long LifeOf(TimeSpan maxDuration) =>
+    public static long ReservationMillis(TimeSpan maxDuration) =>
         maxDuration == Timeout.InfiniteTimeSpan ? 0 : (long)(maxDuration.TotalMilliseconds * 1.125) + 1000;
 
     /// <summary>Releases the item as a failed attempt, unless it was completed.</summary>

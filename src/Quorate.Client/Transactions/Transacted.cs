@@ -10,7 +10,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>
 
     /// <summary>Replaces an entry if it has this version, and sets its time to live.</summary>
     public Task<long?> TryUpdateAsync(TKey key, TValue value, long version, TimeSpan timeToLive) =>
-        TrySetAsync(key, value, DataCondition.HasVersion, version, Lives.Millis(timeToLive), "update", CancellationToken.None);
+        TrySetAsync(key, value, DataCondition.HasVersion, version, TimesToLive.Millis(timeToLive), "update", CancellationToken.None);
 
     /// <summary>Encodes a key, or returns null if it is outside this view's range.</summary>
     public byte[]? FindKey(TKey key) => KeyOf(key) is var bytes && range.Has(bytes) ? bytes : null;

@@ -86,7 +86,7 @@ internal sealed class TransactedRow(byte[] key)
         new DataChange
         {
             Action = Action, Version = Family.Code, Key = key, Value = Action == DataAction.Add ? number.Written : Value,
-            LifeMillis = Action == DataAction.Set ? DataChange.KeepLife : 0,
+            TtlMillis = Action == DataAction.Set ? DataChange.KeepTtl : 0,
         }.Write(into);
     }
 }

@@ -26,7 +26,7 @@ internal sealed partial class Line
     {
         long token = r.Int64(), millis = LeaseOf(ref r);
         if (!TryFindLeased(token, rows, out var key, out _)) return AnswerCode.No;
-        rows.SetLife(key, millis);
+        rows.SetTtl(key, millis);
         return AnswerCode.Done;
     }
 
@@ -48,7 +48,7 @@ internal sealed partial class Line
         row = default;
         if (!rows.TryGetFrom(LineKeys.FirstPlace, out var first)) return false;
         key = first.Value;
-        return rows.TryGet(key, out row) && row.LifeMillis != 0 && Decode(row.Value).Token == token;
+        return rows.TryGet(key, out row) && row.TtlMillis != 0 && Decode(row.Value).Token == token;
     }
 
     private static long LeaseOf(ref ByteReader r) => r.Int64() is >= 1 and <= LongestLeaseMillis and var millis ? millis

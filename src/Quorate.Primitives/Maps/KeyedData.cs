@@ -13,7 +13,7 @@ internal sealed partial class KeyedData : IPrimitive
     private const int MaxRemoved = 5_000;
 
     /// <summary>A thousand years.</summary>
-    private const long LongestLifeMillis = 1_000L * 365 * 24 * 60 * 60 * 1000;
+    private const long MaxTtlMillis = 1_000L * 365 * 24 * 60 * 60 * 1000;
 
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
@@ -88,8 +88,8 @@ internal sealed partial class KeyedData : IPrimitive
         if (change.Condition > DataCondition.HasVersion) return "the leader's release does not know this condition";
         if (change.Action == DataAction.RemoveRange && change.Condition != DataCondition.Always) return "a range has no condition";
         if (change.Action == DataAction.Add && change.Value.Length != sizeof(long)) return "only a number of 8 bytes can be added";
-        return change.LifeMillis is >= DataChange.KeepLife and <= LongestLifeMillis
-            ? null : $"a time to live has 1 to {LongestLifeMillis} milliseconds; 0 is for ever";
+        return change.TtlMillis is >= DataChange.KeepTtl and <= MaxTtlMillis
+            ? null : $"a time to live has 1 to {MaxTtlMillis} milliseconds; 0 is for ever";
     }
 
     /// <summary>Applies one change. Returns the reason for a rejection, or null on success.</summary>
@@ -106,7 +106,7 @@ internal sealed partial class KeyedData : IPrimitive
                 rows.Delete(change.Key);
                 break;
             case DataAction.Expire:
-                rows.SetLife(change.Key, LifeOf(change, rows));
+                rows.SetTtl(change.Key, TtlOf(change, rows));
                 break;
             case DataAction.Add:
                 return Add(change, rows, out number);
@@ -127,11 +127,11 @@ internal sealed partial class KeyedData : IPrimitive
 #if MUTANTS
         if (Mutants.On(Mutant.DataOwnerKept) && rows.TryGet(change.Key, out var before)) owner = before.Owner;
 #endif
-        rows.Put(change.Key, value, owner, lifeMillis: LifeOf(change, rows));
+        rows.Put(change.Key, value, owner, lifeMillis: TtlOf(change, rows));
     }
 
-    private static long LifeOf(in DataChange change, Rows rows) => change.LifeMillis != DataChange.KeepLife ? change.LifeMillis
-        : rows.TryGet(change.Key, out var row) ? row.LifeMillis : 0;
+    private static long TtlOf(in DataChange change, Rows rows) => change.TtlMillis != DataChange.KeepTtl ? change.TtlMillis
+        : rows.TryGet(change.Key, out var row) ? row.TtlMillis : 0;
 
     private static string? Add(in DataChange change, Rows rows, out long number)
     {

@@ -98,7 +98,7 @@ internal sealed partial class WorkQueue
             Token = state.Token, Id = id, Attempt = state.Attempts, HasValue = isSmall, Value = isSmall ? value.Value : default,
             Terms = terms,
         });
-        rows.Put(taker, _taken.Written, session, tellsEnd: true, lifeMillis: terms.LifeMillis);
+        rows.Put(taker, _taken.Written, session, tellsEnd: true, lifeMillis: terms.TtlMillis);
     }
 
     /// <summary>Requeues or dead-letters an item that its consumer did not complete.</summary>

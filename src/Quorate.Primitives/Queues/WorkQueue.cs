@@ -83,7 +83,7 @@ internal sealed partial class WorkQueue : IPrimitive
     private AnswerCode Take(in TakeTerms terms, in FenceMark fence, Rows rows, ByteWriter answer)
     {
         if (terms.Part > QueuePart.DeadLetters) return Refuse(answer, NoPart);
-        if (terms.MaxAttempts < 1 || terms.LifeMillis is < 0 or > MaxMillis || terms.RetryMillis is < 0 or > MaxMillis)
+        if (terms.MaxAttempts < 1 || terms.TtlMillis is < 0 or > MaxMillis || terms.RetryMillis is < 0 or > MaxMillis)
             return Refuse(answer, $"attempts are counted from 1, and times have 0 to {MaxMillis} milliseconds");
         Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
         QueueKeys.WriteTaker(key, rows.Session, rows.Number);
@@ -179,7 +179,7 @@ internal sealed partial class WorkQueue : IPrimitive
     {
         Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
         if (!TryFindTaker(id, token, key, rows, out var row)) return AnswerCode.No;
-        rows.SetLife(key, row.LifeMillis);
+        rows.SetTtl(key, row.TtlMillis);
         return AnswerCode.Done;
     }
 

@@ -60,11 +60,11 @@ internal sealed class PendingRows(RowTable applied)
         (row.Marks & RowMarks.Gone) == 0 && (row.Owner == 0 || _ended.Count == 0 || !_ended.ContainsKey(row.Owner));
 
     /// <summary>Writes a row, replacing its value, owner and expiry.</summary>
-    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner, RowMarks marks, RowEnd end, long version)
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner, RowMarks marks, RowExpiry end, long version)
     {
         int row = Touch(key);
         Change(row, value, owner, marks, RowChanges.Value | RowChanges.Owner, version);
-        _rows.SetEnd(row, end);
+        _rows.SetExpiry(row, end);
     }
 
     /// <summary>Sets a row's value and keeps the rest. A missing row is created without an owner.</summary>
@@ -80,12 +80,12 @@ internal sealed class PendingRows(RowTable applied)
     /// <param name="key">The full key.</param>
     /// <param name="value">The one that it has.</param>
     /// <param name="end">The new one.</param>
-    public void SetEnd(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RowEnd end)
+    public void SetExpiry(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RowExpiry end)
     {
         int row = Touch(key);
         SetAside(_rows[row].Value, _rows[row].ValueLength);
         _rows.SetValueAside(row, value);
-        _rows.SetEnd(row, end);
+        _rows.SetExpiry(row, end);
     }
 
     /// <param name="key">The full key.</param>
@@ -108,7 +108,7 @@ internal sealed class PendingRows(RowTable applied)
         int row = Touch(key);
         SetAside(_rows[row].Value, _rows[row].ValueLength);
         _rows.SetValueAside(row, value);
-        _rows.SetOwner(row, SpaceRow.Left);
+        _rows.SetOwner(row, SpaceRow.Orphaned);
     }
 
     /// <summary>Records a prepared session end. The session's rows count as deleted from now on.</summary>
@@ -211,7 +211,7 @@ internal sealed class PendingRows(RowTable applied)
         else
         {
             ref var a = ref applied[below];
-            (r.Owner, r.Version, r.Created, r.Marks, r.Ends, r.Life) = (a.Owner, a.Version, a.Created, a.Marks, a.Ends, a.Life);
+            (r.Owner, r.Version, r.Created, r.Marks, r.ExpiresAt, r.Ttl) = (a.Owner, a.Version, a.Created, a.Marks, a.ExpiresAt, a.Ttl);
         }
         Queue(row);
         _sides[row].Sequence = long.MaxValue;
@@ -225,7 +225,7 @@ internal sealed class PendingRows(RowTable applied)
         if (!IsThere(r))
         {
             r.Created = version;
-            r.Ends = r.Life = 0;
+            r.ExpiresAt = r.Ttl = 0;
             touched.What = RowChanges.New;
         }
         SetAside(r.Value, r.ValueLength);
@@ -240,8 +240,8 @@ internal sealed class PendingRows(RowTable applied)
         ref var row = ref _rows[touched.Row];
         var what = touched.What;
         bool isGone = (what & RowChanges.Gone) != 0, isNew = (what & RowChanges.New) != 0;
-        var end = isNew ? default : (touched.Before.Ends, touched.Before.Life);
-        if (!isGone && (row.Ends, row.Life) != end) what |= RowChanges.End;
+        var end = isNew ? default : (touched.Before.ExpiresAt, touched.Before.Ttl);
+        if (!isGone && (row.ExpiresAt, row.Ttl) != end) what |= RowChanges.Expiry;
         if (what == RowChanges.None || (isGone && !touched.Existed)) return;
         var key = _rows.Key(touched.Row);
         bool within = key.StartsWith(scope);
@@ -253,9 +253,9 @@ internal sealed class PendingRows(RowTable applied)
             into.Int64(row.Owner);
             into.Bool((row.Marks & RowMarks.NotifiesOnEnd) != 0);
         }
-        if ((what & RowChanges.End) == 0) return;
-        into.Int64(row.Ends);
-        into.Int64(row.Life);
+        if ((what & RowChanges.Expiry) == 0) return;
+        into.Int64(row.ExpiresAt);
+        into.Int64(row.Ttl);
     }
 
     /// <summary>Defers freeing a value, because a function may still hold a span of it.</summary>
@@ -316,7 +316,7 @@ internal enum RowChanges : byte
     WholeKey = 16,
 
     /// <summary>The change sets the expiry.</summary>
-    End = 32,
+    Expiry = 32,
 
     /// <summary>The row expired. Its primitive is notified, as at the end of the owner's session.</summary>
     Notify = 64,

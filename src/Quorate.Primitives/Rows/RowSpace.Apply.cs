@@ -69,7 +69,7 @@ internal sealed partial class RowSpace
             Mutants.Swap(Mutant.LockedRowEnds, ref stays, false);
             if (stays)
             {
-                Leave(row);
+                Orphan(row);
                 continue;
             }
             PutOnDueList(row, context.Zxid);
@@ -81,11 +81,11 @@ internal sealed partial class RowSpace
     /// <summary>
     /// Orphans a row that a prepared transaction has locked. It is deleted when that transaction ends (transactions.md §3).
     /// </summary>
-    private void Leave(int row)
+    private void Orphan(int row)
     {
         BeforeChange(row);
         _digest -= PrintOf(row);
-        _rows.SetOwner(row, SpaceRow.Left);
+        _rows.SetOwner(row, SpaceRow.Orphaned);
         _digest += PrintOf(row);
     }
 
@@ -115,7 +115,7 @@ internal sealed partial class RowSpace
         bool owns = (what & (RowChanges.Owner | RowChanges.New)) != 0;
         long owner = owns ? r.Int64() : 0;
         var marks = owns && r.Bool() ? RowMarks.NotifiesOnEnd : RowMarks.None;
-        var end = (what & RowChanges.End) != 0 ? new RowEnd(r.Int64(), r.Int64()) : default;
+        var end = (what & RowChanges.Expiry) != 0 ? new RowExpiry(r.Int64(), r.Int64()) : default;
         if (r.Failed || key.IsEmpty) return;
         int row = _rows.Find(key);
         if (row == 0 && (what & RowChanges.New) == 0) Misfits++;
@@ -133,7 +133,7 @@ internal sealed partial class RowSpace
     private static bool IsChange(RowChanges what) => (what & (RowChanges.New | RowChanges.Value | RowChanges.Owner)) != 0;
 
     private int Insert(
-        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long version, long created, long owner, RowMarks marks, RowEnd end = default)
+        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long version, long created, long owner, RowMarks marks, RowExpiry end = default)
     {
         _bucketWatcher?.Changing(BucketOf(Hash64.Of(key, 0)));
         int row = _rows.Add(key, value, owner);
@@ -141,12 +141,12 @@ internal sealed partial class RowSpace
         ref var r = ref _rows[row];
         (r.Version, r.Created) = (version, created);
         r.Marks |= marks;
-        if (end != default) _rows.SetEnd(row, end);
+        if (end != default) _rows.SetExpiry(row, end);
         _digest += PrintOf(row);
         return row;
     }
 
-    private void Change(int row, RowChanges what, ReadOnlySpan<byte> value, long version, long owner, RowMarks marks, RowEnd end = default)
+    private void Change(int row, RowChanges what, ReadOnlySpan<byte> value, long version, long owner, RowMarks marks, RowExpiry end = default)
     {
         BeforeChange(row);
         _digest -= PrintOf(row);
@@ -156,7 +156,7 @@ internal sealed partial class RowSpace
             _rows.SetOwner(row, owner);
             _rows[row].Marks = RowMarks.Taken | marks;
         }
-        if ((what & RowChanges.End) != 0) _rows.SetEnd(row, end);
+        if ((what & RowChanges.Expiry) != 0) _rows.SetExpiry(row, end);
         if (IsChange(what)) _rows[row].Version = version;
         _digest += PrintOf(row);
     }

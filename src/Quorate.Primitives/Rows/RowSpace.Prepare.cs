@@ -78,7 +78,7 @@ internal sealed partial class RowSpace
             Refuse(SpaceKeys.IsName(command.Name) ? UnknownKind : NoRequest);
             return;
         }
-        _view.BeginCommand(context, command.Kind, command.Name, command.Number, BeginOfLife(context));
+        _view.BeginCommand(context, command.Kind, command.Name, command.Number, TtlStart(context));
         RaiseLevel(command.Level, context.Zxid);
         var arguments = new ByteReader(command.Arguments);
         _answer.Byte(0);
@@ -272,7 +272,7 @@ internal sealed partial class RowSpace
         _dueTaken.Bytes(due);
         SpaceKeys.TrySplit(SpaceKeys.OfDue(due), out var kind, out var name, out var key);
         if (!_primitives.TryGetValue(kind, out var primitive)) return default; // a newer release's: its next leader does it
-        _view.BeginCommand(context, kind, name, 0, BeginOfLife(context));
+        _view.BeginCommand(context, kind, name, 0, TtlStart(context));
         _view.LiftBudget(); // a refusal would drop the work for good
         ref var ended = ref _rows[row];
         try

@@ -111,10 +111,10 @@ internal sealed partial class RowSpace
         into.Int64(r.Version);
         into.Int64(r.Created);
         into.Int64(r.Owner);
-        into.Byte((byte)(r.Marks & RowMarks.NotifiesOnEnd | (r.Ends != 0 ? RowMarks.HasEnd : RowMarks.None)));
-        if (r.Ends == 0) return;
-        into.Int64(r.Ends);
-        into.Int64(r.Life);
+        into.Byte((byte)(r.Marks & RowMarks.NotifiesOnEnd | (r.ExpiresAt != 0 ? RowMarks.HasExpiry : RowMarks.None)));
+        if (r.ExpiresAt == 0) return;
+        into.Int64(r.ExpiresAt);
+        into.Int64(r.Ttl);
     }
 
     // ---- Restoring
@@ -163,9 +163,9 @@ internal sealed partial class RowSpace
         var value = r.Sized();
         long version = r.Int64(), created = r.Int64(), owner = r.Int64();
         var marks = (RowMarks)r.Byte();
-        var end = (marks & RowMarks.HasEnd) != 0 ? new RowEnd(r.Int64(), r.Int64()) : default;
+        var end = (marks & RowMarks.HasExpiry) != 0 ? new RowExpiry(r.Int64(), r.Int64()) : default;
         if (r.Failed || key.IsEmpty || key.Length > Limits.MaxEntryBytes) return false;
-        if ((marks & ~(RowMarks.NotifiesOnEnd | RowMarks.HasEnd)) != 0 || _rows.Find(key) != 0) return false;
+        if ((marks & ~(RowMarks.NotifiesOnEnd | RowMarks.HasExpiry)) != 0 || _rows.Find(key) != 0) return false;
         Insert(key, value, version, created, owner, marks & RowMarks.NotifiesOnEnd, end);
         return true;
     }

@@ -35,7 +35,7 @@ internal sealed partial class RowSpace
     private bool _isLed = true;
 
     /// <summary>Some row will go by itself.</summary>
-    internal bool HasEnds => _rows.AtEnding(_rows.FirstEnding) != 0;
+    internal bool HasExpiringRows => _rows.AtExpiring(_rows.FirstExpiring) != 0;
 
     internal long WrittenRunning => _rows.Find(SpaceKeys.RunningTime) is not 0 and var row
         ? BinaryPrimitives.ReadInt64LittleEndian(_rows.Value(row)) : 0;
@@ -63,7 +63,7 @@ internal sealed partial class RowSpace
         long last = 0;
         byte[] prefix = [.. SpaceKeys.Reservations, Transactions.Reservations.Reservation];
         for (var at = _rows.Seek(prefix); _rows.At(at) is not 0 and var row && _rows.Key(row).StartsWith(prefix); at = _rows.Next(at))
-            last = Math.Max(last, _rows[row].Ends - _rows[row].Life);
+            last = Math.Max(last, _rows[row].ExpiresAt - _rows[row].Ttl);
         return last;
     }
 
@@ -81,7 +81,7 @@ internal sealed partial class RowSpace
     }
 
     /// <summary>Returns the running time from which a time to live set by this request counts.</summary>
-    private long BeginOfLife(in PrepareContext context)
+    private long TtlStart(in PrepareContext context)
     {
         _isLed = context.ClockMillis != 0;
         long begin = _isLed ? RunningAt(context.ClockMillis) : WrittenRunning + MaxStepMillis;
@@ -96,8 +96,8 @@ internal sealed partial class RowSpace
     private long _endsAgainAt, _resumeEnds;
 
     private bool IsTimeDue(long running) =>
-        _timeTaken == 0 && running >= _endsAgainAt && _rows.AtEnding(_rows.FirstEnding) is not 0 and var first
-        && (_rows[first].Ends <= running || running - WrittenRunning >= (_isLed ? WriteMillis : StepMillis)) && MayAsk(running);
+        _timeTaken == 0 && running >= _endsAgainAt && _rows.AtExpiring(_rows.FirstExpiring) is not 0 and var first
+        && (_rows[first].ExpiresAt <= running || running - WrittenRunning >= (_isLed ? WriteMillis : StepMillis)) && MayAsk(running);
 
     /// <summary>
     /// Limits the rate of time requests without a leader. A request may be in flight or have no effect, because batch time pauses while
@@ -131,27 +131,27 @@ internal sealed partial class RowSpace
         Mutants.Swap(Mutant.LifeByWallClock, ref now, context.TimeMillis);
         _timeTaken = context.Sequence;
         if (_isLed || before == written) WriteTime(context, now); // otherwise, the time since that write is lost
-        EndRows(context, now);
+        ExpireRows(context, now);
     }
 
     /// <summary>
     /// Deletes some of the rows whose time is over. Locked rows stay at the head of the order, so after meeting one the next call resumes
     /// where this one stopped. Otherwise, enough locked rows would keep all other rows from expiring.
     /// </summary>
-    private void EndRows(in PrepareContext context, long now)
+    private void ExpireRows(in PrepareContext context, long now)
     {
         int bytes = context.MaxBytes / 2;
         bool metLock = _resumeEnds != 0;
-        var place = metLock ? _rows.SeekEnding(_resumeEnds, _resumeKey.Written) : _rows.FirstEnding;
+        var place = metLock ? _rows.SeekExpiring(_resumeEnds, _resumeKey.Written) : _rows.FirstExpiring;
         _resumeEnds = 0;
-        for (int max = MaxEnded; _rows.AtEnding(place) is not 0 and var row && _rows[row].Ends <= now; place = _rows.NextEnding(place))
+        for (int max = MaxEnded; _rows.AtExpiring(place) is not 0 and var row && _rows[row].ExpiresAt <= now; place = _rows.NextExpiring(place))
         {
             if (max-- == 0 || bytes < 0)
             {
                 if (metLock) ResumeAt(row);
                 return;
             }
-            if (!IsOver(row, now)) continue;
+            if (!IsExpired(row, now)) continue;
             bool stays = _locks.IsHeld(_view, _rows.Key(row));
             Mutants.Swap(Mutant.LockedLifeEnds, ref stays, false);
             metLock |= stays;
@@ -180,7 +180,7 @@ internal sealed partial class RowSpace
 
     private void ResumeAt(int row)
     {
-        _resumeEnds = _rows[row].Ends;
+        _resumeEnds = _rows[row].ExpiresAt;
         _resumeKey.Clear();
         _resumeKey.Bytes(_rows.Key(row));
     }
@@ -223,11 +223,11 @@ internal sealed partial class RowSpace
     }
 
     /// <summary>Checks whether a row has expired, given that a pending change may have renewed or deleted it.</summary>
-    private bool IsOver(int row, long now)
+    private bool IsExpired(int row, long now)
     {
         int above = _pending.Rows.Find(_rows.Key(row));
         ref var last = ref above != 0 ? ref _pending.Rows[above] : ref _rows[row];
-        return _pending.IsThere(last) && last.Ends != 0 && last.Ends <= now;
+        return _pending.IsThere(last) && last.ExpiresAt != 0 && last.ExpiresAt <= now;
     }
 
     /// <summary>Discards the local count when the member stops leading.</summary>

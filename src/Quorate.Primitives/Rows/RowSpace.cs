@@ -216,7 +216,7 @@ internal sealed partial class RowSpace
         ulong h = Hash64.Mix(r.Hash, (ulong)r.Version);
         h = Hash64.Mix(h, (ulong)r.Created);
         h = Hash64.Mix(h, (ulong)r.Owner);
-        if (r.Ends != 0) h = Hash64.Mix(Hash64.Mix(h, (ulong)r.Ends), (ulong)r.Life);
+        if (r.ExpiresAt != 0) h = Hash64.Mix(Hash64.Mix(h, (ulong)r.ExpiresAt), (ulong)r.Ttl);
         return Hash64.Of(_rows.Value(row), Hash64.Mix(h, (ulong)(r.Marks & RowMarks.NotifiesOnEnd)));
     }
 }

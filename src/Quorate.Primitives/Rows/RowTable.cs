@@ -23,7 +23,7 @@ internal sealed class RowTable : IMeasuredState
     private readonly HashIndex<SpaceRow> _index;
     private readonly SortedRows<AllRows> _order;
     private readonly SortedRows<RowsByOwner>? _owned;
-    private readonly SortedRows<RowsByEnd>? _ending;
+    private readonly SortedRows<RowsByExpiry>? _expiring;
     private SortedRows<RowsByBucket>? _buckets;
     private int _free;
     private int _indexed; // the highest limit before shrinking: the index and the orders keep that size until they are rebuilt
@@ -37,7 +37,7 @@ internal sealed class RowTable : IMeasuredState
         _order = new SortedRows<AllRows>(_rows, _bytes);
         if (!findsEnds) return;
         _owned = new SortedRows<RowsByOwner>(_rows, _bytes);
-        _ending = new SortedRows<RowsByEnd>(_rows, _bytes);
+        _expiring = new SortedRows<RowsByExpiry>(_rows, _bytes);
     }
 
     public int Count { get; private set; }
@@ -127,7 +127,7 @@ internal sealed class RowTable : IMeasuredState
         _index.Add(row);
         _order.Add(row);
         if (_rows[row].Owner != 0) _owned?.Add(row);
-        if (_rows[row].Ends != 0) _ending?.Add(row);
+        if (_rows[row].ExpiresAt != 0) _expiring?.Add(row);
         _buckets?.Add(row);
     }
 
@@ -136,7 +136,7 @@ internal sealed class RowTable : IMeasuredState
         _index.Remove(row);
         _order.Remove(row);
         if (_rows[row].Owner != 0) _owned?.Remove(row);
-        if (_rows[row].Ends != 0) _ending?.Remove(row);
+        if (_rows[row].ExpiresAt != 0) _expiring?.Remove(row);
         _buckets?.Remove(row);
     }
 
@@ -145,7 +145,7 @@ internal sealed class RowTable : IMeasuredState
         _index.Clear();
         _order.Clear();
         _owned?.Clear();
-        _ending?.Clear();
+        _expiring?.Clear();
         _buckets?.Clear();
         _indexed = 0;
     }
@@ -201,14 +201,14 @@ internal sealed class RowTable : IMeasuredState
     public SortedRows<RowsByOwner>.Place NextOwned(SortedRows<RowsByOwner>.Place place) => _owned!.Next(place);
 
     /// <summary>Gets the place of the first row that ends at this time and has this key, or follows it.</summary>
-    public SortedRows<RowsByEnd>.Place SeekEnding(long ends, ReadOnlySpan<byte> key) => _ending!.Seek(ends, key);
+    public SortedRows<RowsByExpiry>.Place SeekExpiring(long ends, ReadOnlySpan<byte> key) => _expiring!.Seek(ends, key);
 
     /// <summary>Where the rows begin that have an end, the next one first.</summary>
-    public SortedRows<RowsByEnd>.Place FirstEnding => _ending!.Seek(0, default);
+    public SortedRows<RowsByExpiry>.Place FirstExpiring => _expiring!.Seek(0, default);
 
-    public int AtEnding(SortedRows<RowsByEnd>.Place place) => _ending!.At(place);
+    public int AtExpiring(SortedRows<RowsByExpiry>.Place place) => _expiring!.At(place);
 
-    public SortedRows<RowsByEnd>.Place NextEnding(SortedRows<RowsByEnd>.Place place) => _ending!.Next(place);
+    public SortedRows<RowsByExpiry>.Place NextExpiring(SortedRows<RowsByExpiry>.Place place) => _expiring!.Next(place);
 
     /// <summary>From now on rows are found by bucket, too.</summary>
     public void OrderBuckets()
@@ -293,12 +293,12 @@ internal sealed class RowTable : IMeasuredState
         if (owner != 0) _owned?.Add(row);
     }
 
-    public void SetEnd(int row, RowEnd end)
+    public void SetExpiry(int row, RowExpiry end)
     {
         ref var r = ref _rows[row];
-        if (r.Ends != 0) _ending?.Remove(row);
-        (r.Ends, r.Life) = (end.AtMillis, end.LifeMillis);
-        if (r.Ends != 0) _ending?.Add(row);
+        if (r.ExpiresAt != 0) _expiring?.Remove(row);
+        (r.ExpiresAt, r.Ttl) = (end.AtMillis, end.TtlMillis);
+        if (r.ExpiresAt != 0) _expiring?.Add(row);
     }
 
     public void Clear()

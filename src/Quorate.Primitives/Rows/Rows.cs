@@ -118,18 +118,18 @@ internal sealed class Rows
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner = 0, bool tellsEnd = false, long lifeMillis = 0)
     {
         SpendChange(key, value);
-        _pending.Put(Changed(key), value, owner, tellsEnd ? RowMarks.NotifiesOnEnd : RowMarks.None, EndOf(lifeMillis), Version);
+        _pending.Put(Changed(key), value, owner, tellsEnd ? RowMarks.NotifiesOnEnd : RowMarks.None, ExpiryOf(lifeMillis), Version);
     }
 
     /// <summary>Restarts a row's time to live, or removes it with 0. Does nothing if the row does not exist.</summary>
-    public void SetLife(ReadOnlySpan<byte> key, long lifeMillis)
+    public void SetTtl(ReadOnlySpan<byte> key, long lifeMillis)
     {
         SpendChange(key, default);
-        if (TryGet(key, out var row) && (lifeMillis != 0 || row.LifeMillis != 0)) _pending.SetEnd(Changed(key), row.Value,
-            EndOf(lifeMillis));
+        if (TryGet(key, out var row) && (lifeMillis != 0 || row.TtlMillis != 0)) _pending.SetExpiry(Changed(key), row.Value,
+            ExpiryOf(lifeMillis));
     }
 
-    private RowEnd EndOf(long lifeMillis) => lifeMillis == 0 ? default : new RowEnd(_runningMillis + lifeMillis, lifeMillis);
+    private RowExpiry ExpiryOf(long lifeMillis) => lifeMillis == 0 ? default : new RowExpiry(_runningMillis + lifeMillis, lifeMillis);
 
     /// <summary>Sets a row's value and keeps its owner. A new row has no owner.</summary>
     public void SetValue(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
@@ -225,9 +225,9 @@ internal sealed class Rows
     internal void UnlockFence(in FenceMark mark, in TransactionId id) => _fences!.Unlock(mark, this, id);
 
     /// <summary>Deletes a row whose session ended while it was locked, once its last lock is released.</summary>
-    internal void EndIfLeft(ReadOnlySpan<byte> key)
+    internal void DeleteIfOrphaned(ReadOnlySpan<byte> key)
     {
-        if (Locks!.IsHeld(this, Full(key)) || !TryGet(key, out var row) || row.Owner != SpaceRow.Left) return;
+        if (Locks!.IsHeld(this, Full(key)) || !TryGet(key, out var row) || row.Owner != SpaceRow.Orphaned) return;
         _pending.Delete(Full(key), isTold: true);
     }
 
@@ -320,7 +320,7 @@ internal sealed class Rows
         return new Row
         {
             Key = table.Key(found)[_scope..], Value = table.Value(found), Version = row.Version, Created = row.Created, Owner = row.Owner,
-            LifeMillis = row.Life,
+            TtlMillis = row.Ttl,
         };
     }
 

@@ -12,7 +12,7 @@ internal struct SpaceRow : IHashed
     public ulong Hash;
 
     /// <summary>The owner of a row whose session ended while it was locked. The row is deleted when the locking transaction ends.</summary>
-    public const long Left = -1;
+    public const long Orphaned = -1;
 
     readonly ulong IHashed.Hash => Hash;
 
@@ -23,7 +23,7 @@ internal struct SpaceRow : IHashed
     public long Owner;
 
     /// <summary>The running time at which the row expires, and its time to live. Both are 0 if it never expires.</summary>
-    public long Ends, Life;
+    public long ExpiresAt, Ttl;
     public uint Key, Value;
     public int ValueLength;
     private uint _keyLengthAndMarks; // one word for both: a row fills 64 bytes
@@ -71,7 +71,7 @@ internal enum RowMarks : byte
     Gone = 4,
 
     /// <summary>Where rows are written: its end follows.</summary>
-    HasEnd = 8,
+    HasExpiry = 8,
 }
 
 /// <summary>A row as a function or a reader sees it. Its spans are valid until the function returns.</summary>
@@ -97,13 +97,13 @@ internal readonly ref struct Row
     public bool IsLocked { get; init; }
 
     /// <summary>Gets the time to live since the last write or renewal, or 0 for none.</summary>
-    public long LifeMillis { get; init; }
+    public long TtlMillis { get; init; }
 }
 
 /// <summary>The expiry of a row.</summary>
 /// <param name="AtMillis">In running time.</param>
-/// <param name="LifeMillis">The time to live that was set.</param>
-internal readonly record struct RowEnd(long AtMillis, long LifeMillis);
+/// <param name="TtlMillis">The time to live that was set.</param>
+internal readonly record struct RowExpiry(long AtMillis, long TtlMillis);
 
 /// <summary>Selects the primary sort key of an order. Rows in the same group are ordered by key.</summary>
 internal interface IRowGroup
@@ -126,10 +126,10 @@ internal readonly struct RowsByOwner : IRowGroup
 }
 
 /// <summary>Orders rows by expiry.</summary>
-internal readonly struct RowsByEnd : IRowGroup
+internal readonly struct RowsByExpiry : IRowGroup
 {
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static long Of(in SpaceRow row) => row.Ends;
+    public static long Of(in SpaceRow row) => row.ExpiresAt;
 }
 
 /// <summary>Orders rows by the bucket of their key hash.</summary>

@@ -168,7 +168,7 @@ internal sealed class PreparedTransactions(TransactionParts parts)
                 var key = DataChange.Read(ref r).Key;
                 if (!steps.TryTake(rows, 0)) continue;
                 rows.Unlock(key, id);
-                rows.EndIfLeft(key);
+                rows.DeleteIfOrphaned(key);
             }
         }
     }

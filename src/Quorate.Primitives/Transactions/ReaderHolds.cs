@@ -94,7 +94,7 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
             var id = TransactionId.Read(ref arguments);
             if (!own.TryGet(Key(key, Decided, id), out _)) continue;
             Decisions.WriteKey(decision, id);
-            if (rows.TryGet(decision, out _)) own.SetLife(key, rows.SpaceLimits.OutcomeMillis);
+            if (rows.TryGet(decision, out _)) own.SetTtl(key, rows.SpaceLimits.OutcomeMillis);
             else own.Delete(key);
         }
     }

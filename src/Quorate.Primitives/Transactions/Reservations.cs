@@ -7,7 +7,7 @@ namespace Quorate.Primitives.Transactions;
 /// Orders contending transactions, oldest first (transactions.md §6). A transaction that has met conflicts takes a ticket and reserves its
 /// rows before it reads them again. Reservations only decide which transaction goes first; no guarantee of isolation depends on them.
 /// <code>
-/// 1, hash of a row's key, ticket: nothing. Owned by the session, and expires after <see cref="LifeMillis"/>
+/// 1, hash of a row's key, ticket: nothing. Owned by the session, and expires after <see cref="TtlMillis"/>
 /// 2, session: Byte how often the session was refused because of a reservation, or <see cref="Reserves"/>. Owned by the session
 /// 3 and 4: see <see cref="ReaderHolds"/>
 /// </code>
@@ -18,7 +18,7 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     public const long NoTicket = long.MaxValue;
 
     /// <summary>The longest time for which a client that has stopped delays other transactions.</summary>
-    public const long LifeMillis = 2_000;
+    public const long TtlMillis = 2_000;
 
     /// <summary>A session that was refused this often and never reserved has an older client. It would starve, so it is let pass.</summary>
     public const int MaxRefusals = 8;
@@ -49,7 +49,7 @@ internal sealed class Reservations(Rows own, RowLocks locks)
             if (isQueued) throw locks.Meet(own.FullKey(ahead.Key));
             isFirst = false;
         }
-        foreach (ulong row in _rows) own.Put(KeyOf(row, ticket), default, rows.Session, lifeMillis: LifeMillis);
+        foreach (ulong row in _rows) own.Put(KeyOf(row, ticket), default, rows.Session, lifeMillis: TtlMillis);
         if (RefusalsOf(rows.Session) != Reserves) own.Put(KeyOf(rows.Session), [Reserves], rows.Session);
         answer.Int64(ticket);
         return isFirst ? AnswerCode.Done : AnswerCode.No;

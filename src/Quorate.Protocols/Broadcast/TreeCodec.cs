@@ -22,7 +22,7 @@ internal static class TreeCodec
         switch (message)
         {
             case TreeGossip m:
-                Begin(into, Kind.Gossip, m.Source, m.Life);
+                Begin(into, Kind.Gossip, m.Source, m.Incarnation);
                 into.Int64(m.Number);
                 Write(into, m.Reach);
                 into.Bytes(m.Payload.Span);
@@ -33,12 +33,12 @@ internal static class TreeCodec
                 foreach (var range in m.Ranges) Write(into, range);
                 break;
             case TreeGraft m:
-                Begin(into, Kind.Graft, m.Source, m.Life);
+                Begin(into, Kind.Graft, m.Source, m.Incarnation);
                 into.Int64(m.After);
                 into.Int64(m.Before);
                 into.Int64(m.AgeMicros);
                 break;
-            case TreePrune m: Begin(into, Kind.Prune, m.Source, m.Life); break;
+            case TreePrune m: Begin(into, Kind.Prune, m.Source, m.Incarnation); break;
             default: throw new ArgumentException($"{message.GetType().Name} is not a broadcast tree message", nameof(message));
         }
     }
@@ -86,7 +86,7 @@ internal static class TreeCodec
     private static void Write(ByteWriter into, in TreeRange range)
     {
         into.Byte(range.Source.Value);
-        into.UInt64(range.Life);
+        into.UInt64(range.Incarnation);
         into.Int64(range.First);
         into.Int64(range.Last);
         Write(into, range.Reach);

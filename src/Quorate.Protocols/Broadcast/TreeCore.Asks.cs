@@ -7,7 +7,7 @@ internal sealed partial class TreeCore
     {
         foreach (var range in m.Ranges)
         {
-            if (FlowOf(from, range.Source, range.Life) is not { } flow) continue;
+            if (FlowOf(from, range.Source, range.Incarnation) is not { } flow) continue;
             Adopt(flow, range.Reach, from);
             if (m.Answers && flow.Lacks) OnAnswer(flow, from, range);
             else OnNews(flow, from, range);
@@ -105,7 +105,7 @@ internal sealed partial class TreeCore
         flow.Asked |= whom;
         long before = flow.Early.Count > 0 ? flow.Early[0].Number : 0;
         long age = flow.Next == 0 ? S.Now - S.BeganAt : TreeGraft.AnyAge;
-        Send(whom, new TreeGraft(flow.Source, flow.Life, Math.Max(flow.Last, 0), before, age));
+        Send(whom, new TreeGraft(flow.Source, flow.Incarnation, Math.Max(flow.Last, 0), before, age));
     }
 
     /// <summary>
@@ -151,14 +151,14 @@ internal sealed partial class TreeCore
 
     private void OnGraft(ReplicaId from, TreeGraft m)
     {
-        if (m.Source == S.Self && m.Life > S.Own.Life) Rise(m.Life);
+        if (m.Source == S.Self && m.Incarnation > S.Own.Incarnation) RaiseIncarnation(m.Incarnation);
         if (!S.Up.Has(from)) return; // nothing can be sent there: it will ask others
-        if (S.Find(m.Source) is not { Next: > 0 } flow || flow.Life < m.Life)
+        if (S.Find(m.Source) is not { Next: > 0 } flow || flow.Incarnation < m.Incarnation)
         {
-            Send(from, new TreeHave([new TreeRange(m.Source, m.Life, 1, 0)], answers: true));
+            Send(from, new TreeHave([new TreeRange(m.Source, m.Incarnation, 1, 0)], answers: true));
             return;
         }
-        if (flow.Life > m.Life)
+        if (flow.Incarnation > m.Incarnation)
         {
             Send(from, new TreeHave([RangeOf(flow, from)]));
             return;

@@ -10,7 +10,7 @@ internal sealed partial class TreeCore
 
     private void OnGossip(ReplicaId from, TreeGossip m)
     {
-        if (FlowOf(from, m.Source, m.Life) is not { } flow) return;
+        if (FlowOf(from, m.Source, m.Incarnation) is not { } flow) return;
         Adopt(flow, m.Reach, from);
         if (flow.Next == 0 && m.Number == 1) flow.Next = 1;
         bool isOld = m.Number < flow.Next;
@@ -40,8 +40,8 @@ internal sealed partial class TreeCore
     private TreeFlow? FlowOf(ReplicaId from, ReplicaId source, ulong life)
     {
         var flow = S.Find(source);
-        if (flow?.Life == life) return source == S.Self ? null : flow;
-        bool isOver = flow is not null && life < flow.Life;
+        if (flow?.Incarnation == life) return source == S.Self ? null : flow;
+        bool isOver = flow is not null && life < flow.Incarnation;
         Mutants.Swap(Mutant.TreeOldLifeHeard, ref isOver, false);
         if (isOver)
         {
@@ -51,7 +51,7 @@ internal sealed partial class TreeCore
         }
         if (source == S.Self)
         {
-            Rise(life);
+            RaiseIncarnation(life);
             return null;
         }
         if (flow is not null) End(flow);
@@ -61,7 +61,7 @@ internal sealed partial class TreeCore
     }
 
     /// <summary>Others remember a later life of this member: its clock, or its disk, is from before that.</summary>
-    private void Rise(ulong above)
+    private void RaiseIncarnation(ulong above)
     {
         var old = S.Own;
         End(old);
@@ -91,7 +91,7 @@ internal sealed partial class TreeCore
             if (!isNext) break;
             S.EarlyBytes -= packet.Bytes;
             flow.Next = packet.Number + 1;
-            _out.Deliveries.Add(new TreeDelivery(flow.Source, flow.Life, packet.Number, packet.Message.Payload, flow.Missed));
+            _out.Deliveries.Add(new TreeDelivery(flow.Source, flow.Incarnation, packet.Number, packet.Message.Payload, flow.Missed));
             (flow.HasDelivered, flow.Missed) = (true, 0);
             Take(flow, packet with { At = S.Now });
         }
@@ -146,11 +146,11 @@ internal sealed partial class TreeCore
 #if MUTANTS
         if (Mutants.On(Mutant.TreeDoublesKept)) return;
 #endif
-        if (S.Up.Has(goes)) Send(goes, new TreePrune(flow.Source, flow.Life));
+        if (S.Up.Has(goes)) Send(goes, new TreePrune(flow.Source, flow.Incarnation));
     }
 
     private void OnPrune(ReplicaId from, TreePrune m)
     {
-        if (S.Find(m.Source) is { } flow && flow.Life == m.Life) flow.Eager -= from;
+        if (S.Find(m.Source) is { } flow && flow.Incarnation == m.Incarnation) flow.Eager -= from;
     }
 }

@@ -50,7 +50,7 @@ internal sealed partial class TreeCore
 #endif
         switch (message)
         {
-            case TreeGossip m when S.Find(m.Source) is { } flow && flow.Life == m.Life:
+            case TreeGossip m when S.Find(m.Source) is { } flow && flow.Incarnation == m.Incarnation:
                 flow.Eager -= to; // what comes next would come before its turn: it asks when there is room again (rule 7)
                 ScheduleAnnouncement(flow, MemberSet.Of(to), _options.RetryMicros);
                 break;
@@ -117,7 +117,7 @@ internal sealed partial class TreeCore
     private TreeRange RangeOf(TreeFlow flow, ReplicaId to)
     {
         long first = flow.Kept.Count > 0 ? flow.Kept[0].Number : Math.Max(flow.Next, 1);
-        return new TreeRange(flow.Source, flow.Life, first, Math.Max(flow.Last, 0), flow.Reach, flow == S.Own ? Deputy(to) : default);
+        return new TreeRange(flow.Source, flow.Incarnation, first, Math.Max(flow.Last, 0), flow.Reach, flow == S.Own ? Deputy(to) : default);
     }
 
     /// <summary>Who has the own messages for a member that they do not go to: each of the eager ones has its share (rule 9).</summary>

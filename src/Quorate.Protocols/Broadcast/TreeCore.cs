@@ -22,7 +22,7 @@ internal sealed partial class TreeCore
     public TreeState State => S;
 
     /// <summary>Its messages have this name. It may have been raised above that of the start (rule 2).</summary>
-    public ulong Life => S.Own.Life;
+    public ulong Incarnation => S.Own.Incarnation;
 
     /// <summary>Messages that came too late to be delivered: a later one was there already.</summary>
     public long Late { get; private set; }
@@ -55,7 +55,7 @@ internal sealed partial class TreeCore
     public void Publish(Instant now, ReadOnlyMemory<byte> payload, TreeOutbox into)
     {
         Enter(now, into);
-        var message = new TreeGossip(S.Self, S.Own.Life, S.Own.Next++, S.Own.Reach, payload);
+        var message = new TreeGossip(S.Self, S.Own.Incarnation, S.Own.Next++, S.Own.Reach, payload);
         Take(S.Own, new TreePacket(message, S.Self, S.Now));
     }
 

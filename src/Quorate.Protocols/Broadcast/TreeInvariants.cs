@@ -19,9 +19,9 @@ internal static class TreeInvariants
         foreach (var flow in s.Flows)
         {
             ref var seen = ref shadow.Seen[flow.Source.Value];
-            Invariant.That(flow.Life > seen.Life || (flow.Life == seen.Life && flow.Next >= seen.Next), "NeverBack",
-                $"{flow.Source} fell from {seen} to {(flow.Life, flow.Next)}");
-            seen = (flow.Life, flow.Next);
+            Invariant.That(flow.Incarnation > seen.Life || (flow.Incarnation == seen.Life && flow.Next >= seen.Next), "NeverBack",
+                $"{flow.Source} fell from {seen} to {(flow.Incarnation, flow.Next)}");
+            seen = (flow.Incarnation, flow.Next);
             CheckFlow(s, flow);
             for (int i = 0; isWhole && i < flow.Kept.Count; i++) kept += flow.Kept[i].Bytes;
             foreach (var packet in flow.Early) early += packet.Bytes;

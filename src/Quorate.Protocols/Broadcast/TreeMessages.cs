@@ -7,13 +7,13 @@ internal readonly record struct TreeReach(uint Version, MemberSet Members);
 
 /// <summary>The range of one source's messages that the sender can supply.</summary>
 /// <param name="Source">Who published them.</param>
-/// <param name="Life">In which of its lives.</param>
+/// <param name="Incarnation">In which of its lives.</param>
 /// <param name="First">The first one; above <paramref name="Last"/>: none any more.</param>
 /// <param name="Last">The last one that the sender knows.</param>
 /// <param name="Reach">The source's, as far as the sender knows.</param>
 /// <param name="Ask">Whom to ask for them; none: the sender.</param>
 internal readonly record struct TreeRange(
-    ReplicaId Source, ulong Life, long First, long Last, TreeReach Reach = default, ReplicaId Ask = default);
+    ReplicaId Source, ulong Incarnation, long First, long Last, TreeReach Reach = default, ReplicaId Ask = default);
 
 /// <summary>The base class of broadcast tree messages.</summary>
 internal abstract class TreeMessage : ProtocolMessage;
@@ -22,7 +22,7 @@ internal abstract class TreeMessage : ProtocolMessage;
 internal sealed class TreeGossip(ReplicaId source, ulong life, long number, TreeReach reach, ReadOnlyMemory<byte> payload) : TreeMessage
 {
     public ReplicaId Source { get; } = source;
-    public ulong Life { get; } = life;
+    public ulong Incarnation { get; } = life;
 
     /// <summary>From 1 on, without gaps, in one life of the source.</summary>
     public long Number { get; } = number;
@@ -46,7 +46,7 @@ internal sealed class TreeGraft(ReplicaId source, ulong life, long after, long b
     public const long AnyAge = 1L << 60;
 
     public ReplicaId Source { get; } = source;
-    public ulong Life { get; } = life;
+    public ulong Incarnation { get; } = life;
 
     /// <summary>From the next one on.</summary>
     public long After { get; } = after;
@@ -62,5 +62,5 @@ internal sealed class TreeGraft(ReplicaId source, ulong life, long after, long b
 internal sealed class TreePrune(ReplicaId source, ulong life) : TreeMessage
 {
     public ReplicaId Source { get; } = source;
-    public ulong Life { get; } = life;
+    public ulong Incarnation { get; } = life;
 }

@@ -52,7 +52,7 @@ internal sealed class TreeShelf
 internal sealed class TreeFlow(ReplicaId source, ulong life)
 {
     public ReplicaId Source { get; } = source;
-    public ulong Life { get; } = life;
+    public ulong Incarnation { get; } = life;
 
     /// <summary>The one whose turn it is; all below were delivered, or never will be. 0: it is not known where the flow begins.</summary>
     public long Next { get; set; }

@@ -105,7 +105,7 @@ internal sealed partial class MultiPaxosCore
             return;
         }
         FollowLeader(from, m.Ballot, m.Connected);
-        if (!from.Old && m.ProvenLife == S.Life && m.ProvenMicros > 0)
+        if (!from.Old && m.ProvenLife == S.Incarnation && m.ProvenMicros > 0)
         {
             S.MayServeUntil = Math.Max(S.MayServeUntil, m.ProvenMicros + _options.ServeWithoutLeaderMicros);
             S.ProvenChosen = Math.Max(S.ProvenChosen, m.Chosen);

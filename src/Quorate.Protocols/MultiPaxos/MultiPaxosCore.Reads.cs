@@ -86,12 +86,12 @@ internal sealed partial class MultiPaxosCore
 
     private void ForwardRead(long proposal)
     {
-        var result = S.Reads.Forward(proposal, S.LeaderSuspected ? ReplicaId.None : S.Leader, S.Life, _options.MaxPendingReads, _out);
+        var result = S.Reads.Forward(proposal, S.LeaderSuspected ? ReplicaId.None : S.Leader, S.Incarnation, _options.MaxPendingReads, _out);
         Rules.Reached(Rule.ReadAskedOfTheLeader, result == ForwardResult.Sent);
     }
 
     private void OnReadIndexReply(ReadIndexReply m)
     {
-        if (m.Life == S.Life) S.Reads.CompleteForwarded(m.Token, m.Index, m.Granted, _out);
+        if (m.Life == S.Incarnation) S.Reads.CompleteForwarded(m.Token, m.Index, m.Granted, _out);
     }
 }

@@ -133,7 +133,7 @@ internal sealed partial class MultiPaxosCore
             Round = S.Round,
             Connected = S.Connected,
             ProvenMicros = p.Proven,
-            ProvenLife = p.Life,
+            ProvenLife = p.Incarnation,
         });
         p.Known = default;
         p.Restamped = [];

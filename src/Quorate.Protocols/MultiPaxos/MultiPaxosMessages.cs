@@ -222,7 +222,7 @@ internal sealed class HandOver(Ballot ballot) : MultiPaxosMessage
 /// <summary>Requests a read index for linearizable reads at the sender.</summary>
 internal sealed class ReadIndex(ulong life, long token) : MultiPaxosMessage
 {
-    /// <summary>The asker's life (<see cref="MultiPaxosState.Life"/>) and its own number: an answer to an earlier life's question is nobody's.</summary>
+    /// <summary>The asker's life (<see cref="MultiPaxosState.Incarnation"/>) and its own number: an answer to an earlier life's question is nobody's.</summary>
     public ulong Life { get; } = life;
     public long Token { get; } = token;
 }

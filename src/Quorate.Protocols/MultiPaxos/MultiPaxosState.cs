@@ -50,9 +50,9 @@ internal sealed class MultiPaxosState
     /// <summary>
     /// Gets a number that identifies this incarnation. The run alone is not enough, because runs restart with a new directory.
     /// </summary>
-    public ulong Life => LifeOf(Directory, Run);
+    public ulong Incarnation => IncarnationOf(Directory, Run);
 
-    public static ulong LifeOf(ulong directory, ulong run) => directory ^ (run << 32);
+    public static ulong IncarnationOf(ulong directory, ulong run) => directory ^ (run << 32);
 
     public Role Role;
     public ReplicaId Leader;

@@ -50,7 +50,7 @@ internal sealed class PeerProgress(ReplicaId id, ulong directory) : PeerWindow(i
     public long LeaseEnd;
 
     public ulong Run;
-    public ulong Life => MultiPaxosState.LifeOf(Directory, Run);
+    public ulong Incarnation => MultiPaxosState.IncarnationOf(Directory, Run);
 }
 
 /// <summary>Selects the value that the leader counts for each voter.</summary>

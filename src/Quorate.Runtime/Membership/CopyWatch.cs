@@ -42,7 +42,7 @@ internal sealed class CopyWatch
     private readonly ISeed _seed;
     private readonly PeerFacts _facts;
     private readonly IEventLog _eventLog;
-    private readonly ulong _life, _born;
+    private readonly ulong _nonce, _writtenAtStart;
     private readonly Peer[] _peers = new Peer[256];
     private long _began = Instant.Never, _nextAnnounce, _olderSince = Instant.Never, _now;
     private ulong _announced;
@@ -59,7 +59,7 @@ internal sealed class CopyWatch
         public bool IsOlder;
 
         /// <summary>The peer's process nonce at the last check.</summary>
-        public ulong Life;
+        public ulong ProcessNonce;
 
         /// <summary>The version that must be durable before the peer is acknowledged, or 0 after the acknowledgment.</summary>
         public long Owed;
@@ -71,9 +71,9 @@ internal sealed class CopyWatch
     /// <summary>Creates the detector. Register groups have no <paramref name="sessions"/>.</summary>
     public CopyWatch(SessionHost? sessions, MemberStore store, ISeed seed, PeerFacts facts, IEventLog eventLog, ulong life)
     {
-        (_sessions, _store, _seed, _facts, _eventLog, _life) = (sessions, store, seed, facts, eventLog, life);
+        (_sessions, _store, _seed, _facts, _eventLog, _nonce) = (sessions, store, seed, facts, eventLog, life);
         _self = store.Identity.Self;
-        _born = _announced = store.Written;
+        _writtenAtStart = _announced = store.Written;
     }
 
     /// <summary>
@@ -103,7 +103,7 @@ internal sealed class CopyWatch
     public void Know(ClusterConfiguration configuration) => _votes = configuration.IsVoter(_self, _store.Identity.Directory);
 
     /// <summary>Gets the facts that this member announces about its directory.</summary>
-    public DirectoryFact Own => new(_store.Identity.Run, _born, _store.Written, MayBegin, _olderSince != Instant.Never);
+    public DirectoryFact Own => new(_store.Identity.Run, _writtenAtStart, _store.Written, MayBegin, _olderSince != Instant.Never);
 
     /// <summary>Gets the acknowledgment for a peer. It is empty until the peer's facts are durable.</summary>
     public DirectoryAck AckFor(ReplicaId peer)
@@ -111,15 +111,15 @@ internal sealed class CopyWatch
         ref var p = ref _peers[peer.Value];
         if (_facts.Of(peer) is not { Directory.Run: not 0 } theirs || (!p.IsOlder && _store.Identity.Seen.Saved < p.Owed)) return default;
         p.Owed = 0;
-        return new DirectoryAck(theirs.Directory.Run, theirs.Life, IsOlder(peer));
+        return new DirectoryAck(theirs.Directory.Run, theirs.ProcessNonce, IsOlder(peer));
     }
 
     /// <summary>Processes a peer's facts and its acknowledgment of this member.</summary>
     public void OnFacts(in Sender from, Instant now)
     {
         if (_facts.Of(from.Id) is not { Directory.Run: not 0 } fact) return; // release 0.1.0 sends no directory facts
-        CheckPeer(from, fact.Directory, fact.Life, now);
-        if (fact.Ack.Life != _life || fact.Ack.Run != _store.Identity.Run) return; // absent, or meant for an earlier process
+        CheckPeer(from, fact.Directory, fact.ProcessNonce, now);
+        if (fact.Ack.ProcessNonce != _nonce || fact.Ack.Run != _store.Identity.Run) return; // absent, or meant for an earlier process
         _peers[from.Id.Value].OfThis = fact.Ack.IsOlder ? AckState.Older : AckState.Known;
     }
 
@@ -178,7 +178,7 @@ internal sealed class CopyWatch
         ref var p = ref _peers[from.Id.Value];
         var known = _store.Identity.Seen.Of(from.Id);
         bool same = known is { } k && k.Directory == from.Directory, sameLife = same && known!.Value.Run == fact.Run
-            && known.Value.Life == life;
+            && known.Value.Incarnation == life;
         var applied = _sessions?.Table.PositionOf(from.Id.Value) ?? default; // covers starts that happened while this member was down
         bool older = _votes && ((applied.Directory == from.Directory && applied.Run > fact.Run)
             || (same && !sameLife && IsBehind(fact, known!.Value)));
@@ -186,9 +186,9 @@ internal sealed class CopyWatch
         if (Mutants.On(Mutant.OlderCopyBelieved)) older = false;
         if (Mutants.On(Mutant.CopiesKnownByRunsAlone)) older = same && fact.Run < known!.Value.Run;
 #endif
-        bool isNew = older != p.IsOlder || life != p.Life;
+        bool isNew = older != p.IsOlder || life != p.ProcessNonce;
         if (older != p.IsOlder) LogStaleChange(from.Id, older);
-        (p.IsOlder, p.Life) = (older, life);
+        (p.IsOlder, p.ProcessNonce) = (older, life);
         if (older)
         {
             if (isNew) _facts.Announce(from.Id); // only once, or two stale members would answer each other forever
@@ -203,7 +203,7 @@ internal sealed class CopyWatch
     /// <summary>
     /// Determines whether a start is stale. A valid start has a higher run number and everything that was durable before.
     /// </summary>
-    private static bool IsBehind(in DirectoryFact fact, in SeenDirectory known) => fact.Run <= known.Run || fact.Born < known.Written;
+    private static bool IsBehind(in DirectoryFact fact, in SeenDirectory known) => fact.Run <= known.Run || fact.WrittenAtStart < known.Written;
 
     private void LogStaleChange(ReplicaId peer, bool older) => _eventLog.Log(LogEvent.OlderCopy, older ? 3 : 1, older
         ? $"the data directory of member {peer.Value} is an older copy: it has lost later votes, so its messages are ignored. Start that "

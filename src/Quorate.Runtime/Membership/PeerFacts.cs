@@ -7,14 +7,14 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Membership;
 
 /// <summary>The facts that a member announces in addition to its link handshake.</summary>
-/// <param name="Life">A nonce that is unique to the process. The run number is not unique if an older copy of the directory was
+/// <param name="ProcessNonce">A nonce that is unique to the process. The run number is not unique if an older copy of the directory was
 /// restored.</param>
 /// <param name="Client">The bound address of the client port, or an empty string.</param>
 /// <param name="Features">One bit for each feature that all members must know before one may use it (<see cref="MemberFeatures"/>).</param>
 /// <param name="LowSpace">Whether its disk is full.</param>
 /// <param name="Directory">The state of its data directory.</param>
 /// <param name="Ack">Its acknowledgment of the receiver's data directory.</param>
-internal readonly record struct PeerFact(ulong Life, string Client, ulong Features, bool LowSpace = false,
+internal readonly record struct PeerFact(ulong ProcessNonce, string Client, ulong Features, bool LowSpace = false,
     DirectoryFact Directory = default, DirectoryAck Ack = default)
 {
     /// <summary>Where clients connect with TLS, as it was bound; empty when nowhere.</summary>
@@ -93,7 +93,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
     private enum Tag : byte
     {
-        Life = 1,
+        ProcessNonce = 1,
         Client = 2,
         Features = 3,
         LowSpace = 4,
@@ -119,7 +119,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     }
 
     /// <summary>Derives the nonce of a process that starts now.</summary>
-    public static ulong LifeOf(Instant now) => (ulong)now.WallMillis * 0x9E3779B97F4A7C15 ^ (ulong)now.Micros;
+    public static ulong NonceOf(Instant now) => (ulong)now.WallMillis * 0x9E3779B97F4A7C15 ^ (ulong)now.Micros;
 
     /// <summary>Gets a counter that grows whenever a link comes up or a peer's client address changes.</summary>
     public long Changes { get; private set; }
@@ -208,7 +208,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         var w = mesh.Begin(peer, FrameKind.Facts);
         _dropped[peer.Value] = w is null && mesh.IsUp(peer);
         if (w is null) return;
-        Write(w, Tag.Life, _own.Life);
+        Write(w, Tag.ProcessNonce, _own.ProcessNonce);
         Write(w, Tag.Features, _own.Features);
         if (_own.LowSpace) Write(w, Tag.LowSpace, 1);
         if (_own.Memory != MemoryLevel.Normal) Write(w, Tag.Memory, (ulong)_own.Memory);
@@ -238,7 +238,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             var tag = (Tag)r.Byte();
             var value = r.Sized();
             var number = new ByteReader(value);
-            if (tag == Tag.Life) fact = fact with { Life = number.UInt64() };
+            if (tag == Tag.ProcessNonce) fact = fact with { ProcessNonce = number.UInt64() };
             else if (tag == Tag.Features) fact = fact with { Features = number.UInt64() };
             else if (tag == Tag.LowSpace) fact = fact with { LowSpace = number.UInt64() != 0 };
             else if (tag == Tag.Memory) fact = fact with { Memory = (MemoryLevel)Math.Min(number.UInt64(), (ulong)MemoryLevel.Exhausted) };
@@ -268,7 +268,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         w.Byte((byte)Tag.Directory);
         w.Int32(3 * 8 + 2);
         w.UInt64(own.Run);
-        w.UInt64(own.Born);
+        w.UInt64(own.WrittenAtStart);
         w.UInt64(own.Written);
         w.Bool(own.Begun);
         w.Bool(own.IsOlder);
@@ -276,7 +276,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         w.Byte((byte)Tag.Ack);
         w.Int32(2 * 8 + 1);
         w.UInt64(theirs.Run);
-        w.UInt64(theirs.Life);
+        w.UInt64(theirs.ProcessNonce);
         w.Bool(theirs.IsOlder);
     }
 

@@ -15,7 +15,7 @@ internal sealed partial class Messenger
         // Without known listeners there is no sequence number. An unknown listener starts counting at the first message that it receives.
         BroadcastMessage.SetNumber(message, start, topic is null ? 0 : ++topic.BroadcastCount);
         _tree.Publish(_now, message, _treeOutbox);
-        return new MessageId(_self.Value, _tree.Life, _tree.State.Own.Next - 1);
+        return new MessageId(_self.Value, _tree.Incarnation, _tree.State.Own.Next - 1);
     }
 
     private bool ReceiveTree(ReplicaId from, ref ByteReader r)
@@ -59,8 +59,8 @@ internal sealed partial class Messenger
     {
         if (!BroadcastMessage.TryRead(delivery.Payload.Span, out var message)) return;
         if (_topics.Find(new TopicKey(TopicRole.Subscriber, message.Topic)) is not { } topic) return;
-        long missed = message.Number == 0 ? 0 : topic.MissedBefore(delivery.Source, delivery.Life, message.Number);
-        var name = new MessageId(delivery.Source.Value, delivery.Life, delivery.Number);
+        long missed = message.Number == 0 ? 0 : topic.MissedBefore(delivery.Source, delivery.Incarnation, message.Number);
+        var name = new MessageId(delivery.Source.Value, delivery.Incarnation, delivery.Number);
         Deliver(topic, new QueuedMessage(delivery.Payload[message.Start..], message.Time, Missed: missed, Name: name));
     }
 }

@@ -243,7 +243,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         string client = ClientAddress.Length > 0 ? ClientAddress : SecureClientAddress, dialled = _member!.Mesh.Identity.Address;
         string reached = dialled.Length > 0 ? ClientPlaces.Reachable(client, dialled, isSelf: true) : client;
         var own = new PeerProperties(PeerKind.Member, reached, Options.Release, PeerWatch.Short(Options.Labels));
-        ulong life = PeerFacts.LifeOf(now) ^ Options.Self.Value;
+        ulong life = PeerFacts.NonceOf(now) ^ Options.Self.Value;
         _peers!.Begin(now, life, _member.Store.Identity.Run, own, Configuration.Members.Select(static m => m.Id));
     }
 

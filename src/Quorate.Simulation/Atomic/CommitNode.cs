@@ -31,7 +31,7 @@ internal sealed class CommitNode
         Number = number;
         _clock = clock;
         _prng = new Prng(seed);
-        _wake = new Alarm(world.Schedule, () => InTurn(Life, () => Step(core => core.Wake(Now, _outbox))));
+        _wake = new Alarm(world.Schedule, () => InTurn(Incarnation, () => Step(core => core.Wake(Now, _outbox))));
         Resource = new CommitResource(world, this, _prng.Next());
     }
 
@@ -43,7 +43,7 @@ internal sealed class CommitNode
     public IProtocolCore? Core { get; private set; }
 
     /// <summary>This start's number; a life ends with its process.</summary>
-    public int Life { get; private set; }
+    public int Incarnation { get; private set; }
 
     public bool IsStill => Core is { } core && _writing.Count == 0 && _world.Protocol.IsIdle(core) && Resource.Held == 0;
 
@@ -59,7 +59,7 @@ internal sealed class CommitNode
 
     public void Start()
     {
-        Life++;
+        Incarnation++;
         Core = _world.Protocol.Make();
         _outbox = new Outbox();
         _durable = default;
@@ -68,7 +68,7 @@ internal sealed class CommitNode
         Log($"starts with {_disk.Count} records");
         Step(core => core.Start(Now, new Recovered
         {
-            Self = Self, Directory = (ulong)Number, Run = (ulong)Life, Seed = _prng.Next(),
+            Self = Self, Directory = (ulong)Number, Run = (ulong)Incarnation, Seed = _prng.Next(),
             Configurations = [new ConfigurationAt(0, _world.Formed)], Records = [.. _disk.Values], FirstRecord = _firstRecord,
         }, _outbox));
         Resource.Ask(null); // others are heard meanwhile
@@ -87,7 +87,7 @@ internal sealed class CommitNode
         _wake.Clear();
         _syncing = false;
         Core = null;
-        Life++;
+        Incarnation++;
         Resource.Disconnect();
     }
 
@@ -100,7 +100,7 @@ internal sealed class CommitNode
 
     // ---- Inputs
 
-    public void Notify(HostMessage message) => InTurn(Life, () => Step(core => core.Receive(Now, Sender.Host, message, _outbox)));
+    public void Notify(HostMessage message) => InTurn(Incarnation, () => Step(core => core.Receive(Now, Sender.Host, message, _outbox)));
 
     public void Propose(int life, long proposal, CommitRequest request) =>
         InTurn(life, () => Step(core => core.Propose(Now, [new Proposal(proposal, ProposalKind.Command, request.Encode())], _outbox)));
@@ -108,7 +108,7 @@ internal sealed class CommitNode
     public void Arrive(int from, byte[] bytes)
     {
         if (Core is null) return;
-        InTurn(Life, () =>
+        InTurn(Incarnation, () =>
         {
             var message = _world.Protocol.Codec.Decode(bytes, _chunks, default)
                 ?? throw new BreachException("CodecReadsItself", $"n{from} sent what nobody reads");
@@ -119,7 +119,7 @@ internal sealed class CommitNode
 
     private void InTurn(int life, Action what)
     {
-        if (life != Life || Core is null) return;
+        if (life != Incarnation || Core is null) return;
         if (_world.Schedule.NowMicros < _pausedUntil) _world.Schedule.At(_pausedUntil, () => InTurn(life, what));
         else what();
     }
@@ -163,7 +163,7 @@ internal sealed class CommitNode
     {
         if (_syncing || _writing.Count == 0) return;
         _syncing = true;
-        var (life, upTo) = (Life, _writing[^1].Ticket);
+        var (life, upTo) = (Incarnation, _writing[^1].Ticket);
         _world.Schedule.After(1 + _prng.Below(_world.Plan.DiskMicros), () => InTurn(life, () => Synced(upTo)));
     }
 

@@ -19,7 +19,7 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
     private readonly record struct Part(bool Prepared, ResourceReply Vote, long Since);
 
     /// <summary>A queued request and the member incarnation that sent it.</summary>
-    private sealed record Asked(int Life, ResourceMessage? Word);
+    private sealed record Asked(int Incarnation, ResourceMessage? Word);
 
     public int Held => _held.Count;
 
@@ -29,7 +29,7 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
     /// <summary>A word of the member; null: it wants to hear what is prepared.</summary>
     public void Ask(ResourceMessage? word)
     {
-        var asked = new Asked(node.Life, word);
+        var asked = new Asked(node.Incarnation, word);
         _asked.Add(asked);
         _busyUntil = Math.Max(_busyUntil, world.Schedule.NowMicros) + 1 + _prng.Below(world.Plan.ResourceMicros);
         world.Schedule.At(_busyUntil, () => Do(asked));
@@ -90,6 +90,6 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
 
     private void Say(Asked asked, ResourceReply says, TransactionId id)
     {
-        if (asked.Life == node.Life) node.Notify(ResourceMessage.Of(says, id));
+        if (asked.Incarnation == node.Incarnation) node.Notify(ResourceMessage.Of(says, id));
     }
 }

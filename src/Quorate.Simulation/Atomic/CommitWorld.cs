@@ -116,7 +116,7 @@ internal sealed class CommitWorld : IThreePhaseWitness
 
     private TransactionId Ask(CommitNode coordinator, CommitNode[] participants, bool willing)
     {
-        var id = new TransactionId(coordinator.Self, (ulong)coordinator.Life, ++_transactions);
+        var id = new TransactionId(coordinator.Self, (ulong)coordinator.Incarnation, ++_transactions);
         foreach (var p in participants)
         {
             var vote = ResourceReply.Yes;
@@ -129,7 +129,7 @@ internal sealed class CommitWorld : IThreePhaseWitness
         _proposals.Add(proposal, id);
         Global.Asked(request);
         coordinator.Log($"{id} is to commit at {string.Join(", ", request.Participants)}");
-        coordinator.Propose(coordinator.Life, proposal, request);
+        coordinator.Propose(coordinator.Incarnation, proposal, request);
         return id;
     }
 

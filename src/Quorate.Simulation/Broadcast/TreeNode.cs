@@ -102,7 +102,7 @@ internal sealed class TreeNode
         byte[] payload = new byte[length];
         BinaryPrimitives.WriteUInt64LittleEndian(payload, _prng.Next());
         long number = Core.State.Own.Next;
-        _world.Oracle.Published(this, Core.Life, number, payload);
+        _world.Oracle.Published(this, Core.Incarnation, number, payload);
         Core.Publish(Now, payload, Out);
         Settle();
     }

@@ -32,28 +32,28 @@ internal sealed class TreeOracle(TreeWorld world)
         Deliveries++;
         Missed += d.Missed;
         world.Trace.Add(world.Schedule.NowMicros, to.Id.Value, d.Source.Value, d.Number);
-        if (world.IsTold) world.Log(to, $"has {d.Source} {d.Life}.{d.Number}{(d.Missed > 0 ? $", {d.Missed} missed" : "")}");
-        if (!_published.TryGetValue((d.Source, d.Life, d.Number), out var said) || !d.Payload.Span.SequenceEqual(said.Payload))
-            throw new BreachException("AsPublished", $"{to.Id} was given {d.Source} {d.Life}.{d.Number}, which was not published so");
+        if (world.IsTold) world.Log(to, $"has {d.Source} {d.Incarnation}.{d.Number}{(d.Missed > 0 ? $", {d.Missed} missed" : "")}");
+        if (!_published.TryGetValue((d.Source, d.Incarnation, d.Number), out var said) || !d.Payload.Span.SequenceEqual(said.Payload))
+            throw new BreachException("AsPublished", $"{to.Id} was given {d.Source} {d.Incarnation}.{d.Number}, which was not published so");
         LongestMillis = Math.Max(LongestMillis, (world.Schedule.NowMicros - said.At) / 1_000.0);
         if (d.Source == to.Id) throw new BreachException("ToOthersOnly", $"{to.Id} was given its own {d.Number}");
-        if (!_delivered.Add((to.Id, to.Run, d.Source, d.Life, d.Number)))
-            throw new BreachException("AtMostOnce", $"{to.Id} was given {d.Source} {d.Life}.{d.Number} twice");
+        if (!_delivered.Add((to.Id, to.Run, d.Source, d.Incarnation, d.Number)))
+            throw new BreachException("AtMostOnce", $"{to.Id} was given {d.Source} {d.Incarnation}.{d.Number} twice");
         var key = (to.Id, to.Run, d.Source);
         if (_last.TryGetValue(key, out var last))
         {
-            if (d.Life < last.Life || (d.Life == last.Life && d.Number < last.Number))
-                throw new BreachException("InOrder", $"{to.Id} was given {d.Source} {d.Life}.{d.Number} after {last.Life}.{last.Number}");
-            if (d.Life == last.Life && d.Missed != d.Number - last.Number - 1)
+            if (d.Incarnation < last.Life || (d.Incarnation == last.Life && d.Number < last.Number))
+                throw new BreachException("InOrder", $"{to.Id} was given {d.Source} {d.Incarnation}.{d.Number} after {last.Life}.{last.Number}");
+            if (d.Incarnation == last.Life && d.Missed != d.Number - last.Number - 1)
                 throw new BreachException("GapsAreSaid", $"{to.Id} was told of {d.Missed} between {d.Source} {last.Number} and {d.Number}");
         }
-        _last[key] = (d.Life, d.Number);
+        _last[key] = (d.Incarnation, d.Number);
     }
 
     /// <summary>Whoever was linked with the source all the time, also over others, has it by now.</summary>
     private void CheckArrival(TreeNode source, int run, ulong life, long number, long at)
     {
-        if (source.Run != run || source.Core.Life != life) return; // what it said last may be lost with it
+        if (source.Run != run || source.Core.Incarnation != life) return; // what it said last may be lost with it
         long since = at - TreeWorld.SettledMicros;
         if (source.SoundSince > since) return;
         var reached = new HashSet<ReplicaId> { source.Id };

@@ -12,14 +12,14 @@ internal sealed class CasClient(CasWorld world, int number, ulong seed)
     private const int MaxTries = 8;
     private readonly long[] _versions = new long[world.Plan.Keys];
     private Prng _turns = new(seed), _prng; // of each turn its own, so that a turn that is let pass moves no other
-    private int _lives, _target, _turn, _finalKey = -1, _tries;
+    private int _incarnations, _target, _turn, _finalKey = -1, _tries;
     private long _asking, _sequence;
     private bool _finalRead;
 
     /// <summary>Its last words (a write and a read of each key) were answered.</summary>
     public bool Done { get; private set; }
 
-    private int Identity => number + _lives * 1000;
+    private int Identity => number + _incarnations * 1000;
 
     public void Begin()
     {
@@ -139,7 +139,7 @@ internal sealed class CasClient(CasWorld world, int number, ulong seed)
         }
         _asking++;
         world.Record(operation);
-        _lives++;
+        _incarnations++;
         Again();
     }
 

@@ -15,7 +15,7 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
     protected override void ArrangeMore()
     {
         network.Struck = Count;
-        network.LifeOf = number => Machines[number - 1].Life;
+        network.IncarnationOf = number => Machines[number - 1].Incarnation;
         Every(world.Plan.Membership, FaultKind.MembershipChange, ChangeGroup);
         Every(world.Plan.Unmounted, FaultKind.DiskLost, () => WhenOthersAreWell(AnyMachine(), Unmount), "disk not mounted");
     }

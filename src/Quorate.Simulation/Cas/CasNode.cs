@@ -106,7 +106,7 @@ internal sealed partial class CasNode : SimMachine
     /// <summary>Opens the storage; <see cref="Begin"/> follows. Between the two a world is formed.</summary>
     public void Open()
     {
-        BeginLife();
+        BeginIncarnation();
         _store = MemberStore.Open(Disk, new StorageOptions
         {
             DataDirectory = "/data",

@@ -14,7 +14,7 @@ namespace Quorate.Simulation.Contention;
 internal sealed class ContentionSimulation
 {
     private const int Faults = 3;
-    private const long SlowMicros = 150_000, ExpiryMicros = Primitives.Transactions.Reservations.LifeMillis * 1_000;
+    private const long SlowMicros = 150_000, ExpiryMicros = Primitives.Transactions.Reservations.TtlMillis * 1_000;
     private readonly NeighbourWorld _cluster;
     private readonly Ledger _ledger;
     private readonly List<Contender> _contenders = [];

@@ -16,11 +16,11 @@ internal sealed class CoreClient : Timed
     private readonly long[] _seen; // the version of each key that it knows
     private readonly Alarm _timeout;
     private Prng _turns, _prng; // of each turn its own, so that a turn that is let pass moves no other
-    private int _lives, _target, _turn, _lastWord = -1;
+    private int _incarnations, _target, _turn, _lastWord = -1;
 
     // What it waits for: at whom, in which of its lives, and since when.
     private VersionedOperation _operation;
-    private int _key, _life;
+    private int _key, _incarnation;
     private long _asking;
     private bool _waits;
 
@@ -37,7 +37,7 @@ internal sealed class CoreClient : Timed
     /// <summary>Its last words (a write and a read of keys) were answered.</summary>
     public bool Done { get; private set; }
 
-    private int Identity => _number + _lives * 1000;
+    private int Identity => _number + _incarnations * 1000;
 
     public void Begin()
     {
@@ -49,7 +49,7 @@ internal sealed class CoreClient : Timed
     public void Finish() => _lastWord = 0;
 
     /// <summary>It waits for the answer to this asking, from this node in this life of it.</summary>
-    public bool WaitsFor(long asking, CoreNode node) => _waits && asking == _asking && node.Number == _target && node.Life == _life;
+    public bool WaitsFor(long asking, CoreNode node) => _waits && asking == _asking && node.Number == _target && node.Incarnation == _incarnation;
 
     /// <summary>Since when it waits; <see cref="long.MaxValue"/>: it does not.</summary>
     public long WaitsSince => _waits ? _operation.Called : long.MaxValue;
@@ -83,7 +83,7 @@ internal sealed class CoreClient : Timed
         _timeout.Set(_world.Schedule.NowMicros + TimeoutMicros);
         if (_world.Trace.Story is { } story) story.Begins("c" + _number, Picture.Stretch.Operation, _world.Schedule.NowMicros, $"{Said()} at n{_target}:");
         if (_world.NodeAt(_target) is not { } node) return;
-        _life = node.Life;
+        _incarnation = node.Incarnation;
         node.Ask(new CoreRequest(read ? RequestKind.Read : RequestKind.Command) { Client = this, Command = new RegisterCommand(_place, _asking, _key, _operation.Value, expected) });
     }
 
@@ -111,7 +111,7 @@ internal sealed class CoreClient : Timed
         _waits = false;
         _world.Trace.Story?.Ends("c" + _number, Picture.Stretch.Operation, _world.Schedule.NowMicros, "unknown: gives up");
         _world.Record(_key, _operation);
-        _lives++;
+        _incarnations++;
         _target = 0;
         Again();
     }

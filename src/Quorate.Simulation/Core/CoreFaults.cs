@@ -14,7 +14,7 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
     protected override void ArrangeMore()
     {
         network.Struck = Count;
-        network.LifeOf = number => Machines[number - 1].Life;
+        network.IncarnationOf = number => Machines[number - 1].Incarnation;
         Every(world.Plan.LyingHints, FaultKind.LyingHint, LyingHint);
         Every(world.Plan.Rot, FaultKind.BitFlipped, Rot, "rot");
         Every(world.Plan.Upgrade, FaultKind.Upgrade, Upgrade);

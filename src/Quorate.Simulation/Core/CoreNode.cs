@@ -80,7 +80,7 @@ internal sealed partial class CoreNode : SimMachine
     /// <summary>Opens the storage; <see cref="Begin"/> follows. Between the two a world is formed.</summary>
     public void Open()
     {
-        BeginLife();
+        BeginIncarnation();
         _store = MemberStore.Open(Disk, new StorageOptions
         {
             DataDirectory = "/data",

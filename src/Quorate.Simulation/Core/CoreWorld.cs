@@ -151,7 +151,7 @@ internal sealed partial class CoreWorld
     private void TransmitTold(CoreNode from, CoreNode target, Parcel parcel, ProtocolMessage message)
     {
         long drawn = Trace.Story?.Sent("n" + from.Number, "n" + target.Number, Schedule.NowMicros, Protocol.Describe(message)) ?? 0;
-        int life = from.Life;
+        int life = from.Incarnation;
         bool arrived = false;
         _network.Send(from.Number, target.Number, parcel, p =>
         {
@@ -162,7 +162,7 @@ internal sealed partial class CoreWorld
         if (parcel.Body is null) return;
         Schedule.After(200_000, () =>
         {
-            if (!arrived && from.Life == life) from.Notify(new Undelivered(target.Self));
+            if (!arrived && from.Incarnation == life) from.Notify(new Undelivered(target.Self));
         });
     }
 

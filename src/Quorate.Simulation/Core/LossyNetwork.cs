@@ -59,7 +59,7 @@ internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) 
     public Action<Faults.FaultKind>? Struck { get; set; }
 
     /// <summary>Tells one life of a machine's process from the next.</summary>
-    public Func<int, int>? LifeOf { get; set; }
+    public Func<int, int>? IncarnationOf { get; set; }
 
     private readonly long[] _arrived = new long[machines * machines], _newest = new long[machines * machines];
     private long _sent;
@@ -69,7 +69,7 @@ internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) 
         int copies = Loss > 0 && _prng.Chance(Loss) ? 0 : Double > 0 && _prng.Chance(Double) ? 2 : 1;
         if (copies != 1) Struck?.Invoke(copies == 0 ? Faults.FaultKind.MessageLost : Faults.FaultKind.MessageDoubled);
         parcel.Copies = copies;
-        var flying = new Flying(from, to, parcel, arrive, ++_sent, LivesOf(from, to));
+        var flying = new Flying(from, to, parcel, arrive, ++_sent, IncarnationsOf(from, to));
         for (int i = 0; i < copies; i++)
         {
             long delay = 40 + _prng.Below(80);
@@ -102,9 +102,9 @@ internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) 
         ref long last = ref _arrived[from * machines + to];
         if (number < last) Struck?.Invoke(Faults.FaultKind.MessageReordered);
         last = Math.Max(last, number);
-        if (LivesOf(from, to) != lives) Struck?.Invoke(Faults.FaultKind.MessageOfEarlierLife);
+        if (IncarnationsOf(from, to) != lives) Struck?.Invoke(Faults.FaultKind.MessageOfEarlierLife);
         arrive(parcel);
     }
 
-    private int LivesOf(int from, int to) => LifeOf is null ? 0 : LifeOf(from) + LifeOf(to);
+    private int IncarnationsOf(int from, int to) => IncarnationOf is null ? 0 : IncarnationOf(from) + IncarnationOf(to);
 }

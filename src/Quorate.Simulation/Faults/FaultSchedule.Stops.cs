@@ -25,7 +25,7 @@ internal abstract partial class FaultSchedule<TMachine>
     private void StopInTheMiddle(TMachine machine)
     {
         Count(_traps[machine.Number]);
-        With(seed ^ (ulong)(machine.Number * 7_000_003 + machine.Life), () => EndFor(machine, power: Chance.Chance(0.6), 1_000 + Chance.Below(plan.Pace * 200_000)));
+        With(seed ^ (ulong)(machine.Number * 7_000_003 + machine.Incarnation), () => EndFor(machine, power: Chance.Chance(0.6), 1_000 + Chance.Below(plan.Pace * 200_000)));
     }
 
     // It is counted by the disk. Nobody is harmed: such a file is never stored.

@@ -134,7 +134,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     }
 
     /// <summary>Restarts a member that stopped itself (storage.md §2.5).</summary>
-    public void OnStopped(TMachine machine) => With(seed ^ (ulong)(machine.Number * 1_000_003 + machine.Life), () => EndFor(machine, power: false, 50_000 + Chance.Below(200_000)));
+    public void OnStopped(TMachine machine) => With(seed ^ (ulong)(machine.Number * 1_000_003 + machine.Incarnation), () => EndFor(machine, power: false, 50_000 + Chance.Below(200_000)));
 
     protected abstract void ArrangeMore();
 
@@ -344,10 +344,10 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
 
     private void RestartAfter(TMachine machine, long micros)
     {
-        int life = machine.Life;
+        int life = machine.Incarnation;
         Later(micros, () =>
         {
-            if (machine.Life == life && !machine.Alive) Restart(machine);
+            if (machine.Incarnation == life && !machine.Alive) Restart(machine);
         });
     }
 
@@ -532,8 +532,8 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         Schedule.After(plan.Pace * 450_000, () =>
         {
             bool whole = machine.Alive && machine.PausedUntil <= Schedule.NowMicros - plan.Pace * 450_000 && machine.IsUnmarked && TakesPart(machine);
-            if (whole && seenIn == machine.Life) machine.Harm = Harm.None;
-            else WatchMending(machine, whole ? machine.Life : -1);
+            if (whole && seenIn == machine.Incarnation) machine.Harm = Harm.None;
+            else WatchMending(machine, whole ? machine.Incarnation : -1);
         });
     }
 }

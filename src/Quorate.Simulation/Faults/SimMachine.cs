@@ -20,7 +20,7 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
     public abstract bool Alive { get; }
 
     /// <summary>Increases whenever the process starts or ends, so that events scheduled for an earlier process can be ignored.</summary>
-    public int Life { get; private set; }
+    public int Incarnation { get; private set; }
     public long PausedUntil { get; set; }
 
     /// <summary>Whether the process is writing, publishing or installing a snapshot.</summary>
@@ -74,7 +74,7 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
     /// <summary>Starts the process from its disk. Exceptions from startup, including <see cref="SimCrash"/>, propagate.</summary>
     public void Start()
     {
-        BeginLife();
+        BeginIncarnation();
         Disk.RunDue(schedule.NowMicros);
         Boot();
         SeeDirectory();
@@ -95,7 +95,7 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
     }
 
     /// <summary>Keeps the machine down by invalidating any scheduled start.</summary>
-    public void StayDown() => Life++;
+    public void StayDown() => Incarnation++;
 
     public void WakeAt(long micros)
     {
@@ -169,9 +169,9 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
         if (Disk.HasCompleted) Hear();
     }
 
-    protected void BeginLife()
+    protected void BeginIncarnation()
     {
-        Life++;
+        Incarnation++;
         if (Story is not { } story) return;
         story.Ends("n" + Number, Picture.Stretch.Down, schedule.NowMicros);
         Disk.Submitted = (queue, from, due) => story.Lasts("n" + Number, Picture.Stretch.Disk, from, due, queue == DiskQueue.Journal ? "a batch of the journal" : queue == DiskQueue.Reads ? "a read" : "background (segments, snapshots)");
@@ -189,7 +189,7 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
 
     private void End(bool silent)
     {
-        Life++;
+        Incarnation++;
         PausedUntil = 0;
         _turn?.Clear();
         _disk?.Clear();

@@ -61,7 +61,7 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
     public void BeforeKill(SimMember member)
     {
         if (_server.Member == member) Disconnect();
-        _acknowledged.RemoveAll(write => write.At == member && write.Life == member.Life
+        _acknowledged.RemoveAll(write => write.At == member && write.Life == member.Incarnation
             && !_cluster.Members.Any(other => other != member && Has(other, write.Key)));
     }
 
@@ -127,7 +127,7 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
         if (_connection is null)
         {
             var member = _cluster.Members[(int)_prng.Below(_cluster.Members.Count)];
-            (_server, _connection) = ((member, member.Life), Network.Connect(member.ClientAddress, this));
+            (_server, _connection) = ((member, member.Incarnation), Network.Connect(member.ClientAddress, this));
         }
         else Write(++_lastKey);
         return Instant.Never;

@@ -84,7 +84,7 @@ internal sealed partial class PbftNode : SimMachine
     /// <summary>Opens the storage; <see cref="Begin"/> follows. Between the two a group is formed.</summary>
     public void Open()
     {
-        BeginLife();
+        BeginIncarnation();
         _store = MemberStore.Open(Disk, new StorageOptions
         {
             DataDirectory = "/data",

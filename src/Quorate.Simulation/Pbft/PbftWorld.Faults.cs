@@ -68,10 +68,10 @@ internal sealed partial class PbftWorld
         if (power) node.LosePower();
         else node.Kill();
         if (rots) DiskDamage.Strike(node.Disk, node.Directory, ref _chance);
-        int life = node.Life;
+        int life = node.Incarnation;
         After(_chance.Below(300_000), () =>
         {
-            if (node.Life == life && !node.Gone) Restart(node);
+            if (node.Incarnation == life && !node.Gone) Restart(node);
         });
     }
 

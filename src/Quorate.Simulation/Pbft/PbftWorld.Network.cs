@@ -29,10 +29,10 @@ internal sealed partial class PbftWorld
     /// <summary>What a core says to itself comes back signed; the list of a snapshot's parts is for the host.</summary>
     private void HandBack(PbftNode node, ProtocolMessage message)
     {
-        int life = node.Life;
+        int life = node.Incarnation;
         After(_chance.Below(200), () =>
         {
-            if (node.Life != life) return;
+            if (node.Incarnation != life) return;
             if (message is StateList list) node.Take(() => node.LookUp(list));
             else node.Take(() => node.Receive(new Sender(node.Id, node.Directory), message));
         });
@@ -72,13 +72,13 @@ internal sealed partial class PbftWorld
 
     private void Send(PbftNode from, PbftNode to, byte[] bytes, byte[]? part, long takes, ProtocolMessage message)
     {
-        int life = to.Life;
+        int life = to.Incarnation;
         long sent = Schedule.NowMicros;
         var sender = new Sender(from.Id, from.Directory, (long)from.Run);
         long drawn = Trace.Story?.Sent("n" + from.Number, "n" + to.Number, sent, PbftWords.Of(message)) ?? 0;
         After(takes, () =>
         {
-            if (!to.Alive || to.Life != life || _cuts.Contains((from.Id, to.Id))) return;
+            if (!to.Alive || to.Incarnation != life || _cuts.Contains((from.Id, to.Id))) return;
             Trace.Story?.Arrived(drawn, Schedule.NowMicros);
             to.Take(() => Arrive(from, to, sender with { Old = to.IsOld(sent) }, sent, bytes, part));
         });

@@ -19,7 +19,7 @@ internal sealed class Borrower : IClientListener
     private readonly ZooKeeperTurns _turns;
     private readonly SortedDictionary<long, Operation> _asked = [];
     private Prng _prng;
-    private int _left, _lives, _owner;
+    private int _left, _incarnations, _owner;
     private long _tag;
 
     public Borrower(ServedWorld world, SimClock clock, ulong seed)
@@ -36,16 +36,16 @@ internal sealed class Borrower : IClientListener
         if (from is not { State: ClientState.Connected, Session: not 0 }) return false;
         LetGo();
         _owner = owner.Number;
-        _lives++;
+        _incarnations++;
         _left = 1 + (int)_prng.Below(12);
         var client = new ZooKeeperClient(_turns.Network, new ClientOptions { Servers = _world.ClientAddresses, SessionTimeoutMillis = _world.Plan.SessionMillis, Seed = _prng.Next(), LongestPauseMillis = 200, ConnectMillis = 700, NewSessionAfterExpiry = false }, this);
         _turns.Client = client;
         client.Start(_turns.Now, from.Session, from.Password);
         _turns.WakeAt(_world.Schedule.NowMicros + 1);
-        int life = _lives;
+        int life = _incarnations;
         _world.Schedule.After(100_000 + _prng.Below(900_000), () =>
         {
-            if (_lives == life) LetGo();
+            if (_incarnations == life) LetGo();
         });
         return true;
     }
@@ -97,7 +97,7 @@ internal sealed class Borrower : IClientListener
         long value = _world.NextValue();
         var bytes = new byte[8];
         BinaryPrimitives.WriteInt64LittleEndian(bytes, value);
-        _asked.Add(++_tag, new Operation { Client = 1_000 + _lives, Key = node, Kind = VersionedModel.Write, Input = value, Input2 = -1, Called = _world.NextOrder() });
+        _asked.Add(++_tag, new Operation { Client = 1_000 + _incarnations, Key = node, Kind = VersionedModel.Write, Input = value, Input2 = -1, Called = _world.NextOrder() });
         client.SetData(Encoding.UTF8.GetBytes("/r" + node.ToString(CultureInfo.InvariantCulture)), bytes, -1, _tag);
     }
 

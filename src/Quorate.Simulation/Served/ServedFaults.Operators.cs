@@ -38,10 +38,10 @@ internal sealed partial class ServedFaults
     {
         if (Healed || number >= Machines.Count) return false;
         var member = Machines[number];
-        int life = member.Life;
+        int life = member.Incarnation;
         bool any = Retire(member);
         if (any && number > 0) Count(FaultKind.RollingRestart);
-        WaitFor(() => member.Life > life && member is { Alive: true, Member.Host: not null } && member.Member.Sessions.Serving, TimeoutMicros, () => Roll(number + 1));
+        WaitFor(() => member.Incarnation > life && member is { Alive: true, Member.Host: not null } && member.Member.Sessions.Serving, TimeoutMicros, () => Roll(number + 1));
         return any;
     }
 
@@ -58,7 +58,7 @@ internal sealed partial class ServedFaults
         EndFor(member, power: false, 50_000 + Chance.Below(200_000));
         var copy = member.Disk.Copy(Chance.Next());
         ulong directory = member.Directory;
-        int life = member.Life;
+        int life = member.Incarnation;
         Later(500_000 + Chance.Below(2_000_000), () => PutBack(member, copy, directory, life, tries: 40));
     }
 
@@ -67,7 +67,7 @@ internal sealed partial class ServedFaults
     private void PutBack(SimMember member, SimDisk copy, ulong directory, int life, int tries)
     {
         if (Healed || tries == 0 || member.Directory != directory) return;
-        if (member.Alive && member.Life > life && Settled
+        if (member.Alive && member.Incarnation > life && Settled
             && Machines.TrueForAll(m => m.Harm == Harm.None && (m == member || Knows(m, member))))
         {
             EndFor(member, power: Chance.Chance(0.5), 50_000 + Chance.Below(300_000));

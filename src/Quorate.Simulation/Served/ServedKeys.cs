@@ -31,10 +31,10 @@ internal sealed class ServedKeys(ulong seed, Schedule schedule)
     public ISignatures DoorOf(SimMember member)
     {
         var named = Group!.Formed.Configuration.Find(new ReplicaId((byte)member.Number))!;
-        int life = member.Life;
+        int life = member.Incarnation;
         return new SimSignatures(_mint, named.Key, new Signer(named.Id, named.Directory), schedule, () =>
         {
-            if (member.Life == life) member.WakeAfter(1);
+            if (member.Incarnation == life) member.WakeAfter(1);
         }, seed ^ (ulong)(member.Number * 1_000_003 + life));
     }
 }

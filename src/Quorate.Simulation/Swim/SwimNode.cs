@@ -13,7 +13,7 @@ internal sealed class SwimNode
     private readonly Alarm _alarm;
     private Prng _prng;
     private uint _starts; // on its disk
-    private int _life;
+    private int _incarnation;
     private bool _ended = true;
 
     public SwimNode(SwimWorld world, int number, PeerId id, SimClock clock, ulong seed)
@@ -41,13 +41,13 @@ internal sealed class SwimNode
     public void Begin()
     {
         _ended = IsAsleep = false;
-        _life++;
+        _incarnation++;
         _world.TakeAddress(this);
         _world.Trace.Story?.Ends(Id.ToString(), Picture.Stretch.Down, _world.Schedule.NowMicros);
         Core = new SwimCore(_world.Plan.Options);
         _clock.Restart(_prng.Below(1L << 40));
         var kind = Number <= _world.SeedCount ? PeerKind.Member : PeerKind.Client;
-        var properties = new PeerProperties(kind, $"10.0.0.{Number}:7420", $"1.{_life}", "zone=" + Number % 3);
+        var properties = new PeerProperties(kind, $"10.0.0.{Number}:7420", $"1.{_incarnation}", "zone=" + Number % 3);
         Core.Start(Now, new SwimBirth(Id, ++_starts, properties, _world.Seeds, _prng.Next()), _out);
         Settle();
     }

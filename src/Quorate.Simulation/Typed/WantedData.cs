@@ -84,7 +84,7 @@ internal sealed class WantedChange(ServedWorld world, TypedClient client, DataUs
             _ => DataCondition.HasVersion,
         },
         Version = one.ExpectedVersion, Key = DataRows.KeyOf(one.Row), Value = one.Value == 0 ? [] : DataRows.Bytes(one.Value),
-        LifeMillis = one.LifeMillis, IsOwned = one.IsOwned,
+        TtlMillis = one.LifeMillis, IsOwned = one.IsOwned,
     };
 
     private void End(AskedData one, DataFate fate) => (one.Fate, one.Returned) = (fate, world.NextOrder());

@@ -105,8 +105,8 @@ internal enum DataCondition : byte
 /// <summary>One change of <see cref="DataOperation.Change"/>.</summary>
 internal readonly ref struct DataChange
 {
-    /// <summary>A value of <see cref="LifeMillis"/> that restarts the row's existing time to live.</summary>
-    public const long KeepLife = -1;
+    /// <summary>A value of <see cref="TtlMillis"/> that restarts the row's existing time to live.</summary>
+    public const long KeepTtl = -1;
 
     public DataAction Action { get; init; }
     public DataCondition Condition { get; init; }
@@ -121,7 +121,7 @@ internal readonly ref struct DataChange
     public ReadOnlySpan<byte> Value { get; init; }
 
     /// <summary>Gets the row's time to live from now, or 0 if it does not expire.</summary>
-    public long LifeMillis { get; init; }
+    public long TtlMillis { get; init; }
 
     /// <summary>
     /// Gets whether the row is deleted when the writing session ends. Otherwise the row has no owner, even if it had one before.
@@ -135,13 +135,13 @@ internal readonly ref struct DataChange
         into.Int64(Version);
         into.Sized(Key);
         into.Sized(Value);
-        into.Int64(LifeMillis);
+        into.Int64(TtlMillis);
         into.Bool(IsOwned);
     }
 
     public static DataChange Read(scoped ref ByteReader r) => new()
     {
         Action = (DataAction)r.Byte(), Condition = (DataCondition)r.Byte(), Version = r.Int64(), Key = r.Sized(), Value = r.Sized(),
-        LifeMillis = r.Int64(), IsOwned = r.Bool(),
+        TtlMillis = r.Int64(), IsOwned = r.Bool(),
     };
 }

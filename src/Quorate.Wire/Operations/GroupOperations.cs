@@ -313,8 +313,8 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         }
     }
 
-    /// <summary>Gets whether any field that <see cref="WriteLife"/> writes differs from its default.</summary>
-    internal bool HasLife => State != GroupState.Listed || Emptied.Count > 0 || Epoch != 0 || LastEpoch != 0;
+    /// <summary>Gets whether any field that <see cref="WriteLifecycle"/> writes differs from its default.</summary>
+    internal bool HasLifecycle => State != GroupState.Listed || Emptied.Count > 0 || Epoch != 0 || LastEpoch != 0;
 
     /// <summary>Gets the partition as ended, with all members treated as having lost their data.</summary>
     public GroupPartition Abandoned => this with
@@ -323,7 +323,7 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         Emptied = [.. Present.Members.Append(Coming).Append(Going).OfType<ConfiguredMember>().Select(static m => m.Id.Value).Distinct()],
     };
 
-    internal void WriteLife(ByteWriter w)
+    internal void WriteLifecycle(ByteWriter w)
     {
         w.Byte((byte)State);
         w.Sized([.. Emptied]);
@@ -331,7 +331,7 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         w.UInt32(LastEpoch);
     }
 
-    internal GroupPartition WithLife(ref ByteReader r) =>
+    internal GroupPartition WithLifecycle(ref ByteReader r) =>
         this with { State = (GroupState)r.Byte(), Emptied = r.Sized().ToArray(), Epoch = r.UInt32(), LastEpoch = r.UInt32() };
 
     /// <summary>Reads a partition, or returns null if the bytes are malformed.</summary>
@@ -525,10 +525,10 @@ internal sealed record GroupRow
         foreach (var p in Partitions) p.Write(w);
         w.Sized([.. Drained]);
         w.Bool(Balances);
-        if (Storage != Disk || IsAsynchronous || IsForced || Labels.Count > 0 || Partitions.Any(static p => p.HasLife))
+        if (Storage != Disk || IsAsynchronous || IsForced || Labels.Count > 0 || Partitions.Any(static p => p.HasLifecycle))
         {
             w.Text(Storage);
-            foreach (var p in Partitions) p.WriteLife(w);
+            foreach (var p in Partitions) p.WriteLifecycle(w);
             w.Bool(IsAsynchronous);
             w.Bool(IsForced);
         }
@@ -555,7 +555,7 @@ internal sealed record GroupRow
         if (!r.AtEnd)
         {
             row = row with { Storage = r.Text() };
-            for (int i = 0; i < partitions.Length; i++) partitions[i] = partitions[i].WithLife(ref r);
+            for (int i = 0; i < partitions.Length; i++) partitions[i] = partitions[i].WithLifecycle(ref r);
             row = row with { IsAsynchronous = r.Bool(), IsForced = r.Bool() };
         }
         if (!r.AtEnd)

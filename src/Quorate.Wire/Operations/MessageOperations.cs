@@ -42,14 +42,14 @@ internal enum MessageOperation : byte
 /// members uses the last id of each source to skip duplicates.
 /// </summary>
 /// <param name="Source">The originating member, or 0 for a message with a single recipient, which needs no id.</param>
-/// <param name="Life">The incarnation of that member.</param>
+/// <param name="Incarnation">The incarnation of that member.</param>
 /// <param name="Number">A number that increases within the incarnation.</param>
-internal readonly record struct MessageId(byte Source, ulong Life, long Number)
+internal readonly record struct MessageId(byte Source, ulong Incarnation, long Number)
 {
     public void Write(ByteWriter into)
     {
         into.Byte(Source);
-        into.UInt64(Life);
+        into.UInt64(Incarnation);
         into.Int64(Number);
     }
 

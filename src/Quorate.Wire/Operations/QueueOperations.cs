@@ -79,15 +79,15 @@ internal enum QueuePart : byte
 /// The terms under which a worker holds an item. Members store them, because the worker may have failed by the time they apply.
 /// </summary>
 /// <param name="Part">The part to take from.</param>
-/// <param name="LifeMillis">The time after which the item is revoked, or 0 for no limit.</param>
+/// <param name="TtlMillis">The time after which the item is revoked, or 0 for no limit.</param>
 /// <param name="MaxAttempts">The number of attempts after which the item becomes a dead letter.</param>
 /// <param name="RetryMillis">The delay before the second attempt. It doubles with each further attempt.</param>
-internal readonly record struct TakeTerms(QueuePart Part, long LifeMillis, int MaxAttempts, long RetryMillis)
+internal readonly record struct TakeTerms(QueuePart Part, long TtlMillis, int MaxAttempts, long RetryMillis)
 {
     public void Write(ByteWriter into)
     {
         into.Byte((byte)Part);
-        into.Int64(LifeMillis);
+        into.Int64(TtlMillis);
         into.Int32(MaxAttempts);
         into.Int64(RetryMillis);
     }

@@ -68,7 +68,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     {
         (_kind, Options) = (kind, options);
         _log = new EventLogWriter(logger, options.Id);
-        Life = new LifeLog(options, EventLog);
+        Lifecycle = new LifecycleLog(options, EventLog);
         Http = options.Http == "none" ? "" : options.Http;
     }
 
@@ -79,7 +79,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     public EventLogQueue EventLog { get; } = new();
 
     /// <summary>Logs startup and shutdown.</summary>
-    public LifeLog Life { get; }
+    public LifecycleLog Lifecycle { get; }
 
     /// <summary>The HTTP address that is advertised to other members; empty for none.</summary>
     public string Http { get; set; }
@@ -143,7 +143,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         if (directory.Validate(Options.SegmentBytes) is { } small) throw new QuorateConfigurationException(small);
         _began = BootClock.Micros();
         _logTask = Task.Run(() => _log.DrainAsync(EventLog)); // started early, so that a long recovery logs its progress
-        Life.Begin(members);
+        Lifecycle.Begin(members);
         if (OpenPorts.Warning(Options, peer, hasClientPort) is { } open) EventLog.Log(LogEvent.OpenPort, 2, open);
         try
         {
@@ -157,7 +157,7 @@ internal sealed class MemberRunner : IAsyncDisposable
                 throw new QuorateConfigurationException(error.Message.ReplaceLineEndings(" "), error);
             throw;
         }
-        Life.Opened(_disk!.BootId);
+        Lifecycle.Opened(_disk!.BootId);
         _strand!.Start();
         _tickTimer = new Timer(_ => Tick(), null, s_tickInterval, s_tickInterval);
     }
@@ -189,7 +189,7 @@ internal sealed class MemberRunner : IAsyncDisposable
             _ended.TrySetResult(null);
             return;
         }
-        Life.Stopping("asked to");
+        Lifecycle.Stopping("asked to");
         if (_turn is { Ended: false } turn) _strand.Post(turn.Retire);
         await _ended.Task.ConfigureAwait(false);
         await _logTask.ConfigureAwait(false);
@@ -258,7 +258,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         if (failure is not null) _turn!.Member.Dispose();
         _kind.Close();
         _disk!.Dispose();
-        Life.Ended(failure ?? _turn!.Failed);
+        Lifecycle.Ended(failure ?? _turn!.Failed);
         EventLog.End();
         _ended.TrySetResult(failure ?? _turn!.Failed);
     }

@@ -77,7 +77,7 @@ public sealed partial class QuorateMember : IServed
     }
 
     /// <summary>Logs startup and shutdown.</summary>
-    internal LifeLog Life => _runner.Life;
+    internal LifecycleLog Lifecycle => _runner.Lifecycle;
 
     /// <summary>Gets the bound HOST:PORT of the client port, or an empty string before the member has started.</summary>
     public string ZooKeeper => _runner.Member?.ClientAddress ?? "";

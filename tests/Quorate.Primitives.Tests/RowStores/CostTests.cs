@@ -86,7 +86,7 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
             Begin(PrimitiveKind.Map, (byte)DataOperation.Change);
             new FenceMark().Write(_request);
             _request.Int32(1);
-            var set = new DataChange { Action = DataAction.Set, Key = key, Value = "twelve pieces"u8, LifeMillis = i % 4 * 1_000_000 };
+            var set = new DataChange { Action = DataAction.Set, Key = key, Value = "twelve pieces"u8, TtlMillis = i % 4 * 1_000_000 };
             set.Write(_request);
             if (Do(1) != AnswerCode.Done) throw new InvalidOperationException();
             _request.Clear();

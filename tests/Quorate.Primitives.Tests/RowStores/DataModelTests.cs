@@ -131,7 +131,7 @@ public sealed class DataModelTests
             if (isUnderWay) version = _partition.Zxid + _partition.Waiting; // the last one of those
             long life = _prng.Below(5) switch
             {
-                0 => DataChange.KeepLife,
+                0 => DataChange.KeepTtl,
                 1 => 1 + _prng.Below(5_000),
                 _ => 0,
             };

@@ -49,7 +49,7 @@ public sealed class KeyFamilyTests
         {
             PlainMark.Write(null, w);
             w.Int32(1);
-            new DataChange { Action = DataAction.Set, Version = family.Code, Key = "k"u8, LifeMillis = lifeMillis }.Write(w);
+            new DataChange { Action = DataAction.Set, Version = family.Code, Key = "k"u8, TtlMillis = lifeMillis }.Write(w);
         }, given => answer = given, confirmed: _confirmed++);
         _partition.Settle();
         return answer!.Code;

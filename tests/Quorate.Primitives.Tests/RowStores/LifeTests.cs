@@ -66,8 +66,8 @@ public sealed class LifeTests
         Change(Set(1, 10 * Second), Set(2, 10 * Second), Set(3, 0));
         Pass(8 * Second);
         Change(
-            new(DataAction.Expire, [1], [], LifeMillis: DataChange.KeepLife), new(DataAction.Expire, [2], [], LifeMillis: 0),
-            new(DataAction.Expire, [3], [], LifeMillis: DataChange.KeepLife), new(DataAction.Expire, [4], [], LifeMillis: 5));
+            new(DataAction.Expire, [1], [], LifeMillis: DataChange.KeepTtl), new(DataAction.Expire, [2], [], LifeMillis: 0),
+            new(DataAction.Expire, [3], [], LifeMillis: DataChange.KeepTtl), new(DataAction.Expire, [4], [], LifeMillis: 5));
         Pass(9 * Second);
         var rows = DataTests.ReadAll(_partition, PrimitiveKind.Map, "stock", [], [], false);
         Assert.Equal([1, 2, 3], rows.Select(r => (int)r.Key[0]));

@@ -63,7 +63,7 @@ public class MemoryTests
             Assert.Equal(model, Walk(table.Seek(default), table.At, table.Next));
             Assert.Equal(model, Walk(table.SeekBucket(0), table.AtBucket, table.NextInBuckets));
             Assert.Equal(model.Where(static key => key % 3 != 0), Walk(table.SeekOwned(0), table.AtOwned, table.NextOwned));
-            Assert.Equal(model.Where(static key => key % 5 != 0), Walk(table.FirstEnding, table.AtEnding, table.NextEnding));
+            Assert.Equal(model.Where(static key => key % 5 != 0), Walk(table.FirstExpiring, table.AtExpiring, table.NextExpiring));
         }
         foreach (int key in model.ToArray()) Toggle(key);
         for (bool more = true; more;) more = table.Compact() || table.Shrink();
@@ -71,7 +71,7 @@ public class MemoryTests
 
         void Toggle(int key)
         {
-            if (model.Add(key)) table.SetEnd(table.Add(KeyOf(key), BitConverter.GetBytes(key), key % 3), new RowEnd(key % 5, 1));
+            if (model.Add(key)) table.SetExpiry(table.Add(KeyOf(key), BitConverter.GetBytes(key), key % 3), new RowExpiry(key % 5, 1));
             else if (model.Remove(key)) table.Remove(table.Find(KeyOf(key)));
         }
 

@@ -11,7 +11,7 @@ internal sealed record PlainChange(
     public void Write(ByteWriter into) => new DataChange
     {
         Action = Action, Key = Key, Value = Value, Condition = Condition, Version = Version, IsOwned = IsOwned,
-        LifeMillis = LifeMillis,
+        TtlMillis = LifeMillis,
     }.Write(into);
 
     public static void Write(IReadOnlyCollection<PlainChange> changes, ByteWriter into, PlainMark? mark = null)
@@ -120,7 +120,7 @@ internal sealed class PlainData
     {
         var before = Rows.GetValueOrDefault(change.Key);
         long owner = change.IsOwned ? session : 0, life = change.LifeMillis;
-        if (life == DataChange.KeepLife) life = before?.LifeMillis ?? 0;
+        if (life == DataChange.KeepTtl) life = before?.LifeMillis ?? 0;
         switch (change.Action)
         {
             case DataAction.Set:

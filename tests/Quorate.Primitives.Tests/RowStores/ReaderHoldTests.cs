@@ -59,7 +59,7 @@ public sealed class ReaderHoldTests
         }
         Pass(1);
         Assert.Contains("without write permission", Reserve(Reader, reader).Reason, StringComparison.Ordinal);
-        Pass(Reservations.LifeMillis);
+        Pass(Reservations.TtlMillis);
         Assert.Equal(AnswerCode.Done, Reserve(Writer, writer).Code);
     }
 

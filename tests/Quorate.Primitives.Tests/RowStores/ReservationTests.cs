@@ -52,7 +52,7 @@ public sealed class ReservationTests
         Reserve(partition, Ada, 0, "a");
         Reserve(partition, Bob, 0, "b");
         partition.End(Ada);
-        partition.ClockMillis += Reservations.LifeMillis - 1;
+        partition.ClockMillis += Reservations.TtlMillis - 1;
         partition.Settle();
         Assert.Equal((true, false), (Run(partition, Eve, null, "a"), Run(partition, Eve, null, "b")));
         partition.ClockMillis++;
@@ -69,7 +69,7 @@ public sealed class ReservationTests
         Reserve(partition, Ada, 0, "a");
         partition.ChangeLeader();
         partition.Settle();
-        partition.ClockMillis += Reservations.LifeMillis - 1;
+        partition.ClockMillis += Reservations.TtlMillis - 1;
         partition.Settle();
         Assert.False(Run(partition, Eve, null, "a"));
         partition.ClockMillis++;

@@ -195,7 +195,7 @@ public class TreeRulesTests
         Assert.Equal("1", stage.Numbers);
         Assert.Equal("", stage.Hears(B, Says(3)).Numbers);
         var told = Assert.IsType<TreeHave>(Assert.Single(stage.Waits(30 * Milli).Sent).Message);
-        Assert.Equal(4ul, told.Ranges[0].Life);
+        Assert.Equal(4ul, told.Ranges[0].Incarnation);
     }
 
     [Fact]
@@ -203,9 +203,9 @@ public class TreeRulesTests
     {
         var stage = new TreeStage(null, A).Publishes();
         stage.Hears(A, new TreeHave([new TreeRange(Me, 50, 1, 9)]));
-        Assert.Equal(51ul, stage.Core.Life);
+        Assert.Equal(51ul, stage.Core.Incarnation);
         var message = Assert.IsType<TreeGossip>(Assert.Single(stage.Publishes().Sent).Message);
-        Assert.Equal((51ul, 1L), (message.Life, message.Number));
+        Assert.Equal((51ul, 1L), (message.Incarnation, message.Number));
     }
 
     [Fact]

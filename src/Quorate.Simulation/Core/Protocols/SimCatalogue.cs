@@ -83,10 +83,10 @@ internal sealed class SimCatalogue
     {
         if (IsAway(node.Number) || (!_world.Healed && _prng.Chance(_loss))) return;
         var word = Row.Encode();
-        int life = node.Life;
+        int life = node.Incarnation;
         _world.Schedule.After(Delay(), () =>
         {
-            if (node.Life == life) node.Notify(new Told(word));
+            if (node.Incarnation == life) node.Notify(new Told(word));
         });
     }
 

@@ -103,7 +103,7 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
     private void Take(PrimitiveKind kind, long until)
     {
         int millis = Chance.Chance(0.3) ? (int)Chance.Between(200, 2_000) : 0;
-        long life = millis == 0 ? 0 : ItemPlace.LifeOf(TimeSpan.FromMilliseconds(millis));
+        long life = millis == 0 ? 0 : ItemPlace.ReservationMillis(TimeSpan.FromMilliseconds(millis));
         _item = new WantedItem(World, Client, this, kind, Name, new TakeTerms(QueuePart.Items, life, int.MaxValue, Chance.Below(2)))
         {
             Until = until, HeldFor = millis == 0 ? Instant.Never : millis * Instant.MicrosPerMilli,

@@ -126,7 +126,7 @@ internal sealed class PlainWorkQueue
     public bool Extend(long id, long token)
     {
         if (Holder(id, token) is not { } taker) return false;
-        taker.Until = Clock + taker.Terms.LifeMillis;
+        taker.Until = Clock + taker.Terms.TtlMillis;
         return true;
     }
 
@@ -190,7 +190,7 @@ internal sealed class PlainWorkQueue
             item.Attempts++;
             item.Token = taker.Token = zxid;
             (taker.Item, taker.Attempt) = (item, item.Attempts);
-            taker.Until = taker.Terms.LifeMillis == 0 ? 0 : Clock + taker.Terms.LifeMillis;
+            taker.Until = taker.Terms.TtlMillis == 0 ? 0 : Clock + taker.Terms.TtlMillis;
         }
     }
 }

@@ -275,7 +275,7 @@ public sealed class WorkQueueModelTests
             foreach (var taker in _queue.Takers.Where(t => t is { HasEnded: false, Until: > 0 }))
             {
                 if (IsThere(TakerKey(taker))) continue;
-                Assert.True(taker.Until <= _queue.Clock, $"taken away after {_queue.Clock - taker.Until + taker.Terms.LifeMillis} ms");
+                Assert.True(taker.Until <= _queue.Clock, $"taken away after {_queue.Clock - taker.Until + taker.Terms.TtlMillis} ms");
                 _queue.End(taker);
                 Saw("expired");
             }

@@ -7,7 +7,7 @@ namespace Quorate.AspNetCore;
 /// milliseconds (0: none), and the absolute end as Unix time in milliseconds (0: none). Members remove the entry by its time to live, which
 /// does not run while they are down, so readers check the absolute end themselves. Releases up to a2f511f read the same layout.
 /// </summary>
-internal readonly record struct CacheLife
+internal readonly record struct CacheExpiration
 {
     private const byte Never = 0, Expiring = 1;
 
@@ -24,24 +24,24 @@ internal readonly record struct CacheLife
 
     private long EndUnixMillis { get; init; }
 
-    /// <param name="left">See <see cref="IsOver"/>.</param>
-    public static CacheLife Of(DistributedCacheEntryOptions options, DateTimeOffset now, out long left)
+    /// <param name="left">See <see cref="IsExpired"/>.</param>
+    public static CacheExpiration Of(DistributedCacheEntryOptions options, DateTimeOffset now, out long left)
     {
         var end = options.AbsoluteExpiration;
         if (options.AbsoluteExpirationRelativeToNow is { } after && after < (end ?? DateTimeOffset.MaxValue) - now) end = now + after;
         if (end <= now)
             throw new ArgumentOutOfRangeException(nameof(options), end, "The absolute expiration is in the past.");
-        var life = new CacheLife
+        var life = new CacheExpiration
         {
             SlidingMillis = options.SlidingExpiration is { } sliding ? (long)Math.Ceiling(sliding.TotalMilliseconds) : 0,
             EndUnixMillis = end?.ToUnixTimeMilliseconds() ?? 0,
         };
-        if (life.IsOver(now, out left)) left = 1; // it ends within this millisecond
+        if (life.IsExpired(now, out left)) left = 1; // it ends within this millisecond
         return life;
     }
 
     /// <param name="left">The time to live from now in milliseconds, or 0 for none.</param>
-    public bool IsOver(DateTimeOffset now, out long left)
+    public bool IsExpired(DateTimeOffset now, out long left)
     {
         left = Math.Min(SlidingMillis + GraceMillis, MaxMillis);
         if (EndUnixMillis == 0) return false;
@@ -59,11 +59,11 @@ internal readonly record struct CacheLife
     }
 
     /// <returns>The expiration, or <see langword="null"/> if the bytes are not a cache entry.</returns>
-    public static CacheLife? Read(ReadOnlySpan<byte> entry, out ReadOnlySpan<byte> value)
+    public static CacheExpiration? Read(ReadOnlySpan<byte> entry, out ReadOnlySpan<byte> value)
     {
         var r = new ByteReader(entry);
         byte kind = r.Byte();
-        var life = kind == Expiring ? new CacheLife { SlidingMillis = r.Int64(), EndUnixMillis = r.Int64() } : default;
+        var life = kind == Expiring ? new CacheExpiration { SlidingMillis = r.Int64(), EndUnixMillis = r.Int64() } : default;
         value = r.Bytes(r.Remaining);
         return r.Ok && kind <= Expiring ? life : null;
     }

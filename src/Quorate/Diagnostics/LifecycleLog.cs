@@ -6,7 +6,7 @@ namespace Quorate.Hosting;
 /// Logs a member's startup and shutdown, and the reason for stopping. A marker file in the data directory reveals an unclean shutdown at
 /// the next start. Thread-safe.
 /// </summary>
-internal sealed class LifeLog(QuorateOptions options, IEventLog eventLog)
+internal sealed class LifecycleLog(QuorateOptions options, IEventLog eventLog)
 {
     private RunningFile? _running;
     private string? _stopReason;
