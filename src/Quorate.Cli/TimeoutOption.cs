@@ -29,9 +29,9 @@ internal sealed class TimeoutOption
     /// <summary>Runs work that Ctrl-C or the timeout cancels.</summary>
     /// <param name="parsed">The command line.</param>
     /// <param name="work">The work, which ends when its token is cancelled.</param>
-    /// <param name="standing">Describes the progress and what to do, for the message after a timeout.</param>
-    public int Run(ParseResult parsed, Func<CancellationToken, Task<int>> work, Func<string> standing) =>
-        Interrupt.Run(interrupted => RunAsync(parsed, work, standing, interrupted));
+    /// <param name="status">Describes the progress and what to do, for the message after a timeout.</param>
+    public int Run(ParseResult parsed, Func<CancellationToken, Task<int>> work, Func<string> status) =>
+        Interrupt.Run(interrupted => RunAsync(parsed, work, status, interrupted));
 
     /// <summary>
     /// Runs a few calls of the client. Without the option their token cannot be cancelled, so they fail when no member has answered for
@@ -42,7 +42,7 @@ internal sealed class TimeoutOption
         CancellationToken.None).GetAwaiter().GetResult();
 
     private async Task<int> RunAsync(
-        ParseResult parsed, Func<CancellationToken, Task<int>> work, Func<string> standing, CancellationToken interrupted)
+        ParseResult parsed, Func<CancellationToken, Task<int>> work, Func<string> status, CancellationToken interrupted)
     {
         if (parsed.GetValue(_seconds) is not { } seconds) return await work(interrupted).ConfigureAwait(false);
         if (seconds is not (> 0 and <= MaxSeconds))
@@ -55,7 +55,7 @@ internal sealed class TimeoutOption
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested && !interrupted.IsCancellationRequested)
         {
-            throw new CommandException(string.Create(CultureInfo.InvariantCulture, $"timed out after {seconds} s: {standing()}"), 1);
+            throw new CommandException(string.Create(CultureInfo.InvariantCulture, $"timed out after {seconds} s: {status()}"), 1);
         }
     }
 }

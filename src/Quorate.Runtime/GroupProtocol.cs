@@ -45,7 +45,7 @@ internal sealed record AgreementOptions
     public int Rotation { get; init; }
 
     /// <summary>Gets a value indicating whether durable writes survive a restart. It is false at storage level memory.</summary>
-    public bool Keeps { get; init; } = true;
+    public bool IsDurable { get; init; } = true;
 
     public int MaxEntryBytes { get; init; } = Limits.MaxEntryBytes;
     public long TrailingBytes { get; init; } = Limits.TrailingBytes;
@@ -132,7 +132,7 @@ internal sealed record GroupProtocol(string Name, Func<IProtocolCore> MakeCore, 
         : new GroupProtocol(name, () => new PrimaryBackupCore(new PrimaryBackupOptions
         {
             ServeWithoutLeaderMicros = options.ServeWithoutLeaderMicros, MaxEntryBytes = options.MaxEntryBytes,
-            TrailingBytes = options.TrailingBytes, Keeps = options.Keeps,
+            TrailingBytes = options.TrailingBytes, Keeps = options.IsDurable,
             MaxInflightBytes = options.InflightBytes, MaxAppendBytes = options.AppendBytes,
         }), () => new PrimaryBackupCodec());
 

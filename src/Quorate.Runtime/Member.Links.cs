@@ -62,7 +62,7 @@ internal sealed partial class Member : IMeshHandler
     public long BulkBacklog(ReplicaId from) =>
         _receiving[from.Value]?.Guarded(from, static (p, id) => p.Host?.BulkBacklog(id) ?? 0, 0L) ?? 0;
 
-    public string? AttendanceWith(ReplicaId peer) => Attendance.With(peer, _kind.Configuration, _options.Self, _mesh!);
+    public string? AttendanceWith(ReplicaId peer) => VoterReachability.With(peer, _kind.Configuration, _options.Self, _mesh!);
 
     public bool Admits(ReplicaId peer, ulong directory) => _kind.Admits(peer, directory);
 }

@@ -51,7 +51,7 @@ internal sealed partial class Member
     /// <summary>
     /// This member was removed from the cluster, and its log has no later configuration that could have brought it back.
     /// </summary>
-    public bool Removed => Root.Farewell.RemovedAt is > 0 and var at && at >= Standing.ConfigurationIndex;
+    public bool Removed => Root.Farewell.RemovedAt is > 0 and var at && at >= Status.ConfigurationIndex;
 
     /// <summary>Where clients connect, with the port that was bound.</summary>
     public string ClientAddress => Root.ClientAddress;

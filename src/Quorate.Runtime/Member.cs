@@ -65,7 +65,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
     /// <summary>Gets the root's replica, or <see langword="null"/> before bootstrap.</summary>
     public ReplicaHost? Host => _kind.Host;
 
-    public Standing Standing => Host?.Standing ?? default;
+    public ReplicaStatus Status => Host?.Status ?? default;
     public ulong ClusterId => Formed ? Store.Identity.ClusterId : 0;
     public bool Formed => _formation is null ? _kind.UnformedCluster != 0 : _formation.Formed is not null;
 

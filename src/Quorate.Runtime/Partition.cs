@@ -35,7 +35,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     /// <summary>Null before the root is formed.</summary>
     public ReplicaHost? Host { get; private set; }
 
-    public Standing Standing => Host?.Standing ?? default;
+    public ReplicaStatus Status => Host?.Status ?? default;
 
     /// <summary>Starts the replica.</summary>
     /// <param name="now">The current time.</param>
@@ -56,14 +56,14 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     public bool BeginReading(Instant now)
     {
         if (Host is null) return false;
-        bool speaks = sessions.BeginReading(now, Host.Standing);
+        bool speaks = sessions.BeginReading(now, Host.Status);
         return Host.BeginTurn(now) || speaks;
     }
 
     /// <summary>After everything was read.</summary>
     public void BeginTurn(Instant now)
     {
-        if (Host is not null) sessions.BeginTurn(now, Host.Standing);
+        if (Host is not null) sessions.BeginTurn(now, Host.Status);
     }
 
     /// <summary>Starts the core, because the data directory is known not to be stale.</summary>
@@ -105,7 +105,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
         if (number != 0) FollowIncarnations(now);
         membership.Poll(now);
         long wanted = Math.Min(Host.NextWake, membership.NextWake);
-        bool leads = Standing.Role == Role.Leader;
+        bool leads = Status.Role == Role.Leader;
         if (number == 0) _due = _wake = leads ? AlignRootToGrid(wanted, GridMicros) : wanted;
         else (_due, _wake) = AlignToGrid(now.Micros, wanted, GridMicros, leads, IsIdle(now));
         if (Host.HasPendingWork) _due = 0;
@@ -188,7 +188,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
         if (kind == FrameKind.Protocol) isRead = Host.OnFrame(now, from, body);
         else if (kind == FrameKind.Session)
         {
-            sessions.OnStatus(Host.Standing);
+            sessions.OnStatus(Host.Status);
             isRead = sessions.OnFrame(from, body);
             Host.NotifyAnswered(now);
         }
@@ -199,7 +199,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     /// <summary>
     /// Gets a value indicating whether this is an idle leader. Most frames then only acknowledge a heartbeat and need no turn.
     /// </summary>
-    private bool IsSettled => sessions.IsSettled && Host is { Standing.Role: Role.Leader, HasPendingWork: false };
+    private bool IsSettled => sessions.IsSettled && Host is { Status.Role: Role.Leader, HasPendingWork: false };
 
     /// <summary>
     /// Tells the core that reports to the leader may have been lost with the link, before another frame in this turn causes an
@@ -209,6 +209,6 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     {
         if (Host is null) return;
         sessions.OnLink(peer);
-        if (peer == Host.Standing.Leader) Host.Notify(now, new Answered(0));
+        if (peer == Host.Status.Leader) Host.Notify(now, new Answered(0));
     }
 }

@@ -64,7 +64,7 @@ internal sealed class PeerRuns
     public Sender Named(in Sender peer) => _level == StorageLevel.Disk && _incarnations is null ? peer
         : peer with { Directory = NameOf(peer.Directory, _runs[peer.Id.Value].Run) + IncarnationOf(peer.Id) };
 
-    public IEnumerable<(ReplicaId Peer, ulong Directory, ulong Run)> Standing
+    public IEnumerable<(ReplicaId Peer, ulong Directory, ulong Run)> ActiveLinks
     {
         get
         {
@@ -78,7 +78,7 @@ internal sealed class PeerRuns
     public bool TryNotifyLinks(Instant now, ReplicaHost host)
     {
         if (!host.Begun) return false;
-        foreach (var (peer, directory, run) in Standing) host.Notify(now, new LinkUp(peer, directory, run));
+        foreach (var (peer, directory, run) in ActiveLinks) host.Notify(now, new LinkUp(peer, directory, run));
         return true;
     }
 }

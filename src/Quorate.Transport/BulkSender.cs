@@ -68,15 +68,15 @@ internal sealed class BulkSender
 
     /// <summary>
     /// Fails all current and queued transfers, because a direction of the link broke and confirmations may be lost.
-    /// <paramref name="standing"/> is the outgoing link, if it is still established.
+    /// <paramref name="status"/> is the outgoing link, if it is still established.
     /// </summary>
-    public void Fail(OutgoingLink? standing)
+    public void Fail(OutgoingLink? status)
     {
         int waiting = _waiting.Count;
-        if (_current != null && standing != null)
+        if (_current != null && status != null)
         {
-            standing.End(Start(standing.Connection!.Output, BulkStep.Abort));
-            standing.Connection.Flush();
+            status.End(Start(status.Connection!.Output, BulkStep.Abort));
+            status.Connection.Flush();
         }
         if (_current != null) Finish(false);
         for (int i = 0; i < waiting; i++)

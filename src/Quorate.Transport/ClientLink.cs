@@ -17,14 +17,14 @@ internal sealed class ClientLink : IDisposable
     private bool _opens;
 
     /// <summary>Gets whether the handshake is complete.</summary>
-    public bool Stands => _seal is not null;
+    public bool IsEstablished => _seal is not null;
 
     /// <summary>Reads the first frame. Returns its size, 0 if it is incomplete, or -1 if it is invalid.</summary>
     public int Read(ReadOnlySpan<byte> bytes, out ReadOnlySpan<byte> body)
     {
-        var verdict = Frame.Read(bytes, Stands ? Limits.MaxFrameBytes : LongestGreeting, out var kind, out body, out int size);
+        var verdict = Frame.Read(bytes, IsEstablished ? Limits.MaxFrameBytes : LongestGreeting, out var kind, out body, out int size);
         if (verdict != FrameVerdict.Whole) return verdict == FrameVerdict.Unfinished ? 0 : -1;
-        if (kind != (Stands ? FrameKind.Protocol : FrameKind.SealedHello)) return -1;
+        if (kind != (IsEstablished ? FrameKind.Protocol : FrameKind.SealedHello)) return -1;
         if (!_opens) return size;
         _opened.Clear();
         if (!_seal!.TryOpen(kind, body, _opened)) return -1;

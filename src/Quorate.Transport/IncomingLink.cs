@@ -32,17 +32,17 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
         int consumed = 0;
         while (Stage != LinkStage.Closed)
         {
-            bool standing = Stage == LinkStage.Standing;
-            var verdict = Frame.Read(bytes[consumed..], standing ? Limits.MaxFrameBytes : LinkLimits.MaxGreetingBytes, out var kind, out var body, out int size);
+            bool status = Stage == LinkStage.Established;
+            var verdict = Frame.Read(bytes[consumed..], status ? Limits.MaxFrameBytes : LinkLimits.MaxGreetingBytes, out var kind, out var body, out int size);
             if (verdict == FrameVerdict.Unfinished) return consumed;
             if (verdict != FrameVerdict.Whole)
             {
-                mesh.Reject(this, DescribeError(verdict, standing));
+                mesh.Reject(this, DescribeError(verdict, status));
                 break;
             }
             consumed += size;
             if (Seal is not null && !mesh.TryOpen(this, kind, ref body)) break;
-            if (Stage == LinkStage.Standing) mesh.Deliver(this, kind, body);
+            if (Stage == LinkStage.Established) mesh.Deliver(this, kind, body);
             else mesh.Greeted(this, kind, body);
         }
         return bytes.Length;
@@ -53,7 +53,7 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
         if (Stage != LinkStage.Closed) mesh.IncomingClosed(this);
     }
 
-    private static string DescribeError(FrameVerdict verdict, bool standing) => (verdict, standing) switch
+    private static string DescribeError(FrameVerdict verdict, bool status) => (verdict, status) switch
     {
         (FrameVerdict.BadLength, true) => "sent a frame with an invalid length; the link is closed",
         (_, true) => "sent a frame with a bad checksum; the link is closed",

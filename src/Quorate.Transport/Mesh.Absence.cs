@@ -12,7 +12,7 @@ internal sealed partial class Mesh
         var peer = _byId[id.Value];
         string name = NameOf(id);
         if (peer?.Address is not { } address) return peer is { Listed.Length: > 0 } ? $"{name} ({peer.Listed[0]})" : name;
-        if (peer.Standing || peer.DownReason.Length == 0) return $"{name} ({address})";
+        if (peer.IsEstablished || peer.DownReason.Length == 0) return $"{name} ({address})";
         // The port is irrelevant if the host does not exist.
         return $"{name} ({(peer.DownReason == LinkReasons.NoHost ? address[..address.LastIndexOf(':')] : peer.DownAddress)}: {peer.DownReason})";
     }
@@ -20,7 +20,7 @@ internal sealed partial class Mesh
     /// <summary>
     /// Why there is no link to this member: connection refused, no such host. Empty while there is one, or when that is not known.
     /// </summary>
-    public string DownReason(ReplicaId id) => _byId[id.Value] is { Standing: false } peer ? peer.DownReason : "";
+    public string DownReason(ReplicaId id) => _byId[id.Value] is { IsEstablished: false } peer ? peer.DownReason : "";
 
     /// <summary>As lines name a member.</summary>
     private static string NameOf(ReplicaId id) => $"member {id.Value}";
@@ -38,7 +38,7 @@ internal sealed partial class Mesh
     /// </summary>
     private void PollAbsence(Peer peer)
     {
-        if (peer.Standing || peer.Listed.Length == 0 || _identity.ClusterId == 0) return;
+        if (peer.IsEstablished || peer.Listed.Length == 0 || _identity.ClusterId == 0) return;
         if (peer.DownAt == Instant.Never) peer.DownAt = _now;
         long due = peer.DownAt + (peer.WasUp ? LinkLimits.GoneMicros : LinkLimits.AbsentMicros);
         if (_now < due) WakeAt(due);

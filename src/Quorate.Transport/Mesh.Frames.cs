@@ -12,12 +12,12 @@ internal sealed partial class Mesh
         {
             case FrameKind.Ping:
                 if (!TryReadNumber(body, out ulong asked)) break;
-                if (peer.Standing) SendNumber(peer, FrameKind.Pong, asked);
+                if (peer.IsEstablished) SendNumber(peer, FrameKind.Pong, asked);
                 else peer.PongOwed = asked;
                 return;
             case FrameKind.Pong:
                 if (!TryReadNumber(body, out ulong answered) || answered > peer.Pings) break;
-                peer.UnansweredSince = answered == peer.Pings || !peer.Standing ? Instant.Never : _now;
+                peer.UnansweredSince = answered == peer.Pings || !peer.IsEstablished ? Instant.Never : _now;
                 if (answered >= peer.OldUntil) peer.OldUntil = 0;
                 peer.Out?.Pace.Answered(answered, Math.Max(_turn, _now));
                 return;
@@ -38,7 +38,7 @@ internal sealed partial class Mesh
                 if (!_handler.OnFrame(From(link, peer), kind, body)) break;
                 return;
         }
-        if (link.Stage == LinkStage.Standing) Reject(link, $"sent an invalid frame of kind {(byte)kind}; the link is closed");
+        if (link.Stage == LinkStage.Established) Reject(link, $"sent an invalid frame of kind {(byte)kind}; the link is closed");
     }
 
     /// <summary>The sender as every frame names it; old until the ping that followed a gap has come back.</summary>
@@ -78,10 +78,10 @@ internal sealed partial class Mesh
             Later(peer);
         }
         if (peer.Out == null && _now >= peer.RedialAt) Dial(peer);
-        if (peer.Out is { Stage: not LinkStage.Standing } pending) WakeAt(pending.Deadline);
+        if (peer.Out is { Stage: not LinkStage.Established } pending) WakeAt(pending.Deadline);
         if (peer.Out == null) WakeAt(peer.RedialAt);
         PollAbsence(peer);
-        if (!peer.Standing) return;
+        if (!peer.IsEstablished) return;
         if (peer.PongOwed != 0)
         {
             SendNumber(peer, FrameKind.Pong, peer.PongOwed);
@@ -105,20 +105,20 @@ internal sealed partial class Mesh
     {
         if (peer.Receiving.ConfirmDue)
         {
-            if (peer.Standing && (peer.Receiving.WholeDue || _handler.BulkBacklog(peer.Id) < LinkLimits.BulkBacklogBytes))
+            if (peer.IsEstablished && (peer.Receiving.WholeDue || _handler.BulkBacklog(peer.Id) < LinkLimits.BulkBacklogBytes))
             {
                 peer.Receiving.Confirm(peer.Out!);
             }
             else WakeAt(_now + LinkLimits.BulkRetryMicros);
         }
         if (peer.Sending.Idle) return;
-        if (!peer.Standing)
+        if (!peer.IsEstablished)
         {
             peer.Sending.Fail(null);
             return;
         }
         long again = peer.Sending.Poll(peer.Out!);
         if (again != Instant.Never) WakeAt(_now + again);
-        if (peer.Out is { Stage: LinkStage.Standing, Pace.WantsMark: true }) Ping(peer);
+        if (peer.Out is { Stage: LinkStage.Established, Pace.WantsMark: true }) Ping(peer);
     }
 }

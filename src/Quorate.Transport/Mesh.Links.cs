@@ -64,7 +64,7 @@ internal sealed partial class Mesh
     {
         if (_keys is not null || !Greeting.TryRead(body, _identity.FormatNumber, out var theirs))
             Reject(link, "sent an invalid handshake response");
-        else if (IsExpected(link.Peer, theirs)) Stand(link, theirs);
+        else if (IsExpected(link.Peer, theirs)) Establish(link, theirs);
     }
 
     /// <summary>Checks that the expected member responded. Otherwise logs the mismatch and schedules a redial.</summary>
@@ -87,10 +87,10 @@ internal sealed partial class Mesh
         Later(peer);
     }
 
-    private void Stand(OutgoingLink link, in Greeting theirs)
+    private void Establish(OutgoingLink link, in Greeting theirs)
     {
         var peer = link.Peer;
-        link.Stage = LinkStage.Standing;
+        link.Stage = LinkStage.Established;
         link.Directory = theirs.Directory;
         link.Run = theirs.Run;
         peer.Http = theirs.Http;
@@ -184,7 +184,7 @@ internal sealed partial class Mesh
         if (peer.In != null) Replace(peer.In);
         _strangers.Remove(link);
         link.Connection.Urgent = true;
-        link.Stage = LinkStage.Standing;
+        link.Stage = LinkStage.Established;
         link.Peer = peer;
         link.Run = theirs.Run;
         link.Sender = new Sender(theirs.Id, theirs.Directory, theirs.Link);
@@ -228,7 +228,7 @@ internal sealed partial class Mesh
         peer.Address ??= Told(peer);
         if (peer.Address == null) return;
         _nextWake = Peer.Soon;
-        if (peer.Out is { Stage: LinkStage.Standing } link)
+        if (peer.Out is { Stage: LinkStage.Established } link)
         {
             if (link.Directory == theirs.Directory && link.Run == theirs.Run) return;
             DropOutgoing(peer);
@@ -282,7 +282,7 @@ internal sealed partial class Mesh
 
     private void Detach(OutgoingLink link)
     {
-        bool stood = link.Stage == LinkStage.Standing;
+        bool stood = link.Stage == LinkStage.Established;
         link.Stage = LinkStage.Closed;
         link.Seal?.Dispose();
         link.Seal = null;
@@ -344,7 +344,7 @@ internal sealed partial class Mesh
         if (peer.OldUntil != 0) peer.PingDue = true;        // the pong may be lost with it
         peer.Receiving.BreakOff(link.Sender, _handler);
         NotifyDown(peer);
-        peer.Sending.Fail(peer.Standing ? peer.Out : null);
+        peer.Sending.Fail(peer.IsEstablished ? peer.Out : null);
         peer.NotifyAgainAt = _now + LinkLimits.HalfLinkMicros;
         _nextWake = Peer.Soon;
     }

@@ -57,7 +57,7 @@ internal sealed partial class Mesh
         {
             case IncomingLink { Stage: LinkStage.Greeting } incoming when wrong is null: AnswerSealed(keys, incoming, card); break;
             case IncomingLink { Stage: LinkStage.Greeting } incoming: Refuse(incoming, RefusalReason.WrongKey, wrong); break;
-            case OutgoingLink { Stage: LinkStage.Greeting } outgoing when wrong is null: StandSealed(outgoing, card); break;
+            case OutgoingLink { Stage: LinkStage.Greeting } outgoing when wrong is null: EstablishSealed(outgoing, card); break;
             case OutgoingLink { Stage: LinkStage.Greeting } outgoing: RefuseAnswer(outgoing.Peer, "was refused: " + wrong); break;
         }
     }
@@ -87,7 +87,7 @@ internal sealed partial class Mesh
         }
     }
 
-    private void StandSealed(OutgoingLink link, CardQuery card)
+    private void EstablishSealed(OutgoingLink link, CardQuery card)
     {
         var answer = link.Answer.AsSpan();
         ReadSealed(answer, out var greeting, out _);
@@ -99,7 +99,7 @@ internal sealed partial class Mesh
             return;
         }
         link.Peer.Card = card;
-        Stand(link, theirs);
+        Establish(link, theirs);
         Ping(link.Peer); // the first frame that opens there
     }
 
@@ -113,7 +113,7 @@ internal sealed partial class Mesh
             return false;
         }
         body = _opened.Written;
-        if (link.Stage != LinkStage.Standing) Admit(link);
-        return link.Stage == LinkStage.Standing;
+        if (link.Stage != LinkStage.Established) Admit(link);
+        return link.Stage == LinkStage.Established;
     }
 }

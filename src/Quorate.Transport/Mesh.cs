@@ -63,7 +63,7 @@ internal sealed partial class Mesh
         {
             var peer = _peers[i];
             if (peer.In is { } link && !_handler.Admits(peer.Id, link.Sender.Directory)) BreakOffIncoming(link);
-            bool replaced = peer.Out is { Stage: LinkStage.Standing } to && !_handler.Admits(peer.Id, to.Directory);
+            bool replaced = peer.Out is { Stage: LinkStage.Established } to && !_handler.Admits(peer.Id, to.Directory);
             string[] listed = PlacesOf(peer.Id, peers);
             if (listed.AsSpan().SequenceEqual(peer.Listed) && !replaced) continue;
             peer.Listed = listed;
@@ -93,7 +93,7 @@ internal sealed partial class Mesh
     public void Formed(ulong clusterId) => _identity = _identity with { ClusterId = clusterId };
 
     /// <summary>Determines whether the outgoing link to a peer is established.</summary>
-    public bool IsUp(ReplicaId peer) => _byId[peer.Value] is { Standing: true };
+    public bool IsUp(ReplicaId peer) => _byId[peer.Value] is { IsEstablished: true };
 
     /// <summary>Gets a peer's HTTP address, or an empty string if it has none or has never connected.</summary>
     public string HttpOf(ReplicaId peer) => _byId[peer.Value]?.Http ?? "";
@@ -104,7 +104,7 @@ internal sealed partial class Mesh
     /// <summary>
     /// Determines whether a peer has too much unread data. Large messages then wait, so that they do not delay heartbeats and votes.
     /// </summary>
-    public bool IsBusy(ReplicaId peer) => _byId[peer.Value]?.Out is { Stage: LinkStage.Standing } link && link.Pace.IsFull;
+    public bool IsBusy(ReplicaId peer) => _byId[peer.Value]?.Out is { Stage: LinkStage.Established } link && link.Pace.IsFull;
 
     /// <summary>A turn begins: what is measured in it begins now.</summary>
     public void BeginTurn(Instant now) => _turn = now.Micros;
@@ -117,7 +117,7 @@ internal sealed partial class Mesh
     public ByteWriter? Begin(ReplicaId to, FrameKind kind)
     {
         var link = _byId[to.Value]?.Out;
-        if (link is not { Stage: LinkStage.Standing } || link.Connection!.Unsent > Limits.MaxPeerQueueBytes) return null;
+        if (link is not { Stage: LinkStage.Established } || link.Connection!.Unsent > Limits.MaxPeerQueueBytes) return null;
         Invariant.That(link.FrameStart < 0, "OneFrameAtATime", "Begin before End");
         Invariant.That(kind is < FrameKind.Ping or > FrameKind.SealedWelcome, "FrameKindOfOthers", "the mesh begins its own frames");
         link.FrameStart = Frame.Begin(link.Connection.Output, kind);
@@ -169,7 +169,7 @@ internal sealed partial class Mesh
         foreach (var peer in _peers)
         {
             if (peer.Address == null) continue;
-            if (peer.Standing) peer.OldUntil = Ping(peer);
+            if (peer.IsEstablished) peer.OldUntil = Ping(peer);
             else
             {
                 peer.OldUntil = peer.Pings + 1;

@@ -50,7 +50,7 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
     {
         if (Stage != LinkStage.Greeting)
         {
-            if (Stage == LinkStage.Standing) mesh.Reject(this, "sent unexpected data on an outgoing link");
+            if (Stage == LinkStage.Established) mesh.Reject(this, "sent unexpected data on an outgoing link");
             return bytes.Length;
         }
         switch (Frame.Read(bytes, LinkLimits.MaxGreetingBytes, out var kind, out var body, out int size))

@@ -20,7 +20,7 @@ internal sealed class Peer(ReplicaId id)
 
     public OutgoingLink? Out;
     public IncomingLink? In;
-    public bool Standing => Out is { Stage: LinkStage.Standing };
+    public bool IsEstablished => Out is { Stage: LinkStage.Established };
 
     /// <summary>The time of the next dial. <see cref="Soon"/> means at the next poll.</summary>
     public long RedialAt = Instant.Never;
@@ -70,6 +70,6 @@ internal enum LinkStage : byte
 {
     Connecting,
     Greeting,
-    Standing,
+    Established,
     Closed,
 }

@@ -13,13 +13,13 @@ public class IdleTests
     {
         var stage = Idle(protocol, Limits.ServeWithoutLeaderMicros);
         var (leader, follower) = (stage.Leader, stage.Residents.First(r => !r.Member.Sessions.Leading));
-        ulong term = leader.Member.Standing.Term;
+        ulong term = leader.Member.Status.Term;
         long before = follower.Member.Mesh.FramesReceived;
 
         stage.Street.Run(3000);
 
         Assert.InRange(follower.Member.Mesh.FramesReceived - before, 3 * 2 * 18, 3 * 2 * 26); // the core's beats, the sessions', and pings
-        Assert.Equal(term, leader.Member.Standing.Term);
+        Assert.Equal(term, leader.Member.Status.Term);
         Assert.All(stage.Residents, r => Assert.True(r.Member.Sessions.Serving));
     }
 
@@ -47,7 +47,7 @@ public class IdleTests
         for (int i = 0; i < 200; i++)
         {
             stage.Street.Run(1);
-            long left = follower.Member.Standing.MayServeUntilMicros - stage.Street.Micros;
+            long left = follower.Member.Status.MayServeUntilMicros - stage.Street.Micros;
             Assert.InRange(left, Limits.ServeWithoutLeaderMicros - 160_000, Limits.ServeWithoutLeaderMicros - 100_000);
         }
     }

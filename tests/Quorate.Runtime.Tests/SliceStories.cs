@@ -22,7 +22,7 @@ public class SliceStories
         var (leaving, staying) = (stage.Welcome(leader), stage.Welcome(leader));
         long session = leaving.Session;
         foreach (var r in stage.Residents) r.Machine.EndTurns = 20;
-        ulong term = leader.Member.Standing.Term;
+        ulong term = leader.Member.Status.Term;
         leaving.Close();
         staying.Write("after");
         bool applying = false;
@@ -37,7 +37,7 @@ public class SliceStories
             return stage.Residents.TrueForAll(r => r.Machine.Written.Count == 1);
         });
         Assert.True(applying);
-        Assert.Equal(term, stage.Leader.Member.Standing.Term);
+        Assert.Equal(term, stage.Leader.Member.Status.Term);
     }
 
     /// <summary>1 A leader dies while it prepares the end of a session. 2 The others end it, once.</summary>

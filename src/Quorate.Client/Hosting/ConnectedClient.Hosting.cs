@@ -31,7 +31,7 @@ internal sealed partial class ConnectedClient
     /// Returns null while the client has a session, or otherwise the error that a call would get. A client without one gets a moment to
     /// connect, because a health check may have created it just now.
     /// </summary>
-    public async Task<string?> FindTroubleAsync(CancellationToken cancellationToken)
+    public async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
     {
         var wait = s_firstConnection - TimeSpan.FromMicroseconds(Thread.UnservedMicros);
         if (wait > TimeSpan.Zero && !Thread.Core.IsServed)

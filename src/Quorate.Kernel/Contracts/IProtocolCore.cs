@@ -26,7 +26,7 @@ internal interface IProtocolCore
     long NextWake { get; }
 
     /// <summary>Gets the replica's current status.</summary>
-    Standing StandingAt(Instant now);
+    ReplicaStatus StatusAt(Instant now);
 
     /// <summary>The latest configuration in its log.</summary>
     ClusterConfiguration Configuration { get; }

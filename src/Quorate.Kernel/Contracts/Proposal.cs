@@ -4,7 +4,7 @@ namespace Quorate.Kernel;
 internal enum ProposalKind : byte
 {
     /// <summary>
-    /// A command to order. It is never refused while <see cref="Standing.MayPropose"/> covers it. Apply answers it, not the core.
+    /// A command to order. It is never refused while <see cref="ReplicaStatus.MayPropose"/> covers it. Apply answers it, not the core.
     /// </summary>
     Command = 1,
 

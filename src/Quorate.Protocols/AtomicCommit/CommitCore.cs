@@ -15,7 +15,7 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
 
     public ClusterConfiguration Configuration => S.Configuration;
     public long NextWake => S.Timers.Count == 0 ? Instant.Never : S.Timers.Min.Micros;
-    public Standing StandingAt(Instant now) => new(Role.Peer, 0, ReplicaId.None, int.MaxValue, Instant.Never, 0, 0, 0);
+    public ReplicaStatus StatusAt(Instant now) => new(Role.Peer, 0, ReplicaId.None, int.MaxValue, Instant.Never, 0, 0, 0);
 
     public abstract IProtocolCore Fork();
 

@@ -13,8 +13,8 @@ internal sealed partial class CasPaxosCore
         var current = RegisterState.Decode(currentBytes);
         var change = attempt.Wanted.Change;
         var same = currentBytes.Length == 0 ? current.Encode() : currentBytes;
-        var standing = new RegisterResult(RegisterOutcome.Refused, current.Live ? current.Version : 0, current.Value);
-        if (change.Kind == ChangeKind.Read) return (same, standing with { Outcome = current.Live ? RegisterOutcome.Done : RegisterOutcome.NotFound });
+        var status = new RegisterResult(RegisterOutcome.Refused, current.Live ? current.Version : 0, current.Value);
+        if (change.Kind == ChangeKind.Read) return (same, status with { Outcome = current.Live ? RegisterOutcome.Done : RegisterOutcome.NotFound });
 
         var (client, sequence) = change.Client != 0 ? (change.Client, change.Sequence) : (RegisterChange.FirstProposer + S.Self.Value, attempt.FirstVersion);
         bool refused = false;
@@ -25,22 +25,22 @@ internal sealed partial class CasPaxosCore
             if (change.Client != 0 && before.Sequence > sequence) return (same, null);
         }
         if (current.Forgotten >= attempt.FirstVersion) return (same, null); // its own change may be among those that were forgotten
-        if (change.Key == Epoch.Key && Epoch.Of(current)?.Number > S.Epoch.Number) return (same, standing); // rule 12: an epoch has one successor, and it is decided
+        if (change.Key == Epoch.Key && Epoch.Of(current)?.Number > S.Epoch.Number) return (same, status); // rule 12: an epoch has one successor, and it is decided
 
         bool deletes = change.Kind is ChangeKind.Delete or ChangeKind.DeleteIf;
-        bool conditionHolds = change.Kind is not (ChangeKind.WriteIf or ChangeKind.DeleteIf) || standing.Version == change.Version;
+        bool conditionHolds = change.Kind is not (ChangeKind.WriteIf or ChangeKind.DeleteIf) || status.Version == change.Version;
         if (conditionHolds && (!deletes || current.Live))
         {
             if (refused) return (same, null); // it was refused for what stood here then
             long version = attempt.Ballot.Number;
             return (current.Next(!deletes, change.Value, version, client, sequence, _options.MaxClients).Encode(), new RegisterResult(RegisterOutcome.Done, version, Payload.Empty));
         }
-        if (conditionHolds) standing = standing with { Outcome = RegisterOutcome.NotFound };
+        if (conditionHolds) status = status with { Outcome = RegisterOutcome.NotFound };
         bool remembers = change.Client != 0 && !refused; // who has no name asks nobody else
 #if MUTANTS
         remembers &= !Mutants.On(Mutant.RegisterRefusalForgotten);
 #endif
-        return (remembers ? current.Refuse(client, sequence, attempt.Ballot.Number, _options.MaxClients).Encode() : same, standing);
+        return (remembers ? current.Refuse(client, sequence, attempt.Ballot.Number, _options.MaxClients).Encode() : same, status);
     }
 
     private static bool IsRemembered(RegisterState current, ulong client, Attempt attempt, out ClientChange before)

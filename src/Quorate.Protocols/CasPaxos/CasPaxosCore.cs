@@ -169,7 +169,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
     }
 
     /// <summary>Nobody leads, everybody may propose; there is no permission to serve to run out, since nothing is answered from memory.</summary>
-    public Standing StandingAt(Instant now) =>
+    public ReplicaStatus StatusAt(Instant now) =>
         new(Role.Peer, 0, ReplicaId.None, S.InactiveReason is null && !S.LogSpaceLow ? (int)Math.Max(0, _options.MaxQueuedBytes - S.QueuedBytes) : 0, Instant.Never, S.Delivered, S.Delivered, 0);
 
     /// <summary>Of promises and of votes alike: two of them always meet, those of neighbouring epochs too (FPX; README rule 13).</summary>

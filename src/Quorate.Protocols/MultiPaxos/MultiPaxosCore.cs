@@ -149,12 +149,12 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         }
     }
 
-    public Standing StandingAt(Instant now)
+    public ReplicaStatus StatusAt(Instant now)
     {
         bool leads = S.Role == Role.Leader;
         var role = S.Role == Role.Follower && !S.SelfVotes ? Role.Learner : S.Role;
         long serve = leads && S.SoleVoter ? Instant.Never : S.MayServeUntil;
-        return new Standing(role, S.Promised.Term, S.Leader, MayPropose(), serve, S.Chosen, Math.Max(S.ProvenChosen, leads ? S.Chosen : 0), leads ? Math.Max(S.Ruling, S.StopAt) : S.Ruling, S.Mark.Count, HighestOfMark(), leads && WantsSnapshot());
+        return new ReplicaStatus(role, S.Promised.Term, S.Leader, MayPropose(), serve, S.Chosen, Math.Max(S.ProvenChosen, leads ? S.Chosen : 0), leads ? Math.Max(S.Ruling, S.StopAt) : S.Ruling, S.Mark.Count, HighestOfMark(), leads && WantsSnapshot());
     }
 
     /// <summary>

@@ -35,7 +35,7 @@ internal sealed class PaxosCore : IProtocolCore
     public IProtocolCore Fork() => new PaxosCore(this);
     public void CheckInvariants() => PaxosInvariants.CheckLocal(S, _shadow);
 
-    public Standing StandingAt(Instant now) => new(Role.Peer, 0, ReplicaId.None, S.IsChosen ? 0 : int.MaxValue, Instant.Never, S.Log.Last, S.Log.Last, 0);
+    public ReplicaStatus StatusAt(Instant now) => new(Role.Peer, 0, ReplicaId.None, S.IsChosen ? 0 : int.MaxValue, Instant.Never, S.Log.Last, S.Log.Last, 0);
 
     // ---- The five inputs
 

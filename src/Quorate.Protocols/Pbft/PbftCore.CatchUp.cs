@@ -15,7 +15,7 @@ internal sealed partial class PbftCore
         {
             if (slot is not { Order: { } order, Batch: null } || slot.Number <= S.Log.Last) continue;
             Rules.Reached(Rule.PbftBatchAskedFor);
-            if (NextPeer(static p => p.Said is not null) is { } peer) _out.Send(peer.Who.Id, new GetBody(slot.Number, order.Statement.Digest));
+            if (NextPeer(static p => p.LastStatus is not null) is { } peer) _out.Send(peer.Who.Id, new GetBody(slot.Number, order.Statement.Digest));
             if (!S.IsPrimary) _out.Send(S.Primary.Id, new GetBody(slot.Number, order.Statement.Digest));
         }
     }
@@ -77,10 +77,10 @@ internal sealed partial class PbftCore
         if (S.Transfer is not null) return;
         long next = Missing;
         bool ahead = S.Low >= next;
-        foreach (var p in S.Peers) ahead |= p.Said?.Decided >= next;
+        foreach (var p in S.Peers) ahead |= p.LastStatus?.Decided >= next;
         Mutants.Swap(Mutant.PbftDarkUntilCheckpoint, ref ahead, S.Low >= next);
         if (!ahead && !S.StateLost) return;
-        bool HasNext(PbftPeer p) => p.Said is { } s && s.First <= next && s.Decided >= next;
+        bool HasNext(PbftPeer p) => p.LastStatus is { } s && s.First <= next && s.Decided >= next;
         // A liar may say that it has everything: when all who say so were asked twice, a snapshot is asked for all the same. Where only liars say so that is soon (seed 501650).
         bool inVain = ++S.FetchedNothing > 2 * S.Peers.Count(HasNext);
         if (inVain) S.FetchedNothing = 0;
@@ -137,7 +137,7 @@ internal sealed partial class PbftCore
         DecayTimeout();
         ExtendLog();
         Execute();
-        if (S.Low > S.Log.Last || S.Mark.Count > 0 || S.Peers.Any(p => p.Said?.Decided > S.Log.Last + _options.MaxInFlight)) Fetch();
+        if (S.Low > S.Log.Last || S.Mark.Count > 0 || S.Peers.Any(p => p.LastStatus?.Decided > S.Log.Last + _options.MaxInFlight)) Fetch();
         TryPropose();
     }
 

@@ -85,7 +85,7 @@ internal sealed partial class PbftCore
     {
         print.Add((ulong)peer.Who.Id.Value);
         print.Add(S.Round - peer.Echoed);
-        if (peer.Said is not { } said) return;
+        if (peer.LastStatus is not { } said) return;
         print.Add(said.View.Packed);
         print.Add(said.Active);
         print.Add(said.Complains);

@@ -23,7 +23,7 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>The turn's end is stable here, or at one that does not lie: leaving is as planned, whoever leaves first.</summary>
-    private bool IsTurnOver => S.Active && S.TurnEnds != long.MaxValue && (S.Low >= S.TurnEnds || S.Reach(static p => p.Said?.Stable ?? 0, S.Low, S.Ruler.Weak) >= S.TurnEnds);
+    private bool IsTurnOver => S.Active && S.TurnEnds != long.MaxValue && (S.Low >= S.TurnEnds || S.Reach(static p => p.LastStatus?.Stable ?? 0, S.Low, S.Ruler.Weak) >= S.TurnEnds);
 
     /// <summary>
     /// After a planned change a member whose turn it is and that is gone is passed over without waiting for it, as soon as f + 1 see it so. Who is primary of which view stays the same everywhere: only the view that is wanted is an opinion (pbft.md §8.7).

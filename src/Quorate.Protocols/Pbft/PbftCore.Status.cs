@@ -15,7 +15,7 @@ internal sealed partial class PbftCore
         S.BeatDeadline = S.CountedNow + _options.BeatMicros;
         foreach (var p in S.Peers) p.Served = 0;
         CheckPrimary();
-        EnterByWord();
+        EnterViewByStatus();
         TryOpen();
         if (S.Active) ConsiderAll(); // stamps that lay ahead
         TryPropose();
@@ -39,7 +39,7 @@ internal sealed partial class PbftCore
         if (S.Active)
         {
             wants |= passedOver;
-            wants |= !S.IsPrimary && (S.CountedNow - Math.Max(S.ViewSince, S.Peer(S.Primary)?.LastContact ?? 0) >= timeout || S.Peer(S.Primary)?.Said?.View > S.View); // silent, or gone from its own view
+            wants |= !S.IsPrimary && (S.CountedNow - Math.Max(S.ViewSince, S.Peer(S.Primary)?.LastContact ?? 0) >= timeout || S.Peer(S.Primary)?.LastStatus?.View > S.View); // silent, or gone from its own view
             wants |= _options.MonitorsPrimary && !S.IsPrimary && S.Pace.IsSlow;
             wants |= FillsTooSlowly(timeout);
         }
@@ -113,11 +113,11 @@ internal sealed partial class PbftCore
 
     private void OnStatus(PbftPeer peer, Status m, bool old)
     {
-        if (peer.Said is { } said && said.Round >= m.Round) return; // it overtook a later one, or comes again
-        peer.Said = m;
+        if (peer.LastStatus is { } said && said.Round >= m.Round) return; // it overtook a later one, or comes again
+        peer.LastStatus = m;
         OnHeard(peer, m, old);
         CheckViewChange();
-        EnterByWord();
+        EnterViewByStatus();
         if (S.CountedNow - peer.Helped < _options.BeatMicros / 2) return;
         peer.Helped = S.CountedNow;
         Help(peer, m);
@@ -149,7 +149,7 @@ internal sealed partial class PbftCore
     private void OnLinkUp(LinkUp m)
     {
         if (S.Peer(new Signer(m.Peer, m.Directory)) is not { } peer) return;
-        (peer.Said, peer.Helped) = (null, 0);
+        (peer.LastStatus, peer.Helped) = (null, 0);
         if (peer.Who == S.Primary) ForwardAgain(); // what was on its way went with the old link
         SendStatus();
     }

@@ -35,7 +35,7 @@ internal sealed partial class PbftCore
 
     private void RequestState()
     {
-        if (NextPeer(p => p.Said is { Snapshot: > 0 } s && (S.StateLost || s.Snapshot >= Missing)) is not { } peer) return;
+        if (NextPeer(p => p.LastStatus is { Snapshot: > 0 } s && (S.StateLost || s.Snapshot >= Missing)) is not { } peer) return;
         S.FetchUntil = S.CountedNow + FetchTimeout / 4;
         S.WantsState = true;
         _out.Send(peer.Who.Id, new GetStateList());
@@ -105,7 +105,7 @@ internal sealed partial class PbftCore
         }
         if (t.Parts is null)
         {
-            if (S.CountedNow < t.ListAskedUntil || NextPeer(p => p.Said?.Snapshot == t.Slot) is not { } peer) return;
+            if (S.CountedNow < t.ListAskedUntil || NextPeer(p => p.LastStatus?.Snapshot == t.Slot) is not { } peer) return;
             t.ListAskedUntil = S.CountedNow + FetchTimeout / 4;
             _out.Send(peer.Who.Id, new GetStateList());
             return;
@@ -127,7 +127,7 @@ internal sealed partial class PbftCore
             for (int i = 0; i < S.Peers.Length && place < 0; i++)
             {
                 t.Turn = (t.Turn + 1) % S.Peers.Length;
-                if (S.Peers[t.Turn].Said?.Snapshot == t.Slot && busy[t.Turn] < _options.MaxPartsInFlight) place = t.Turn;
+                if (S.Peers[t.Turn].LastStatus?.Snapshot == t.Slot && busy[t.Turn] < _options.MaxPartsInFlight) place = t.Turn;
             }
             if (place < 0) return;
             busy[place]++;

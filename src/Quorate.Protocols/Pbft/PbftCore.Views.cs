@@ -35,7 +35,7 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>Returns the view that a peer wants: the next one if it complains, and otherwise its current one.</summary>
-    private long WantOf(PbftPeer p) => p.Said is { } said && said.View.Configuration == S.Ruler.Number ? (long)said.View.Number + (said.Complains ? 1 : 0) : -1;
+    private long WantOf(PbftPeer p) => p.LastStatus is { } said && said.View.Configuration == S.Ruler.Number ? (long)said.View.Number + (said.Complains ? 1 : 0) : -1;
 
     /// <summary>V3: moves to the highest view that f + 1 members want, so Byzantine members cannot force one (pbft.md §14.12).</summary>
     private void CheckViewChange()
@@ -248,17 +248,17 @@ internal sealed partial class PbftCore
     /// Enters a view whose NEW-VIEW was discarded after a checkpoint covered its plan. It is enough that f + 1 members are active in the
     /// view, because one of them is correct.
     /// </summary>
-    private void EnterByWord()
+    private void EnterViewByStatus()
     {
         if (S.Place < 0) return;
         foreach (var p in S.Peers)
         {
-            if (p.Said is not { Active: true } said || said.View.Configuration != S.Ruler.Number || said.View < S.View || (said.View == S.View && S.Active)) continue;
+            if (p.LastStatus is not { Active: true } said || said.View.Configuration != S.Ruler.Number || said.View < S.View || (said.View == S.View && S.Active)) continue;
             var view = said.View;
             if (S.Ruler.PrimaryOf(view) == S.Self) continue;
             int words = 0;
             foreach (var other in S.Peers)
-                if (other.Said is { Active: true } s && s.View == view && s.OpenedUpTo <= S.Low && S.Ruler.IndexOf(other.Who) >= 0) words++;
+                if (other.LastStatus is { Active: true } s && s.View == view && s.OpenedUpTo <= S.Low && S.Ruler.IndexOf(other.Who) >= 0) words++;
             if (words < S.Ruler.Weak) continue;
             Rules.Reached(Rule.PbftEnteredByWord);
             BeginView(view);
@@ -288,7 +288,7 @@ internal sealed partial class PbftCore
         if (S.Active || S.ViewDeadline != Instant.Never) return;
         int count = S.Ruler.Quorum;
         Mutants.Swap(Mutant.PbftViewTimedAtOnce, ref count, 1);
-        long there = S.Reach(static p => p.Said is { } s ? (long)s.View.Packed : -1, (long)S.View.Packed, count);
+        long there = S.Reach(static p => p.LastStatus is { } s ? (long)s.View.Packed : -1, (long)S.View.Packed, count);
         if (there >= (long)S.View.Packed) S.ViewDeadline = S.CountedNow + S.Timeout;
     }
 }

@@ -28,7 +28,7 @@ internal sealed partial class PbftCore : ICoreMetricsSource
         var who = new List<byte>();
         if (S.Complains) who.Add(S.Self.Id.Value);
         foreach (var p in S.Peers)
-            if (p.Said is { Complains: true }) who.Add(p.Who.Id.Value);
+            if (p.LastStatus is { Complains: true }) who.Add(p.Who.Id.Value);
         who.Sort();
         return who.Count == 0 ? "none" : string.Join(", ", who);
     }

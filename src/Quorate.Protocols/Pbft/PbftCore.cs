@@ -86,11 +86,11 @@ internal sealed partial class PbftCore : IProtocolCore
     /// <summary>
     /// The view is no position and is never named (pbft.md §17 H1). Leader: the primary, for things that one member should propose for all (sweeps); nothing is believed of it.
     /// </summary>
-    public Standing StandingAt(Instant now)
+    public ReplicaStatus StatusAt(Instant now)
     {
         bool serves = S.InactiveReason is null && S.Place >= 0 && !S.StateLost;
         long until = !serves ? 0 : S.Ruler.Voters.Length == 1 ? Instant.Never : S.MayServeUntil;
-        return new Standing(Role.Peer, 0, serves && S.Active ? S.Primary.Id : ReplicaId.None, serves ? MayPropose() : 0, until, S.Executed, Math.Max(S.Executed, ProvenCommit()), 0, S.Mark.Count, S.Mark.Count == 0 ? 0 : S.Mark[^1].Index, OrdersRequests: true, MayBeHeldBack: Byzantine.Faults(S.Ruler.Voters.Length) * MaxTimeoutFactor * S.Timeout); // by each that lies, one primary after the other
+        return new ReplicaStatus(Role.Peer, 0, serves && S.Active ? S.Primary.Id : ReplicaId.None, serves ? MayPropose() : 0, until, S.Executed, Math.Max(S.Executed, ProvenCommit()), 0, S.Mark.Count, S.Mark.Count == 0 ? 0 : S.Mark[^1].Index, OrdersRequests: true, MayBeHeldBack: Byzantine.Faults(S.Ruler.Voters.Length) * MaxTimeoutFactor * S.Timeout); // by each that lies, one primary after the other
     }
 
     /// <summary>
@@ -99,12 +99,12 @@ internal sealed partial class PbftCore : IProtocolCore
     /// </summary>
     private int MayPropose()
     {
-        if (S.LowSpace || S.Reach(static p => p.Said is { LowSpace: true } ? 1 : 0, 0, S.Ruler.Weak) >= 1) return 0;
+        if (S.LowSpace || S.Reach(static p => p.LastStatus is { LowSpace: true } ? 1 : 0, 0, S.Ruler.Weak) >= 1) return 0;
         return (int)Math.Clamp(_options.MaxOriginBytes - S.Queues.BytesOf(S.Self.Directory), 0, int.MaxValue);
     }
 
     /// <summary>Returns a position that f + 1 members, and so at least one correct member, have decided (pbft.md §17 H3).</summary>
-    private long ProvenCommit() => S.Reach(static p => p.Said?.Decided ?? -1, S.Log.Last, S.Ruler.Weak);
+    private long ProvenCommit() => S.Reach(static p => p.LastStatus?.Decided ?? -1, S.Log.Last, S.Ruler.Weak);
 
     /// <summary>
     /// Returns whether a message can still have an effect, so that the host can skip its verification. The message is not yet

@@ -8,7 +8,7 @@ internal sealed class PbftPeer(Signer who)
     public Signer Who { get; } = who;
 
     /// <summary>The peer's latest status, or null if none has arrived since startup or reconnection.</summary>
-    public Status? Said;
+    public Status? LastStatus;
 
     /// <summary>Judged time of its last word, and of the last help that it was given: who asks all the time is helped once a beat.</summary>
     public long LastContact;

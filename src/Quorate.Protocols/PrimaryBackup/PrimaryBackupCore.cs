@@ -152,12 +152,12 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
         }
     }
 
-    public Standing StandingAt(Instant now)
+    public ReplicaStatus StatusAt(Instant now)
     {
         var role = S.Place switch { Place.Primary => Role.Leader, Place.Backup => Role.Follower, _ => Role.Learner };
         bool alone = S.Leads && S.Peers.Length == 0 && !S.Resigns;
         long proven = Math.Max(S.ProvenCommit, S.Leads ? S.Commit : 0);
-        return new Standing(role, S.Term, S.View.Primary.Id, MayPropose(), alone ? Instant.Never : S.MayServeUntil, S.Commit, proven, 0,
+        return new ReplicaStatus(role, S.Term, S.View.Primary.Id, MayPropose(), alone ? Instant.Never : S.MayServeUntil, S.Commit, proven, 0,
             WantsSnapshot: S.Leads && WantsSnapshot());
     }
 

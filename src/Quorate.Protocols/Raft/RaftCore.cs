@@ -150,12 +150,12 @@ internal sealed partial class RaftCore : IProtocolCore
         }
     }
 
-    public Standing StandingAt(Instant now)
+    public ReplicaStatus StatusAt(Instant now)
     {
         bool leads = S.Role == Role.Leader;
         var role = S.Role == Role.Follower && !S.SelfVotes ? Role.Learner : S.Role;
         long serve = leads && S.SoleVoter ? Instant.Never : S.MayServeUntil;
-        return new Standing(role, S.Term, S.Leader, MayPropose(), serve, S.Commit, Math.Max(S.ProvenCommit, leads ? S.Commit : 0), S.Configurations.Count == 0 ? 0 : S.Latest.Index, S.Mark.Count, HighestOfMark(), leads && WantsSnapshot());
+        return new ReplicaStatus(role, S.Term, S.Leader, MayPropose(), serve, S.Commit, Math.Max(S.ProvenCommit, leads ? S.Commit : 0), S.Configurations.Count == 0 ? 0 : S.Latest.Index, S.Mark.Count, HighestOfMark(), leads && WantsSnapshot());
     }
 
     /// <summary>

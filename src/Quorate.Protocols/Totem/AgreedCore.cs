@@ -101,7 +101,7 @@ internal sealed class AgreedCore : IProtocolCore
         Follow(outbox);
     }
 
-    public Standing StandingAt(Instant now) => new(Role.Peer, Ring.State.Settled.Id.Number, ReplicaId.None, MayPropose(), Instant.Never, _log.Last, _log.Last, 0, OrdersRequests: true);
+    public ReplicaStatus StatusAt(Instant now) => new(Role.Peer, Ring.State.Settled.Id.Number, ReplicaId.None, MayPropose(), Instant.Never, _log.Last, _log.Last, 0, OrdersRequests: true);
 
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
     {

@@ -128,11 +128,11 @@ internal sealed partial class TotemCore : IProtocolCore
         }
     }
 
-    public Standing StandingAt(Instant now)
+    public ReplicaStatus StatusAt(Instant now)
     {
         bool votes = S.Configuration.IsVoter(S.Self, S.Directory);
         bool alone = IsOpen && S.Plan!.Configuration.VoterCount == 1;
-        return new Standing(votes ? Role.Peer : Role.Learner, IsOpen ? S.Epoch : S.Log.LastTerm, IsOpen ? Ring.State.Settled.Members.Lowest : ReplicaId.None, MayPropose(), alone ? Instant.Never : S.MayServeUntil, S.Commit,
+        return new ReplicaStatus(votes ? Role.Peer : Role.Learner, IsOpen ? S.Epoch : S.Log.LastTerm, IsOpen ? Ring.State.Settled.Members.Lowest : ReplicaId.None, MayPropose(), alone ? Instant.Never : S.MayServeUntil, S.Commit,
             Math.Max(S.ProvenCommit, alone ? S.Commit : 0), S.Configurations.Count == 0 ? 0 : S.Latest.Index, S.Mark.Count, S.Mark.Count == 0 ? 0 : S.Mark[^1].Index, WantsSnapshot(), OrdersRequests: true);
     }
 

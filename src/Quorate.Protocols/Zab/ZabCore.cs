@@ -164,12 +164,12 @@ internal sealed partial class ZabCore : IProtocolCore
         }
     }
 
-    public Standing StandingAt(Instant now)
+    public ReplicaStatus StatusAt(Instant now)
     {
         bool leads = S.Role == Role.Leader;
         var role = S.SelfVotes ? S.Role : Role.Learner;
         long serve = leads && S.SoleVoter ? Instant.Never : S.MayServeUntil;
-        return new Standing(leads ? Role.Leader : role, S.Accepted, S.Leader, MayPropose(), serve, S.Commit, Math.Max(S.ProvenCommit, S.IsEstablished ? S.Commit : 0), S.Latest.Index, S.Mark.Count, HighestOfMark(), leads && WantsSnapshot());
+        return new ReplicaStatus(leads ? Role.Leader : role, S.Accepted, S.Leader, MayPropose(), serve, S.Commit, Math.Max(S.ProvenCommit, S.IsEstablished ? S.Commit : 0), S.Latest.Index, S.Mark.Count, HighestOfMark(), leads && WantsSnapshot());
     }
 
     /// <summary>

@@ -65,7 +65,7 @@ internal static class LostQuorum
     };
 
     internal static bool HasQuorum(ClusterConfiguration partition, ClusterConfiguration root, ReplicaId excluded = default) =>
-        Membership.Membership.CanGoOn(partition, new NotLost(root, excluded));
+        Membership.Membership.HasQuorum(partition, new NotLost(root, excluded));
 
     private static bool IsLost(ConfiguredMember voter, ClusterConfiguration root) =>
         root.Find(voter.Id) is not { } member || (member.Directory != 0 && ReplicaAssignment.IncarnationOf(voter.Directory, member.Directory) is null);

@@ -64,7 +64,7 @@ internal sealed partial class CertifiedHost
             }
             else if (asked.Sequence == known.Sequence) Answer(work.From, request.InFull, envelope.Origin, known.Sequence, _state.Clients.Again(known, asked)); // again, and not ordered again (C99 §4.1)
         }
-        if (fresh.Count > 0 && Standing.MayPropose > 0) Receive(Sender.Host, new Request([.. fresh]));
+        if (fresh.Count > 0 && Status.MayPropose > 0) Receive(Sender.Host, new Request([.. fresh]));
     }
 
     private void Answer(ulong client, long sequence, byte[] result)

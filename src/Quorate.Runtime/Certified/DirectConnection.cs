@@ -49,7 +49,7 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
 
     private bool Take(ReadOnlySpan<byte> body, List<ClientRequest> came)
     {
-        if (_link.Stands)
+        if (_link.IsEstablished)
         {
             switch (host.Decode(body))
             {

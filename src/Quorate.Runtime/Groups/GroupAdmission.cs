@@ -9,7 +9,7 @@ namespace Quorate.Runtime.Groups;
 /// </summary>
 internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupPlanner planner, LossWatch losses)
 {
-    private MemberAvailability Members => planner.Members(id => planner.IsHere(id) ? 0 : 1);
+    private MemberAvailability Members => planner.Members(id => planner.IsReachable(id) ? 0 : 1);
 
     /// <summary>Checks the arguments of a client's <see cref="GroupOperation"/>.</summary>
     /// <param name="operation">The operation.</param>
@@ -36,7 +36,7 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
         foreach (var group in catalogue.Groups)
         {
             // A partition that its other members forgot starts again without this member, and nothing has to move (partitions.md §4.6).
-            if (group.IsForgetful && !planner.IsHere(id) && losses.TroubleOf(group).Length > 0) continue;
+            if (group.IsForgetful && !planner.IsReachable(id) && losses.TroubleOf(group).Length > 0) continue;
             if (group.Partitions.FirstOrDefault(p => p.Names(id) && IsStopped(group, p)) is { } stopped)
             {
                 return $"partition {stopped.Number} of group {group.Name} cannot move, because too few of its members are reachable. " +
@@ -51,7 +51,7 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
     {
         if (group.IsForgetful || p.StateIn(group) != GroupState.Listed) return false;
         int needed = group.Protocol == GroupRow.PrimaryBackup ? 1 : p.Present.Members.Length / 2 + 1;
-        return p.Present.Members.Count(m => planner.IsHere(m.Id)) < needed;
+        return p.Present.Members.Count(m => planner.IsReachable(m.Id)) < needed;
     }
 
     /// <summary>A group that the settings name waits until it fits, because there is no caller to refuse.</summary>
@@ -79,7 +79,7 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
     private PlacementPlan PlanOf(GroupRow wanted, IReadOnlyList<GroupRow> others)
     {
         var members = planner.Undrained(wanted).Members;
-        if (!members.All(m => planner.IsHere(m.Id))) wanted = wanted with { Labels = [] };
+        if (!members.All(m => planner.IsReachable(m.Id))) wanted = wanted with { Labels = [] };
         var started = new ClusterConfiguration(members.Select(static m => m with { Directory = Math.Max(m.Directory, 1) }));
         return Placement.Of(wanted, started, static _ => true, others, catalogue.Next, Members.Sites);
     }

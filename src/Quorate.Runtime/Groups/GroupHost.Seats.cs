@@ -180,7 +180,7 @@ internal sealed partial class GroupHost
     /// </summary>
     private static uint EpochAbove(Partition partition, uint first)
     {
-        ulong term = Math.Max(first + partition.Standing.Term, partition.Sessions.Table.Epoch);
+        ulong term = Math.Max(first + partition.Status.Term, partition.Sessions.Table.Epoch);
         return (uint)Math.Min(term + (ulong)partition.Host!.Unapplied + 1, uint.MaxValue / 2);
     }
 }

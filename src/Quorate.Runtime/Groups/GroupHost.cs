@@ -39,8 +39,8 @@ internal sealed partial class GroupHost
         Losses = new LossWatch(member, catalogue, _client, _levels);
         Primaries = new PrimaryWatch(member, catalogue, _client);
         _transactions = new TransactionWatch(member, catalogue, _client);
-        DeadEnds = new DeadEnds(member, catalogue, _levels, Primaries);
-        _planner = new GroupPlanner(member, catalogue, _client, _levels, Losses, Primaries, doors.Notes) { DeadEnds = DeadEnds };
+        StuckDeletions = new StuckDeletions(member, catalogue, _levels, Primaries);
+        _planner = new GroupPlanner(member, catalogue, _client, _levels, Losses, Primaries, doors.Notes) { StuckDeletions = StuckDeletions };
         Admission = new GroupAdmission(member, catalogue, _planner, Losses);
         Drains = new MemberDrains(member, catalogue, _client, Admission);
     }
@@ -57,7 +57,7 @@ internal sealed partial class GroupHost
 
     public LossWatch Losses { get; }
 
-    public DeadEnds DeadEnds { get; }
+    public StuckDeletions StuckDeletions { get; }
 
     public GroupAdmission Admission { get; }
 
@@ -266,7 +266,7 @@ internal sealed partial class GroupHost
     }
 
     /// <summary>Gets a value indicating whether this member leads a partition that another member could lead.</summary>
-    public bool LeadsOthers => _all.Exists(static p => p.Standing.Role == Role.Leader && p.Sessions.Configuration.VoterCount > 1);
+    public bool LeadsOthers => _all.Exists(static p => p.Status.Role == Role.Leader && p.Sessions.Configuration.VoterCount > 1);
 
     /// <summary>The member stops.</summary>
     public void Stop()
@@ -297,7 +297,7 @@ internal sealed partial class GroupHost
             {
                 ElectionTimeoutMicros = Math.Max(options.Agreement.ElectionTimeoutMicros, 6 * BeatMicros),
                 HeartbeatMicros = BeatMicros / 2, // one at each line of the grid, however late the last one left
-                Keeps = options.Agreement.Keeps && _levels.Keeps(store), Rotation = assignment.Partition,
+                IsDurable = options.Agreement.IsDurable && _levels.SurvivesRestart(store), Rotation = assignment.Partition,
                 InflightBytes = _member.PartitionLimits.InflightBytes,
             }) is not { } protocol)
         {
@@ -348,9 +348,9 @@ internal sealed partial class GroupHost
         var room = new WindowRoom(settings.StreamWindowBytes, settings.MaxEntryBytes, options.Storage.SegmentBytes);
         var membership = new Membership.Membership(sessions, notes, room, store, "")
         {
-            IsRoots = false, IsDecidedElsewhere = assignment.Protocol == GroupRow.PrimaryBackup,
+            IsRoot = false, IsDecidedElsewhere = assignment.Protocol == GroupRow.PrimaryBackup,
         };
-        foreach (var link in linked.Standing) membership.OnLinkUp(link.Peer, link.Directory);
+        foreach (var link in linked.ActiveLinks) membership.OnLinkUp(link.Peer, link.Directory);
         var partition = new Partition(assignment.Partition, sessions, frontend, membership, linked)
         {
             GridMicros = BeatMicros, Bulkhead = bulkhead,

@@ -26,7 +26,7 @@ internal sealed class GroupLevels(Member member, PeerRuns linked, PartitionDoors
     public IEnumerable<ReplicaAssignment> Assignments => member.Store.Assignments.All.Concat(Mapped?.Assignments.All ?? []).Concat(_memory?.Assignments.All ?? []);
 
     /// <summary>Gets a value indicating whether a mapped or in-memory store is open.</summary>
-    public bool HasForgetful => Mapped is not null || _memory is not null;
+    public bool HasVolatile => Mapped is not null || _memory is not null;
 
     public MemberStore? Memory => _memory;
 
@@ -63,10 +63,10 @@ internal sealed class GroupLevels(Member member, PeerRuns linked, PartitionDoors
     }
 
     /// <summary>Determines whether a store survives a restart of the process.</summary>
-    public bool Keeps(MemberStore store) => store != _memory;
+    public bool SurvivesRestart(MemberStore store) => store != _memory;
 
     /// <summary>Determines whether a store can lose its data, and so change its directory id, in a restart or reboot.</summary>
-    public bool IsForgetful(MemberStore store) => store != member.Store;
+    public bool IsVolatile(MemberStore store) => store != member.Store;
 
     /// <summary>Gets the directory ids of the peers at a store's level.</summary>
     public PeerRuns LinkedOf(MemberStore store) => store == member.Store ? linked : store == _memory ? linked.InMemory! : linked.Mapped!;

@@ -33,7 +33,7 @@ internal sealed class GroupPlanner(
     private readonly ConfiguredGroups _configured = new(member.Options.Groups, catalogue, client, eventLog);
     private long _next, _movesPlanned, _planMovesAt;
 
-    public required DeadEnds DeadEnds { get; init; }
+    public required StuckDeletions StuckDeletions { get; init; }
 
     /// <summary>Gets or sets how long a member may be unreachable before its replicas move to other members.</summary>
     public long ReplaceAfterMicros { get; set; } = 600_000_000;
@@ -62,7 +62,7 @@ internal sealed class GroupPlanner(
             return;
         }
         foreach (var m in member.Sessions.Configuration.Members)
-            if (IsHere(m.Id) || _seenAt[m.Id.Value] == 0) _seenAt[m.Id.Value] = now.Micros;
+            if (IsReachable(m.Id) || _seenAt[m.Id.Value] == 0) _seenAt[m.Id.Value] = now.Micros;
         NoteLostPartitions(now);
         if (client.IsBusy || _configured.Poll(now, g => ValidateMembersReady() ?? (g.Labels.Count > 0 ? ValidateLabelSupport() : null))) return;
         foreach (var group in catalogue.Groups)
@@ -79,12 +79,12 @@ internal sealed class GroupPlanner(
     }
 
     private bool HasWaitedAfterLoss(Instant now, GroupRow group, GroupPartition p) =>
-        IsLeft(group, p) && LastsFor(now, $"{group.Name}/{p.Number}", "left", HoldAfterLoss);
+        HasEnded(group, p) && LastsFor(now, $"{group.Name}/{p.Number}", "left", HoldAfterLoss);
 
     /// <summary>What every member does for the partitions that it leads.</summary>
     private void CheckLedPartitions(Instant now, IReadOnlyList<Partition> here)
     {
-        member.Membership.OthersReturn = here.Any(static p => !p.Sessions.Configuration.IsVoter(p.Sessions.Self, p.Sessions.Directory));
+        member.Membership.OtherPartitionsRecovering = here.Any(static p => !p.Sessions.Configuration.IsVoter(p.Sessions.Self, p.Sessions.Directory));
         foreach (var group in catalogue.Groups)
         {
             if (group.State != GroupState.Listed) continue;
@@ -110,7 +110,7 @@ internal sealed class GroupPlanner(
     public ClusterConfiguration Undrained(GroupRow group) =>
         new(levels.MembersFor(group).Members.Where(m => !group.Drained.Contains(m.Id.Value)));
 
-    private long AwayFor(Instant now, ReplicaId id) => IsHere(id) ? 0 : Math.Max(1, now.Micros - _seenAt[id.Value]);
+    private long AwayFor(Instant now, ReplicaId id) => IsReachable(id) ? 0 : Math.Max(1, now.Micros - _seenAt[id.Value]);
 
     private void PlanMoves(Instant now)
     {
@@ -151,16 +151,16 @@ internal sealed class GroupPlanner(
         if (group.State == GroupState.Leaving)
         {
             if (group.IsForced) return "";
-            string awaited = Standstill.Of(group, id => !IsHere(id), static (_, _) => false);
+            string awaited = StalledPartitions.Of(group, id => !IsReachable(id), static (_, _) => false);
             if (awaited.Length > 0) return $"{awaited}. Only if that cannot be: quorate groups delete {group.Name} --force";
-            int[] stuck = [.. group.Partitions.Where(p => !IsLeft(group, p) && !DeadEnds.CanEnd(group, p)).Select(static p => p.Number)];
+            int[] stuck = [.. group.Partitions.Where(p => !HasEnded(group, p) && !StuckDeletions.CanEnd(group, p)).Select(static p => p.Number)];
             return stuck.Length == 0 ? "" : $"{ListFormat.Partitions(stuck)} cannot end, because too many replicas are unreachable or have " +
                 $"lost their data. If they do not return, free the name with: quorate groups delete {group.Name} --force";
         }
         string waits = losses.TroubleOf(group); // the most specific description for a volatile partition
         if (waits.Length == 0) waits = primaries.TroubleOf(now, group);
-        if (waits.Length == 0) waits = Standstill.OfLostQuorums(group, group.Partitions.Select(p => member.Health.Survey.Of(group, p)));
-        if (waits.Length == 0) waits = Standstill.Of(group, id => !IsHere(id), IsClosed);
+        if (waits.Length == 0) waits = StalledPartitions.OfLostQuorums(group, group.Partitions.Select(p => member.Health.Survey.Of(group, p)));
+        if (waits.Length == 0) waits = StalledPartitions.Of(group, id => !IsReachable(id), IsClosed);
         return string.Join("; ", new[] { waits, planner.TroubleOf(group), ClosedOf(group) }.Where(static reason => reason.Length > 0));
         bool IsClosed(ReplicaId id, int partition) => member.Groups!.CloseReasonOf(id, partition) is not null;
     }
@@ -197,7 +197,7 @@ internal sealed class GroupPlanner(
         GroupState.Wanted => Offer(now, group),
         GroupState.Offered => IsStuck(now, group.Name, group, group.Partitions) && Offer(now, group),
         GroupState.Listed => group.Partitions.Any(p => Renew(now, group, p)),
-        GroupState.Leaving => IsLeft(group) ? LastsFor(now, group, "left", HoldAfterDeletion) && Forget(group)
+        GroupState.Leaving => HasEnded(group) ? LastsFor(now, group, "left", HoldAfterDeletion) && Forget(group)
             : group.Partitions.Any(p => ReportForRemoved(group, p)) || (group.IsForced && Abandon(now, group)),
         _ => false,
     };
@@ -209,11 +209,11 @@ internal sealed class GroupPlanner(
         bool canFinish = offered.All(p => p.Formed.Members.All(m => p.Reported.Contains(m.Id.Value) || CanConfirm(m)));
         string progress = $"offered {offered[0].Number}, confirmed {offered.Sum(static p => p.Reported.Count)}";
         return LastsFor(now, what, progress, canFinish ? SlowMicros : StuckMicros);
-        bool CanConfirm(ConfiguredMember m) => IsHere(m.Id) && members.Names(m.Id, m.Directory);
+        bool CanConfirm(ConfiguredMember m) => IsReachable(m.Id) && members.Names(m.Id, m.Directory);
     }
 
     /// <summary>Determines whether no partition of the group can still confirm a lock.</summary>
-    private bool IsLeft(GroupRow group) => group.Partitions.All(p => IsLeft(group, p));
+    private bool HasEnded(GroupRow group) => group.Partitions.All(p => HasEnded(group, p));
 
     /// <summary>
     /// Abandons a partition of a force-deleted group that the reachable members cannot end. Members that start in the meantime end it
@@ -221,7 +221,7 @@ internal sealed class GroupPlanner(
     /// </summary>
     private bool Abandon(Instant now, GroupRow group)
     {
-        var stuck = group.Partitions.FirstOrDefault(p => !IsLeft(group, p) && !DeadEnds.CanEnd(group, p));
+        var stuck = group.Partitions.FirstOrDefault(p => !HasEnded(group, p) && !StuckDeletions.CanEnd(group, p));
         if (!LastsFor(now, group, stuck is null ? "ends" : $"stuck {stuck.Number}", SettleMicros) || stuck is null) return false;
         client.Enqueue(GroupOperation.Abandon, w =>
         {
@@ -236,7 +236,7 @@ internal sealed class GroupPlanner(
     /// </summary>
     private bool ReportForRemoved(GroupRow group, GroupPartition p)
     {
-        if (!group.IsForgetful || IsLeft(group, p)) return false;
+        if (!group.IsForgetful || HasEnded(group, p)) return false;
         var removed = LossWatch.MembersOf(p).FirstOrDefault(id => !p.HasReportedOver(id) && losses.IsGivenUp(group, id));
         if (removed.IsNone) return false;
         client.Enqueue(GroupOperation.Over, w =>
@@ -249,8 +249,8 @@ internal sealed class GroupPlanner(
         return true;
     }
 
-    private bool IsLeft(GroupRow group, GroupPartition p) =>
-        group.Protocol == GroupRow.PrimaryBackup ? primaries.IsLeft(group, p) : p.IsLeft;
+    private bool HasEnded(GroupRow group, GroupPartition p) =>
+        group.Protocol == GroupRow.PrimaryBackup ? primaries.HasEnded(group, p) : p.IsLeft;
 
     /// <summary>Gets the longest time for which a client can hold a lock after the last response of a quorum.</summary>
     private long LongestHold => member.Options.Sessions.MaxTimeoutMillis * Instant.MicrosPerMilli
@@ -270,9 +270,9 @@ internal sealed class GroupPlanner(
         if (reason is null && catalogue.Next == 1 && !AreAllBound()) return false;
         var members = Undrained(group);
         bool mayStartSmall = member.Rules.Level >= RulesLevel.V1
-            && members.Members.All(m => IsHere(m.Id) || AwayFor(now, m.Id) >= SettleMicros);
+            && members.Members.All(m => IsReachable(m.Id) || AwayFor(now, m.Id) >= SettleMicros);
         var (plan, trouble) = reason is not null ? new PlacementPlan([], reason)
-            : Placement.Of(group, members, IsHere, catalogue.Groups, catalogue.Next, new Sites(LabelsOf), mayStartSmall);
+            : Placement.Of(group, members, IsReachable, catalogue.Groups, catalogue.Next, new Sites(LabelsOf), mayStartSmall);
         if (plan.Length == 0 && trouble == group.Trouble) return false;
         client.Enqueue(GroupOperation.Offer, w =>
         {
@@ -301,7 +301,7 @@ internal sealed class GroupPlanner(
         int replicas = Math.Clamp(stay, 1, p.Wanted.Members.Length);
         var wanted = group with { Name = "", PartitionCount = 1, Replicas = replicas, Partitions = [] };
         var others = catalogue.Groups.Select(g => g == group ? g with { Partitions = [.. g.Partitions.Where(other => other != p)] } : g);
-        var plan = Placement.Of(wanted, levels.MembersFor(group), id => IsHere(id) && !group.Drained.Contains(id.Value), [.. others],
+        var plan = Placement.Of(wanted, levels.MembersFor(group), id => IsReachable(id) && !group.Drained.Contains(id.Value), [.. others],
             catalogue.Next, new Sites(LabelsOf));
         losses.Lacks[p.Number] = plan.Missing;
         if (plan.Partitions.Length == 0) return false;
@@ -336,7 +336,7 @@ internal sealed class GroupPlanner(
     }
 
     /// <summary>Determines whether a member is linked and has announced its labels.</summary>
-    public bool IsHere(ReplicaId id) => id == member.Options.Self || (member.Mesh.IsUp(id) && member.Facts.HasAnnounced(id));
+    public bool IsReachable(ReplicaId id) => id == member.Options.Self || (member.Mesh.IsUp(id) && member.Facts.HasAnnounced(id));
 
     private IReadOnlyList<Label> LabelsOf(ReplicaId id) =>
         id == member.Options.Self ? member.Options.Labels : member.Facts.Of(id)?.Labels ?? [];

@@ -25,7 +25,7 @@ internal sealed class LeaderBalancer(Member member)
     public void Check(Instant now, Partition partition, GroupPartition row)
     {
         var sessions = partition.Sessions;
-        if (_substituted.Count > 0 && IsThere(Placement.Preferred(row))) _substituted.Remove(partition.Number);
+        if (_substituted.Count > 0 && IsReachable(Placement.Preferred(row))) _substituted.Remove(partition.Number);
         // A new leader would begin the wait after a recovery again (RecoveryHoldBack).
         if (!sessions.Leading || (sessions.Table.HoldBack is not null && !sessions.LowSpace))
         {
@@ -35,9 +35,9 @@ internal sealed class LeaderBalancer(Member member)
         bool isFull = sessions.LowSpace;
         Mutants.Swap(Mutant.FullMemberLeadsPartitions, ref isFull, false);
         var heir = isFull ? sessions.RoomiestVoter() : Placement.Preferred(row);
-        bool standsIn = !isFull && !IsThere(heir);
+        bool standsIn = !isFull && !IsReachable(heir);
         Mutants.Swap(Mutant.NobodyStandsIn, ref standsIn, false);
-        if (standsIn) heir = _substituted.Contains(partition.Number) ? ReplicaId.None : Placement.Preferred(row, IsThere);
+        if (standsIn) heir = _substituted.Contains(partition.Number) ? ReplicaId.None : Placement.Preferred(row, IsReachable);
         if (!MayTakeOver(heir, partition)) _handOverAt.Remove(partition.Number);
         else if (!_handOverAt.TryGetValue(partition.Number, out long at))
             _handOverAt[partition.Number] = now.Micros + (isFull ? 0 : SettleMicros);
@@ -49,7 +49,7 @@ internal sealed class LeaderBalancer(Member member)
         }
     }
 
-    private bool IsThere(ReplicaId id) => id == member.Options.Self || member.Mesh.IsUp(id);
+    private bool IsReachable(ReplicaId id) => id == member.Options.Self || member.Mesh.IsUp(id);
 
     private bool MayTakeOver(ReplicaId heir, Partition partition)
     {

@@ -43,7 +43,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
     {
         bool isRemoved = group.Drained.Contains(id.Value) || member.Sessions.Configuration.Find(id) is null;
         Mutants.Swap(Mutant.RemovedMemberAwaited, ref isRemoved, false);
-        return isRemoved && !IsHere(id);
+        return isRemoved && !IsReachable(id);
     }
 
     private static bool IsWatched(GroupRow group) => group is { State: GroupState.Listed, IsForgetful: true };
@@ -61,7 +61,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
     private void Check(Instant now, IReadOnlyList<Partition> here)
     {
         _next = now.Micros + CheckIntervalMicros;
-        if (levels.HasForgetful) Report(now, here);
+        if (levels.HasVolatile) Report(now, here);
         if (!member.Sessions.Leading)
         {
             _reportedAt.Clear();
@@ -102,8 +102,8 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
                 return head + (Lacks.GetValueOrDefault(p.Number) is { Length: > 0 } lacks ? $"later: {lacks}" : "now");
             if (p.State == GroupState.Leaving) return head + "when no client can believe any more in what it held there";
             if (!group.IsForgetful || !MembersOf(p).Any(id => HasReported(p, id))) continue;
-            if (group.Protocol == GroupRow.PrimaryBackup && MembersOf(p).Any(id => !HasReported(p, id) && IsHere(id))) continue;
-            var missing = MembersOf(p).Where(id => !IsHere(id) && !IsGivenUp(group, id)).ToList();
+            if (group.Protocol == GroupRow.PrimaryBackup && MembersOf(p).Any(id => !HasReported(p, id) && IsReachable(id))) continue;
+            var missing = MembersOf(p).Where(id => !IsReachable(id) && !IsGivenUp(group, id)).ToList();
             string away = string.Join(" or ", missing.Select(static id => $"member {id.Value}"));
             if (away.Length > 0) return head + $"unless {away} still has it: start {(missing.Count == 1 ? "it" : "them")}, or remove from "
                 + "the cluster who is gone for good";
@@ -117,12 +117,12 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
         foreach (var partition in here)
         {
             var store = levels.StoreOf(partition.Number);
-            if (levels.IsForgetful(store) && IsHopeless(partition, store)) lost.Add(partition.Number);
+            if (levels.IsVolatile(store) && HasLostQuorum(partition, store)) lost.Add(partition.Number);
         }
         foreach (var group in catalogue.Groups)
             if (IsWatched(group))
                 lost.AddRange(group.Partitions.Where(HasNothing).Select(static p => p.Number));
-        var leader = member.Standing.Leader;
+        var leader = member.Status.Leader;
         if (lost.Count == 0 || leader.IsNone) return;
         if (leader == member.Options.Self)
             foreach (int partition in lost) _reportedAt[(partition, leader.Value)] = now.Micros;
@@ -136,13 +136,13 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
 
     private bool HasNothing(GroupPartition p) => p.Names(member.Options.Self) && levels.FindAssignment(p.Number) is null;
 
-    private bool IsHopeless(Partition partition, MemberStore store)
+    private bool HasLostQuorum(Partition partition, MemberStore store)
     {
         if (partition.Host is not { Begun: true } host || partition.Sessions.Serving) return false;
         if (host.Core is PrimaryBackupCore) return partition.Sessions.AppliedIndex == 0 && host.Unapplied == 0;
         var newest = store.LatestConfiguration(partition.Number) ?? partition.Sessions.Configuration;
         var group = catalogue.Groups.FirstOrDefault(g => g.Partitions.Any(p => p.Number == partition.Number));
-        return !Membership.Membership.CanGoOn(newest, new NotGone(this, group, partition.Linked, partition.Sessions));
+        return !Membership.Membership.HasQuorum(newest, new NotGone(this, group, partition.Linked, partition.Sessions));
     }
 
     private void CheckForLoss(Instant now, GroupRow group, GroupPartition p)
@@ -166,7 +166,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
     private bool IsEmpty(GroupPartition p) =>
         catalogue.ViewOf(p.Number) is { } row && CataloguedViews.Instance.IsLeft(row, static _ => false);
 
-    private bool IsHere(ReplicaId id) => id == member.Options.Self || member.Mesh.IsUp(id);
+    private bool IsReachable(ReplicaId id) => id == member.Options.Self || member.Mesh.IsUp(id);
 
     private bool HasReported(GroupPartition p, ReplicaId id) => _reportedAt.ContainsKey((p.Number, id.Value));
 

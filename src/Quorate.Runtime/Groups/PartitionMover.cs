@@ -29,14 +29,14 @@ internal sealed class PartitionMover(Member member, OwnClient client)
 
     public void Poll(Instant now, Partition partition, GroupPartition row)
     {
-        var (sessions, standing) = (partition.Sessions, partition.Standing);
+        var (sessions, status) = (partition.Sessions, partition.Status);
         if (!sessions.Leading) return;
         var present = sessions.Configuration; // applied, and therefore committed
-        bool isCommitted = sessions.ConfigurationIndex == standing.ConfigurationIndex;
+        bool isCommitted = sessions.ConfigurationIndex == status.ConfigurationIndex;
         var leader = LeaderOf(partition);
         leader.Sequencer.IsFresh = leader.BarrierCommand > 0 && client.Answered >= leader.BarrierCommand;
         var (step, who) =
-            leader.Sequencer.Next(row, present, standing.ConfigurationIndex, isCommitted, sessions.Self, member.Mesh.IsUp);
+            leader.Sequencer.Next(row, present, status.ConfigurationIndex, isCommitted, sessions.Self, member.Mesh.IsUp);
         switch (step)
         {
             // Not by an address, as an operator adds one to the root: members of a partition are linked already.
@@ -47,7 +47,7 @@ internal sealed class PartitionMover(Member member, OwnClient client)
             case MoveStep.HandOver: HandOver(now, partition, leader); break;
             case MoveStep.Ask or MoveStep.Tell when now.Micros >= leader.NextReportAt && !client.IsBusy:
                 leader.NextReportAt = now.Micros + (step == MoveStep.Ask ? RetryMicros / 4 : RetryMicros);
-                long word = Report(row, step == MoveStep.Tell, standing.ConfigurationIndex, present);
+                long word = Report(row, step == MoveStep.Tell, status.ConfigurationIndex, present);
                 if (step == MoveStep.Ask) leader.BarrierCommand = word;
                 break;
         }
@@ -75,7 +75,7 @@ internal sealed class PartitionMover(Member member, OwnClient client)
     /// <summary>Gets the state of this member's leadership in the current term.</summary>
     private Leader LeaderOf(Partition partition)
     {
-        ulong term = partition.Standing.Term;
+        ulong term = partition.Status.Term;
         if (!_leads.TryGetValue(partition.Number, out var leader) || leader.Sequencer.Term != term)
             _leads[partition.Number] = leader = new Leader(term, leader?.Sequencer);
         return leader;

@@ -115,7 +115,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
         catalogue.ViewOf(p.Number) ?? CataloguedViews.Instance.Found(p.Formed, group.IsAsynchronous);
 
     /// <summary>Determines whether a deleted partition can no longer acknowledge anything.</summary>
-    public bool IsLeft(GroupRow group, GroupPartition p) =>
+    public bool HasEnded(GroupRow group, GroupPartition p) =>
         CataloguedViews.Instance.IsLeft(BytesOf(group, p), p.HasReportedOver);
 
     /// <summary>
@@ -160,7 +160,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
 
     private void Report(Instant now, int partition, ViewRequest request, ReadOnlySpan<byte> bytes)
     {
-        var leader = member.Standing.Leader;
+        var leader = member.Status.Leader;
         if (leader == member.Options.Self) OnReport(now, partition, request);
         else if (!leader.IsNone && member.Mesh.Begin(leader, FrameKind.Reports) is { } w)
         {

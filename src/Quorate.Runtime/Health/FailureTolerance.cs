@@ -16,7 +16,7 @@ internal static class FailureTolerance
         // Weights and zones make some failures worse than others, so every subset is tried. There are at most nine voters.
         for (int failed = 0; failed < 1 << available.Length; failed++)
         {
-            if (!Membership.Membership.CanGoOn(configuration, new Remaining(available, failed)))
+            if (!Membership.Membership.HasQuorum(configuration, new Remaining(available, failed)))
                 min = Math.Min(min, int.PopCount(failed));
         }
         return min - 1;

@@ -51,7 +51,7 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
         if (Numbers(partitions, static p => !p.HasLeader) is { Length: > 0 } leaderless)
             yield return $"{ListFormat.Partitions(leaderless, "has", "have")} no leader";
         // The root's leader writes the same sentence into the catalog.
-        if (Standstill.OfLostQuorums(row, partitions) is var lost && !row.Trouble.Contains(lost, StringComparison.Ordinal))
+        if (StalledPartitions.OfLostQuorums(row, partitions) is var lost && !row.Trouble.Contains(lost, StringComparison.Ordinal))
             yield return lost;
     }
 

@@ -73,13 +73,13 @@ internal sealed class HealthMonitor
 
     private static ReplicaReport ReportOf(Partition partition)
     {
-        var (sessions, standing) = (partition.Sessions, partition.Standing);
+        var (sessions, status) = (partition.Sessions, partition.Status);
         var report = new ReplicaReport(
             partition.Number, sessions.Directory, ReplicaId.None, false, sessions.ConfigurationIndex, sessions.Configuration);
         if (sessions.Serving)
         {
-            bool votes = standing.Role != Role.Learner && sessions.Configuration.IsVoter(sessions.Self, sessions.Directory);
-            return report with { Leader = standing.Leader, IsCurrent = votes };
+            bool votes = status.Role != Role.Learner && sessions.Configuration.IsVoter(sessions.Self, sessions.Directory);
+            return report with { Leader = status.Leader, IsCurrent = votes };
         }
         // After a start, the log may hold a newer configuration than the one that is applied.
         return partition.Host?.Recorded is { } logged && logged.Index > sessions.ConfigurationIndex

@@ -225,7 +225,7 @@ internal sealed class CopyWatch
                 + "member has lost later votes, so it does not participate in the cluster");
         _staleLogged = true;
         if (now.Micros - _olderSince < ConfirmMicros) return false;
-        if (Membership.CanGoOn(configuration, new OthersWithTheirData(this))) _beginsAnew = true;
+        if (Membership.HasQuorum(configuration, new OthersWithTheirData(this))) _beginsAnew = true;
         else if (now.Micros - _olderSince >= AdviceDelayMicros && !_adviceLogged)
         {
             _adviceLogged = true;

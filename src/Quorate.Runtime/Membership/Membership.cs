@@ -32,12 +32,12 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     {
         var known = ConfigurationsOf(lost);
         foreach (var configuration in known)
-            if (!CanGoOn(configuration, new Others(lost.Identity.Self))) return false;
+            if (!HasQuorum(configuration, new Others(lost.Identity.Self))) return false;
         return known.Count > 0;
     }
 
     /// <summary>Determines whether the specified voters form both an election quorum and a write quorum.</summary>
-    internal static bool CanGoOn<T>(ClusterConfiguration configuration, in T present) where T : struct, IVoterValues =>
+    internal static bool HasQuorum<T>(ClusterConfiguration configuration, in T present) where T : struct, IVoterValues =>
         QuorumSystem.Reached(configuration, QuorumPhase.Election, present) >= 1 && QuorumSystem.Reached(configuration, QuorumPhase.Write, present) >= 1;
 
     private readonly struct Others(ReplicaId self) : IVoterValues
@@ -69,7 +69,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     }
 
     /// <summary>Gets a value indicating whether this is the membership of the root, and so of the whole cluster.</summary>
-    public bool IsRoots { get; init; } = true;
+    public bool IsRoot { get; init; } = true;
 
     /// <summary>Gets a value indicating whether the catalog decides the members, so that no changes are proposed here.</summary>
     public bool IsDecidedElsewhere { get; init; }
@@ -78,7 +78,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     /// Gets or sets a value indicating whether another partition of this member has yet to regain its vote. Earlier directories may then
     /// hold the only copy.
     /// </summary>
-    public bool OthersReturn { get; set; }
+    public bool OtherPartitionsRecovering { get; set; }
 
     /// <summary>Gets or sets the replica that takes proposals. It is <see langword="null"/> before bootstrap.</summary>
     public ReplicaHost? Host { get; set; }
@@ -94,13 +94,13 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
 
     public void Poll(Instant now)
     {
-        if (IsRoots) (_watch ??= new QuorumWatch(sessions, store, eventLog, _linked)).Poll(now, leaderless: !sessions.Serving
-            && Host is { Standing.Leader.IsNone: true });
+        if (IsRoot) (_watch ??= new QuorumWatch(sessions, store, eventLog, _linked)).Poll(now, leaderless: !sessions.Serving
+            && Host is { Status.Leader.IsNone: true });
         ForgetOldDirectories();
         if (sessions.Configuration.Rule.Kind == QuorumKind.Byzantine) return; // operators replace lost members there (pbft.md §17 H6)
         if (IsDecidedElsewhere || !sessions.Leading || Host is null || now.Micros < _next) return;
         _next = now.Micros + RetryMicros;
-        if (!_asked && sessions.ConfigurationIndex == Host.Standing.ConfigurationIndex) Step(now);
+        if (!_asked && sessions.ConfigurationIndex == Host.Status.ConfigurationIndex) Step(now);
     }
 
     private void Step(Instant now) // a separate method, so that its closures are not allocated in every turn
@@ -156,7 +156,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     }
 
     private string? ValidateLeadership() =>
-        !sessions.Leading || Host is null ? "this member does not lead" : _asked || sessions.ConfigurationIndex != Host.Standing.ConfigurationIndex ? "another change is under way" : null;
+        !sessions.Leading || Host is null ? "this member does not lead" : _asked || sessions.ConfigurationIndex != Host.Status.ConfigurationIndex ? "another change is under way" : null;
 
     private void ProposeAsked(ClusterConfiguration next, Action<string?> answer) =>
         Propose(next, (outcome, reason) => answer(ChangeOutcome.ErrorOf(outcome, reason)));
@@ -236,7 +236,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     /// <summary>Deletes this member's earlier directories once its current one is a voter (storage.md §2.1).</summary>
     private void ForgetOldDirectories()
     {
-        if (!IsRoots || OthersReturn || sessions.ConfigurationIndex == _votesSince) return;
+        if (!IsRoot || OtherPartitionsRecovering || sessions.ConfigurationIndex == _votesSince) return;
         _votesSince = sessions.ConfigurationIndex;
         if (Host is not null && sessions.Configuration.IsVoter(sessions.Self, store.Identity.Directory)) store.RemoveOldDirectories();
     }

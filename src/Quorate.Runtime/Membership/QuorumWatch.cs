@@ -28,13 +28,13 @@ internal sealed class QuorumWatch(SessionHost sessions, MemberStore store, IEven
 
     public void Poll(Instant now, bool leaderless)
     {
-        bool lost = leaderless && !_lostLogged && AnyVoterLostData() && !Membership.CanGoOn(sessions.Configuration, new IntactVoters(this));
+        bool lost = leaderless && !_lostLogged && AnyVoterLostData() && !Membership.HasQuorum(sessions.Configuration, new IntactVoters(this));
         if (Lasts(lost, now, ref _lostSince, LostMicros))
         {
             _lostLogged = true;
             eventLog.Log(LogEvent.GroupLost, 3, TextOfLoss());
         }
-        bool away = leaderless && !_lostLogged && !Membership.CanGoOn(sessions.Configuration, new ReachableVoters(linked, sessions.Self));
+        bool away = leaderless && !_lostLogged && !Membership.HasQuorum(sessions.Configuration, new ReachableVoters(linked, sessions.Self));
         if (!leaderless) _awayLogged = false;
         if (!Lasts(away && !_awayLogged, now, ref _awaySince, AwayMicros)) return;
         _awayLogged = true;

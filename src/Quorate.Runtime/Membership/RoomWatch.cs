@@ -33,7 +33,7 @@ internal sealed class RoomWatch(SessionHost sessions, PeerFacts facts, IEventLog
         }
         foreach (var m in sessions.Configuration.Members)
             if (m.Id != sessions.Self && IsFull(m.Id) != _full[m.Id.Value]) NoteOther(m);
-        _leads = host.Standing.Role == Role.Leader && sessions.Leading;
+        _leads = host.Status.Role == Role.Leader && sessions.Leading;
         if (!_own) _stuck = false;
         else if (_leads && now.Micros >= _next) HandOver(now, host);
     }

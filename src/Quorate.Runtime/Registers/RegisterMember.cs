@@ -134,7 +134,7 @@ public sealed class RegisterMember : IMemberKind
     }
 
     /// <summary>Gets a description of the membership change in progress, or an empty string.</summary>
-    internal string Doing
+    internal string Activity
     {
         get
         {

@@ -44,7 +44,7 @@ internal sealed class RegisterState : IReplicaState
 
     public void Begin(ClusterConfiguration formed) => _configuration = new ConfigurationAt(0, formed);
 
-    public void OnStatus(in Standing standing) { }
+    public void OnStatus(in ReplicaStatus standing) { }
 
     public void TakeProposals() { }
 

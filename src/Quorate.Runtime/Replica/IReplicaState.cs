@@ -34,7 +34,7 @@ internal interface IReplicaState
     void Begin(ClusterConfiguration formed);
 
     /// <summary>Reports the core's status, which may have changed within the turn.</summary>
-    void OnStatus(in Standing standing);
+    void OnStatus(in ReplicaStatus standing);
 
     /// <summary>Reports that the core's timer fired. Its heartbeats follow whatever is sent in this call.</summary>
     void OnCoreWoke()

@@ -57,7 +57,7 @@ internal partial class ReplicaHost
         for (int i = _delivered.Count - 1; i >= 0; i--)
         {
             var (to, index, until) = _delivered[i];
-            bool taken = Standing.Role != Role.Leader || _state.HasApplied(to, index);
+            bool taken = Status.Role != Role.Leader || _state.HasApplied(to, index);
             if (!taken && _now.Micros < until) continue;
             _delivered.RemoveAt(i);
             if (!taken) MarkUndelivered(to);

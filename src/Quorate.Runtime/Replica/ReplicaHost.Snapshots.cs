@@ -102,7 +102,7 @@ internal partial class ReplicaHost
     }
 
     private bool IsSnapshotDue() => _now.Micros >= _retrySnapshotAt && _state.AppliedIndex > _log.Map.BeginIndex
-        && (Standing.WantsSnapshot || _log.SnapshotDue(_state.EncodedBytes) || IsSnapshotUrgent);
+        && (Status.WantsSnapshot || _log.SnapshotDue(_state.EncodedBytes) || IsSnapshotUrgent);
 
     private void WriteSlice(SnapshotWriter writer)
     {

@@ -71,7 +71,7 @@ internal partial class ReplicaHost
     /// <summary>Checks local invariants after every step: on in simulation and in debug builds.</summary>
     public bool CheckInvariants { get; init; }
 
-    public Standing Standing { get; private set; }
+    public ReplicaStatus Status { get; private set; }
 
     /// <summary>Bytes of the payloads of the entries that this run has applied.</summary>
     public long AppliedBytes { get; private set; }
@@ -264,7 +264,7 @@ internal partial class ReplicaHost
         TurnParts.Enter(TurnPart.Snapshot);
         PollSnapshot();
         TurnParts.Enter(TurnPart.Protocol);
-        _state.OnStatus(Standing);
+        _state.OnStatus(Status);
         _state.EndTurn();
         Act();
         if (BufferBytes < int.MaxValue) TrimBuffers(BufferBytes);
@@ -323,7 +323,7 @@ internal partial class ReplicaHost
 
     private void ProposeAll()
     {
-        _state.OnStatus(Standing);
+        _state.OnStatus(Status);
         if (!IsBusy) _state.TakeProposals();
         // First what was prepared: a transfer or a configuration before it would have it refused, and its numbers were taken
         // (sessions.md §2.4).
@@ -346,18 +346,18 @@ internal partial class ReplicaHost
     /// <summary>Refreshes the status after a step of the core, and checks its invariants if that is enabled.</summary>
     private void Stepped()
     {
-        int marked = Standing.Marked;
-        Standing = _core.StandingAt(_now);
-        if (Standing.Marked != marked) LogDamageChange(marked);
+        int marked = Status.Marked;
+        Status = _core.StatusAt(_now);
+        if (Status.Marked != marked) LogDamageChange(marked);
         if (CheckInvariants) _core.CheckInvariants();
     }
 
     private void LogDamageChange(int before)
     {
-        if (Standing.Marked == 0)
+        if (Status.Marked == 0)
             _eventLog.Log(LogEvent.Mended, 1, $"no damaged entries remain (there were {before}): this member may become leader again");
         else if (before == 0)
-            _eventLog.Log(LogEvent.Damage, 2, $"damaged entries: {Standing.Marked}, the highest {Standing.MarkedHighest}. Until a leader has "
+            _eventLog.Log(LogEvent.Damage, 2, $"damaged entries: {Status.Marked}, the highest {Status.MarkedHighest}. Until a leader has "
                 + "repaired them, this member does not become leader, and votes only for members that have these entries");
     }
 

@@ -98,7 +98,7 @@ internal sealed class Deliveries(ReplicaId self) : IReplicaState
 
     public void Begin(ClusterConfiguration formed) { }
 
-    public void OnStatus(in Standing standing) { }
+    public void OnStatus(in ReplicaStatus standing) { }
 
     public void TakeProposals() { }
 

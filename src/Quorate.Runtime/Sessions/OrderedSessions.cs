@@ -3,7 +3,7 @@ using Quorate.Protocols.Quorums;
 namespace Quorate.Runtime.Sessions;
 
 /// <summary>
-/// The session work where there is no leader, or the leader may be Byzantine (sessions.md §8; <see cref="Standing.OrdersRequests"/>).
+/// The session work where there is no leader, or the leader may be Byzantine (sessions.md §8; <see cref="ReplicaStatus.OrdersRequests"/>).
 /// The request itself is ordered. Every member prepares it at apply, as a leader would but without pending changes, and then applies
 /// the resulting command like any other.
 /// </summary>

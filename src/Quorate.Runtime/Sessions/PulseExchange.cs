@@ -73,7 +73,7 @@ internal sealed class PulseExchange(SessionContext context, KeepAliveReports rep
     }
 
     /// <summary>Combines the core's status with what the pulses prove.</summary>
-    public Standing WithProof(in Standing status) => status with
+    public ReplicaStatus WithProof(in ReplicaStatus status) => status with
     {
         MayServeUntilMicros = context.Table.Settings.Length == 0 ? 0
             : Math.Min(status.MayServeUntilMicros, context.IsAlone ? Instant.Never : _provenAt + context.Options.ServeWithoutLeaderMicros),

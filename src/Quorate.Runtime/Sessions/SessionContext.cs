@@ -12,7 +12,7 @@ internal sealed class SessionContext(ReplicaId self, StreamPosition origin, Sess
     IEventLog eventLog)
 {
     /// <summary>The latest status of the consensus core. A field, so that reading one value does not copy the struct.</summary>
-    public Standing Status;
+    public ReplicaStatus Status;
 
     public ReplicaId Self => self;
 

@@ -241,30 +241,30 @@ internal sealed class SessionHost : ISessions, IReplicaState
     /// A due pulse is sent first, because it carries the turn's start time and the turn may be long.
     /// </summary>
     /// <returns>Whether there are frames to flush at once.</returns>
-    public bool BeginReading(Instant now, in Standing standing)
+    public bool BeginReading(Instant now, in ReplicaStatus status)
     {
-        Advance(now, standing);
+        Advance(now, status);
         _gate.BeginReading();
         return OrdersRequests && _pulses.Send();
     }
 
     /// <summary>Updates the time, the status and the serving decision after all input was read.</summary>
-    public void BeginTurn(Instant now, in Standing standing)
+    public void BeginTurn(Instant now, in ReplicaStatus status)
     {
-        Advance(now, standing);
+        Advance(now, status);
         _gate.Update();
     }
 
-    private void Advance(Instant now, in Standing standing)
+    private void Advance(Instant now, in ReplicaStatus status)
     {
         Time.GoOnTo(now);
         _prepare.ClockMillis = _context.ClockMillis;
         _proposals.BeginTurn();
-        OnStatus(standing);
+        OnStatus(status);
         if (Share is not null) _window.NotifyIfOpened();
     }
 
-    public void OnStatus(in Standing standing)
+    public void OnStatus(in ReplicaStatus standing)
     {
         ref var status = ref _context.Status;
         bool changed = standing.Term != status.Term || standing.Leader != status.Leader || standing.Role != status.Role;

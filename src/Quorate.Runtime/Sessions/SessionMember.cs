@@ -204,7 +204,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         FrameKind.Losses => _groups is null || _groups.Losses.OnFrame(now, from.Id, body),
         FrameKind.Convergent => _groups?.Gossip is not { } gossip || gossip.OnFrame(from.Id, body),
         FrameKind.Fences => Fences is null || Fences.OnFrame(now, from.Id, body),
-        FrameKind.Load => _loads!.OnFrame(from, body, Partition.Standing.Commit),
+        FrameKind.Load => _loads!.OnFrame(from, body, Partition.Status.Commit),
         FrameKind.Peers => _peers is null || _peers.OnFrame(now, from, body),
         FrameKind.Messages => _messages is null || _messages.OnFrame(from.Id, body),
         FrameKind.Formation => Host is null || _notifier!.OnFrame(from, body),
@@ -228,7 +228,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         _groups?.Retire(now);
     }
 
-    public bool Retired => (Partition.Standing.Role != Role.Leader || Configuration.VoterCount <= 1)
+    public bool Retired => (Partition.Status.Role != Role.Leader || Configuration.VoterCount <= 1)
         && _groups is not { LeadsOthers: true } && _groups?.Gossip is not { IsHandedOver: false };
 
     /// <summary>Disconnects every client.</summary>

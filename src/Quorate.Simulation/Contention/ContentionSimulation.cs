@@ -92,7 +92,7 @@ internal sealed class ContentionSimulation
     }
 
     private long SumOfTerms() =>
-        _cluster.Members.Sum(static m => (long)m.Member.Standing.Term + m.Member.Groups!.All.Sum(static p => (long)p.Standing.Term));
+        _cluster.Members.Sum(static m => (long)m.Member.Status.Term + m.Member.Groups!.All.Sum(static p => (long)p.Status.Term));
 
     private void CheckExpiry(Contender forgetful, Contender next)
     {

@@ -60,7 +60,7 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
         return true;
     }
 
-    protected override bool ChangesMembership => world.Leader() is { } leader && (leader.Standing.ConfigurationIndex > leader.Standing.Commit || leader.Core.Configuration.VoterCount < leader.Core.Configuration.Members.Length);
+    protected override bool ChangesMembership => world.Leader() is { } leader && (leader.Status.ConfigurationIndex > leader.Status.Commit || leader.Core.Configuration.VoterCount < leader.Core.Configuration.Members.Length);
 
     protected override bool TakesPart(CoreNode node) =>
         node.Number > world.Plan.Members || world.Leader() is { } leader && world.Protocol.RulesAlone(leader) && leader.Core.Configuration is { } now && now.VoterCount >= Math.Min(3, world.Plan.Members) && now.Find(node.Self) is { Voter: true } me && me.Directory == node.Directory;

@@ -20,7 +20,7 @@ internal sealed partial class CoreNode
         if (_writing is null)
         {
             _snapshotSeenAt = Applied;
-            if (Applied == 0 || _snapshotPending || Machine.Configuration is null && Applied < 2 || !(_log!.SnapshotDue(64) || (Standing.WantsSnapshot && Applied > _store!.Snapshots.Newest(0).Snapshot.Index))) return;
+            if (Applied == 0 || _snapshotPending || Machine.Configuration is null && Applied < 2 || !(_log!.SnapshotDue(64) || (Status.WantsSnapshot && Applied > _store!.Snapshots.Newest(0).Snapshot.Index))) return;
             _slices = Machine.Encode();
             _written = 0;
             _snapshotPending = true;

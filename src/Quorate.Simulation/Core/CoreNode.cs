@@ -61,13 +61,13 @@ internal sealed partial class CoreNode : SimMachine
     public ulong ShadowOf { get; private set; }
     public override IProtocolCore Core => _core!;
 
-    public override int Marked => Alive ? Standing.Marked : 0;
+    public override int Marked => Alive ? Status.Marked : 0;
     public override MemberStore? Store => _store;
     public override long AppliedIndex => Alive ? Applied : 0;
     public PartitionLog Log => _log!;
     public long Link => _link;
 
-    public Standing Standing => _core!.StandingAt(Now);
+    public ReplicaStatus Status => _core!.StatusAt(Now);
 
     protected override Picture.Story? Story => _world.Trace.Story;
 
@@ -125,7 +125,7 @@ internal sealed partial class CoreNode : SimMachine
         _looksRound = true;
         _core.Start(_now, recovered, _outbox);
         _world.Protocol.Started(this, recovered);
-        Story?.Begins("n" + Number, Picture.Stretch.Role, _world.Schedule.NowMicros, $"{Standing.Role} of term {Standing.Term}");
+        Story?.Begins("n" + Number, Picture.Stretch.Role, _world.Schedule.NowMicros, $"{Status.Role} of term {Status.Term}");
         Stepped();
         WakeAfter(0);
         WatchDisk();
@@ -281,7 +281,7 @@ internal sealed partial class CoreNode : SimMachine
     {
         if (_world.Trace.Verbose) _world.Log(this, $"<- n{parcel.From} {_world.Protocol.Describe(message)}");
         var from = new Sender(new ReplicaId((byte)parcel.From), parcel.Directory, parcel.Link, parcel.SentMicros <= _gapEnd);
-        var role = Standing.Role;
+        var role = Status.Role;
         if (role == Role.Follower && _core!.Configuration is var now && !now.IsVoter(Self, Directory)) role = Role.Learner;
         _core!.Receive(_now, from, message, _outbox);
         _world.Seen.Add(message, role, from.Id, _outbox);
@@ -290,7 +290,7 @@ internal sealed partial class CoreNode : SimMachine
 
     private void Propose()
     {
-        int room = Standing.MayPropose;
+        int room = Status.MayPropose;
         while (_asked.TryDequeue(out var request))
         {
             long id = new Asked(request.Kind, request.Command.Client, request.Client is null ? ++_operated : request.Command.Asking).Number;
@@ -345,10 +345,10 @@ internal sealed partial class CoreNode : SimMachine
     {
         _core!.CheckInvariants();
         _world.Protocol.Stepped(this);
-        if ((!_world.Trace.Verbose && _world.Trace.Story is null) || (Standing.Role is var role && role == _lastRole)) return;
+        if ((!_world.Trace.Verbose && _world.Trace.Story is null) || (Status.Role is var role && role == _lastRole)) return;
         _lastRole = role;
-        _world.Trace.Story?.Begins("n" + Number, Picture.Stretch.Role, _world.Schedule.NowMicros, $"{role} of term {Standing.Term}");
-        if (_world.Trace.Verbose) _world.Log(this, $"is {role} of term {Standing.Term}");
+        _world.Trace.Story?.Begins("n" + Number, Picture.Stretch.Role, _world.Schedule.NowMicros, $"{role} of term {Status.Term}");
+        if (_world.Trace.Verbose) _world.Log(this, $"is {role} of term {Status.Term}");
     }
 
     private Recovered WithFormation(Recovered recovered)

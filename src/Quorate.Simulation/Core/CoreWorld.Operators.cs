@@ -36,7 +36,7 @@ internal sealed partial class CoreWorld
     private void Change(ClusterConfiguration next)
     {
         foreach (var node in _nodes)
-            if (node.Alive && node.Standing.Role is Role.Leader or Role.Peer)
+            if (node.Alive && node.Status.Role is Role.Leader or Role.Peer)
             {
                 if (Trace.Verbose) Log(node, $"is asked for [{next}]");
                 node.Ask(new CoreRequest(RequestKind.Configuration) { Configuration = next });

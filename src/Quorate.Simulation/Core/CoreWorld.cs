@@ -262,7 +262,7 @@ internal sealed partial class CoreWorld
     {
         CoreNode? best = null;
         foreach (var node in _nodes)
-            if (node.Alive && node.Standing is { Role: Role.Leader } or { Role: Role.Peer, MayPropose: > 0 } && (best is null || node.Standing.Term > best.Standing.Term)) best = node;
+            if (node.Alive && node.Status is { Role: Role.Leader } or { Role: Role.Peer, MayPropose: > 0 } && (best is null || node.Status.Term > best.Status.Term)) best = node;
         return best;
     }
 
@@ -286,5 +286,5 @@ internal sealed partial class CoreWorld
             throw new BreachException("Linearizable", string.Join("\n  ", broken.Prepend((object)$"no order explains key {broken[0].Key} (found by the search alone):")));
     }
 
-    private string Standings() => string.Join("; ", _nodes.Select(n => n.Alive ? $"n{n.Number} {n.Standing.Role} t{n.Standing.Term} applied {n.Applied} log {n.Log.Map.BeginIndex}..{n.Log.Map.Last} of [{n.Core.Configuration}]" : $"n{n.Number} down"));
+    private string Standings() => string.Join("; ", _nodes.Select(n => n.Alive ? $"n{n.Number} {n.Status.Role} t{n.Status.Term} applied {n.Applied} log {n.Log.Map.BeginIndex}..{n.Log.Map.Last} of [{n.Core.Configuration}]" : $"n{n.Number} down"));
 }

@@ -91,7 +91,7 @@ internal sealed class ExploredSeat(PrimaryBackupOptions options, View founded) :
 
     public long NextWake => Core?.NextWake ?? Instant.Never;
 
-    public Standing StandingAt(Instant now) => Core?.StandingAt(now) ?? default;
+    public ReplicaStatus StatusAt(Instant now) => Core?.StatusAt(now) ?? default;
 
     public ClusterConfiguration Configuration => Core?.Configuration ?? ClusterConfiguration.None;
 

@@ -146,7 +146,7 @@ internal abstract class ExploredLeader : ExploredProtocol
     }
 
     protected virtual string DescribeTimeout(ExploredNode node, Act act) =>
-        act.Of == 1 ? $"timeout {node.Id}: the transfer took too long" : $"timeout {node.Id} ({node.Core.StandingAt(new Instant(node.Now, 0)).Role}, {TermWords(node)})";
+        act.Of == 1 ? $"timeout {node.Id}: the transfer took too long" : $"timeout {node.Id} ({node.Core.StatusAt(new Instant(node.Now, 0)).Role}, {TermWords(node)})";
 
     // ---- What promises about all members ask
 

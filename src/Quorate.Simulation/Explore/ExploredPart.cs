@@ -33,7 +33,7 @@ internal sealed class ExploredPart(bool twoPhase, int members) : IProtocolCore
 
     public long NextWake => _core.NextWake;
     public ClusterConfiguration Configuration => _core.Configuration;
-    public Standing StandingAt(Instant now) => _core.StandingAt(now);
+    public ReplicaStatus StatusAt(Instant now) => _core.StatusAt(now);
     public void CheckInvariants() => _core.CheckInvariants();
 
     public void Start(Instant now, Recovered recovered, Outbox outbox)

@@ -45,7 +45,7 @@ internal sealed class BusyUsers
     /// <summary>Everybody has all answers, and has read all counters once more since.</summary>
     public bool AreDone => _users.TrueForAll(static u => u.IsDone);
 
-    public string Standing => string.Join(", ", _users.Where(static u => !u.IsDone));
+    public string Status => string.Join(", ", _users.Where(static u => !u.IsDone));
 
     public void Leave()
     {

@@ -207,7 +207,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
         Await(promise, LeaveMicros, step, () => users.Grants >= grants + 3);
     }
 
-    public string Describe() => _busy?.Standing + _passing?.Standing +
+    public string Describe() => _busy?.Status + _passing?.Status +
         string.Join("; ", members.Where(static m => m is { Alive: true, Member.Groups: not null }).Select(static m =>
         $"n{m.Number} holds {string.Join(", ", m.Member.Groups!.All.Select(Describe))}; catalogue " +
         string.Join(", ", m.Member.Groups.Catalogue.Groups.Select(Describe))));
@@ -219,7 +219,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
         $"{p.Number}:{string.Concat(p.Present.Members.Select(static m => m.Id.Value))}+{p.Coming?.Id}-{p.Going?.Id}:{p.Reported.Count}";
 
     private static string Describe(Partition p) =>
-        $"{p.Number} {p.Standing.Role} t{p.Standing.Term} applied {p.Sessions.AppliedIndex}{(p.Sessions.Serving ? ", serving" : "")}, "
+        $"{p.Number} {p.Status.Role} t{p.Status.Term} applied {p.Sessions.AppliedIndex}{(p.Sessions.Serving ? ", serving" : "")}, "
         + $"{p.Sessions.SessionCount} sessions";
 
     private GroupRow? Find(string name) => members.Where(static m => m is { Alive: true, Member.Groups: not null })

@@ -211,7 +211,7 @@ internal sealed class NeighbourWorld : IMemberWorld
     public Neighbour ClientOf(int partition) => _clients.Find(c => c.Partition == partition)!;
 
     public SimMember LeaderOf(int partition) =>
-        _members.Find(m => m.Alive && m.Member.Groups!.Find(partition) is { Standing.Role: Role.Leader })
+        _members.Find(m => m.Alive && m.Member.Groups!.Find(partition) is { Status.Role: Role.Leader })
         ?? throw new BreachException("SomebodyLeads", $"partition {partition}");
 
     /// <summary>The next entry that this member applies there breaks a rule, and so in each of its lives until it is mended.</summary>
@@ -281,5 +281,5 @@ internal sealed class NeighbourWorld : IMemberWorld
             string.Join(", ", m.Member.Groups!.All.Select(Describe))));
 
     private static string Describe(Partition p) =>
-        $"{p.Number} {p.Standing.Role} t{p.Standing.Term} applied {p.Sessions.AppliedIndex}{(p.Sessions.Serving ? ", serving" : "")}";
+        $"{p.Number} {p.Status.Role} t{p.Status.Term} applied {p.Sessions.AppliedIndex}{(p.Sessions.Serving ? ", serving" : "")}";
 }

@@ -21,7 +21,7 @@ internal sealed class PassingGroups
     /// <summary>Every word was answered.</summary>
     public bool AreOver => !_world.Loaded && _founder.Open == 0;
 
-    public string Standing => $"; {_created} groups came, {_deleted} went, {_founder.Open} words are open; ";
+    public string Status => $"; {_created} groups came, {_deleted} went, {_founder.Open} words are open; ";
 
     private void Pause() => _world.Schedule.After(_chance.Between(300_000, 1_500_000), Act);
 

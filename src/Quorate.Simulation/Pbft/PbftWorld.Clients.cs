@@ -198,7 +198,7 @@ internal sealed partial class PbftWorld
             node.Take(() => node.Propose(new Proposal(id, ProposalKind.Read)));
             return;
         }
-        if (node.Core.StandingAt(node.Now).MayPropose < Options.MaxEnvelopeBytes) return;
+        if (node.Core.StatusAt(node.Now).MayPropose < Options.MaxEnvelopeBytes) return;
         // One stream a member, without gaps: what does not move for long is said again from where it stands, in a new envelope.
         var (next, done, since) = _streams.GetValueOrDefault(node.Directory, (1, 0, Schedule.NowMicros));
         if (next > done + 1 && Schedule.NowMicros - since > 500_000) (next, since) = (done + 1, Schedule.NowMicros);

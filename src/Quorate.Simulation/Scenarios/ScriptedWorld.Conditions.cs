@@ -60,16 +60,16 @@ internal sealed partial class ScriptedWorld
             "level" => () => member.Alive && _members.Values.Where(m => m.Alive && m.Member.Host is not null).All(m => m.Member.Sessions.AppliedIndex <= member.Member.Sessions.AppliedIndex),
             _ => throw new ScenarioException($"a member cannot be expected to be: {what}"),
         };
-        return () => holds() ? null : $"not so: {name} {what} ({StandingOf(member)}; {string.Join("; ", _told[member.Number].TakeLast(3))})";
+        return () => holds() ? null : $"not so: {name} {what} ({StatusOf(member)}; {string.Join("; ", _told[member.Number].TakeLast(3))})";
     }
 
     private static Func<bool> Connections(SimMember member, int count) => () => (member is { Alive: true, Member.Host: not null } ? member.Member.Sessions.ConnectionCount : 0) == count;
 
     private Func<bool> Told(SimMember member, string text) => () => _told[member.Number].Exists(t => t.Contains(text, StringComparison.Ordinal));
 
-    private static string StandingOf(SimMember member) =>
+    private static string StatusOf(SimMember member) =>
         !member.Alive ? "down" : member.Member.Host is null ? "not formed"
-        : string.Create(CultureInfo.InvariantCulture, $"{member.Member.Standing.Role}, term {member.Member.Standing.Term}, applied {member.Member.Sessions.AppliedIndex}, {(member.Member.Sessions.Serving ? "serving" : "not serving")}");
+        : string.Create(CultureInfo.InvariantCulture, $"{member.Member.Status.Role}, term {member.Member.Status.Term}, applied {member.Member.Sessions.AppliedIndex}, {(member.Member.Sessions.Serving ? "serving" : "not serving")}");
 
     private bool Serves(SimMember member) => member is { Alive: true, Member.Host: not null } && member.Member.Sessions.Serving && Schedule.NowMicros >= member.PausedUntil;
 

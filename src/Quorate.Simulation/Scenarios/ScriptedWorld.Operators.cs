@@ -73,7 +73,7 @@ internal sealed partial class ScriptedWorld
 
     public bool Leads(SimMember member) => member is { Alive: true, Member.Host: not null } && member.Member.Sessions.Leading && Schedule.NowMicros >= member.PausedUntil;
 
-    private SimMember Leader() => _members.Values.Where(Leads).OrderByDescending(m => m.Member.Standing.Term).FirstOrDefault() ?? throw new ScenarioException("nobody leads");
+    private SimMember Leader() => _members.Values.Where(Leads).OrderByDescending(m => m.Member.Status.Term).FirstOrDefault() ?? throw new ScenarioException("nobody leads");
 
     /// <summary>n1 n2 n3? : with a question mark, a learner.</summary>
     public string ConfigurationOf(SimMember member) => string.Join(' ', member.Member.Sessions.Configuration.Members.Select(m => m.Voter ? $"n{m.Id.Value}" : $"n{m.Id.Value}?"));

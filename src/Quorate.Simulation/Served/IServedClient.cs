@@ -17,7 +17,7 @@ internal interface IServedClient
     bool Done { get; }
 
     /// <summary>In a few words, for whoever reads why a world ended.</summary>
-    string Standing { get; }
+    string Status { get; }
 
     /// <summary>From now on: what is outstanding, then a last look at everything, then silence.</summary>
     void Finish();

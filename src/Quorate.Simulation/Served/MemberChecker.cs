@@ -18,16 +18,16 @@ internal sealed class MemberChecker(Trace trace, DigestChecker digests)
     public void After(SimMember member, long micros)
     {
         if (member.Member.Host is null) return;
-        var standing = member.Member.Standing;
-        if (trace.Story is { } story && member.ShownRole != (standing.Role, standing.Term))
+        var status = member.Member.Status;
+        if (trace.Story is { } story && member.ShownRole != (status.Role, status.Term))
         {
-            member.ShownRole = (standing.Role, standing.Term);
-            story.Begins("n" + member.Number, Picture.Stretch.Role, micros, $"{standing.Role} of term {standing.Term}");
+            member.ShownRole = (status.Role, status.Term);
+            story.Begins("n" + member.Number, Picture.Stretch.Role, micros, $"{status.Role} of term {status.Term}");
         }
-        if (standing.Role == Role.Leader && standing.Term != member.LedTerm)
+        if (status.Role == Role.Leader && status.Term != member.LedTerm)
         {
-            member.LedTerm = standing.Term;
-            if (!_leaders.TryAdd(standing.Term, member.Number) && _leaders[standing.Term] != member.Number) throw new BreachException("ElectionSafety", $"n{_leaders[standing.Term]} and n{member.Number} both lead term {standing.Term}");
+            member.LedTerm = status.Term;
+            if (!_leaders.TryAdd(status.Term, member.Number) && _leaders[status.Term] != member.Number) throw new BreachException("ElectionSafety", $"n{_leaders[status.Term]} and n{member.Number} both lead term {status.Term}");
         }
         var sessions = member.Member.Sessions;
         if (sessions.AppliedIndex == member.SeenApplied || sessions.IsApplying) return;

@@ -18,8 +18,8 @@ internal sealed partial class ServedFaults
             foreach (var member in Machines)
             {
                 if (member is not { Alive: true, Member.Host: { } host } || member.PausedUntil > Schedule.NowMicros) return false;
-                if (host.Standing.ConfigurationIndex != member.Member.Sessions.ConfigurationIndex || (index >= 0 && index != host.Standing.ConfigurationIndex)) return false;
-                index = host.Standing.ConfigurationIndex;
+                if (host.Status.ConfigurationIndex != member.Member.Sessions.ConfigurationIndex || (index >= 0 && index != host.Status.ConfigurationIndex)) return false;
+                index = host.Status.ConfigurationIndex;
             }
             return true;
         }

@@ -120,7 +120,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     {
         bool any = false;
         foreach (var member in Machines)
-            if (member is { Alive: true, Member: { Host: { } host, Standing.Role: Role.Leader } })
+            if (member is { Alive: true, Member: { Host: { } host, Status.Role: Role.Leader } })
             {
                 host.Ask(ProposalKind.Transfer, null, Chance.Chance(0.5) ? ReplicaId.None : new ReplicaId((byte)AnyMachine().Number), (_, _) => { });
                 any = true;
@@ -129,7 +129,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     }
 
     protected override bool ChangesMembership =>
-        world.Leader() is { } leader && (leader.Member.Standing.ConfigurationIndex > leader.Member.Standing.Commit || leader.Member.Sessions.Configuration is { } now && now.VoterCount < now.Members.Length);
+        world.Leader() is { } leader && (leader.Member.Status.ConfigurationIndex > leader.Member.Status.Commit || leader.Member.Sessions.Configuration is { } now && now.VoterCount < now.Members.Length);
 
     // By what the leader of the highest term has applied.
     protected override bool TakesPart(SimMember member) =>
@@ -140,7 +140,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     private static bool TakesPartInGroups(SimMember member) => member is not { Alive: true, Member.Groups: { } groups }
         || groups.Catalogue.Groups.All(g =>
         g.State != GroupState.Listed || g.IsForgetful || g.Partitions.All(p =>
-            p.Present.Find(new ReplicaId((byte)member.Number)) is null || groups.Find(p.Number) is { Standing.Role: not Role.Learner }));
+            p.Present.Find(new ReplicaId((byte)member.Number)) is null || groups.Find(p.Number) is { Status.Role: not Role.Learner }));
 
     protected override SimDisk NewDisk() => world.Plan.NewDisk(world.NextSeed());
 

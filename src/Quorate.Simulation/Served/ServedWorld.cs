@@ -280,7 +280,7 @@ internal sealed class ServedWorld : IMemberWorld
     {
         SimMember? best = null;
         foreach (var member in _members)
-            if (member is { Alive: true, Member.Host: not null } && (member.Member.Standing.Role == Role.Leader || (member.Member.Standing.Role == Role.Peer && member.Member.Sessions.Leading)) && (best is null || member.Member.Standing.Term > best.Member.Standing.Term)) best = member;
+            if (member is { Alive: true, Member.Host: not null } && (member.Member.Status.Role == Role.Leader || (member.Member.Status.Role == Role.Peer && member.Member.Sessions.Leading)) && (best is null || member.Member.Status.Term > best.Member.Status.Term)) best = member;
         return best;
     }
 
@@ -334,7 +334,7 @@ internal sealed class ServedWorld : IMemberWorld
     }
 
     /// <summary>For so much longer a silent session is not ended, where members may lie.</summary>
-    private long MayBeHeldBack() => _members.Max(static m => m is { Alive: true, Member.Host: not null } ? m.Member.Standing.MayBeHeldBack : 0);
+    private long MayBeHeldBack() => _members.Max(static m => m is { Alive: true, Member.Host: not null } ? m.Member.Status.MayBeHeldBack : 0);
 
     private static (long, long) Ends(SimMember member) => member.Alive ? (member.Member.Sessions.AppliedIndex, member.Core is null ? 0 : member.Store!.Journal.Partition(0).Map.Last) : default;
 
@@ -371,9 +371,9 @@ internal sealed class ServedWorld : IMemberWorld
 
     private string Standings() =>
         string.Join("; ", _members.Select(m => !m.Alive ? $"n{m.Number} down" : m.Member.Host is null ? $"n{m.Number} not formed"
-            : $"n{m.Number} {m.Member.Standing.Role} t{m.Member.Standing.Term} applied {m.Member.Sessions.AppliedIndex} {(m.Member.Sessions.Serving ? "serving" : "not serving")} of [{m.Core!.Configuration}]"))
-        + "; " + string.Join("; ", _clients.Select(c => $"c{c.Number} {c.Standing}"))
-        + _limitUser?.Standing
+            : $"n{m.Number} {m.Member.Status.Role} t{m.Member.Status.Term} applied {m.Member.Sessions.AppliedIndex} {(m.Member.Sessions.Serving ? "serving" : "not serving")} of [{m.Core!.Configuration}]"))
+        + "; " + string.Join("; ", _clients.Select(c => $"c{c.Number} {c.Status}"))
+        + _limitUser?.Status
         + _groups?.Describe() + (IsTyped && _members.Find(m => m is { Alive: true, Member.Host: not null }) is { } one
             ? Kind == WorldKind.Queues ? WorkChecker.Describe(one) : LineRows.Describe(one, ServedPlan.LockNames) : "");
 }

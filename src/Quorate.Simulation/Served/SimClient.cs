@@ -59,7 +59,7 @@ internal sealed partial class SimClient : IClientListener, IServedClient
     public SimClock Clock => _turns.Clock;
     public ZooKeeperClient Client => _client;
     public string Server => _client.Server;
-    public string Standing => $"{_client.State} {(Done ? "done" : $"{_client.Pending} pending")}";
+    public string Status => $"{_client.State} {(Done ? "done" : $"{_client.Pending} pending")}";
     public bool IsSetUp { get; private set; }
 
     /// <summary>Its last words were answered.</summary>

@@ -75,7 +75,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     public override MemberStore? Store => _member?.Store;
     public override IProtocolCore? Core => _member?.Host?.Core;
 
-    public override int Marked => _member?.Standing.Marked ?? 0;
+    public override int Marked => _member?.Status.Marked ?? 0;
     public override bool SnapshotUnderWay => _member?.Host is { SnapshotUnderWay: true };
     public override long AppliedIndex => _member?.Host is null ? 0 : _member.Sessions.AppliedIndex;
     public ulong LedTerm { get; set; }

@@ -47,7 +47,7 @@ internal sealed class LimitUser
 
     public bool IsDone => _caller.IsDone;
 
-    public string Standing => IsDone ? "" : $"; the user of limits is {_activity} and has not reached: {_required & ~_limits.Reached}; ";
+    public string Status => IsDone ? "" : $"; the user of limits is {_activity} and has not reached: {_required & ~_limits.Reached}; ";
 
     public void Close() => _caller.Close();
 

@@ -58,7 +58,7 @@ internal sealed class TypedClient : IServedClient, IEventLog
     public SimClock Clock => _turns.Clock;
     public string Server => Core.Server;
     public bool Done => _gone || (_finishing && Core.IsServed && _users.TrueForAll(static u => u.Done) && IsInNoLine);
-    public string Standing =>
+    public string Status =>
         _gone ? "gone" : $"{(Core.IsServed ? "served" : $"not served ({Core.LastError})")}: {string.Join(", ", _users)}";
 
     /// <summary>Its machine's clock, also while its process stands still.</summary>

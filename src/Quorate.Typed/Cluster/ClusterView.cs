@@ -55,7 +55,7 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
 
     public string? GroupsUnsupportedReason => member.Groups?.Planner.ValidateGroupSupport();
 
-    public string? ValidateForcedDelete(string group) => member.Groups?.DeadEnds.ValidateForcedDelete(group);
+    public string? ValidateForcedDelete(string group) => member.Groups?.StuckDeletions.ValidateForcedDelete(group);
 
     public string? ValidateGroupCommand(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow>? groups = null) =>
         member.Groups?.Admission.Validate(operation, arguments, groups);

@@ -16,25 +16,25 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
 
     public void Observe()
     {
-        var standing = member.Standing;
-        bool stands = standing.Role is Kernel.Role.Candidate or Kernel.Role.Leader;
-        if (standing.Role != _role && stands && _role is not Kernel.Role.Candidate) _elections++;
-        _role = standing.Role;
-        if (standing.Marked < _marked) _mended += _marked - standing.Marked;
-        _marked = standing.Marked;
+        var status = member.Status;
+        bool stands = status.Role is Kernel.Role.Candidate or Kernel.Role.Leader;
+        if (status.Role != _role && stands && _role is not Kernel.Role.Candidate) _elections++;
+        _role = status.Role;
+        if (status.Marked < _marked) _mended += _marked - status.Marked;
+        _marked = status.Marked;
     }
 
     public LoopMetrics Collect(Instant now)
     {
-        var (standing, sessions, formed) = (member.Standing, member.Sessions, member.Formed);
+        var (status, sessions, formed) = (member.Status, member.Sessions, member.Formed);
         return _last = WithGroups(now, new MemberMetrics
         {
             Formed = formed, LowSpace = formed && sessions.LowSpace, WritesRefused = formed && !(sessions.HasRoom && sessions.HasMemory),
             Memory = MemoryMetrics.Of(member.Memory, frontends.Frontend.Shares.Memory),
             TakesClients = member.Serving && sessions.TakesClients,
-            Damaged = standing.Marked, DamagedHighest = standing.MarkedHighest, Mended = _mended,
-            Role = (int)standing.Role, Term = standing.Term, Leader = standing.Leader.Value, Elections = _elections,
-            Commit = standing.Commit, Applied = sessions.AppliedIndex, AppliedBytes = member.Host?.AppliedBytes ?? 0,
+            Damaged = status.Marked, DamagedHighest = status.MarkedHighest, Mended = _mended,
+            Role = (int)status.Role, Term = status.Term, Leader = status.Leader.Value, Elections = _elections,
+            Commit = status.Commit, Applied = sessions.AppliedIndex, AppliedBytes = member.Host?.AppliedBytes ?? 0,
             Sessions = sessions.SessionCount, WindowBytes = sessions.WindowBytes,
             Connections = frontends.ConnectionCount, Watches = frontends.WatchCount,
             Received = frontends.Received, Sent = frontends.Sent, Rejected = frontends.Frontend.Shares.Rejected,

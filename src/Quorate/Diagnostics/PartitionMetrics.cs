@@ -34,7 +34,7 @@ internal sealed record PartitionMetrics(string Group, int Number, bool Serving, 
             if (assignment.State != AssignmentState.Begun) continue;
             var partition = groups.Find(assignment.Partition);
             all.Add(new PartitionMetrics(assignment.Group, assignment.Partition, partition?.Sessions.Serving == true,
-                partition?.Standing.Leader.Value ?? 0, partition?.Sessions.AppliedIndex ?? 0));
+                partition?.Status.Leader.Value ?? 0, partition?.Sessions.AppliedIndex ?? 0));
         }
         return all;
     }

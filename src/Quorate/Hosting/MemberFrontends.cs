@@ -76,15 +76,15 @@ internal sealed class MemberFrontends(FrontendOptions options, TreeAndSpace mach
         private static readonly CultureInfo s_plain = CultureInfo.InvariantCulture;
         private readonly long _began = clock.Now.Micros;
 
-        public string Mode => sessions.Alone ? "standalone" : member.Standing.Role switch
+        public string Mode => sessions.Alone ? "standalone" : member.Status.Role switch
         {
             Kernel.Role.Leader => "leader",
             Kernel.Role.Learner => "observer",
-            Kernel.Role.Peer when member.Standing.Leader == member.Options.Self => "leader",
+            Kernel.Role.Peer when member.Status.Leader == member.Options.Self => "leader",
             _ => "follower",
         };
 
-        public ulong Term => member.Standing.Term;
+        public ulong Term => member.Status.Term;
 
         public long UptimeMillis => (clock.Now.Micros - _began) / Instant.MicrosPerMilli;
 
@@ -106,7 +106,7 @@ internal sealed class MemberFrontends(FrontendOptions options, TreeAndSpace mach
         public void AddTo(List<KeyValuePair<string, string>> lines)
         {
             void Add(string key, long value) => lines.Add(new(key, value.ToString(s_plain)));
-            Add("commit_index", member.Standing.Commit);
+            Add("commit_index", member.Status.Commit);
             Add("applied_index", member.Sessions.AppliedIndex);
             // Covers the whole replicated state, so members at the same applied index have the same digest.
             lines.Add(new("state_digest", StateSnapshots.DigestOf(member.Sessions).ToString("x16", s_plain)));

@@ -113,7 +113,7 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource 
         return new MemberStatus
         {
             Id = Options.Id, Protocol = Options.Protocol, Role = "peer", Serving = member.Serving, Term = 0, Leader = 0,
-            Commit = member.Standing.Commit, Applied = 0, Zxid = "0x0", Sessions = 0, Connections = 0, Watches = 0, Nodes = 0,
+            Commit = member.Status.Commit, Applied = 0, Zxid = "0x0", Sessions = 0, Connections = 0, Watches = 0, Nodes = 0,
             DataBytes = 0, Storage = Options.Storage, LowSpace = false, Cluster = Hex(identity.ClusterId),
             Directory = Hex(identity.Directory), Run = identity.Starts, ZooKeeper = ZooKeeper, Peer = member.PeerAddress,
             UptimeSeconds = _runner.UptimeSeconds, Version = QuorateVersion.Text, Members = [],

@@ -244,9 +244,9 @@ public sealed partial class QuorateMember : IServed
     /// <exception cref="QuorateException">This member is not the leader, the protocol has no leader, or the transfer failed.</exception>
     public Task TransferAsync(byte to, CancellationToken cancellationToken = default) => DoAsync((member, answer) =>
     {
-        if (member.Standing.OrdersRequests) answer($"nobody leads with the protocol {Options.Protocol}: there is nothing to hand over");
+        if (member.Status.OrdersRequests) answer($"nobody leads with the protocol {Options.Protocol}: there is nothing to hand over");
         else if (NoLeaderReason(member) is { } nobody) answer(nobody);
-        else if (member.Host is null || member.Standing.Role != Kernel.Role.Leader) answer("this member does not lead");
+        else if (member.Host is null || member.Status.Role != Kernel.Role.Leader) answer("this member does not lead");
         else
         {
             _recording?.Ask(RecordAsk.Transfer, [to]);
@@ -324,17 +324,17 @@ public sealed partial class QuorateMember : IServed
 
     private MemberStatus Describe(Member member)
     {
-        var (sessions, standing, identity, formed) = (member.Sessions, member.Standing, member.Store.Identity, member.Formed);
+        var (sessions, status, identity, formed) = (member.Sessions, member.Status, member.Store.Identity, member.Formed);
         var health = ClusterHealth.Of(member);
         return new MemberStatus
         {
             Id = Options.Id, Protocol = Options.Protocol, Words = ProtocolDetailsOf(member), Role = MemberViews.RoleOf(member),
-            Serving = formed && sessions.Serving, Term = standing.Term, Leader = standing.Leader.Value, Commit = standing.Commit,
+            Serving = formed && sessions.Serving, Term = status.Term, Leader = status.Leader.Value, Commit = status.Commit,
             Applied = sessions.AppliedIndex, Zxid = "0x" + sessions.LastZxid.ToString("x", CultureInfo.InvariantCulture),
             Sessions = sessions.SessionCount, Connections = _frontends!.ConnectionCount, Watches = _frontends.WatchCount,
             Nodes = _tree!.NodeCount + RootTwice, DataBytes = _tree.DataBytes,
             Storage = Options.Storage, LowSpace = formed && sessions.LowSpace, WritesRefused = formed && !sessions.HasRoom,
-            Damaged = standing.Marked, DamagedHighest = standing.MarkedHighest,
+            Damaged = status.Marked, DamagedHighest = status.MarkedHighest,
             Cluster = identity.ClusterId.ToString("x16", CultureInfo.InvariantCulture),
             Directory = identity.Directory.ToString("x16", CultureInfo.InvariantCulture), Run = identity.Starts,
             ZooKeeper = member.ClientAddress, Peer = member.PeerAddress, UptimeSeconds = _runner.UptimeSeconds,
@@ -361,12 +361,12 @@ public sealed partial class QuorateMember : IServed
     private static string? NoLeaderReason(Member member)
     {
         if (!member.Formed) return "no cluster is formed yet";
-        if (member.Standing.OrdersRequests || !member.Standing.Leader.IsNone) return null;
+        if (member.Status.OrdersRequests || !member.Status.Leader.IsNone) return null;
         var (present, self) = (member.Sessions.Configuration, member.Options.Self);
         if (present.Find(self) is null) return "this member is not in the cluster, or not any more: ask another one";
         string[] missing =
             [.. present.Members.Where(m => m.Id != self && !member.Mesh.IsUp(m.Id)).Select(m => member.Mesh.Describe(m.Id))];
         string away = missing.Length == 0 ? "" : $"; not there: {string.Join(", ", missing)}";
-        return $"nobody leads: {Attendance.Of(present, self, member.Mesh)}{away}";
+        return $"nobody leads: {VoterReachability.Of(present, self, member.Mesh)}{away}";
     }
 }

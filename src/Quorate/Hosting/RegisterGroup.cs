@@ -91,7 +91,7 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
                 { Votes: false } => "learner",
                 _ => "peer",
             },
-            Epoch = Kind.Group?.Epoch.Number ?? 0, Change = Kind.Doing, Applied = state.AppliedIndex, Nodes = Kind.Count,
+            Epoch = Kind.Group?.Epoch.Number ?? 0, Change = Kind.Activity, Applied = state.AppliedIndex, Nodes = Kind.Count,
             DataBytes = state.Table.Bytes, LowSpace = state.LowSpace,
             Members =
             [

@@ -43,8 +43,8 @@ internal static class MemberViews
         !member.Formed ? "forming"
         : member.Removed ? "removed"
         : member.Sessions.Alone ? "standalone"
-        : member.Standing.Role is Role.PreCandidate ? "candidate"
-        : member.Standing.Role.ToString().ToLowerInvariant();
+        : member.Status.Role is Role.PreCandidate ? "candidate"
+        : member.Status.Role.ToString().ToLowerInvariant();
 
     /// <summary>Builds the view of another member from the state of its connection alone.</summary>
     public static MemberView OfLink(Mesh mesh, ReplicaId id, string address, bool votes) =>
@@ -55,7 +55,7 @@ internal static class MemberViews
         var load = member.Loads.Of(m.Id);
         return new MemberView(m.Id.Value, m.Address, m.Voter, true, member.Sessions.AppliedIndex, HttpPlace.Reachable(http, m.Address))
         {
-            Behind = Math.Max(0, member.Standing.Commit - member.Sessions.AppliedIndex), Lags = false,
+            Behind = Math.Max(0, member.Status.Commit - member.Sessions.AppliedIndex), Lags = false,
             LowSpace = member.Formed && member.Sessions.LowSpace,
             FreeBytes = Known(load?.Measured.FreeBytes), DiskBytes = Known(load?.Measured.DiskBytes),
             RequestsPerSecond = load?.Measured.RequestsPerSecond, Connections = member.Sessions.ConnectionCount,
@@ -67,7 +67,7 @@ internal static class MemberViews
     {
         bool linked = member.Mesh.IsUp(m.Id);
         var load = member.Loads.Of(m.Id);
-        bool leads = member.Standing.Role == Role.Leader;
+        bool leads = member.Status.Role == Role.Leader;
         long? reported = leads && member.Sessions.ReportOf(m.Id) is { HeardAt: > 0 } report ? report.Applied : null;
         string http = load?.Measured.Http is { Length: > 0 } told ? told : member.Mesh.HttpOf(m.Id);
         return new MemberView(m.Id.Value, m.Address, m.Voter, linked, reported ?? load?.Applied, HttpPlace.Reachable(http, m.Address))

@@ -271,7 +271,7 @@ public class RegisterTests
         core.Propose(default, [new Proposal(1, ProposalKind.Change, new RegisterChange(ChangeKind.Read, "k").Encode())], outbox);
         core.Receive(default, new Sender(new ReplicaId(2), 2), new RegisterPrepare("k", new Ballot(1, new ReplicaId(2)), 0), outbox);
         Assert.Equal(AnswerKind.Refused, Assert.Single(outbox.Verbs.ToArray()).Answer);
-        Assert.Equal(0, core.StandingAt(default).MayPropose);
+        Assert.Equal(0, core.StatusAt(default).MayPropose);
     }
 
     [Fact]

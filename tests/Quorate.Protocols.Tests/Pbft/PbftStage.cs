@@ -186,7 +186,7 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
             "stable" => $"{s.Low}",
             "reads" => node.Core.ReadsIn(node.Machine.Membership, node.Machine.Slot) is { } under ? $"under {under}" : "none",
             "snapshot" => $"{s.Snapshot.Index}",
-            "held" => $"{node.Core.StandingAt(Now(node)).MayBeHeldBack / 1000}",
+            "held" => $"{node.Core.StatusAt(Now(node)).MayBeHeldBack / 1000}",
             "waits" => $"{s.Queues.Count}",
             "timeout" => $"{s.Timeout / 1000}",
             "aside" => s.InactiveReason is null ? "no" : "yes",

@@ -202,7 +202,7 @@ public static class BackupSchedules
         b.Write(2, 9);
         b.Settle();
         b.Pass(50_000);
-        Assert.True(b[2].Core.StandingAt(default).WantsSnapshot);
+        Assert.True(b[2].Core.StatusAt(default).WantsSnapshot);
         b.TakeSnapshot(2);
         b.Pass(300_000);
         Assert.Equal(3, b.All.Lost);
@@ -276,7 +276,7 @@ public static class BackupSchedules
         var b = Level(3);
         b.Write(1, 2);
         long asked = b.HandOver(1, 2);
-        Assert.Equal(0, b[1].Core.StandingAt(default).MayPropose);
+        Assert.Equal(0, b[1].Core.StatusAt(default).MayPropose);
         b.Settle();
         Assert.True(b[2].State.TermIsOpen);
         Assert.Equal(AnswerKind.Done, b.AnswerOf(asked)!.Value.Kind);

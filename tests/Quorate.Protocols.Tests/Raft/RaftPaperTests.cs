@@ -357,9 +357,9 @@ public partial class RaftPaperTests
         long started = _now;
         _now += 50_000;
         Receive(core, 2, Ok(core, 1, core.State.Round), old: true);
-        Assert.Equal(0, core.StandingAt(Now).MayServeUntilMicros);
+        Assert.Equal(0, core.StatusAt(Now).MayServeUntilMicros);
         Receive(core, 2, Ok(core, 1, core.State.Round, sent: 777));
-        Assert.Equal(started + Limits.ServeWithoutLeaderMicros, core.StandingAt(Now).MayServeUntilMicros);
+        Assert.Equal(started + Limits.ServeWithoutLeaderMicros, core.StatusAt(Now).MayServeUntilMicros);
         _outbox.Clear();
         WakeUntil(core, () => Sent<Append>().Count > 0);
         Receive(core, 2, Ok(core, 1, core.State.Round, sent: 999));
@@ -384,9 +384,9 @@ public partial class RaftPaperTests
         static Append Beat(long round, long proven) => new() { Term = 1, PrevIndex = 0, PrevTerm = 0, Last = 0, Commit = 0, Round = round, ProvenMicros = proven, ProvenRun = 1, Entries = Array.Empty<TermedEntry>() };
         var follower = Start();
         Receive(follower, 2, Beat(1, _now + 1));
-        Assert.Equal(0, follower.StandingAt(Now).MayServeUntilMicros);
+        Assert.Equal(0, follower.StatusAt(Now).MayServeUntilMicros);
         Receive(follower, 2, Beat(2, _now));
-        Assert.Equal(_now + Limits.ServeWithoutLeaderMicros, follower.StandingAt(Now).MayServeUntilMicros);
+        Assert.Equal(_now + Limits.ServeWithoutLeaderMicros, follower.StatusAt(Now).MayServeUntilMicros);
     }
 
     [Fact(DisplayName = "storage.md §2.4 at a peer's new run everything that it acknowledged is forgotten")]

@@ -27,7 +27,7 @@ internal abstract partial class LogWorld<TNode>
             return;
         }
         for (int i = 0; i < Nodes.Length; i++)
-            if (Nodes[i].Up && Nodes[i].Protocol.StandingAt(Local(Nodes[i])).MayPropose >= 100)
+            if (Nodes[i].Up && Nodes[i].Protocol.StatusAt(Local(Nodes[i])).MayPropose >= 100)
                 Propose(i, [.. Enumerable.Range(0, (int)Chance.Between(1, 4)).Select(_ => Command())]);
     }
 
@@ -43,7 +43,7 @@ internal abstract partial class LogWorld<TNode>
     {
         var node = Nodes[n];
         if (!node.Up || _stalledUntil[n] > Now) return;
-        int may = node.Protocol.StandingAt(Local(node)).MayPropose, bytes = proposals.Sum(p => p.Payload.Length);
+        int may = node.Protocol.StatusAt(Local(node)).MayPropose, bytes = proposals.Sum(p => p.Payload.Length);
         foreach (var p in proposals)
             if (p.Kind == ProposalKind.Command && bytes <= may) _promised.Add(p.Id);
         node.Propose(Local(node), proposals);

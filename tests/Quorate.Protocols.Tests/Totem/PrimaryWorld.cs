@@ -66,7 +66,7 @@ internal class PrimaryWorld : TotemWorld<TotemNode>, ITotemTheatre, ITotemWitnes
         for (int k = 0; k < 3; k++)
         {
             foreach (var n in open)
-                if (n.Core.StandingAt(Local(n)).MayPropose >= 100) Propose(n.Id.Value - 1, Command());
+                if (n.Core.StatusAt(Local(n)).MayPropose >= 100) Propose(n.Id.Value - 1, Command());
             RunUntil(Now + 300_000);
         }
         var any = open[0].Core.State;
@@ -160,13 +160,13 @@ internal class PrimaryWorld : TotemWorld<TotemNode>, ITotemTheatre, ITotemWitnes
             return;
         }
         for (int i = 0; i < Nodes.Length; i++)
-            if (Nodes[i].Up && Nodes[i].Core.StandingAt(Local(Nodes[i])).MayPropose >= 100)
+            if (Nodes[i].Up && Nodes[i].Core.StatusAt(Local(Nodes[i])).MayPropose >= 100)
                 ProposeCommands(i, [.. Enumerable.Range(0, (int)Chance.Between(1, 4)).Select(_ => Command())]);
     }
 
     private void ProposeCommands(int n, Proposal[] proposals)
     {
-        int may = Nodes[n].Core.StandingAt(Local(Nodes[n])).MayPropose;
+        int may = Nodes[n].Core.StatusAt(Local(Nodes[n])).MayPropose;
         if (proposals.Sum(p => p.Payload.Length) <= may)
             foreach (var p in proposals) _promised.Add(p.Id);
         Propose(n, proposals);

@@ -14,7 +14,7 @@ public class StandstillTests
     };
 
     private static string Of(GroupRow group, byte[] away, (byte Member, int Partition)? closed = null) =>
-        Standstill.Of(group, id => away.Contains(id.Value), (id, partition) => closed == (id.Value, partition));
+        StalledPartitions.Of(group, id => away.Contains(id.Value), (id, partition) => closed == (id.Value, partition));
 
     [Fact]
     public void Partitions_without_a_majority_name_who_is_to_be_started()

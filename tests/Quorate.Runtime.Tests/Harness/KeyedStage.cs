@@ -243,7 +243,7 @@ internal sealed class Line : Connection
 
     public void Say(ProtocolMessage message, bool send = true)
     {
-        if (!_link.Stands)
+        if (!_link.IsEstablished)
         {
             _waiting.Add(message);
             return;
@@ -261,11 +261,11 @@ internal sealed class Line : Connection
         int at = 0;
         for (int took; (took = _link.Read(Output.Written[at..], out var body)) > 0; at += took)
         {
-            if (_link.Stands) replies.Add((Reply)s_codec.Decode(body, _chunks, default)!);
+            if (_link.IsEstablished) replies.Add((Reply)s_codec.Decode(body, _chunks, default)!);
             else Assert.True(_link.Believe(KeyedMember.SecretOf(_key.Number, To.Own.Directory), body));
         }
         Output.Consume(at);
-        if (!_link.Stands || _waiting.Count == 0) return replies;
+        if (!_link.IsEstablished || _waiting.Count == 0) return replies;
         foreach (var message in _waiting.ToArray()) Say(message);
         _waiting.Clear();
         return replies;

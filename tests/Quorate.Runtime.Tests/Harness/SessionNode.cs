@@ -50,16 +50,16 @@ internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, ISeed
     private ulong _term;
     private ReplicaId _leader;
 
-    private Standing Standing
+    private ReplicaStatus Standing
     {
         get
         {
             bool leads = _stage.Leader == this && Follows;
             if (Follows) (_term, _leader) = (_stage.Term, _stage.Leader?.Id ?? default);
             else if (leads) _leader = default;
-            if (_stage.Orders) return new Standing(Role.Peer, _term, _leader, Follows ? _stage.MayPropose : 0, MayServeUntil ?? Instant.Never, _stage.Last, 0, _stage.LastConfiguration, OrdersRequests: true, MayBeHeldBack: _stage.MayBeHeldBack);
+            if (_stage.Orders) return new ReplicaStatus(Role.Peer, _term, _leader, Follows ? _stage.MayPropose : 0, MayServeUntil ?? Instant.Never, _stage.Last, 0, _stage.LastConfiguration, OrdersRequests: true, MayBeHeldBack: _stage.MayBeHeldBack);
             long serve = MayServeUntil ?? (Follows && _stage.Leader is not null ? _stage.Street.Micros + 600_000 : 0);
-            return new Standing(leads ? Role.Leader : Role.Follower, _term, _leader, leads ? _stage.MayPropose : 0, serve, _stage.Last, _stage.Last, _stage.LastConfiguration);
+            return new ReplicaStatus(leads ? Role.Leader : Role.Follower, _term, _leader, leads ? _stage.MayPropose : 0, serve, _stage.Last, _stage.Last, _stage.LastConfiguration);
         }
     }
 

@@ -121,7 +121,7 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
         full.Disk.Capacity = full.Disk.UsedBytes;
         world.Until(() => full.Member.Sessions.LowSpace, "its disk is full");
         foreach (var client in world.Clients) client.PauseMicros = 50_000;
-        world.Until(() => full.Member.Groups!.All.All(static p => p.Standing.Role != Role.Leader), "others lead");
+        world.Until(() => full.Member.Groups!.All.All(static p => p.Status.Role != Role.Leader), "others lead");
         world.OthersWrite(Writes);
         Assert.True(full.Alive && full.Member.Sessions.LowSpace);
     }

@@ -31,19 +31,19 @@ public class HoldTests
         client.AtOnce = 0;
         world.Run(4_000_000); // by now the one leads that should
         var follower = world.Members.First(m => m != world.LeaderOf(client.Partition)).Member.Groups!.All[0];
-        ulong term = follower.Standing.Term;
+        ulong term = follower.Status.Term;
         int withClient = ProofsInTwoSeconds();
         client.Close();
         world.Until(() => follower.Sessions.Table.Sessions.Count == 0, "its session is closed");
         world.Run(200_000);
         Assert.InRange(2 * ProofsInTwoSeconds(), withClient - 3, withClient + 3);
-        Assert.Equal(term, follower.Standing.Term);
+        Assert.Equal(term, follower.Status.Term);
 
         int ProofsInTwoSeconds() => Enumerable.Range(0, 400).Select(_ =>
         {
             world.Run(5_000);
             Assert.True(follower.Sessions is { Serving: true, IsSilent: false });
-            return follower.Standing.MayServeUntilMicros;
+            return follower.Status.MayServeUntilMicros;
         }).Distinct().Count();
     }
 

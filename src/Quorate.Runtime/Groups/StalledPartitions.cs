@@ -8,7 +8,7 @@ namespace Quorate.Runtime.Groups;
 /// itself, because it writes nothing without a quorum. A deletion also needs a majority. For primary-backup, see
 /// <see cref="PrimaryWatch"/>. The text is replicated in the catalog.
 /// </summary>
-internal static class Standstill
+internal static class StalledPartitions
 {
     /// <summary>Describes the stalled partitions of a group.</summary>
     /// <param name="group">The group.</param>

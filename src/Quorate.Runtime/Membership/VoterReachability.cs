@@ -4,18 +4,18 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Membership;
 
 /// <summary>Describes for operators how many voters are reachable, and whether the cluster can tolerate another failure.</summary>
-internal static class Attendance
+internal static class VoterReachability
 {
     /// <summary>Returns a text such as "3 of 3 are reachable", or an empty string if no configuration is known.</summary>
     public static string Of(ClusterConfiguration configuration, ReplicaId self, Mesh mesh)
     {
-        int voters = configuration.VoterCount, there = There(configuration, self, mesh);
+        int voters = configuration.VoterCount, there = CountReachable(configuration, self, mesh);
         if (voters == 0) return "";
         string count = $"{there} of {voters} {(there == 1 ? "is" : "are")} reachable";
-        if (!IsEnough(configuration, new Present(mesh, self, ReplicaId.None))) return count + ", which is not a quorum";
+        if (!IsQuorum(configuration, new Present(mesh, self, ReplicaId.None))) return count + ", which is not a quorum";
         if (there == voters) return count;
         foreach (var m in configuration.Members)
-            if (m.Voter && !IsEnough(configuration, new Present(mesh, self, m.Id)))
+            if (m.Voter && !IsQuorum(configuration, new Present(mesh, self, m.Id)))
                 return count + ", another failure would lose the quorum";
         return count + ", another failure can be tolerated";
     }
@@ -27,7 +27,7 @@ internal static class Attendance
         configuration.Members.Length > 0 && configuration.Find(peer) is null ? null : Of(configuration, self, mesh);
 
     /// <summary>Counts the linked voters, including this member.</summary>
-    public static int There(ClusterConfiguration configuration, ReplicaId self, Mesh mesh)
+    public static int CountReachable(ClusterConfiguration configuration, ReplicaId self, Mesh mesh)
     {
         int there = 0;
         foreach (var m in configuration.Members)
@@ -35,7 +35,7 @@ internal static class Attendance
         return there;
     }
 
-    private static bool IsEnough(ClusterConfiguration configuration, in Present present) =>
+    private static bool IsQuorum(ClusterConfiguration configuration, in Present present) =>
         QuorumSystem.Reached(configuration, QuorumPhase.Write, present) >= 1
             && QuorumSystem.Reached(configuration, QuorumPhase.Election, present) >= 1;
 

@@ -5,7 +5,7 @@ namespace Quorate.Runtime.Groups;
 /// <summary>
 /// Detects partitions whose deletion cannot finish, because the members that must confirm it are permanently lost (partitions.md §4.8).
 /// </summary>
-internal sealed class DeadEnds(Member member, ICatalogue catalogue, GroupLevels levels, PrimaryWatch primaries)
+internal sealed class StuckDeletions(Member member, ICatalogue catalogue, GroupLevels levels, PrimaryWatch primaries)
 {
     /// <summary>
     /// Refuses a forced deletion that is not needed, because the reachable members can finish it. Returns <see langword="null"/> if force
@@ -32,6 +32,6 @@ internal sealed class DeadEnds(Member member, ICatalogue catalogue, GroupLevels 
             else if (group.IsForgetful && p.Names(m.Id)) emptied.Add(m.Id.Value);
         }
         var then = p with { Reported = [.. said.Distinct()], Emptied = emptied };
-        return group.Protocol == GroupRow.PrimaryBackup ? primaries.IsLeft(group, then) : then.IsLeft;
+        return group.Protocol == GroupRow.PrimaryBackup ? primaries.HasEnded(group, then) : then.IsLeft;
     }
 }

@@ -27,4 +27,4 @@ internal enum Role : byte { Follower, PreCandidate, Candidate, Leader, Learner, 
 /// <param name="MayBeHeldBack">
 /// The microseconds for which a Byzantine leader can withhold one request before it is replaced, or 0 in other protocols.
 /// </param>
-internal readonly record struct Standing(Role Role, ulong Term, ReplicaId Leader, int MayPropose, long MayServeUntilMicros, long Commit, long ProvenCommit, long ConfigurationIndex, int Marked = 0, long MarkedHighest = 0, bool WantsSnapshot = false, bool OrdersRequests = false, long MayBeHeldBack = 0);
+internal readonly record struct ReplicaStatus(Role Role, ulong Term, ReplicaId Leader, int MayPropose, long MayServeUntilMicros, long Commit, long ProvenCommit, long ConfigurationIndex, int Marked = 0, long MarkedHighest = 0, bool WantsSnapshot = false, bool OrdersRequests = false, long MayBeHeldBack = 0);
