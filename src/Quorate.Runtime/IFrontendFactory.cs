@@ -10,10 +10,10 @@ internal interface IFrontendFactory
     IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member);
 
     /// <summary>Gets the group catalog in the root's state, or <see langword="null"/> if groups are not supported.</summary>
-    Groups.ICatalogue? CatalogueOf(IStateMachine machine) => null;
+    Groups.ICatalog? CatalogOf(IStateMachine machine) => null;
 
     /// <summary>Creates the host of gossip groups, or returns <see langword="null"/> if they are not supported.</summary>
-    Groups.IGossipGroups? GossipOf(Member member, Groups.ICatalogue catalogue) => null;
+    Groups.IGossipGroups? GossipOf(Member member, Groups.ICatalog catalog) => null;
 
     /// <summary>Creates the state machine of a group's partition.</summary>
     IStateMachine CreatePartitionMachine() => throw new InvariantException("PartitionsNeedACatalogue", "this member has none");

@@ -14,7 +14,7 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, IEventLog event
     private long _retryAt;
 
     /// <summary>Gets the version of the catalog that listed <see cref="Groups"/>, or 0 if nothing was saved.</summary>
-    public long CatalogueVersion { get; private set; }
+    public long CatalogVersion { get; private set; }
 
     public IReadOnlyList<(string Name, uint Epoch)> Groups { get; private set; } = [];
 
@@ -41,9 +41,9 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, IEventLog event
     }
 
     /// <summary>Replaces the list. It is written in the background.</summary>
-    public void Save(long catalogueVersion, IReadOnlyList<(string Name, uint Epoch)> groups)
+    public void Save(long catalogVersion, IReadOnlyList<(string Name, uint Epoch)> groups)
     {
-        (CatalogueVersion, Groups, _isUnsaved) = (catalogueVersion, groups, true);
+        (CatalogVersion, Groups, _isUnsaved) = (catalogVersion, groups, true);
         if (_saving is null) Submit();
     }
 
@@ -68,7 +68,7 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, IEventLog event
         var w = new ByteWriter(256);
         w.UInt32(0);
         w.UInt64(Magic);
-        w.Int64(CatalogueVersion);
+        w.Int64(CatalogVersion);
         w.Int32(Groups.Count);
         foreach (var (name, epoch) in Groups)
         {
@@ -88,7 +88,7 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, IEventLog event
         long version = r.Int64();
         var groups = new List<(string, uint)>();
         for (int left = r.Count(2 * sizeof(int)); left > 0; left--) groups.Add((r.Text(), r.UInt32()));
-        if (r.Ok) (CatalogueVersion, Groups) = (version, groups);
+        if (r.Ok) (CatalogVersion, Groups) = (version, groups);
         return r.Ok;
     }
 }

@@ -12,7 +12,7 @@ namespace Quorate.Typed.Tests;
 /// </summary>
 public sealed class PrimaryCatalogueTests
 {
-    private readonly CatalogueGround _ground = new(CataloguedViews.Instance);
+    private readonly CatalogueGround _ground = new(CatalogedViews.Instance);
 
     public PrimaryCatalogueTests()
     {
@@ -23,7 +23,7 @@ public sealed class PrimaryCatalogueTests
 
     private GroupPartition Partition => _ground.Group("cache").Partitions[0];
 
-    private View Row => View.Decode(CatalogueRows.View(_ground.Root.Leader.Space.RowsOf(PrimitiveKind.Groups, "groups"u8), 1))!;
+    private View Row => View.Decode(CatalogRows.View(_ground.Root.Leader.Space.RowsOf(PrimitiveKind.Groups, "groups"u8), 1))!;
 
     private string Holders => string.Join(' ', Partition.Present.Members.Select(m => $"{m.Id.Value}:{m.Directory}"));
 
@@ -131,12 +131,12 @@ public sealed class PrimaryCatalogueTests
     [Fact]
     public void Where_answers_do_not_wait_a_new_primary_says_that_some_may_be_lost()
     {
-        byte[] row = CataloguedViews.Instance.Found(CatalogueGround.Three, isAsynchronous: true);
+        byte[] row = CatalogedViews.Instance.Found(CatalogueGround.Three, isAsynchronous: true);
         ulong Next(ViewRequestKind kind, ReplicaIncarnation by, ReplicaIncarnation of, params ReplicaIncarnation[] silent)
         {
             var now = View.Decode(row)!;
             var word = new ViewRequest(kind, by, of) { Term = now.Term, Version = now.Version, Silent = silent };
-            row = CataloguedViews.Instance.Decide(row, word.Encode().Span)!;
+            row = CatalogedViews.Instance.Decide(row, word.Encode().Span)!;
             return View.Decode(row)!.LossTerm;
         }
         static ReplicaIncarnation Never(int member) => Seat(member) with { Run = 0 };

@@ -104,7 +104,7 @@ internal static class GroupsCommand
             await CreateAsync(client, wanted, new()
             {
                 Partitions = parsed.GetValue(partitions), Replicas = parsed.GetValue(replicas) ?? 0,
-                Protocol = SettingValues.MatchChoice(parsed.GetValue(protocol)!, GroupCatalogue.Protocols),
+                Protocol = SettingValues.MatchChoice(parsed.GetValue(protocol)!, GroupCatalog.Protocols),
                 Storage = SettingValues.MatchChoice(parsed.GetValue(storage)!, s_levels),
                 Labels = LabelsOf(parsed.GetValue(label) ?? []),
                 Replication = isAsynchronous ? QuorateReplication.Asynchronous : QuorateReplication.Synchronous,

@@ -11,7 +11,7 @@ internal static class GroupsText
     public static string Found(SurvivingGroups groups)
     {
         var partitioned = groups.All.GroupBy(static p => p.Group.Name).Select(g => $"{g.Key}: {StateOf(groups, [.. g])}");
-        var gossip = groups.Catalogue.Groups.Where(static g => g.Protocol == GroupRow.Gossip)
+        var gossip = groups.Catalog.Groups.Where(static g => g.Protocol == GroupRow.Gossip)
             .Select(static g => $"{g.Name}: a gossip group keeps its entries in memory, and restarts empty");
         return string.Join(Environment.NewLine,
             partitioned.Concat(gossip).Select(static (line, index) => (index == 0 ? "  groups      " : "              ") + line));

@@ -23,7 +23,7 @@ internal static class PartitionChoice
     /// <param name="numbers">The partitions that the operator named; empty: all that have their last copy here.</param>
     public static IReadOnlyList<SurvivingPartition> Of(Survivor survivor, string name, int[] numbers)
     {
-        var group = survivor.Groups!.Catalogue.Groups.FirstOrDefault(g => g.Name == name)
+        var group = survivor.Groups!.Catalog.Groups.FirstOrDefault(g => g.Name == name)
             ?? throw new CommandException($"--group {name}: this member knows no such group. Recover the default group without --group");
         if (LostQuorum.Validate(group) is { } unfit) throw new CommandException($"--group {name}: {unfit}");
         var all = survivor.Groups.All.Where(p => p.Group.Name == name).ToList();

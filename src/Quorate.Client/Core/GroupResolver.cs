@@ -104,7 +104,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
 
     /// <summary>Reads a group's row in the catalog.</summary>
     private sealed class RouteQuery(GroupResolver resolver, GroupRoute route)
-        : Query(PrimitiveKind.Groups, Encoding.UTF8.GetBytes(GroupRow.CatalogueName), (byte)GroupOperation.Read)
+        : Query(PrimitiveKind.Groups, Encoding.UTF8.GetBytes(GroupRow.CatalogName), (byte)GroupOperation.Read)
     {
         protected internal override void Write(ByteWriter into) => into.Text(route.Name);
 

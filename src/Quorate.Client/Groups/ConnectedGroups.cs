@@ -11,7 +11,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
     /// <summary>The polling interval for a group that is being created or deleted.</summary>
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(ClientLimits.RoutePauseMicros / 1000.0);
 
-    private readonly DataRows _rows = new(client.Own.Of(GroupRow.CatalogueName), PrimitiveKind.Groups, GroupRow.CatalogueName);
+    private readonly DataRows _rows = new(client.Own.Of(GroupRow.CatalogName), PrimitiveKind.Groups, GroupRow.CatalogName);
 
     public override async Task CreateAsync(string name, QuorateGroupOptions options, CancellationToken cancellationToken = default)
     {

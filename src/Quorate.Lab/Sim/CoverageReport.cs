@@ -50,7 +50,7 @@ internal static class CoverageReport
     {
 #if MUTANTS
         string room = "";
-        foreach (var rule in RuleBook.All)
+        foreach (var rule in RuleCatalog.All)
         {
             if (!IsOf(options, rule.Room)) continue;
             if (rule.Room != room) Console.WriteLine($"\n## {room = rule.Room}\n\n| rule | seeds | what it says |\n|---:|---:|---|");

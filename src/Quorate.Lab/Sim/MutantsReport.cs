@@ -15,7 +15,7 @@ internal static class MutantsReport
     /// <param name="cancelled">Asked to end.</param>
     public static int Run(string name, int workers, CancellationToken cancelled)
     {
-        var bugs = name.Length == 0 ? Catalogue.All : [Catalogue.Find(name) ?? throw new CommandException($"--mutants: there is no planted bug '{name}'; docs/evidence/mutants.md lists them")];
+        var bugs = name.Length == 0 ? PlantedBugCatalog.All : [PlantedBugCatalog.Find(name) ?? throw new CommandException($"--mutants: there is no planted bug '{name}'; docs/evidence/mutants.md lists them")];
         return PlantedBuild.IsThis ? Hunt(bugs, workers, cancelled) : PlantedBuild.Run(["--mutants", .. name.Length == 0 ? Array.Empty<string>() : [name], "--workers", workers.ToString(CultureInfo.InvariantCulture)], cancelled);
     }
 

@@ -35,7 +35,7 @@ internal static class PrimitiveKinds
             [PrimitiveKind.Barrier] = new BarrierLine(),
             [PrimitiveKind.Topic] = new Records(data, keepsAll: false),
             [PrimitiveKind.Log] = new Records(data, keepsAll: true),
-            [PrimitiveKind.Groups] = new GroupCatalogue(views),
+            [PrimitiveKind.Groups] = new GroupCatalog(views),
         };
         all.Add(PrimitiveKind.Transaction, new Transaction(all));
         all.Add(PrimitiveKind.Own, new OwnPrimitives(own ?? new Dictionary<string, OwnFunction>()));

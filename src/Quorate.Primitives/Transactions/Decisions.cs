@@ -95,16 +95,16 @@ internal sealed class Decisions(TransactionParts parts)
         _partitions.Clear();
         for (var r = new ByteReader(partitions); !r.AtEnd;) _partitions.Add(r.Int32());
         _partitions.Sort();
-        rows.Turn(PrimitiveKind.Groups, GroupRow.CatalogueKey);
+        rows.Turn(PrimitiveKind.Groups, GroupRow.CatalogKey);
         GroupRow? group = null;
         for (int i = 0; i < _partitions.Count; i++)
         {
             int partition = _partitions[i];
             if (i > 0 && partition == _partitions[i - 1])
                 throw new FunctionException($"cannot decide the transaction: it names partition {partition} twice");
-            if (group is null || CatalogueRows.IndexOf(group, partition) < 0) group = CatalogueRows.Find(rows, partition);
+            if (group is null || CatalogRows.IndexOf(group, partition) < 0) group = CatalogRows.Find(rows, partition);
             if (group is not null) continue;
-            if (CatalogueRows.Head(rows).IsGone(partition)) return true;
+            if (CatalogRows.Head(rows).IsGone(partition)) return true;
             throw new FunctionException($"cannot decide the transaction: no group has partition {partition}");
         }
         return false;
@@ -243,9 +243,9 @@ internal sealed class Decisions(TransactionParts parts)
     private static HashSet<int>? ExistingUnlessListed(int partition, Rows rows)
     {
         if (!rows.IsLed && rows.Level < RulesLevel.V1) return null;
-        rows.Turn(PrimitiveKind.Groups, GroupRow.CatalogueKey);
-        HashSet<int>? existing = CatalogueRows.Find(rows, partition) is not null ? null
-            : [.. CatalogueRows.All(rows).SelectMany(static group => group.Partitions).Select(static p => p.Number)];
+        rows.Turn(PrimitiveKind.Groups, GroupRow.CatalogKey);
+        HashSet<int>? existing = CatalogRows.Find(rows, partition) is not null ? null
+            : [.. CatalogRows.All(rows).SelectMany(static group => group.Partitions).Select(static p => p.Number)];
         rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
         return existing;
     }

@@ -104,14 +104,14 @@ internal sealed class NewCluster : IDisposable
     private void TakeGroups(SurvivingGroups groups)
     {
         _store.UsesGroups = true;
-        var catalogue = new OfflineCatalogue(_survivor.Sessions);
+        var catalog = new OfflineCatalog(_survivor.Sessions);
         var all = groups.All.ToArray(); // as they were
         uint highest = _usedEpoch;
         foreach (var p in all) highest = Math.Max(highest, p.Copy?.Sessions.Table.Epoch ?? 0);
         // Every partition continues above the epochs of all groups: its own may have been deleted and created again up there.
         uint skipped = RecoveryEpochs.GroupJump + (uint)Drawn;
-        var jump = new EpochJump(catalogue.BeginNumbers(1_000 + Drawn / 256, highest, skipped), skipped);
-        foreach (var group in groups.Catalogue.Groups.ToArray())
+        var jump = new EpochJump(catalog.BeginNumbers(1_000 + Drawn / 256, highest, skipped), skipped);
+        foreach (var group in groups.Catalog.Groups.ToArray())
         {
             var kept = new List<(int, ClusterConfiguration, ulong)>();
             foreach (var (_, row, copy) in all.Where(p => p.Group.Name == group.Name && p.Copy is not null))
@@ -124,7 +124,7 @@ internal sealed class NewCluster : IDisposable
                     EntriesAreVotes = GroupProtocol.Find(group.Protocol, new AgreementOptions()) is { EntriesAreVotes: true },
                 });
             }
-            catalogue.BeginAnew(group.Name, kept);
+            catalog.BeginAnew(group.Name, kept);
         }
     }
 

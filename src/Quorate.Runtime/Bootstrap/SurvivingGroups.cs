@@ -6,9 +6,9 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Bootstrap;
 
 /// <summary>Supplies the state machines that recovery needs to read groups, which this assembly does not reference.</summary>
-/// <param name="CatalogueOf">Gets the catalog in the root's state.</param>
+/// <param name="CatalogOf">Gets the catalog in the root's state.</param>
 /// <param name="MakeMachine">Creates the empty state machine of a partition.</param>
-internal sealed record GroupReader(Func<IStateMachine, ICatalogue> CatalogueOf, Func<IStateMachine> MakeMachine);
+internal sealed record GroupReader(Func<IStateMachine, ICatalog> CatalogOf, Func<IStateMachine> MakeMachine);
 
 /// <summary>A partition that was serving, and the copy from which it is recovered.</summary>
 /// <param name="Group">Its group.</param>
@@ -29,7 +29,7 @@ internal sealed class SurvivingGroups
 
     public SurvivingGroups(MemberStore store, IStateMachine root, GroupReader reader, IEventLog eventLog)
     {
-        Catalogue = reader.CatalogueOf(root);
+        Catalog = reader.CatalogOf(root);
         Read(store, reader, eventLog);
         if (store.Mapped is { } mapped) Read(mapped, reader, eventLog);
     }
@@ -38,7 +38,7 @@ internal sealed class SurvivingGroups
     {
         foreach (var assignment in store.Assignments.All)
         {
-            if (assignment.State != AssignmentState.Begun || Catalogue.IsGone(assignment.Partition)) continue;
+            if (assignment.State != AssignmentState.Begun || Catalog.IsGone(assignment.Partition)) continue;
             try
             {
                 var copy = new SurvivingReplica(store, assignment.Partition, reader.MakeMachine(), assignment.Formed, assignment.Epoch, eventLog);
@@ -51,10 +51,10 @@ internal sealed class SurvivingGroups
         }
     }
 
-    public ICatalogue Catalogue { get; }
+    public ICatalog Catalog { get; }
 
     /// <summary>Gets the partitions that were serving, ordered by group.</summary>
-    public IEnumerable<SurvivingPartition> All => Catalogue.Groups.Where(static g => g.State == GroupState.Listed)
+    public IEnumerable<SurvivingPartition> All => Catalog.Groups.Where(static g => g.State == GroupState.Listed)
         .SelectMany(g => g.Partitions.Where(static p => p.State == GroupState.Listed)
         .Select(p => new SurvivingPartition(g, p, _copies.GetValueOrDefault(p.Number))));
 
@@ -71,7 +71,7 @@ internal sealed class SurvivingGroups
         if (partition.Copy is not { } copy) return true;
         var (id, directory) = copy.Owner;
         if (partition.Group.Protocol != GroupRow.PrimaryBackup) return !copy.Latest.IsVoter(id, directory);
-        return Catalogue.ViewOf(partition.Row.Number) is { } row && View.Decode(row) is { } view
+        return Catalog.ViewOf(partition.Row.Number) is { } row && View.Decode(row) is { } view
             && !view.InSync.Concat(view.Eligible).Any(s => (s.Id, s.Directory) == (id, directory));
     }
 

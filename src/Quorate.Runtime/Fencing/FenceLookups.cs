@@ -37,7 +37,7 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
         FindGroup(fenceName) is { } group && PartitionIn(group, fenceName) is { } home && groups.Find(home.Number)?.Sessions == sessions;
 
     /// <summary>Gets the names of the groups that can have granted a lock.</summary>
-    public IEnumerable<string> GroupsWithLocks => groups.Catalogue.Groups
+    public IEnumerable<string> GroupsWithLocks => groups.Catalog.Groups
         .Where(static group => group is { State: GroupState.Listed, Protocol: not GroupRow.Gossip }).Select(static group => group.Name);
 
     /// <summary>
@@ -62,7 +62,7 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
 
     public void Poll(Instant now)
     {
-        if (groups.Catalogue.Version is var version && version != _catalogVersion)
+        if (groups.Catalog.Version is var version && version != _catalogVersion)
             (_catalogVersion, _hasGroups) = (version, GroupsWithLocks.Any());
         _reads.Expire(now);
         while (_ready.TryDequeue(out var lookup)) Advance(now, lookup);
@@ -182,7 +182,7 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
     private GroupRow? FindGroup(ReadOnlySpan<byte> fenceName)
     {
         var name = FenceName.GroupOf(fenceName);
-        foreach (var group in groups.Catalogue.Groups)
+        foreach (var group in groups.Catalog.Groups)
             if (Ascii.EqualsIgnoreCase(name, group.Name) && group.Protocol != GroupRow.Gossip) return group;
         return null;
     }

@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Groups;
 /// Creates the missing groups that the settings list, while this member leads the root. Existing groups are never changed or deleted,
 /// because other members may have different settings.
 /// </summary>
-internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, ICatalogue catalogue, OwnClient client, IEventLog eventLog)
+internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, ICatalog catalog, OwnClient client, IEventLog eventLog)
 {
     /// <summary>The delay before a creation that had no effect is repeated.</summary>
     private const long RetryMicros = 5_000_000;
@@ -26,7 +26,7 @@ internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, IC
         for (int i = 0; i < wanted.Count; i++)
         {
             var group = wanted[i];
-            if (catalogue.Groups.FirstOrDefault(g => g.Name.Equals(group.Name, StringComparison.OrdinalIgnoreCase)) is { } present)
+            if (catalog.Groups.FirstOrDefault(g => g.Name.Equals(group.Name, StringComparison.OrdinalIgnoreCase)) is { } present)
             {
                 if (_compared[i] || present.State == GroupState.Leaving) continue;
                 _compared[i] = true;

@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Groups;
 /// Refuses an operator's request that the present members cannot carry out, before anything is changed (partitions.md §6). It plans with
 /// the same functions as <see cref="GroupPlanner"/>. Malformed requests pass, and the catalog refuses them.
 /// </summary>
-internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupPlanner planner, LossWatch losses)
+internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlanner planner, LossWatch losses)
 {
     private MemberAvailability Members => planner.Members(id => planner.IsReachable(id) ? 0 : 1);
 
@@ -21,8 +21,8 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
     public string? Validate(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow>? foreseen = null) => operation switch
     {
         GroupOperation.Create when foreseen is not null && IsConfigured(arguments) => null,
-        GroupOperation.Create => ValidateCreate(ref arguments, foreseen ?? catalogue.Groups),
-        GroupOperation.SetReplicas => ValidateResize(arguments.Text(), arguments.Int32(), foreseen ?? catalogue.Groups),
+        GroupOperation.Create => ValidateCreate(ref arguments, foreseen ?? catalog.Groups),
+        GroupOperation.SetReplicas => ValidateResize(arguments.Text(), arguments.Int32(), foreseen ?? catalog.Groups),
         _ => null,
     };
 
@@ -33,7 +33,7 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
     public string? ValidateDrain(ReplicaId id, IReadOnlyList<byte> starting)
     {
         var groups = new List<GroupRow>();
-        foreach (var group in catalogue.Groups)
+        foreach (var group in catalog.Groups)
         {
             // A partition that its other members forgot starts again without this member, and nothing has to move (partitions.md §4.6).
             if (group.IsForgetful && !planner.IsReachable(id) && losses.TroubleOf(group).Length > 0) continue;
@@ -81,7 +81,7 @@ internal sealed class GroupAdmission(Member member, ICatalogue catalogue, GroupP
         var members = planner.Undrained(wanted).Members;
         if (!members.All(m => planner.IsReachable(m.Id))) wanted = wanted with { Labels = [] };
         var started = new ClusterConfiguration(members.Select(static m => m with { Directory = Math.Max(m.Directory, 1) }));
-        return Placement.Of(wanted, started, static _ => true, others, catalogue.Next, Members.Sites);
+        return Placement.Of(wanted, started, static _ => true, others, catalog.Next, Members.Sites);
     }
 
     /// <summary>Gives each group that was admitted, and is not placed yet, the partitions that it will probably get.</summary>

@@ -26,7 +26,7 @@ internal sealed partial class GroupHost
     private readonly Dictionary<int, long> _written = []; // the assignment version that must be durable
     private readonly SortedSet<int> _kept = [];            // over, and not forgotten yet
     private readonly HashSet<string> _unknown = [];        // groups of storage levels that this release does not know
-    private long _seenCatalogue = -1, _seenSaved = -1, _reconcileAt = Instant.Never;
+    private long _seenCatalog = -1, _seenSaved = -1, _reconcileAt = Instant.Never;
 
     /// <summary>For each partition, the last command that reported on its assignment. A pending report is not repeated.</summary>
     private readonly Dictionary<int, long> _reports = [];
@@ -34,14 +34,14 @@ internal sealed partial class GroupHost
     private void Reconcile(Instant now)
     {
         bool isRootNews = _rootServed != _member.Sessions.Serving;
-        if (!isRootNews && _catalogue.Version == _seenCatalogue && _levels.SavedAssignments == _seenSaved && now.Micros < _reconcileAt) return;
+        if (!isRootNews && _catalog.Version == _seenCatalog && _levels.SavedAssignments == _seenSaved && now.Micros < _reconcileAt) return;
         _rootServed = _member.Sessions.Serving;
-        (_seenCatalogue, _seenSaved, _reconcileAt) = (_catalogue.Version, _levels.SavedAssignments, Instant.Never);
+        (_seenCatalog, _seenSaved, _reconcileAt) = (_catalog.Version, _levels.SavedAssignments, Instant.Never);
         if (!_client.IsBusy) _reports.Clear();
-        bool usesGroups = _catalogue.Version != 0;
+        bool usesGroups = _catalog.Version != 0;
         Mutants.Swap(Mutant.FormatRaisedByHolders, ref usesGroups, _member.Store.Assignments.All.Count > 0);
         _member.Store.UsesGroups |= usesGroups; // before the first one is made (partitions.md §8)
-        foreach (var group in _catalogue.Groups)
+        foreach (var group in _catalog.Groups)
             foreach (var p in group.Partitions) Reconcile(now, group, p);
         foreach (var assignment in _levels.Assignments.ToArray())
             if (assignment.State != AssignmentState.Over && HasEnded(assignment.Partition)) End(assignment, "it was deleted");
@@ -110,9 +110,9 @@ internal sealed partial class GroupHost
 
     private bool HasEnded(int partition)
     {
-        bool isGone = _catalogue.IsGone(partition);
+        bool isGone = _catalog.IsGone(partition);
 #if MUTANTS
-        if (Mutants.On(Mutant.MissingGroupEnds)) isGone |= !_catalogue.Groups.Any(g => g.Partitions.Any(p => p.Number == partition));
+        if (Mutants.On(Mutant.MissingGroupEnds)) isGone |= !_catalog.Groups.Any(g => g.Partitions.Any(p => p.Number == partition));
 #endif
         return isGone;
     }

@@ -16,7 +16,7 @@ internal sealed record PartitionDoors(INetwork Network, ISeed Seed, IEventLog No
 internal sealed partial class GroupHost
 {
     private readonly Member _member;
-    private readonly ICatalogue _catalogue;
+    private readonly ICatalog _catalog;
     private readonly CopyWatch _copies;
     private readonly GroupLevels _levels;
     private readonly PartitionDoors _doors;
@@ -29,26 +29,26 @@ internal sealed partial class GroupHost
     private readonly SortedDictionary<int, Partition> _partitions = [];
     private readonly List<Partition> _all = [];
 
-    public GroupHost(Member member, ICatalogue catalogue, CopyWatch copies, PeerRuns linked, PartitionDoors doors)
+    public GroupHost(Member member, ICatalog catalog, CopyWatch copies, PeerRuns linked, PartitionDoors doors)
     {
-        (_member, _catalogue, _copies, _doors) = (member, catalogue, copies, doors);
+        (_member, _catalog, _copies, _doors) = (member, catalog, copies, doors);
         _levels = new GroupLevels(member, linked, doors);
         _links = new LinkTurns(member.PartitionLimits.FetchedMessages);
         _client = new OwnClient(member.Sessions, member.Rules);
-        Gossip = doors.Frontends.GossipOf(member, catalogue);
-        Losses = new LossWatch(member, catalogue, _client, _levels);
-        Primaries = new PrimaryWatch(member, catalogue, _client);
-        _transactions = new TransactionWatch(member, catalogue, _client);
-        StuckDeletions = new StuckDeletions(member, catalogue, _levels, Primaries);
-        _planner = new GroupPlanner(member, catalogue, _client, _levels, Losses, Primaries, doors.Notes) { StuckDeletions = StuckDeletions };
-        Admission = new GroupAdmission(member, catalogue, _planner, Losses);
-        Drains = new MemberDrains(member, catalogue, _client, Admission);
+        Gossip = doors.Frontends.GossipOf(member, catalog);
+        Losses = new LossWatch(member, catalog, _client, _levels);
+        Primaries = new PrimaryWatch(member, catalog, _client);
+        _transactions = new TransactionWatch(member, catalog, _client);
+        StuckDeletions = new StuckDeletions(member, catalog, _levels, Primaries);
+        _planner = new GroupPlanner(member, catalog, _client, _levels, Losses, Primaries, doors.Notes) { StuckDeletions = StuckDeletions };
+        Admission = new GroupAdmission(member, catalog, _planner, Losses);
+        Drains = new MemberDrains(member, catalog, _client, Admission);
     }
 
     /// <summary>In order of their numbers.</summary>
     public IReadOnlyList<Partition> All => _all;
 
-    public ICatalogue Catalogue => _catalogue;
+    public ICatalog Catalog => _catalog;
 
     public PrimaryWatch Primaries { get; }
 
@@ -82,8 +82,8 @@ internal sealed partial class GroupHost
     public IEnumerable<ReplicaAssignment> Assignments => _levels.Assignments;
 
     /// <summary>Determines whether a partition has ended, so that clients can stop looking for it.</summary>
-    public bool IsOver(int partition) => _catalogue.IsGone(partition)
-        || _catalogue.Groups.Any(g => g.Partitions.Any(p => p.Number == partition && p.StateIn(g) == GroupState.Leaving));
+    public bool IsOver(int partition) => _catalog.IsGone(partition)
+        || _catalog.Groups.Any(g => g.Partitions.Any(p => p.Number == partition && p.StateIn(g) == GroupState.Leaving));
 
     /// <summary>Requests that replicas be moved until all members hold about the same number.</summary>
     public void Balance() => _client.Enqueue(GroupOperation.Balance, static w => w.Bool(true));

@@ -10,7 +10,7 @@ namespace Quorate.Runtime.Groups;
 /// nothing. Every member also uses this class to maintain the partitions that it leads.
 /// </summary>
 internal sealed class GroupPlanner(
-    Member member, ICatalogue catalogue, OwnClient client, GroupLevels levels, LossWatch losses, PrimaryWatch primaries, IEventLog eventLog)
+    Member member, ICatalog catalog, OwnClient client, GroupLevels levels, LossWatch losses, PrimaryWatch primaries, IEventLog eventLog)
 {
     private const long CheckIntervalMicros = 250_000;
 
@@ -30,7 +30,7 @@ internal sealed class GroupPlanner(
     private readonly long[] _seenAt = new long[256]; // when each member was last reachable
     private readonly LeaderBalancer _spread = new(member);
     private readonly PartitionMover _mover = new(member, client);
-    private readonly ConfiguredGroups _configured = new(member.Options.Groups, catalogue, client, eventLog);
+    private readonly ConfiguredGroups _configured = new(member.Options.Groups, catalog, client, eventLog);
     private long _next, _movesPlanned, _planMovesAt;
 
     public required StuckDeletions StuckDeletions { get; init; }
@@ -44,7 +44,7 @@ internal sealed class GroupPlanner(
     /// <summary>Gets the next deadline. It has some slack, so that an idle member plans in a turn for heartbeats.</summary>
     public long NextWake => IsIdle || _next == 0 ? Instant.Never : _next + CheckIntervalMicros / 4;
 
-    private bool IsIdle => catalogue.Version == 0 && _configured.IsEmpty;
+    private bool IsIdle => catalog.Version == 0 && _configured.IsEmpty;
 
     public void Poll(Instant now, IReadOnlyList<Partition> here)
     {
@@ -65,7 +65,7 @@ internal sealed class GroupPlanner(
             if (IsReachable(m.Id) || _seenAt[m.Id.Value] == 0) _seenAt[m.Id.Value] = now.Micros;
         NoteLostPartitions(now);
         if (client.IsBusy || _configured.Poll(now, g => ValidateMembersReady() ?? (g.Labels.Count > 0 ? ValidateLabelSupport() : null))) return;
-        foreach (var group in catalogue.Groups)
+        foreach (var group in catalog.Groups)
             if (Plan(now, group)) return; // plan the next change from the updated state
         PlanMoves(now);
     }
@@ -73,7 +73,7 @@ internal sealed class GroupPlanner(
     /// <summary>Starts the wait of each lost partition even if nothing can be proposed yet, as in a cluster that was recovered.</summary>
     private void NoteLostPartitions(Instant now)
     {
-        foreach (var group in catalogue.Groups)
+        foreach (var group in catalog.Groups)
             foreach (var p in group.Partitions)
                 if (group.State == GroupState.Listed && p.State == GroupState.Leaving) _ = HasWaitedAfterLoss(now, group, p);
     }
@@ -85,7 +85,7 @@ internal sealed class GroupPlanner(
     private void CheckLedPartitions(Instant now, IReadOnlyList<Partition> here)
     {
         member.Membership.OtherPartitionsRecovering = here.Any(static p => !p.Sessions.Configuration.IsVoter(p.Sessions.Self, p.Sessions.Directory));
-        foreach (var group in catalogue.Groups)
+        foreach (var group in catalog.Groups)
         {
             if (group.State != GroupState.Listed) continue;
             foreach (var row in group.Partitions)
@@ -114,21 +114,21 @@ internal sealed class GroupPlanner(
 
     private void PlanMoves(Instant now)
     {
-        if (catalogue.Version == _movesPlanned && now.Micros < _planMovesAt) return;
-        (_movesPlanned, _planMovesAt) = (catalogue.Version, now.Micros + IdleMicros);
-        var planner = new MovePlanner(catalogue.Groups, Members(id => AwayFor(now, id)));
+        if (catalog.Version == _movesPlanned && now.Micros < _planMovesAt) return;
+        (_movesPlanned, _planMovesAt) = (catalog.Version, now.Micros + IdleMicros);
+        var planner = new MovePlanner(catalog.Groups, Members(id => AwayFor(now, id)));
         if (planner.Next() is { } move)
         {
             client.Enqueue(GroupOperation.Move, w =>
             {
                 w.Int32(move.Partition.Number);
-                w.Int64(catalogue.Groups.First(g => g.Partitions.Contains(move.Partition)).Version);
+                w.Int64(catalog.Groups.First(g => g.Partitions.Contains(move.Partition)).Version);
                 w.Sized((move.Target is null ? ClusterConfiguration.None : new ClusterConfiguration([move.Target])).Encode());
                 w.Byte(move.Source.Value);
             });
             return;
         }
-        foreach (var group in catalogue.Groups)
+        foreach (var group in catalog.Groups)
         {
             if (group.State is not (GroupState.Listed or GroupState.Leaving)) continue;
             string trouble = TroubleOf(now, group, planner);
@@ -141,7 +141,7 @@ internal sealed class GroupPlanner(
             });
             return;
         }
-        if (planner.IsEven && catalogue.Groups.Any(static g => g.Balances)) client.Enqueue(GroupOperation.Balance, static w => w.Bool(false));
+        if (planner.IsEven && catalog.Groups.Any(static g => g.Balances)) client.Enqueue(GroupOperation.Balance, static w => w.Bool(false));
         else ForgetWhoLeft();
     }
 
@@ -178,7 +178,7 @@ internal sealed class GroupPlanner(
     /// <summary>A drained member was removed from the cluster: if it is added again, it may have replicas.</summary>
     private void ForgetWhoLeft()
     {
-        foreach (var group in catalogue.Groups)
+        foreach (var group in catalog.Groups)
             foreach (byte drained in group.Drained)
             {
                 if (member.Sessions.Configuration.Find(new ReplicaId(drained)) is not null) continue;
@@ -267,12 +267,12 @@ internal sealed class GroupPlanner(
     private bool Offer(Instant now, GroupRow group)
     {
         string? reason = ValidateMembersReady() ?? member.Groups!.ValidateName(group.Name);
-        if (reason is null && catalogue.Next == 1 && !AreAllBound()) return false;
+        if (reason is null && catalog.Next == 1 && !AreAllBound()) return false;
         var members = Undrained(group);
         bool mayStartSmall = member.Rules.Level >= RulesLevel.V1
             && members.Members.All(m => IsReachable(m.Id) || AwayFor(now, m.Id) >= SettleMicros);
         var (plan, trouble) = reason is not null ? new PlacementPlan([], reason)
-            : Placement.Of(group, members, IsReachable, catalogue.Groups, catalogue.Next, new Sites(LabelsOf), mayStartSmall);
+            : Placement.Of(group, members, IsReachable, catalog.Groups, catalog.Next, new Sites(LabelsOf), mayStartSmall);
         if (plan.Length == 0 && trouble == group.Trouble) return false;
         client.Enqueue(GroupOperation.Offer, w =>
         {
@@ -300,9 +300,9 @@ internal sealed class GroupPlanner(
         int stay = member.Sessions.Configuration.Members.Count(m => !group.Drained.Contains(m.Id.Value)); // some were removed, maybe
         int replicas = Math.Clamp(stay, 1, p.Wanted.Members.Length);
         var wanted = group with { Name = "", PartitionCount = 1, Replicas = replicas, Partitions = [] };
-        var others = catalogue.Groups.Select(g => g == group ? g with { Partitions = [.. g.Partitions.Where(other => other != p)] } : g);
+        var others = catalog.Groups.Select(g => g == group ? g with { Partitions = [.. g.Partitions.Where(other => other != p)] } : g);
         var plan = Placement.Of(wanted, levels.MembersFor(group), id => IsReachable(id) && !group.Drained.Contains(id.Value), [.. others],
-            catalogue.Next, new Sites(LabelsOf));
+            catalog.Next, new Sites(LabelsOf));
         losses.Lacks[p.Number] = plan.Missing;
         if (plan.Partitions.Length == 0) return false;
         client.Enqueue(GroupOperation.Renew, w =>
@@ -369,7 +369,7 @@ internal sealed class GroupPlanner(
     private string? ValidateMembersReady()
     {
         if (ValidateGroupSupport() is { } outdated) return outdated;
-        if (catalogue.Next > 1) return null;
+        if (catalog.Next > 1) return null;
         foreach (var m in member.Sessions.Configuration.Members)
             if (m.Id != member.Options.Self && !(member.Mesh.IsUp(m.Id) && member.Facts.Has(m.Id, MemberFeatures.Groups)))
                 return $"member {m.Id.Value} is away, and the first group needs all members: start it, or remove it from the cluster";

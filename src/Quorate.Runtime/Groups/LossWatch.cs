@@ -20,7 +20,7 @@ namespace Quorate.Runtime.Groups;
 ///    replica is gone, the partition restarts if the others are empty. Otherwise an operator may promote one.
 /// </code>
 /// </summary>
-internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient client, GroupLevels levels)
+internal sealed class LossWatch(Member member, ICatalog catalog, OwnClient client, GroupLevels levels)
 {
     /// <summary>The interval between reports.</summary>
     private const long CheckIntervalMicros = 250_000;
@@ -70,7 +70,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
             return;
         }
         foreach (var old in _reportedAt.Where(h => now.Micros - h.Value >= ReportTimeoutMicros).ToArray()) _reportedAt.Remove(old.Key);
-        foreach (var group in catalogue.Groups)
+        foreach (var group in catalog.Groups)
             if (IsWatched(group))
                 foreach (var p in group.Partitions) CheckForLoss(now, group, p);
     }
@@ -119,7 +119,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
             var store = levels.StoreOf(partition.Number);
             if (levels.IsVolatile(store) && HasLostQuorum(partition, store)) lost.Add(partition.Number);
         }
-        foreach (var group in catalogue.Groups)
+        foreach (var group in catalog.Groups)
             if (IsWatched(group))
                 lost.AddRange(group.Partitions.Where(HasNothing).Select(static p => p.Number));
         var leader = member.Status.Leader;
@@ -141,7 +141,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
         if (partition.Host is not { Begun: true } host || partition.Sessions.Serving) return false;
         if (host.Core is PrimaryBackupCore) return partition.Sessions.AppliedIndex == 0 && host.Unapplied == 0;
         var newest = store.LatestConfiguration(partition.Number) ?? partition.Sessions.Configuration;
-        var group = catalogue.Groups.FirstOrDefault(g => g.Partitions.Any(p => p.Number == partition.Number));
+        var group = catalog.Groups.FirstOrDefault(g => g.Partitions.Any(p => p.Number == partition.Number));
         return !Membership.Membership.HasQuorum(newest, new NotGone(this, group, partition.Linked, partition.Sessions));
     }
 
@@ -164,7 +164,7 @@ internal sealed class LossWatch(Member member, ICatalogue catalogue, OwnClient c
     }
 
     private bool IsEmpty(GroupPartition p) =>
-        catalogue.ViewOf(p.Number) is { } row && CataloguedViews.Instance.IsLeft(row, static _ => false);
+        catalog.ViewOf(p.Number) is { } row && CatalogedViews.Instance.IsLeft(row, static _ => false);
 
     private bool IsReachable(ReplicaId id) => id == member.Options.Self || member.Mesh.IsUp(id);
 

@@ -5,7 +5,7 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>Moves all replicas away from a member before an operator removes it, or cancels that (partitions.md §4.3).</summary>
-internal sealed class MemberDrains(Member member, ICatalogue catalogue, OwnClient client, GroupAdmission admission)
+internal sealed class MemberDrains(Member member, ICatalog catalog, OwnClient client, GroupAdmission admission)
 {
     /// <summary>Part of every answer that reports a drain in progress. `quorate members remove --timeout` waits on it.</summary>
     public const string InProgress = "is being drained";
@@ -17,7 +17,7 @@ internal sealed class MemberDrains(Member member, ICatalogue catalogue, OwnClien
     /// <returns>The refusal or the progress, or <see langword="null"/> if the member holds nothing that the others need.</returns>
     public string? DrainForRemoval(ReplicaId id)
     {
-        var holding = catalogue.Groups.Where(g => g.Partitions.Any(p => p.Names(id))).ToList();
+        var holding = catalog.Groups.Where(g => g.Partitions.Any(p => p.Names(id))).ToList();
         string? unshared = holding.Count == 0 ? ValidateGossipHandover(id) : null;
         if (holding.Count == 0 && unshared is null) return null;
         if (member.Membership.Validate(MembershipChange.Remove, id, "") is { } refusal) return refusal;
@@ -44,7 +44,7 @@ internal sealed class MemberDrains(Member member, ICatalogue catalogue, OwnClien
     {
         var survey = member.Health.Survey;
         if (!survey.IsReachable(id)) return null;
-        foreach (var group in catalogue.Groups)
+        foreach (var group in catalog.Groups)
         {
             if (group is not { Protocol: GroupRow.Gossip, State: GroupState.Listed }) continue;
             if (!survey.OfGossip(group).Any(r => r.Id != id && r.Condition == ReplicaCondition.Current))
@@ -67,7 +67,7 @@ internal sealed class MemberDrains(Member member, ICatalogue catalogue, OwnClien
     {
         const string unknown = "the leader changed before the drain was cancelled: repeat this command" + ChangeOutcome.MayHappen;
         if (member.Membership.Validate(MembershipChange.Keep, id, "") is { } refusal) answer(refusal);
-        else if (catalogue.Groups.Count == 0) answer(null);
+        else if (catalog.Groups.Count == 0) answer(null);
         else Drain(id, false, code => answer(code == AnswerCode.Done ? null : unknown), () => answer(unknown));
     }
 }

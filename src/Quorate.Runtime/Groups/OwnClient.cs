@@ -66,7 +66,7 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
     /// <param name="lost">Is called instead if the session breaks while the command is in flight.</param>
     /// <returns>The number of the command, for <see cref="IsPending"/> and <see cref="Answered"/>.</returns>
     public long Enqueue(GroupOperation operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard = null, Action? lost = null) =>
-        Enqueue(PrimitiveKind.Groups, GroupRow.CatalogueName, (byte)operation, arguments, heard, lost);
+        Enqueue(PrimitiveKind.Groups, GroupRow.CatalogName, (byte)operation, arguments, heard, lost);
 
     /// <summary>Queues an operation on a transaction that spans partitions.</summary>
     /// <param name="operation">The operation.</param>

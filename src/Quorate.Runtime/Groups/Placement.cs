@@ -42,7 +42,7 @@ internal sealed class Placement
     /// <param name="root">The root's present configuration: all members, with their directories.</param>
     /// <param name="isHere">Tests reachability. Every chosen member must confirm the offer, so only reachable ones are chosen.</param>
     /// <param name="groups">All existing groups.</param>
-    /// <param name="next">The number that the first partition will have (<see cref="ICatalogue.Next"/>).</param>
+    /// <param name="next">The number that the first partition will have (<see cref="ICatalog.Next"/>).</param>
     /// <param name="sites">The members' locations, or <see langword="null"/> if no member has labels.</param>
     /// <param name="mayStartSmall">Whether a majority of the replicas is enough. <see cref="MovePlanner"/> adds the others later.</param>
     public static PlacementPlan Of(GroupRow wanted, ClusterConfiguration root, Func<ReplicaId, bool> isHere, IReadOnlyList<GroupRow> groups,

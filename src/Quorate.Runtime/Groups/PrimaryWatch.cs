@@ -13,7 +13,7 @@ namespace Quorate.Runtime.Groups;
 /// 3. Each member passes the newest applied view to its replicas after each request, and whenever the view changes.
 /// </code>
 /// </summary>
-internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClient client)
+internal sealed class PrimaryWatch(Member member, ICatalog catalog, OwnClient client)
 {
     /// <summary>The time without reports after which a replica counts as failed.</summary>
     private const long ReportTimeoutMicros = 250_000;
@@ -65,14 +65,14 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
     /// <summary>Passes new views to the local replicas.</summary>
     public void NotifyReplicas(Instant now, IReadOnlyList<Partition> here)
     {
-        if (catalogue.Version is var version && version != _checkedVersion)
-            (_checkedVersion, _isNeeded) = (version, catalogue.Groups.Any(static g => g.Protocol == GroupRow.PrimaryBackup));
+        if (catalog.Version is var version && version != _checkedVersion)
+            (_checkedVersion, _isNeeded) = (version, catalog.Groups.Any(static g => g.Protocol == GroupRow.PrimaryBackup));
         if (!_isNeeded) return;
         foreach (var partition in here)
         {
             if (partition.Host is not { Begun: true, Core: PrimaryBackupCore core }) continue;
             var (row, asked) = _notified.GetValueOrDefault(partition.Number);
-            if (catalogue.ViewOf(partition.Number) is not { } newest || (!asked && ReferenceEquals(newest, row))) continue;
+            if (catalog.ViewOf(partition.Number) is not { } newest || (!asked && ReferenceEquals(newest, row))) continue;
             _notified[partition.Number] = (newest, false);
             partition.Guarded((now, newest, Watch: this, core), static (p, told) =>
             {
@@ -101,7 +101,7 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
             _proposed.Clear();
             return;
         }
-        foreach (var group in catalogue.Groups)
+        foreach (var group in catalog.Groups)
         {
             if (group is not { State: GroupState.Listed, Protocol: GroupRow.PrimaryBackup }) continue;
             foreach (var p in group.Partitions)
@@ -112,11 +112,11 @@ internal sealed class PrimaryWatch(Member member, ICatalogue catalogue, OwnClien
     private View? RowOf(GroupRow group, GroupPartition p) => View.Decode(BytesOf(group, p));
 
     private byte[] BytesOf(GroupRow group, GroupPartition p) =>
-        catalogue.ViewOf(p.Number) ?? CataloguedViews.Instance.Found(p.Formed, group.IsAsynchronous);
+        catalog.ViewOf(p.Number) ?? CatalogedViews.Instance.Found(p.Formed, group.IsAsynchronous);
 
     /// <summary>Determines whether a deleted partition can no longer acknowledge anything.</summary>
     public bool HasEnded(GroupRow group, GroupPartition p) =>
-        CataloguedViews.Instance.IsLeft(BytesOf(group, p), p.HasReportedOver);
+        CatalogedViews.Instance.IsLeft(BytesOf(group, p), p.HasReportedOver);
 
     /// <summary>
     /// Describes a partition without a primary and the remedy, or returns an empty string. The text is replicated in the catalog.

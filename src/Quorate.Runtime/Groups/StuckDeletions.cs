@@ -5,7 +5,7 @@ namespace Quorate.Runtime.Groups;
 /// <summary>
 /// Detects partitions whose deletion cannot finish, because the members that must confirm it are permanently lost (partitions.md §4.8).
 /// </summary>
-internal sealed class StuckDeletions(Member member, ICatalogue catalogue, GroupLevels levels, PrimaryWatch primaries)
+internal sealed class StuckDeletions(Member member, ICatalog catalog, GroupLevels levels, PrimaryWatch primaries)
 {
     /// <summary>
     /// Refuses a forced deletion that is not needed, because the reachable members can finish it. Returns <see langword="null"/> if force
@@ -13,7 +13,7 @@ internal sealed class StuckDeletions(Member member, ICatalogue catalogue, GroupL
     /// </summary>
     public string? ValidateForcedDelete(string name)
     {
-        if (catalogue.Groups.FirstOrDefault(g => g.Name == name) is not { } group) return null;
+        if (catalog.Groups.FirstOrDefault(g => g.Name == name) is not { } group) return null;
         if (group.Partitions.Any(p => !CanEnd(group, p))) return null;
         return group.State == GroupState.Leaving
             ? $"the group \"{name}\" is deleted, and its members are there to end it: its name gets free without force"

@@ -11,7 +11,7 @@ namespace Quorate.Runtime.Groups;
 /// 3. The root's leader does this for partitions that are not in the catalog, because they are gone or never existed.
 /// </code>
 /// </summary>
-internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnClient root)
+internal sealed class TransactionWatch(Member member, ICatalog catalog, OwnClient root)
 {
     private const long CheckIntervalMicros = 50_000;
 
@@ -78,7 +78,7 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
     {
         _nextScan = now.Micros + ScanMicros;
         bool leadsRoot = member.Sessions is { Leading: true, Serving: true };
-        if (leadsRoot || here.Count > 0) catalogue.CollectDecided(_rootSeen, _decided);
+        if (leadsRoot || here.Count > 0) catalog.CollectDecided(_rootSeen, _decided);
         _rootSeen = member.Sessions.LastZxid;
         if (leadsRoot && _decided.Count > 0) ReportUnlisted();
     }
@@ -86,7 +86,7 @@ internal sealed class TransactionWatch(Member member, ICatalogue catalogue, OwnC
     /// <summary>A decision comes after the catalog has its partitions. One report removes all unlisted partitions from it.</summary>
     private void ReportUnlisted()
     {
-        HashSet<int> listed = [.. catalogue.Groups.SelectMany(static group => group.Partitions).Select(static p => p.Number)];
+        HashSet<int> listed = [.. catalog.Groups.SelectMany(static group => group.Partitions).Select(static p => p.Number)];
         TransactionId? last = null;
         foreach (var (id, partition) in _decided)
         {

@@ -16,7 +16,7 @@ internal sealed record ClusterHealth(int MayFail, string UnsafeToStopReason, IRe
     {
         if (!member.Formed) return new ClusterHealth(-1, "the cluster has not formed yet", [], []);
         var root = member.Health.Survey.OfRoot();
-        GroupHealth[] groups = [.. (member.Groups?.Catalogue.Groups ?? []).Select(row => GroupHealth.Of(member, row))];
+        GroupHealth[] groups = [.. (member.Groups?.Catalog.Groups ?? []).Select(row => GroupHealth.Of(member, row))];
         return new ClusterHealth(groups.Select(static g => g.MayFail).Append(root.MayFail).Min(), FindUnsafeToStopReason(member, root, groups),
             [.. root.Replicas.Where(static r => r.Condition == ReplicaCondition.WithoutVote).Select(static r => r.Id)], groups);
     }

@@ -111,7 +111,7 @@ internal sealed class ClusterSurvey(Member member)
     /// <summary>Expresses the view of a primary-backup partition as a configuration whose voters are the replicas in sync.</summary>
     private ClusterConfiguration InSyncOf(GroupPartition partition)
     {
-        if (member.Groups!.Catalogue.ViewOf(partition.Number) is not { } row || View.Decode(row) is not { } view) return partition.Present;
+        if (member.Groups!.Catalog.ViewOf(partition.Number) is not { } row || View.Decode(row) is not { } view) return partition.Present;
         var complete = view.InSync.Concat(view.Eligible).Select(static s => new ConfiguredMember(s.Id, s.Directory, true, ""));
         var others = view.Learners.Select(s => new ConfiguredMember(s.Id, s.Directory, false, "", Returning: s.Id != partition.Coming?.Id));
         return new ClusterConfiguration(complete.Concat(others));

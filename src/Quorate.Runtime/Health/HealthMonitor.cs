@@ -35,12 +35,12 @@ internal sealed class HealthMonitor
     /// <summary>Runs at the end of a turn. It needs no timer, because a member with groups wakes several times per second.</summary>
     public void Poll(Instant now)
     {
-        if (_member.Groups is { } groups && (groups.All.Count > 0 || groups.Catalogue.Version != 0))
+        if (_member.Groups is { } groups && (groups.All.Count > 0 || groups.Catalog.Version != 0))
         {
             if (now.Micros < _next) return;
             _next = now.Micros + IntervalMicros;
             UpdateReport(groups);
-            if (_member.Serving) Emptied.Observe(now, groups.Catalogue.Groups); // an old catalog would show old losses
+            if (_member.Serving) Emptied.Observe(now, groups.Catalog.Groups); // an old catalog would show old losses
         }
         if (!Readiness.HasCaughtUp && _member.Serving) Readiness.Evaluate(now);
     }
@@ -50,7 +50,7 @@ internal sealed class HealthMonitor
         _replicas.Clear();
         _gossip.Clear();
         for (int i = 0; i < groups.All.Count; i++) _replicas.Add(ReportOf(groups.All[i]));
-        var rows = groups.Catalogue.Groups;
+        var rows = groups.Catalog.Groups;
         bool holdsUnshared = false;
         for (int i = 0; i < rows.Count; i++)
         {

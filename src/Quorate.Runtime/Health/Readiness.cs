@@ -43,10 +43,10 @@ internal sealed class Readiness(Member member, ClusterSurvey survey)
         bool isReturning = root.Find(member.Options.Self) is { Voter: false, Returning: true };
         Mutants.Swap(Mutant.ReadyWithoutRootVote, ref isReturning, false);
         if (isReturning) yield return "its vote in the cluster";
-        if (member.Groups is not { Catalogue.Groups.Count: > 0 } groups) yield break;
+        if (member.Groups is not { Catalog.Groups.Count: > 0 } groups) yield break;
         if (now.Micros - _servingSince < LinkMicros && Array.Find(root.Members, m => !survey.IsReachable(m.Id)) is { } unlinked)
             yield return $"a link to member {unlinked.Id.Value}";
-        foreach (var group in groups.Catalogue.Groups.Where(static g => g.State == GroupState.Listed))
+        foreach (var group in groups.Catalog.Groups.Where(static g => g.State == GroupState.Listed))
         {
             bool lacksGossip = group.Protocol == GroupRow.Gossip && groups.Gossip?.IsCaughtUp(group.Name) == false;
             Mutants.Swap(Mutant.ReadyWithoutGossip, ref lacksGossip, false);

@@ -128,9 +128,9 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     {
         var member = _member!;
         _room = new RoomWatch(Sessions, member.Facts, member.Notes);
-        if (Options.Group is not null || frontends.CatalogueOf(Sessions.Machine) is not { } catalogue) return;
+        if (Options.Group is not null || frontends.CatalogOf(Sessions.Machine) is not { } catalog) return;
         var doors = new PartitionDoors(member.Network, member.Seed, member.Notes, frontends);
-        _groups = new GroupHost(member, catalogue, member.Copies, member.Linked, doors);
+        _groups = new GroupHost(member, catalog, member.Copies, member.Linked, doors);
         Fences = new FenceLookups(member, Partition, _groups);
         _groups.Start(now);
     }

@@ -9,7 +9,7 @@ namespace Quorate.Simulation.Explore;
 /// </summary>
 internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupWitness
 {
-    private static readonly ReplicaId s_catalogue = new(1);
+    private static readonly ReplicaId s_catalog = new(1);
     private readonly PrimaryBackupOptions _options = new()
     {
         LeaseMicros = 0, LeaseMarginMicros = 0, MaxCountedGapMicros = 1_000_000_000_000, TrailingBytes = 0,
@@ -43,7 +43,7 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
 
     public override void Begun(ExploredNode node, ExploredStep host)
     {
-        if (node.Id == s_catalogue) return;
+        if (node.Id == s_catalog) return;
         host.Receive(node, Sender.Host, new Answered(0));
         // What is said before the begin is lost: first lives are registered.
         if (node.Run == 1) host.Receive(node, Sender.Host, new Told(_founded.Encode()));
@@ -51,7 +51,7 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
 
     public override Verb? Query(in Payload query) =>
         ViewRequest.Decode(query.Span) is { Kind: not ViewRequestKind.Report }
-            ? new Verb { Kind = VerbKind.Send, To = s_catalogue, Message = new CatalogQuery(query) } : null;
+            ? new Verb { Kind = VerbKind.Send, To = s_catalog, Message = new CatalogQuery(query) } : null;
 
     // ---- What can happen
 
@@ -118,7 +118,7 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
         var of = new ReplicaId((byte)act.Of);
         return act.Deed switch
         {
-            Deed.Timeout when node.Id == s_catalogue => $"timeout: the management group names {of}",
+            Deed.Timeout when node.Id == s_catalog => $"timeout: the management group names {of}",
             Deed.Timeout => $"timeout {node.Id}: a backup is silent",
             Deed.Beat => $"beat {node.Id}",
             Deed.Propose => $"propose {node.Id} in term {TermOf(node)}",

@@ -58,7 +58,7 @@ internal sealed class FenceCluster : IMemberWorld
     private List<string> Servers => _members.ConvertAll(static m => m.ClientAddress);
 
     private IEnumerable<IReadOnlyList<GroupRow>> Catalogs =>
-        _members.Where(static m => m.Alive).Select(static m => m.Member.Groups!.Catalogue.Groups);
+        _members.Where(static m => m.Alive).Select(static m => m.Member.Groups!.Catalog.Groups);
 
     public void CreateGroup(string protocol, int partitions, int replicas, string name = GroupName)
     {

@@ -106,7 +106,7 @@ internal sealed class BankUsers
             ((TreeAndSpace)sessions.Machine).CollectPrepared(long.MaxValue, _prepared);
         }
         members.First(static m => m is { Alive: true, Member.Sessions: { Leading: true, Serving: true } })
-            .Member.Groups!.Catalogue.CollectDecided(long.MaxValue, _decided);
+            .Member.Groups!.Catalog.CollectDecided(long.MaxValue, _decided);
         return _prepared.Count + _decided.Count == 0;
     }
 

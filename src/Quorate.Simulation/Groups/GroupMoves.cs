@@ -39,8 +39,8 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
     }
 
     /// <summary>Nothing moves, and nothing is to.</summary>
-    public bool AreOver => !AreMany || (Catalogue is { } catalogue && catalogue.Groups.All(g => g.Drained.Count == 0
-        && (!g.Balances || catalogue.Groups.Any(WaitsAfterLoss))
+    public bool AreOver => !AreMany || (Catalog is { } catalog && catalog.Groups.All(g => g.Drained.Count == 0
+        && (!g.Balances || catalog.Groups.Any(WaitsAfterLoss))
         && (WaitsAfterLoss(g) || g.Partitions.All(p => p.IsMoving ? WaitsForWhoIsDown(p) : p.Present.Members.Length <= Replicas
             || g.State != GroupState.Listed))));
 
@@ -53,14 +53,14 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
         && group.Partitions.Any(static p => p.IsMoving || p.State != GroupState.Listed);
 
     /// <summary>What the member knows that has the newest state of the root.</summary>
-    public ICatalogue? Catalogue => members.Where(static m => m is { Alive: true, Member.Groups: not null })
-        .Select(static m => m.Member.Groups!.Catalogue).MaxBy(static c => c.Version);
+    public ICatalog? Catalog => members.Where(static m => m is { Alive: true, Member.Groups: not null })
+        .Select(static m => m.Member.Groups!.Catalog).MaxBy(static c => c.Version);
 
     /// <summary>This member is to be emptied.</summary>
     public void Drain(int number, bool drains) => Say(g => g.Drains.Drain(new ReplicaId((byte)number), drains));
 
     /// <summary>It holds nothing, or one line says why.</summary>
-    public bool IsEmpty(int number) => Catalogue is { } catalogue && catalogue.Groups.All(g => g.Drained.Contains((byte)number)
+    public bool IsEmpty(int number) => Catalog is { } catalog && catalog.Groups.All(g => g.Drained.Contains((byte)number)
         && (g.Trouble.Length > 0 || g.Partitions.All(p => !p.IsMoving && !p.Names(new ReplicaId((byte)number)))));
 
     private void Look()
@@ -69,17 +69,17 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
         foreach (var member in members)
             if (member is { Alive: true, Member.Groups.Planner: { } planner })
                 (planner.ReplaceAfterMicros, planner.CancelAfterMicros) = (ReplaceMicros, CallOffMicros);
-        if (Catalogue is not { } catalogue) return;
-        Check(catalogue);
-        if (world.Schedule.NowMicros < _wishAt || catalogue.Groups.Count == 0) return;
+        if (Catalog is not { } catalog) return;
+        Check(catalog);
+        if (world.Schedule.NowMicros < _wishAt || catalog.Groups.Count == 0) return;
         _wishAt = world.Schedule.NowMicros + (world.Loaded ? _chance.Between(200_000, 1_500_000) : 1_000_000);
-        var drained = catalogue.Groups[0].Drained;
+        var drained = catalog.Groups[0].Drained;
         if (!world.Loaded)
         {
             if (!_isEnding && drained.Count > 0) Drain(drained[0], false);
-            if (!_isEnding && catalogue.Groups.FirstOrDefault(IsEnlarged) is { } enlarged) _founder!.SetReplicas(enlarged.Name, 0);
+            if (!_isEnding && catalog.Groups.FirstOrDefault(IsEnlarged) is { } enlarged) _founder!.SetReplicas(enlarged.Name, 0);
         }
-        else if (_founder is not null && _chance.Chance(0.3)) Resize(catalogue.Groups[(int)_chance.Below(catalogue.Groups.Count)]);
+        else if (_founder is not null && _chance.Chance(0.3)) Resize(catalog.Groups[(int)_chance.Below(catalog.Groups.Count)]);
         else if (_chance.Chance(0.3)) Say(static g => g.Balance());
         else if (drained.Count < members.Count - Replicas) Drain(1 + (int)_chance.Below(members.Count), true);
         else Drain(drained[(int)_chance.Below(drained.Count)], false);
@@ -105,9 +105,9 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
         member.WakeAfter(1);
     }
 
-    private void Check(ICatalogue catalogue)
+    private void Check(ICatalog catalog)
     {
-        foreach (var (group, p) in catalogue.Groups.SelectMany(static g => g.Partitions.Select(p => (g, p))))
+        foreach (var (group, p) in catalog.Groups.SelectMany(static g => g.Partitions.Select(p => (g, p))))
         {
             bool isLogged = group.Protocol != GroupRow.PrimaryBackup; // else its configuration is the catalogue's row
             _fewest[p.Number] = Math.Min(_fewest.GetValueOrDefault(p.Number, p.Formed.Members.Length), p.Wanted.Members.Length);

@@ -63,7 +63,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
         if (!_lossy.TryGetValue(partition, out var history))
         {
             var group = members.Where(static m => m is { Alive: true, Member.Groups: not null })
-                .SelectMany(static m => m.Member.Groups!.Catalogue.Groups)
+                .SelectMany(static m => m.Member.Groups!.Catalog.Groups)
                 .FirstOrDefault(g => g.Partitions.Any(p => p.Number == partition));
             _lossy.Add(partition, history = group?.Name == Beside ? new LossyHistory() : null);
         }
@@ -79,7 +79,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     /// <summary>Before anything is offered, no older release can open anybody's directory (partitions.md §8).</summary>
     private bool IsKnown()
     {
-        if (!members.Any(static m => m is { Alive: true, Member.Groups.Catalogue.Next: > 1 })) return false;
+        if (!members.Any(static m => m is { Alive: true, Member.Groups.Catalog.Next: > 1 })) return false;
         foreach (var m in members)
             if (m is { Alive: true, Store.Identity.KnowsGroups: false, Member.Serving: true })
                 throw new BreachException("EveryDirectoryKnowsOfGroups", $"an older release could open that of n{m.Number}");
@@ -126,7 +126,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
 
     /// <summary>0: it is just beginning anew.</summary>
     private int FleetingPartition => members.Where(static m => m is { Alive: true, Member.Groups: not null })
-        .Select(static m => m.Member.Groups!.Catalogue).MaxBy(static c => c.Version)?.Groups.FirstOrDefault(static g => g.Name == Fleeting)
+        .Select(static m => m.Member.Groups!.Catalog).MaxBy(static c => c.Version)?.Groups.FirstOrDefault(static g => g.Name == Fleeting)
         is { State: GroupState.Listed, Partitions: [{ State: GroupState.Listed } p] } ? p.Number : 0;
 
     /// <summary>Every member that is there serves every partition that it holds, and has what the others have.</summary>
@@ -171,10 +171,10 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
             Await("MembersAreEmptied", LeaveMicros, step, () => _moves.IsEmpty(leaving));
         }
         if (_fleeting is not null) EndFleeting(_fleeting, step, restartAll);
-        foreach (var group in _moves.Catalogue!.Groups)
+        foreach (var group in _moves.Catalog!.Groups)
             if (group is { Name: not (Checked or Fleeting), State: not GroupState.Leaving }) _founder!.Delete(group.Name);
         Await("GroupsLeave", LeaveMicros, step, () => members.All(m => !m.Alive || (m.Member.Groups!.All.All(p => p.Number == Partition)
-            && m.Member.Groups.Catalogue.Groups.Count == 1)));
+            && m.Member.Groups.Catalog.Groups.Count == 1)));
         _founder!.Leave();
     }
 
@@ -210,7 +210,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     public string Describe() => _busy?.Status + _passing?.Status +
         string.Join("; ", members.Where(static m => m is { Alive: true, Member.Groups: not null }).Select(static m =>
         $"n{m.Number} holds {string.Join(", ", m.Member.Groups!.All.Select(Describe))}; catalogue " +
-        string.Join(", ", m.Member.Groups.Catalogue.Groups.Select(Describe))));
+        string.Join(", ", m.Member.Groups.Catalog.Groups.Select(Describe))));
 
     private static string Describe(GroupRow g) =>
         $"{g.Name} {g.State} {g.Trouble} drains ({string.Join(' ', g.Drained)}) [{string.Join(' ', g.Partitions.Select(Describe))}]";
@@ -223,7 +223,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
         + $"{p.Sessions.SessionCount} sessions";
 
     private GroupRow? Find(string name) => members.Where(static m => m is { Alive: true, Member.Groups: not null })
-        .SelectMany(static m => m.Member.Groups!.Catalogue.Groups).FirstOrDefault(g => g.Name == name && g.State == GroupState.Listed);
+        .SelectMany(static m => m.Member.Groups!.Catalog.Groups).FirstOrDefault(g => g.Name == name && g.State == GroupState.Listed);
 
     private void Await(string promise, long max, Func<bool> step, Func<bool> isSo)
     {

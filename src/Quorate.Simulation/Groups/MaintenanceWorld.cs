@@ -133,7 +133,7 @@ internal sealed class MaintenanceWorld
         foreach (var member in Cluster.Members.Where(IsReady))
         {
             if (member.Member.Health.Emptied.Count > 0) return $"n{member.Number} saw a partition lose its data";
-            var group = member.Member.Groups!.Catalogue.Groups[0];
+            var group = member.Member.Groups!.Catalog.Groups[0];
             if (group.Trouble.Contains("cannot elect", StringComparison.Ordinal)) return group.Trouble;
         }
         return null;

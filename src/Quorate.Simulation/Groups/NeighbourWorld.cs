@@ -58,7 +58,7 @@ internal sealed class NeighbourWorld : IMemberWorld
 
     /// <summary>What the member knows that has the newest state of the root.</summary>
     public GroupRow? Group => _members.Where(static m => m is { Alive: true, Member.Groups: not null })
-        .Select(static m => m.Member.Groups!.Catalogue).MaxBy(static c => c.Version) is { Groups: [var group, ..] } ? group : null;
+        .Select(static m => m.Member.Groups!.Catalog).MaxBy(static c => c.Version) is { Groups: [var group, ..] } ? group : null;
 
     /// <summary>Gets the operator's client, which exists after <see cref="Start"/>.</summary>
     public GroupFounder Founder => _founder!;
@@ -101,7 +101,7 @@ internal sealed class NeighbourWorld : IMemberWorld
     /// All members restart, and the root's entry that made the group is damaged at most of them. An operator accepts that it is lost, and
     /// everything above it goes, too. No snapshot may have been taken since.
     /// </summary>
-    public void LoseCatalogue()
+    public void LoseCatalog()
     {
         foreach (var client in _clients) client.AtOnce = 0;
         Run(500_000); // a batch that is the last one could be a torn write
@@ -124,7 +124,7 @@ internal sealed class NeighbourWorld : IMemberWorld
         }
         Until(() => damaged.Exists(static m => m.Member.Sessions.Leading), "the root goes on");
         foreach (var member in _members.Except(damaged)) member.Start();
-        Until(() => _members.TrueForAll(static m => m.Member.Sessions.Serving && m.Member.Groups!.Catalogue.Groups.Count == 0),
+        Until(() => _members.TrueForAll(static m => m.Member.Sessions.Serving && m.Member.Groups!.Catalog.Groups.Count == 0),
             "all have forgotten the group");
         _founder = new GroupFounder(Fabric, _members.ConvertAll(static m => m.ClientAddress), NewClock());
         foreach (var client in _clients) (client.AtOnce, client.PauseMicros) = (1, 50_000);

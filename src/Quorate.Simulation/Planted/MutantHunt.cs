@@ -85,7 +85,7 @@ internal static class MutantHunt
 
     private static Catch? Play(PlantedBug bug, Hunt hunt, Mutant mutant)
     {
-        string script = Catalogue.Text($"plays/{hunt.Name}.txt");
+        string script = PlantedBugCatalog.Text($"plays/{hunt.Name}.txt");
         Mutants.Planted = mutant;
         var (_, broken) = Scenario.Play(script);
         Mutants.Planted = Mutant.None;

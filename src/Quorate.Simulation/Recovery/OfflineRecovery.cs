@@ -25,8 +25,8 @@ internal sealed class OfflineRecovery : IDisposable
         var options = Survivor.Find(member.Disk, storage.DataDirectory, null)
             with { SegmentBytes = storage.SegmentBytes, MaxEntryBytes = storage.MaxEntryBytes };
         _held = MemberStore.Hold(member.Disk, options);
-        _survivor = Survivor.Read(member.Disk, options, new TreeAndSpace(views: CataloguedViews.Instance), member,
-            new GroupReader(static root => new CatalogueView(((TreeAndSpace)root).Space), static () => new TreeAndSpace()));
+        _survivor = Survivor.Read(member.Disk, options, new TreeAndSpace(views: CatalogedViews.Instance), member,
+            new GroupReader(static root => new CatalogView(((TreeAndSpace)root).Space), static () => new TreeAndSpace()));
         _partition = _survivor.Groups!.All.Single(p => p.Row.Number == partition);
     }
 

@@ -138,7 +138,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
 
     /// <summary>Whoever lost his disk is a learner in each partition for a while: a second loss meanwhile may be that of the last copy.</summary>
     private static bool TakesPartInGroups(SimMember member) => member is not { Alive: true, Member.Groups: { } groups }
-        || groups.Catalogue.Groups.All(g =>
+        || groups.Catalog.Groups.All(g =>
         g.State != GroupState.Listed || g.IsForgetful || g.Partitions.All(p =>
             p.Present.Find(new ReplicaId((byte)member.Number)) is null || groups.Find(p.Number) is { Status.Role: not Role.Learner }));
 

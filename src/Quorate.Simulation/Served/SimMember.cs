@@ -91,7 +91,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     public override void Note(int level, string text) => _world.OnLogged(this, level, text);
 
     public IStateMachine CreateMachine() =>
-        new TreeAndSpace(new TreeOptions { MembersMayLie = _world.Keys is not null }, views: CataloguedViews.Instance,
+        new TreeAndSpace(new TreeOptions { MembersMayLie = _world.Keys is not null }, views: CatalogedViews.Instance,
             limits: SpaceLimits);
 
     /// <summary>Gets or sets a value indicating whether it announces the rules of 0.2.0 at its next start.</summary>
@@ -100,14 +100,14 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     ulong IFrontendFactory.Features => MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels
         | (AnnouncesRules ? MemberFeatures.AllRules : 0) | (_world.WatchesPeers ? MemberFeatures.Messages : 0);
 
-    ICatalogue? IFrontendFactory.CatalogueOf(IStateMachine machine) => new CatalogueView(((TreeAndSpace)machine).Space);
+    ICatalog? IFrontendFactory.CatalogOf(IStateMachine machine) => new CatalogView(((TreeAndSpace)machine).Space);
 
     void IFrontendFactory.OnBroken(int partition, Exception broken) => _broken.Add((partition, broken));
 
     IStateMachine IFrontendFactory.CreatePartitionMachine() => new TreeAndSpace(limits: SpaceLimits);
 
-    IGossipGroups? IFrontendFactory.GossipOf(Member member, ICatalogue catalogue) =>
-        Gossip?.Invoke(new MemberGossipHost(member, catalogue)) ?? new GossipGroups(member, catalogue);
+    IGossipGroups? IFrontendFactory.GossipOf(Member member, ICatalog catalog) =>
+        Gossip?.Invoke(new MemberGossipHost(member, catalog)) ?? new GossipGroups(member, catalog);
 
     IFrontend IFrontendFactory.CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition)
     {

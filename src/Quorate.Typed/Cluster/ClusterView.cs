@@ -71,7 +71,7 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
 
     public void LogOutdatedMembers(Instant now)
     {
-        bool hasGroups = member.Groups is { Catalogue.Version: not 0 };
+        bool hasGroups = member.Groups is { Catalog.Version: not 0 };
         foreach (var m in member.Sessions.Configuration.Members)
         {
             byte id = m.Id.Value;

@@ -19,7 +19,7 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     private long _groupChanges;
     private bool _isRetiring, _isStopped;
 
-    public GossipGroups(Member member, ICatalogue catalogue) : this(new MemberGossipHost(member, catalogue), GossipLimits.Default)
+    public GossipGroups(Member member, ICatalog catalog) : this(new MemberGossipHost(member, catalog), GossipLimits.Default)
     {
     }
 

@@ -9,7 +9,7 @@ using Quorate.Wire;
 namespace Quorate.Typed.Gossip;
 
 /// <summary>Connects gossip groups to a member's links, its catalog and its data directory.</summary>
-internal sealed class MemberGossipHost(Member member, ICatalogue catalogue) : IGossipHost
+internal sealed class MemberGossipHost(Member member, ICatalog catalog) : IGossipHost
 {
     private readonly GossipGroupFile _saved = member.Store.OpenGossipGroups();
     private long _version = -1;
@@ -29,11 +29,11 @@ internal sealed class MemberGossipHost(Member member, ICatalogue catalogue) : IG
     public IReadOnlyList<(string Name, uint Epoch)>? TakeChangedGroups()
     {
         bool beginsToServe = !_hasServed && member.Sessions.Serving;
-        if (_version == catalogue.Version && !beginsToServe) return null;
-        (_version, _hasServed) = (catalogue.Version, _hasServed || beginsToServe);
+        if (_version == catalog.Version && !beginsToServe) return null;
+        (_version, _hasServed) = (catalog.Version, _hasServed || beginsToServe);
         (string Name, uint Epoch)[] listed =
-            [.. catalogue.Groups.Where(static g => g.Protocol == GroupRow.Gossip).Select(static g => (g.Name, g.Epoch))];
-        if (_version < _saved.CatalogueVersion)
+            [.. catalog.Groups.Where(static g => g.Protocol == GroupRow.Gossip).Select(static g => (g.Name, g.Epoch))];
+        if (_version < _saved.CatalogVersion)
             return _hasServed ? [.. _saved.Groups.UnionBy(listed, static g => g.Name, StringComparer.OrdinalIgnoreCase)] : _saved.Groups;
         if (!listed.SequenceEqual(_saved.Groups)) _saved.Save(_version, listed);
         return listed;

@@ -2,7 +2,7 @@ namespace Quorate.Wire;
 
 /// <summary>
 /// Operations on the catalog of partition groups (partitions.md §3, §4), a primitive in the root partition named
-/// <see cref="GroupRow.CatalogueName"/>. <see cref="OperationTable"/> lists which of them clients may send. A disallowed request changes
+/// <see cref="GroupRow.CatalogName"/>. <see cref="OperationTable"/> lists which of them clients may send. A disallowed request changes
 /// nothing, and is answered with Invalid and a Text that says what to do. A command without effect changes no version.
 /// </summary>
 internal enum GroupOperation : byte
@@ -360,7 +360,7 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
 /// <summary>The catalog's record of a group: its settings, state and partitions.</summary>
 internal sealed record GroupRow
 {
-    public const string CatalogueName = "groups";
+    public const string CatalogName = "groups";
 
     /// <summary>
     /// The name for which <see cref="GroupOperation.Read"/> returns all groups with the trouble that the member sees. No group can have
@@ -379,8 +379,8 @@ internal sealed record GroupRow
     /// <summary>The levels of <see cref="Storage"/>.</summary>
     public const string Disk = "disk", Mapped = "mapped", Memory = "memory";
 
-    /// <summary><see cref="CatalogueName"/> as UTF-8.</summary>
-    public static ReadOnlySpan<byte> CatalogueKey => "groups"u8;
+    /// <summary><see cref="CatalogName"/> as UTF-8.</summary>
+    public static ReadOnlySpan<byte> CatalogKey => "groups"u8;
 
     /// <summary>The maximum number of partitions per group, and the number of hash slots that map names to partitions.</summary>
     public const int MaxPartitions = 64, Slots = 1024;

@@ -63,9 +63,9 @@ public sealed partial class QuorateOptions
                     + $"{part}: for a group";
             before = part;
             if (Parse(part, out string wrong) is not { } group) return $"groups: '{part}': {wrong}";
-            if (GroupCatalogue.ValidateGroup(group.Name, group.Protocol ?? GroupRow.UsualProtocol, group.Partitions ?? GroupRow.UsualPartitions,
+            if (GroupCatalog.ValidateGroup(group.Name, group.Protocol ?? GroupRow.UsualProtocol, group.Partitions ?? GroupRow.UsualPartitions,
                 group.Replicas ?? 0) is { } refusal) return $"groups: '{part}': {refusal}";
-            if (GroupCatalogue.ValidateStorage(group.Storage ?? GroupRow.Disk) is { } level) return $"groups: '{part}': {level}";
+            if (GroupCatalog.ValidateStorage(group.Storage ?? GroupRow.Disk) is { } level) return $"groups: '{part}': {level}";
             if (!names.Add(group.Name)) return $"groups: {group.Name} appears twice in {Groups}";
         }
         return names.Count == 0 || Protocol is "raft" or "multi-paxos" or "zab" ? null
@@ -105,7 +105,7 @@ public sealed partial class QuorateOptions
             "" or "partitions" when isNumber => (group with { Partitions = number }, ""),
             "replicas" when isNumber => (group with { Replicas = number }, ""),
             "storage" => (group with { Storage = value.ToLowerInvariant() }, ""),
-            "" or "protocol" => (group with { Protocol = SettingValues.MatchChoice(value, GroupCatalogue.Protocols) }, ""),
+            "" or "protocol" => (group with { Protocol = SettingValues.MatchChoice(value, GroupCatalog.Protocols) }, ""),
             "partitions" or "replicas" => (group, $"'{value}' is not a valid number of {name}"),
             "label" or "labels" => Wire.Labels.Parse($"{Wire.Labels.Text(group.Labels)},{value}", isChoice: true,
                 out string reason) is { } labels ? (group with { Labels = labels }, "") : (group, reason),

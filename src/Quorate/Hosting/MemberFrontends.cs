@@ -39,9 +39,9 @@ internal sealed class MemberFrontends(FrontendOptions options, TreeAndSpace mach
     public ulong Features =>
         MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels | MemberFeatures.Messages | MemberFeatures.AllRules;
 
-    public ICatalogue? CatalogueOf(IStateMachine machine) => new CatalogueView(((TreeAndSpace)machine).Space);
+    public ICatalog? CatalogOf(IStateMachine machine) => new CatalogView(((TreeAndSpace)machine).Space);
 
-    public IGossipGroups? GossipOf(Member member, ICatalogue catalogue) => new GossipGroups(member, catalogue);
+    public IGossipGroups? GossipOf(Member member, ICatalog catalog) => new GossipGroups(member, catalog);
 
     public IStateMachine CreatePartitionMachine() => new TreeAndSpace(eventLog: eventLog, own: own);
 

@@ -142,7 +142,7 @@ public sealed partial class QuorateMember : IRunnable
         {
             ExtendedTypes = Options.ExtendedTypesEnabled, ContainerMaxNeverUsedMillis = Options.ContainerMaxNeverUsedIntervalMs,
             EnforceQuota = Options.EnforceQuota, MembersMayLie = _place is not null,
-        }, _runner.EventLog, OwnKind.Functions(Own), CataloguedViews.Instance);
+        }, _runner.EventLog, OwnKind.Functions(Own), CatalogedViews.Instance);
         _tree = machine.Tree;
         var process = _recording is { } record ? record.Name("process", new ProcessMetrics(record.Figure)) : new ProcessMetrics();
         _frontends = new MemberFrontends(frontend, machine, _runner.EventLog, _clock, process, _users, _audit, OwnKind.Functions(Own));

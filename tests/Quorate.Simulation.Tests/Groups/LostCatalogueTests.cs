@@ -11,7 +11,7 @@ public class LostCatalogueTests
     {
         var world = new NeighbourWorld(3) { SnapshotBytes = 1 << 30 };
         world.Form(2);
-        world.LoseCatalogue();
+        world.LoseCatalog();
         var next = world.Make("bank");
         Assert.Equal(GroupState.Listed, next.State);
         world.OthersWrite(10);
@@ -24,7 +24,7 @@ public class LostCatalogueTests
     {
         var world = new NeighbourWorld(3) { SnapshotBytes = 1 << 30 };
         world.Form(1);
-        world.LoseCatalogue();
+        world.LoseCatalog();
         Assert.Contains("of an earlier group of this name", world.Make("shop").Trouble, StringComparison.Ordinal);
         world.OthersWrite(10);
     }

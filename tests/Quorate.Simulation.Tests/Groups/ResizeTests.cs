@@ -161,11 +161,11 @@ public class ResizeTests
     public void Requests_that_cannot_succeed_are_refused_at_once()
     {
         var world = Formed(3, 2);
-        long version = world.Members[0].Member.Groups!.Catalogue.Version;
+        long version = world.Members[0].Member.Groups!.Catalog.Version;
         AssertRefused("do not fit", f => f.Create("bank", "raft", Placement.MaxReplicas - 1));
         AssertRefused("4 replicas need 4 members", f => f.Create("bank", "raft", 1, replicas: 4));
         AssertRefused("there is no other member", f => f.SetReplicas(Shop, 4));
-        Assert.Equal(version, world.Members[0].Member.Groups!.Catalogue.Version);
+        Assert.Equal(version, world.Members[0].Member.Groups!.Catalog.Version);
         world.Founder.Create("bank", "raft", Placement.MaxReplicas - 2);
         world.Until(() => world.Group!.Name == "bank", "the largest group that fits is accepted");
 
@@ -185,7 +185,7 @@ public class ResizeTests
         world.Founder.Create("depot", "raft", Placement.MaxReplicas - 2);
         world.Until(() => world.Founder.Open == 0, "both are answered");
         Assert.Matches("cannot create group \"depot\".*do not fit", world.Founder.Refusal);
-        Assert.DoesNotContain(world.Members[0].Member.Groups!.Catalogue.Groups, static g => g.Name == "depot");
+        Assert.DoesNotContain(world.Members[0].Member.Groups!.Catalog.Groups, static g => g.Name == "depot");
     }
 
     private static NeighbourWorld Formed(int members, int partitions, string protocol = "raft", int replicas = 0,

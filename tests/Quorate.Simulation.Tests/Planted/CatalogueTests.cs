@@ -11,17 +11,17 @@ public class CatalogueTests
     [Fact]
     public void Every_row_names_a_rule_a_source_a_promise_and_a_way()
     {
-        Assert.All(Catalogue.All, b => Assert.True(b.Rule.Length > 0 && b.Whose.Length > 0 && b.Promise.Length > 0 && b.Hunts.Count > 0, b.Name));
-        Assert.Equal(Catalogue.All.Count, Catalogue.All.Select(b => b.Name).Distinct().Count());
+        Assert.All(PlantedBugCatalog.All, b => Assert.True(b.Rule.Length > 0 && b.Whose.Length > 0 && b.Promise.Length > 0 && b.Hunts.Count > 0, b.Name));
+        Assert.Equal(PlantedBugCatalog.All.Count, PlantedBugCatalog.All.Select(b => b.Name).Distinct().Count());
     }
 
     /// <summary>The issue asks for sixty that the worlds catch; what a test of one room tells does not count.</summary>
     [Fact]
-    public void The_simulator_catches_at_least_sixty() => Assert.True(Catalogue.All.Count(b => b.Simulated) >= 60, $"{Catalogue.All.Count(b => b.Simulated)}");
+    public void The_simulator_catches_at_least_sixty() => Assert.True(PlantedBugCatalog.All.Count(b => b.Simulated) >= 60, $"{PlantedBugCatalog.All.Count(b => b.Simulated)}");
 
     [Fact]
     public void Every_play_that_is_named_is_there() =>
-        Assert.All(Catalogue.All.SelectMany(b => b.Hunts).Where(h => h.Place == HuntPlace.Play), h => Assert.True(File.Exists(Path.Combine(Tests(), "Scenarios", h.Name + ".txt")), h.Name));
+        Assert.All(PlantedBugCatalog.All.SelectMany(b => b.Hunts).Where(h => h.Place == HuntPlace.Play), h => Assert.True(File.Exists(Path.Combine(Tests(), "Scenarios", h.Name + ".txt")), h.Name));
 
     [Fact]
     public void The_page_holds_the_catalogue()
@@ -29,7 +29,7 @@ public class CatalogueTests
         string file = Path.Combine(Tests(), "..", "..", "docs", "evidence", "mutants.md"), written = File.ReadAllText(file);
         int from = written.IndexOf(Begin, StringComparison.Ordinal) + Begin.Length, to = written.IndexOf(End, StringComparison.Ordinal);
         Assert.True(from >= Begin.Length && to >= from, "the page has no place for the table");
-        string wanted = written[..from] + Catalogue.Table() + written[to..];
+        string wanted = written[..from] + PlantedBugCatalog.Table() + written[to..];
         if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1") File.WriteAllText(file, wanted);
         else Assert.Equal(wanted, written);
     }
@@ -37,13 +37,13 @@ public class CatalogueTests
     [Theory]
     [InlineData("# Room\nA | b | c | d")]
     [InlineData("# Room\nA | b | c | d | core x")]
-    public void A_row_that_is_not_whole_is_refused(string text) => Assert.Throws<FormatException>(() => Catalogue.Parse(text));
+    public void A_row_that_is_not_whole_is_refused(string text) => Assert.Throws<FormatException>(() => PlantedBugCatalog.Parse(text));
 
 #if MUTANTS
     [Fact]
     [Trait("Category", "Mutants")]
     public void Every_planted_bug_stands_in_the_catalogue_and_no_other() =>
-        Assert.Equal(Enum.GetNames<Mutant>().Where(n => n != nameof(Mutant.None)).Order(StringComparer.Ordinal), Catalogue.All.Select(b => b.Name).Order(StringComparer.Ordinal));
+        Assert.Equal(Enum.GetNames<Mutant>().Where(n => n != nameof(Mutant.None)).Order(StringComparer.Ordinal), PlantedBugCatalog.All.Select(b => b.Name).Order(StringComparer.Ordinal));
 #endif
 
     private static string Tests([CallerFilePath] string here = "") => Path.GetDirectoryName(Path.GetDirectoryName(here))!;

@@ -9,8 +9,8 @@ public class CoverageTests
     [Fact]
     public void Every_rule_that_the_code_counts_has_one_number_and_a_text()
     {
-        Assert.Equal(Enum.GetValues<Rule>().Order(), RuleBook.All.Select(r => r.Rule).Order());
-        Assert.All(RuleBook.All, r => Assert.NotEmpty(r.Text));
+        Assert.Equal(Enum.GetValues<Rule>().Order(), RuleCatalog.All.Select(r => r.Rule).Order());
+        Assert.All(RuleCatalog.All, r => Assert.NotEmpty(r.Text));
     }
 
     [Theory]
@@ -21,7 +21,7 @@ public class CoverageTests
     [InlineData("Totem", "Totem")]
     [InlineData("Primary-backup", "PrimaryBackup")]
     public void A_protocols_README_has_the_same_numbers(string room, string folder) =>
-        Assert.Contains(RuleBook.ListOf(room), File.ReadAllText(Path.Combine(Root(), "src", "Quorate.Protocols", folder, "README.md")), StringComparison.Ordinal);
+        Assert.Contains(RuleCatalog.ListOf(room), File.ReadAllText(Path.Combine(Root(), "src", "Quorate.Protocols", folder, "README.md")), StringComparison.Ordinal);
 
     [Fact]
     public void A_world_says_which_messages_came_to_whom()

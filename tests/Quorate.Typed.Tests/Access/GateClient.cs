@@ -15,7 +15,7 @@ internal sealed class GateStage
         Users.With(Admin, Proof.Password, ("", Right.Read | Right.Write | Right.Hold));
         Stage = new TypedStage(limits: limits, gate: new AccessGate(Users, Audit), release: release);
         var admin = Typed(Admin, host: "setup");
-        Assert.Equal(AnswerCode.Done, admin.Command(PrimitiveKind.Groups, GroupRow.CatalogueName, (byte)GroupOperation.Create, w =>
+        Assert.Equal(AnswerCode.Done, admin.Command(PrimitiveKind.Groups, GroupRow.CatalogName, (byte)GroupOperation.Create, w =>
         {
             w.Text(Group);
             w.Text(GroupRow.Gossip);

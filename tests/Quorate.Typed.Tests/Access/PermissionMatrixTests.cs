@@ -171,7 +171,7 @@ public class PermissionMatrixTests
 
     private static Outcome Send(GateClient client, Operation row, byte[]? fence)
     {
-        string name = row.Kind == PrimitiveKind.Session ? "" : row.Kind == PrimitiveKind.Groups ? GroupRow.CatalogueName : Name;
+        string name = row.Kind == PrimitiveKind.Session ? "" : row.Kind == PrimitiveKind.Groups ? GroupRow.CatalogName : Name;
         return row.Path switch
         {
             RequestPath.Command => client.Command(row.Kind, name, row.Code, w => WriteArguments(w, row, fence)),

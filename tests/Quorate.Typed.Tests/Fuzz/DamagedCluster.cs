@@ -71,8 +71,8 @@ internal sealed class DamagedCluster : IMemberWorld
             var founder = new GroupFounder(Fabric, Servers, NewClock());
             founder.Create("shop", groupProtocol, 1, replicas: 3);
             founder.Create("cache", "raft", 1, replicas: 2, GroupRow.Memory);
-            RunUntil(() => _members[0].Member.Groups!.Catalogue.Groups is [{ State: GroupState.Listed }, { State: GroupState.Listed }]);
-            partitions.Add(_members[0].Member.Groups!.Catalogue.Groups.First(static g => g.Name == "shop").Partitions[0].Number);
+            RunUntil(() => _members[0].Member.Groups!.Catalog.Groups is [{ State: GroupState.Listed }, { State: GroupState.Listed }]);
+            partitions.Add(_members[0].Member.Groups!.Catalog.Groups.First(static g => g.Name == "shop").Partitions[0].Number);
             SendFences(new FenceClient(Fabric, Servers, NewClock(), _seed), 1);
         }
         for (int i = 0; i < 4; i++)

@@ -170,9 +170,9 @@ internal sealed class FuzzedMember : INetwork, IEventLog, ISeed, IFrontendFactor
 
     public IStateMachine CreatePartitionMachine() => new TreeAndSpace();
 
-    public ICatalogue? CatalogueOf(IStateMachine machine) => new CatalogueView(((TreeAndSpace)machine).Space);
+    public ICatalog? CatalogOf(IStateMachine machine) => new CatalogView(((TreeAndSpace)machine).Space);
 
-    public IGossipGroups? GossipOf(Member member, ICatalogue catalogue) => new GossipGroups(member, catalogue);
+    public IGossipGroups? GossipOf(Member member, ICatalog catalog) => new GossipGroups(member, catalog);
 
     public void OnBroken(int partition, Exception broken) => Assert.Fail($"partition {partition} failed: {broken}");
 

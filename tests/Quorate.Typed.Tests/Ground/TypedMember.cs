@@ -114,9 +114,9 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, ISeed, IFron
 
     public ulong Features => _knowsTyped ? MemberFeatures.Typed | MemberFeatures.AllRules : 0;
 
-    public ICatalogue? CatalogueOf(IStateMachine machine) => _isWhole ? new CatalogueView(Machine.Space) : null;
+    public ICatalog? CatalogOf(IStateMachine machine) => _isWhole ? new CatalogView(Machine.Space) : null;
 
-    public IGossipGroups? GossipOf(Member member, ICatalogue catalogue) => new GossipGroups(member, catalogue);
+    public IGossipGroups? GossipOf(Member member, ICatalog catalog) => new GossipGroups(member, catalog);
 
     public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member)
     {

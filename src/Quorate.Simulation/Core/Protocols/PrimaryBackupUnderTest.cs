@@ -16,7 +16,7 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
     private readonly ulong _seed;
     private readonly byte _minInSync;
     private PrimaryBackupGlobalInvariants _all = null!; // once the nodes have their directories
-    private SimCatalogue _catalogue = null!;
+    private SimCatalog _catalog = null!;
 
     /// <summary>The node state at the previous check, so that only the changes of each step are checked.</summary>
     private struct Seen
@@ -51,16 +51,16 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
 
     public override IProtocolCodec CodecOf(CoreNode node) => _codec;
 
-    public override void Asked(CoreNode node, in Payload query) => _catalogue.Ask(node, query);
+    public override void Asked(CoreNode node, in Payload query) => _catalog.Ask(node, query);
 
     /// <summary>Somebody else holds all that is committed, and nothing on its way changes that.</summary>
-    public override bool MayDoWithoutOne => _catalogue is { IsIdle: true } && _catalogue.Row.InSync.Length > Math.Max(1, (int)_minInSync);
+    public override bool MayDoWithoutOne => _catalog is { IsIdle: true } && _catalog.Row.InSync.Length > Math.Max(1, (int)_minInSync);
 
     private static PrimaryBackupCore Of(CoreNode node) => (PrimaryBackupCore)node.Core;
 
     public override void Starting(CoreNode node)
     {
-        if (_catalogue is null) Found();
+        if (_catalog is null) Found();
         _all.Started(node.Self, node.Applied);
         _seen[node.Number] = default;
     }
@@ -70,7 +70,7 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
         var assignments = Enumerable.Range(1, World.Plan.Members).Select(i => new ReplicaIncarnation(World.NodeAt(i)!.Self, World.NodeAt(i)!.Directory, 0));
         var founded = View.Founded(assignments, _minInSync);
         _all = new PrimaryBackupGlobalInvariants(this, founded);
-        _catalogue = new SimCatalogue(World, founded, _all.Ruled, _seed ^ 0xCA7A);
+        _catalog = new SimCatalog(World, founded, _all.Ruled, _seed ^ 0xCA7A);
     }
 
     public override void Stepped(CoreNode node)
@@ -153,7 +153,7 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
     public override void CheckAll(IReadOnlyList<CoreNode> nodes)
     {
         foreach (var node in nodes)
-            if (node.Alive && Of(node).State is { TermIsOpen: true } s && s.Term == _catalogue.Row.Term) CheckLeases(s);
+            if (node.Alive && Of(node).State is { TermIsOpen: true } s && s.Term == _catalog.Row.Term) CheckLeases(s);
     }
 
     LogMap? IPrimaryBackupWitness.DurableLog(ReplicaId id, ulong directory) =>

@@ -8,11 +8,11 @@ internal sealed class CatalogueGround(IViewRules? views = null, SpaceLimits? lim
 {
     public Partition Root { get; } = new(new TreeAndSpace(views: views, limits: limits), new TreeAndSpace(views: views, limits: limits));
 
-    public CatalogueHead Head => CatalogueRows.Head(Root.Leader.Space.RowsOf(PrimitiveKind.Groups, "groups"u8));
+    public CatalogHead Head => CatalogRows.Head(Root.Leader.Space.RowsOf(PrimitiveKind.Groups, "groups"u8));
 
     public GroupRow Group(string name) => All.Single(g => g.Name == name);
 
-    public List<GroupRow> All => CatalogueRows.All(Root.Leader.Space.RowsOf(PrimitiveKind.Groups, "groups"u8));
+    public List<GroupRow> All => CatalogRows.All(Root.Leader.Space.RowsOf(PrimitiveKind.Groups, "groups"u8));
 
     /// <summary>Three voters, whose directories are their numbers.</summary>
     public static ClusterConfiguration Three { get; } =
@@ -21,7 +21,7 @@ internal sealed class CatalogueGround(IViewRules? views = null, SpaceLimits? lim
     public Answer Say(GroupOperation operation, Action<ByteWriter> arguments)
     {
         Answer? answer = null;
-        Root.Send(1, PrimitiveKind.Groups, GroupRow.CatalogueName, (byte)operation, arguments, a => answer = a);
+        Root.Send(1, PrimitiveKind.Groups, GroupRow.CatalogName, (byte)operation, arguments, a => answer = a);
         Root.Settle();
         return answer!;
     }

@@ -5,7 +5,7 @@ namespace Quorate.Runtime.Groups;
 /// <summary>
 /// This member's copy of the group catalog in the root's state. It may be outdated, but what it states remains true (partitions.md §4).
 /// </summary>
-internal interface ICatalogue
+internal interface ICatalog
 {
     /// <summary>Gets a version that changes with every modification. It is 0 if no group has ever existed.</summary>
     long Version { get; }

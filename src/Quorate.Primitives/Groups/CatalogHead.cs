@@ -7,7 +7,7 @@ namespace Quorate.Primitives.Groups;
 /// Byte format; Int32 next number; Int32 groups; Int32 a count, then Int32 first, Int32 last for each range of retired numbers
 /// </code>
 /// </summary>
-internal sealed class CatalogueHead
+internal sealed class CatalogHead
 {
     private const byte Format = 1;
     private readonly List<(int First, int Last)> _gone = []; // in order, and never side by side
@@ -18,13 +18,13 @@ internal sealed class CatalogueHead
     /// <summary>Gets or sets the number of group rows. A reader that finds fewer is reading a state that is being restored.</summary>
     public int Groups { get; set; }
 
-    public static CatalogueHead Read(ReadOnlySpan<byte> value)
+    public static CatalogHead Read(ReadOnlySpan<byte> value)
     {
         var r = new ByteReader(value);
         bool isKnown = r.Byte() == Format;
-        var head = new CatalogueHead { Next = r.Int32(), Groups = r.Int32() };
+        var head = new CatalogHead { Next = r.Int32(), Groups = r.Int32() };
         for (int left = r.Count(8); left > 0; left--) head._gone.Add((r.Int32(), r.Int32()));
-        return isKnown && r.Ok && r.AtEnd ? head : throw new FunctionException(CatalogueRows.NewerRelease);
+        return isKnown && r.Ok && r.AtEnd ? head : throw new FunctionException(CatalogRows.NewerRelease);
     }
 
     public byte[] Encode()
@@ -43,7 +43,7 @@ internal sealed class CatalogueHead
     }
 
     /// <summary>The gap left above numbers that are known to be lost, because absent members may hold higher ones.</summary>
-    private const int Apart = 1_000_000;
+    private const int NumberGap = 1_000_000;
 
     /// <summary>Allocates partition numbers that were never used, and returns the first.</summary>
     /// <param name="count">How many numbers to allocate.</param>
@@ -51,9 +51,9 @@ internal sealed class CatalogueHead
     /// Above every number that members hold and this catalog does not know: it was set back, and gave them out before that
     /// (partitions.md §4.4). 0: there is none.
     /// </param>
-    public int Take(int count, int held = 0)
+    public int AllocateNumbers(int count, int held = 0)
     {
-        if (held > Next) Next = held > int.MaxValue - Apart ? int.MaxValue : held + Apart;
+        if (held > Next) Next = held > int.MaxValue - NumberGap ? int.MaxValue : held + NumberGap;
         if (Next > int.MaxValue - count) throw new FunctionException("the numbers of partitions are used up: no group can begin any more");
         int first = Next;
         Mutants.Swap(Mutant.CatalogueNumberTwice, ref count, count - 1);

@@ -11,9 +11,9 @@ namespace Quorate.Typed;
 /// row has changed. While a snapshot is restored in slices it returns the previous catalog, which remains valid.
 /// </summary>
 /// <param name="space">The rows of the root partition.</param>
-internal sealed class CatalogueView(RowSpace space) : ICatalogue
+internal sealed class CatalogView(RowSpace space) : ICatalog
 {
-    private CatalogueHead _head = new();
+    private CatalogHead _head = new();
     private IReadOnlyList<GroupRow> _groups = [];
     private readonly SortedDictionary<int, byte[]> _views = [];
     private readonly UnfinishedDecisions _unfinished = new(space);
@@ -62,10 +62,10 @@ internal sealed class CatalogueView(RowSpace space) : ICatalogue
 
     private void Refresh()
     {
-        if (!space.TryGetRow(PrimitiveKind.Groups, GroupRow.CatalogueKey, default, out var row) || row.Version == _version) return;
+        if (!space.TryGetRow(PrimitiveKind.Groups, GroupRow.CatalogKey, default, out var row) || row.Version == _version) return;
         long version = row.Version;
-        var head = CatalogueHead.Read(row.Value);
-        var groups = CatalogueRows.All(space.RowsOf(PrimitiveKind.Groups, GroupRow.CatalogueKey));
+        var head = CatalogHead.Read(row.Value);
+        var groups = CatalogRows.All(space.RowsOf(PrimitiveKind.Groups, GroupRow.CatalogKey));
         if (groups.Count != head.Groups) return; // the remaining rows have not been restored yet
         (_head, _groups, _version) = (head, groups, version);
         ReadViews();
@@ -73,12 +73,12 @@ internal sealed class CatalogueView(RowSpace space) : ICatalogue
 
     private void ReadViews()
     {
-        var rows = space.RowsOf(PrimitiveKind.Groups, GroupRow.CatalogueKey);
+        var rows = space.RowsOf(PrimitiveKind.Groups, GroupRow.CatalogKey);
         foreach (var group in _groups)
         {
             if (group.Protocol != GroupRow.PrimaryBackup) continue;
             foreach (var p in group.Partitions)
-                if (CatalogueRows.View(rows, p.Number) is { } view && !view.AsSpan().SequenceEqual(_views.GetValueOrDefault(p.Number)))
+                if (CatalogRows.View(rows, p.Number) is { } view && !view.AsSpan().SequenceEqual(_views.GetValueOrDefault(p.Number)))
                     _views[p.Number] = view;
         }
     }

@@ -5,7 +5,7 @@ using System.Text;
 namespace Quorate.Simulation.Planted;
 
 /// <summary>Loads the planted bugs from catalogue.txt and generates docs/evidence/mutants.md.</summary>
-internal static class Catalogue
+internal static class PlantedBugCatalog
 {
     /// <summary>All planted bugs, in file order.</summary>
     public static IReadOnlyList<PlantedBug> All { get; } = Parse(Text("catalogue.txt"));

@@ -6,7 +6,7 @@ namespace Quorate.Primitives.Groups;
 /// Stores the view of each primary-backup partition: its primary and its in-sync replicas. The view is also the partition's configuration,
 /// so replicas move by view changes (partitions.md §7).
 /// </summary>
-internal sealed partial class GroupCatalogue
+internal sealed partial class GroupCatalog
 {
     /// <summary>Applies a view change. A rejected request may also change the view; the resulting view is the only response.</summary>
     private AnswerCode ChangeView(ref ByteReader r, Rows rows)
@@ -14,17 +14,17 @@ internal sealed partial class GroupCatalogue
         int partition = r.Int32();
         var request = r.Sized();
         if (r.Failed) return AnswerCode.Invalid; // the caller reports it
-        if (CatalogueRows.FindListed(rows, partition) is not { Protocol: GroupRow.PrimaryBackup } group) return AnswerCode.No;
-        var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
+        if (CatalogRows.FindListed(rows, partition) is not { Protocol: GroupRow.PrimaryBackup } group) return AnswerCode.No;
+        var at = group.Partitions[CatalogRows.IndexOf(group, partition)];
         if (Views.Decide(ViewOf(rows, group, at), request) is not { } next) return AnswerCode.No;
-        Seat(rows, group, at, next);
+        StoreView(rows, group, at, next);
         return AnswerCode.Done;
     }
 
     private IViewRules Views => views ?? throw new FunctionException("the leader's release does not know primary-backup");
 
     private byte[] ViewOf(Rows rows, GroupRow group, GroupPartition at) =>
-        CatalogueRows.View(rows, at.Number) ?? Views.Found(at.Formed, group.IsAsynchronous);
+        CatalogRows.View(rows, at.Number) ?? Views.Found(at.Formed, group.IsAsynchronous);
 
     private AnswerCode Promote(ref ByteReader r, Rows rows)
     {
@@ -32,22 +32,22 @@ internal sealed partial class GroupCatalogue
         int partition = r.Int32();
         var member = new ReplicaId(r.Byte());
         if (r.Failed) return AnswerCode.Invalid; // the caller reports it
-        if (CatalogueRows.FindListed(rows, partition) is not { } group || group.Name != name)
+        if (CatalogRows.FindListed(rows, partition) is not { } group || group.Name != name)
             throw new FunctionException($"the group \"{name}\" has no partition {partition}: quorate groups names those that wait");
         if (group.Protocol != GroupRow.PrimaryBackup)
             throw new FunctionException($"{group.Protocol} chooses its leaders by itself: start members until most are there");
-        var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
+        var at = group.Partitions[CatalogRows.IndexOf(group, partition)];
         if (!at.Names(member)) throw new FunctionException($"member {member.Value} does not hold partition {partition}");
         if (Views.Promote(ViewOf(rows, group, at), member, out string refusal) is not { } next)
             throw new FunctionException($"partition {partition} is not given to member {member.Value}: {refusal}");
-        Seat(rows, group, at, next);
+        StoreView(rows, group, at, next);
         return AnswerCode.Done;
     }
 
     /// <summary>
     /// Stores a view. A departing replica is removed in the first view that no longer needs it, so removal takes no separate step.
     /// </summary>
-    private void Seat(Rows rows, GroupRow group, GroupPartition at, byte[] view)
+    private void StoreView(Rows rows, GroupRow group, GroupPartition at, byte[] view)
     {
         var next = at;
         if (at.Going is { } going && Views.Dismiss(view, going.Id, at.Coming) is { } without)
@@ -60,10 +60,10 @@ internal sealed partial class GroupCatalogue
         }
         else if (at is { Going: null, Coming: { } added } && Views.IsInSync(view, added))
             next = at with { Present = at.Wanted, Coming = null };
-        CatalogueRows.PutView(rows, at.Number, view);
+        CatalogRows.PutView(rows, at.Number, view);
         next = WithDirectories(next, view);
         if (!ReferenceEquals(next.Present, at.Present)) next = next with { PresentAt = at.PresentAt + 1 };
-        if (group.Partitions.Contains(next)) CatalogueRows.Put(rows, CatalogueRows.Head(rows)); // its version signals the change
+        if (group.Partitions.Contains(next)) CatalogRows.Put(rows, CatalogRows.Head(rows)); // its version signals the change
         else Change(rows, group, next);
     }
 

@@ -7,7 +7,7 @@ namespace Quorate.Simulation.Core;
 /// lost and duplicated. The service can be unreachable from one node or all, and loses its leader's volatile state when that leader
 /// changes.
 /// </summary>
-internal sealed class SimCatalogue
+internal sealed class SimCatalog
 {
     private const long TimeoutMicros = 250_000, HastyMicros = 110_000, LookEveryMicros = 20_000;
     private readonly CoreWorld _world;
@@ -21,7 +21,7 @@ internal sealed class SimCatalogue
     private int _onTheWay;
     private bool _calm;
 
-    public SimCatalogue(CoreWorld world, View founded, Action<View> ruled, ulong seed)
+    public SimCatalog(CoreWorld world, View founded, Action<View> ruled, ulong seed)
     {
         (_world, _ruled, Row) = (world, ruled, founded);
         _prng = new Prng(seed);

@@ -6,7 +6,7 @@ namespace Quorate.Simulation.Coverage;
 internal sealed record NumberedRule(Rule Rule, string Room, int Number, string Text);
 
 /// <summary>Loads the rules tracked for coverage from rules.txt. The Raft README lists its rules under the same numbers.</summary>
-internal static class RuleBook
+internal static class RuleCatalog
 {
     public static IReadOnlyList<NumberedRule> All { get; } = Read();
 

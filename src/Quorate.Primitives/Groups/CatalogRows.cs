@@ -14,16 +14,16 @@ namespace Quorate.Primitives.Groups;
 /// 4, number of a primary-backup partition (big-endian): its view (the primary and the in-sync replicas)
 /// </code>
 /// </summary>
-internal static class CatalogueRows
+internal static class CatalogRows
 {
     public const string NewerRelease = "a newer release wrote the catalogue of groups: upgrade this member";
 
     private const byte Group = 1, Epoch = 2, Numbers = 3, Views = 4;
 
-    public static CatalogueHead Head(Rows rows) =>
-        rows.TryGet(default, out var head) ? CatalogueHead.Read(head.Value) : new CatalogueHead();
+    public static CatalogHead Head(Rows rows) =>
+        rows.TryGet(default, out var head) ? CatalogHead.Read(head.Value) : new CatalogHead();
 
-    public static void Put(Rows rows, CatalogueHead head) => rows.Put(default, head.Encode());
+    public static void Put(Rows rows, CatalogHead head) => rows.Put(default, head.Encode());
 
     public static GroupRow? Find(Rows rows, string name) =>
         name.Length > 0 && rows.TryGet(Key(Group, name), out var row) ? Read(row) : null;
@@ -105,7 +105,7 @@ internal static class CatalogueRows
     }
 
     /// <summary>The numbers of these partitions do not follow one another any more.</summary>
-    public static void AddOfEach(Rows rows, GroupRow group)
+    public static void IndexEachPartition(Rows rows, GroupRow group)
     {
         foreach (var partition in group.Partitions) rows.Put(Key(partition.Number), Encoding.UTF8.GetBytes(group.Name));
     }

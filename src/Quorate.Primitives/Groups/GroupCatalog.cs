@@ -4,9 +4,9 @@ namespace Quorate.Primitives.Groups;
 
 /// <summary>
 /// The catalog of partition groups and their lifecycle states (partitions.md §4). <see cref="GroupOperation"/> defines its commands and
-/// <see cref="CatalogueRows"/> its rows. This file creates and deletes groups.
+/// <see cref="CatalogRows"/> its rows. This file creates and deletes groups.
 /// </summary>
-internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimitive
+internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitive
 {
     /// <summary>The upper half of a version, which is never below 0.</summary>
     private const uint MaxEpoch = int.MaxValue;
@@ -32,11 +32,11 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
             GroupOperation.Drain => Drain(ref arguments, rows),
             GroupOperation.Balance => Balance(ref arguments, rows),
             GroupOperation.Explain => Explain(ref arguments, rows),
-            GroupOperation.Lost => Lose(ref arguments, rows),
+            GroupOperation.Lost => MarkLost(ref arguments, rows),
             GroupOperation.Renew => Renew(ref arguments, rows),
-            GroupOperation.Epoch => NameEpoch(ref arguments, rows),
+            GroupOperation.Epoch => RecordEpoch(ref arguments, rows),
             GroupOperation.Promote => Promote(ref arguments, rows),
-            GroupOperation.BeginAnew => BeginAnew(ref arguments, rows, answer),
+            GroupOperation.BeginAnew => Recover(ref arguments, rows, answer),
             GroupOperation.Abandon => Abandon(ref arguments, rows),
             GroupOperation.SetReplicas => SetReplicas(ref arguments, rows),
             _ => throw new FunctionException("the leader's release knows no such change of groups"),
@@ -50,7 +50,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
             throw new FunctionException("this member's release does not know this question about groups");
         string name = arguments.Text();
         var found = name == GroupRow.AllWithHealth ? rows.GroupChecks!.WithHealth()
-            : name.Length == 0 ? CatalogueRows.All(rows) : CatalogueRows.Find(rows, name) is { } one ? [one] : [];
+            : name.Length == 0 ? CatalogRows.All(rows) : CatalogRows.Find(rows, name) is { } one ? [one] : [];
         answer.Int32(found.Count);
         foreach (var group in found) answer.Sized(group.Encode());
         return AnswerCode.Done;
@@ -64,8 +64,8 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
     /// <summary>There is one catalog: a second one would give out the same numbers.</summary>
     private static void ThrowIfElsewhere(Rows rows)
     {
-        if (!rows.Name.SequenceEqual(GroupRow.CatalogueKey))
-            throw new FunctionException($"the catalogue of groups has the name \"{GroupRow.CatalogueName}\"");
+        if (!rows.Name.SequenceEqual(GroupRow.CatalogKey))
+            throw new FunctionException($"the catalogue of groups has the name \"{GroupRow.CatalogName}\"");
     }
 
     private static AnswerCode Create(ref ByteReader r, Rows rows, ByteWriter answer)
@@ -73,22 +73,22 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         var arguments = r;
         if (GroupRow.ReadCreate(ref r) is not { } wanted) return AnswerCode.Invalid; // the caller reports it
         string name = wanted.Name, protocol = wanted.Protocol;
-        var head = CatalogueRows.Head(rows);
+        var head = CatalogRows.Head(rows);
         if ((ValidateGroup(name, protocol, wanted.PartitionCount, wanted.Replicas) ?? ValidateStorage(wanted.Storage)) is { } refusal)
             throw new FunctionException(refusal);
         if (wanted.IsAsynchronous && protocol != GroupRow.PrimaryBackup)
             throw new FunctionException($"{protocol} waits for most replicas, always: only {GroupRow.PrimaryBackup} can be asynchronous");
-        if (CatalogueRows.Find(rows, name) is { } other) throw new FunctionException(Taken(other));
+        if (CatalogRows.Find(rows, name) is { } other) throw new FunctionException(NameInUse(other));
         if (head.Groups >= GroupRow.MaxGroups)
             throw new FunctionException($"a cluster has at most {GroupRow.MaxGroups} groups: delete one that nobody needs");
-        uint highest = CatalogueRows.HighestEpoch(rows, name);
+        uint highest = CatalogRows.HighestEpoch(rows, name);
         Mutants.Swap(Mutant.CatalogueEpochBack, ref highest, 0u);
         if (highest >= MaxEpoch) throw new FunctionException($"the versions of groups named \"{name}\" are used up: take another name");
         head.Groups++;
-        CatalogueRows.Put(rows, head);
+        CatalogRows.Put(rows, head);
         if (protocol == GroupRow.Gossip)
         {
-            CatalogueRows.Put(rows, new GroupRow
+            CatalogRows.Put(rows, new GroupRow
             {
                 Name = name, State = GroupState.Listed, Protocol = protocol, PartitionCount = 0, Replicas = 0, Storage = GroupRow.Memory,
                 Epoch = highest + 1,
@@ -96,10 +96,10 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
             answer.Int64(rows.Version);
             return AnswerCode.Done;
         }
-        var others = CatalogueRows.All(rows);
+        var others = CatalogRows.All(rows);
         if (rows.GroupChecks!.Validate(GroupOperation.Create, arguments, others) is { } full) throw new FunctionException(full);
         byte[] drained = [.. others.SelectMany(static g => g.Drained).Distinct()];
-        CatalogueRows.Put(rows, wanted with { Epoch = highest + 1, Drained = drained });
+        CatalogRows.Put(rows, wanted with { Epoch = highest + 1, Drained = drained });
         answer.Int64(rows.Version);
         return AnswerCode.Done;
     }
@@ -126,7 +126,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         _ => $"a group's storage is \"{GroupRow.Disk}\", \"{GroupRow.Mapped}\" or \"{GroupRow.Memory}\", and not \"{storage}\"",
     };
 
-    private static string Taken(GroupRow other) => other.State == GroupState.Leaving
+    private static string NameInUse(GroupRow other) => other.State == GroupState.Leaving
         ? $"the group \"{other.Name}\" was deleted, and its name is being freed: try again in a minute, or take another name"
         : $"there is a group \"{other.Name}\" already: use it, delete it first, or take another name";
 
@@ -137,12 +137,12 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         if (r.Failed) return AnswerCode.Invalid; // the caller reports it
         if (name.Equals(GroupRow.DefaultName, StringComparison.OrdinalIgnoreCase))
             throw new FunctionException($"\"{GroupRow.DefaultName}\" is the group that every cluster has: it cannot be deleted");
-        if (CatalogueRows.Find(rows, name) is not { } group) return AnswerCode.No;
+        if (CatalogRows.Find(rows, name) is not { } group) return AnswerCode.No;
         if (group.Name != name) // rights are to names as they are written
             throw new FunctionException($"the group is named \"{group.Name}\", and not \"{name}\": delete it by that name");
         if (group.Protocol == GroupRow.Gossip)
         {
-            CatalogueRows.PutEpoch(rows, group.Name, group.Epoch); // the next one of this name is another group
+            CatalogRows.PutEpoch(rows, group.Name, group.Epoch); // the next one of this name is another group
             Remove(rows, group);
             return AnswerCode.Done;
         }
@@ -174,7 +174,7 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         string reason = planned.Length == 0 ? r.Text() : "";
         int held = r.AtEnd ? 0 : r.Int32();
         if (r.Failed) return AnswerCode.Invalid; // the caller reports it
-        if (CatalogueRows.Find(rows, name) is not { } group || group.Version != version) return AnswerCode.No;
+        if (CatalogRows.Find(rows, name) is not { } group || group.Version != version) return AnswerCode.No;
         if (group.State is not (GroupState.Wanted or GroupState.Offered))
             throw new FunctionException($"the group \"{name}\" has its partitions: only one that has not begun is offered");
         if (planned.Length == 0)
@@ -184,14 +184,14 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         }
         if (planned.Length != group.PartitionCount || planned.Any(p => p.VoterCount == 0))
             throw new FunctionException($"the group \"{name}\" wants {group.PartitionCount} partitions, each with voters");
-        var head = CatalogueRows.Head(rows);
-        EndNumbers(rows, head, group);
-        int first = head.Take(planned.Length, held);
+        var head = CatalogRows.Head(rows);
+        RetireNumbers(rows, head, group);
+        int first = head.AllocateNumbers(planned.Length, held);
         var partitions = planned.Select((p, i) => new GroupPartition(first + i, p, []));
         group = group with { State = GroupState.Offered, Trouble = "", Partitions = [.. partitions] };
-        CatalogueRows.AddOffer(rows, group);
-        CatalogueRows.Put(rows, head);
-        CatalogueRows.Put(rows, group);
+        CatalogRows.AddOffer(rows, group);
+        CatalogRows.Put(rows, head);
+        CatalogRows.Put(rows, group);
         return AnswerCode.Done;
     }
 
@@ -200,13 +200,13 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         int partition = r.Int32();
         byte member = r.Byte();
         ulong directory = r.UInt64();
-        if (r.Failed || CatalogueRows.Find(rows, partition) is not { State: GroupState.Offered or GroupState.Listed } group)
+        if (r.Failed || CatalogRows.Find(rows, partition) is not { State: GroupState.Offered or GroupState.Listed } group)
             return AnswerCode.No;
-        if (Say(group, partition, member, directory) is not { } said) return AnswerCode.No;
+        if (RecordReport(group, partition, member, directory) is not { } said) return AnswerCode.No;
         if (ReferenceEquals(said, group)) return AnswerCode.Done;
         if (group.State == GroupState.Listed)
         {
-            Change(rows, BegunAgain(said, partition));
+            Change(rows, ListIfReady(said, partition));
             return AnswerCode.Done;
         }
         bool all = said.Partitions.All(p => p.Formed.Members.All(m => p.Reported.Contains(m.Id.Value)));
@@ -222,17 +222,17 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
         ulong directory = r.UInt64();
         uint epoch = r.UInt32();
         if (r.Failed) return AnswerCode.Invalid; // the caller reports it
-        if (CatalogueRows.Find(rows, partition) is not { } group)
+        if (CatalogRows.Find(rows, partition) is not { } group)
         {
-            return CatalogueRows.Head(rows).IsGone(partition) ? AnswerCode.Done
+            return CatalogRows.Head(rows).IsGone(partition) ? AnswerCode.Done
                 : throw new FunctionException($"there is no partition {partition}: it cannot be over");
         }
-        if (group.Partitions[CatalogueRows.IndexOf(group, partition)].StateIn(group) != GroupState.Leaving)
+        if (group.Partitions[CatalogRows.IndexOf(group, partition)].StateIn(group) != GroupState.Leaving)
             throw new FunctionException($"partition {partition} belongs to the group \"{group.Name}\", which was not deleted");
         if (epoch > MaxEpoch) throw new FunctionException($"{epoch} is no epoch");
-        if ((Say(group, partition, member, directory) ?? SayEmptied(group, partition, member)) is not { } said) return AnswerCode.No;
-        uint highest = CatalogueRows.HighestEpoch(rows, group.Name), named = Math.Max(epoch, group.Epoch);
-        if (named > highest) CatalogueRows.PutEpoch(rows, group.Name, named);
+        if ((RecordReport(group, partition, member, directory) ?? RecordEmptied(group, partition, member)) is not { } said) return AnswerCode.No;
+        uint highest = CatalogRows.HighestEpoch(rows, group.Name), named = Math.Max(epoch, group.Epoch);
+        if (named > highest) CatalogRows.PutEpoch(rows, group.Name, named);
         if (named > highest || !ReferenceEquals(said, group)) Change(rows, said);
         return AnswerCode.Done;
     }
@@ -241,9 +241,9 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
     {
         string name = r.Text();
         long version = r.Int64();
-        if (r.Failed || CatalogueRows.Find(rows, name) is not { } group || group.Version != version) return AnswerCode.No;
+        if (r.Failed || CatalogRows.Find(rows, name) is not { } group || group.Version != version) return AnswerCode.No;
         if (group.State != GroupState.Leaving) throw new FunctionException($"the group \"{name}\" was not deleted: it cannot be forgotten");
-        var living = group.Partitions.FirstOrDefault(p => !IsLeft(rows, group, p));
+        var living = group.Partitions.FirstOrDefault(p => !HasEnded(rows, group, p));
         Mutants.Swap(Mutant.CatalogueForgetsEarly, ref living, null);
         if (living is not null)
             throw new FunctionException($"partition {living.Number} of \"{name}\" may still serve: its members must end it first");
@@ -255,16 +255,16 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
     {
         int partition = r.Int32();
         long version = r.Int64();
-        if (r.Failed || CatalogueRows.Find(rows, partition) is not { State: GroupState.Leaving } group || group.Version != version)
+        if (r.Failed || CatalogRows.Find(rows, partition) is not { State: GroupState.Leaving } group || group.Version != version)
             return AnswerCode.No;
         bool isForced = group.IsForced;
         Mutants.Swap(Mutant.AbandonedWithoutForce, ref isForced, true);
         if (!isForced) throw new FunctionException($"\"{group.Name}\" was not deleted by force: its members must end it");
         // Its epochs are no longer reported, and replicas that are cut off may still start new ones.
-        uint highest = CatalogueRows.HighestEpoch(rows, group.Name);
+        uint highest = CatalogRows.HighestEpoch(rows, group.Name);
         foreach (var p in group.Partitions) highest = Math.Max(highest, group.LastEpochOf(p));
-        CatalogueRows.PutEpoch(rows, group.Name, Math.Min(highest + UnknownEpochs, MaxEpoch));
-        Change(rows, group, group.Partitions[CatalogueRows.IndexOf(group, partition)].Abandoned);
+        CatalogRows.PutEpoch(rows, group.Name, Math.Min(highest + UnknownEpochs, MaxEpoch));
+        Change(rows, group, group.Partitions[CatalogRows.IndexOf(group, partition)].Abandoned);
         return AnswerCode.Done;
     }
 
@@ -272,9 +272,9 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
     /// Records a member's report and returns the updated group, or the same instance if it was already recorded. Returns null if the member
     /// does not hold the partition or has a different data directory, whose predecessor's promises may be lost (storage.md §6.3).
     /// </summary>
-    private static GroupRow? Say(GroupRow group, int partition, byte member, ulong directory)
+    private static GroupRow? RecordReport(GroupRow group, int partition, byte member, ulong directory)
     {
-        int index = CatalogueRows.IndexOf(group, partition);
+        int index = CatalogRows.IndexOf(group, partition);
         var at = group.Partitions[index];
         bool isNamed = at.Names(new ReplicaId(member), directory);
         Mutants.Swap(Mutant.CatalogueAnyDirectory, ref isNamed, at.Names(new ReplicaId(member)));
@@ -287,24 +287,24 @@ internal sealed partial class GroupCatalogue(IViewRules? views = null) : IPrimit
 
     private static void Change(Rows rows, GroupRow group)
     {
-        CatalogueRows.Put(rows, CatalogueRows.Head(rows)); // its version signals the change
-        CatalogueRows.Put(rows, group);
+        CatalogRows.Put(rows, CatalogRows.Head(rows)); // its version signals the change
+        CatalogRows.Put(rows, group);
     }
 
     private static void Remove(Rows rows, GroupRow group)
     {
-        var head = CatalogueRows.Head(rows);
-        EndNumbers(rows, head, group);
+        var head = CatalogRows.Head(rows);
+        RetireNumbers(rows, head, group);
         head.Groups--;
-        CatalogueRows.Put(rows, head);
-        CatalogueRows.Delete(rows, group);
+        CatalogRows.Put(rows, head);
+        CatalogRows.Delete(rows, group);
     }
 
-    private static void EndNumbers(Rows rows, CatalogueHead head, GroupRow group)
+    private static void RetireNumbers(Rows rows, CatalogHead head, GroupRow group)
     {
         if (group.Partitions.Count == 0) return;
-        CatalogueRows.RemoveOffer(rows, group);
-        CatalogueRows.DeleteViews(rows, group);
+        CatalogRows.RemoveOffer(rows, group);
+        CatalogRows.DeleteViews(rows, group);
         foreach (var partition in group.Partitions) head.AddGone(partition.Number, 1);
     }
 }

@@ -12,20 +12,20 @@ namespace Quorate.Primitives.Groups;
 /// 4. Its members persist their replica assignments, as for a new group. The partition is then listed, and starts.
 /// </code>
 /// </summary>
-internal sealed partial class GroupCatalogue
+internal sealed partial class GroupCatalog
 {
-    private AnswerCode Lose(ref ByteReader r, Rows rows)
+    private AnswerCode MarkLost(ref ByteReader r, Rows rows)
     {
         if (FindIn(ref r, rows, GroupState.Listed) is not var (group, at)) return AnswerCode.No;
         if (!group.IsForgetful)
             throw new FunctionException($"partition {at.Number} is on disks: it is never given up by itself");
-        if (group.Protocol == GroupRow.PrimaryBackup && SomebodyHasAll(rows, group, at)) return AnswerCode.No;
+        if (group.Protocol == GroupRow.PrimaryBackup && HasInSyncReplica(rows, group, at)) return AnswerCode.No;
         Change(rows, group, at with { State = GroupState.Leaving, Reported = [], Emptied = [] });
         return AnswerCode.Done;
     }
 
     /// <summary>Checks whether the view has an in-sync replica. A member that is being removed and is not running does not count.</summary>
-    private bool SomebodyHasAll(Rows rows, GroupRow group, GroupPartition at) => !IsLeft(rows, group, at with { Reported = [] })
+    private bool HasInSyncReplica(Rows rows, GroupRow group, GroupPartition at) => !HasEnded(rows, group, at with { Reported = [] })
         && views?.IsLeft(ViewOf(rows, group, at), id => !group.Drained.Contains(id.Value)) != false; // another member is in sync
 
     private AnswerCode Renew(ref ByteReader r, Rows rows)
@@ -36,37 +36,37 @@ internal sealed partial class GroupCatalogue
         if (r.Failed || found is not var (group, at)) return AnswerCode.No;
         if (offered is not { VoterCount: > 0 } planned)
             throw new FunctionException("what is offered for a partition is no configuration");
-        bool isLeft = at.State == GroupState.Offered || IsLeft(rows, group, at);
+        bool isLeft = at.State == GroupState.Offered || HasEnded(rows, group, at);
         Mutants.Swap(Mutant.RenewedBesideTheOld, ref isLeft, true);
         if (!isLeft)
             throw new FunctionException($"partition {at.Number} of \"{group.Name}\" may still serve: its members must end it first");
-        uint epoch = Math.Max(CatalogueRows.HighestEpoch(rows, group.Name), group.LastEpochOf(at)) + 1;
+        uint epoch = Math.Max(CatalogRows.HighestEpoch(rows, group.Name), group.LastEpochOf(at)) + 1;
         Mutants.Swap(Mutant.RenewedInOldEpoch, ref epoch, group.EpochOf(at));
         if (epoch >= MaxEpoch - group.EpochsAhead)
             throw new FunctionException($"the versions of \"{group.Name}\" are used up: take another group");
-        var head = CatalogueRows.Head(rows);
-        CatalogueRows.RemoveOffer(rows, group);
-        CatalogueRows.DeleteViews(rows, group with { Partitions = [at] });
+        var head = CatalogRows.Head(rows);
+        CatalogRows.RemoveOffer(rows, group);
+        CatalogRows.DeleteViews(rows, group with { Partitions = [at] });
         head.AddGone(at.Number, 1);
         var partitions = group.Partitions.ToArray();
-        partitions[CatalogueRows.IndexOf(group, at.Number)] = new GroupPartition(head.Take(1, held), planned, [])
+        partitions[CatalogRows.IndexOf(group, at.Number)] = new GroupPartition(head.AllocateNumbers(1, held), planned, [])
         {
             State = GroupState.Offered, Epoch = epoch,
         };
         group = group with { Partitions = partitions };
-        CatalogueRows.AddOfEach(rows, group);
-        CatalogueRows.PutEpoch(rows, group.Name, epoch);
-        CatalogueRows.Put(rows, head);
-        CatalogueRows.Put(rows, group);
+        CatalogRows.IndexEachPartition(rows, group);
+        CatalogRows.PutEpoch(rows, group.Name, epoch);
+        CatalogRows.Put(rows, head);
+        CatalogRows.Put(rows, group);
         return AnswerCode.Done;
     }
 
-    private static AnswerCode NameEpoch(ref ByteReader r, Rows rows)
+    private static AnswerCode RecordEpoch(ref ByteReader r, Rows rows)
     {
         int partition = r.Int32();
         uint epoch = r.UInt32();
-        if (r.Failed || CatalogueRows.Find(rows, partition) is not { } group) return AnswerCode.No;
-        var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
+        if (r.Failed || CatalogRows.Find(rows, partition) is not { } group) return AnswerCode.No;
+        var at = group.Partitions[CatalogRows.IndexOf(group, partition)];
         if (epoch >= MaxEpoch - group.EpochsAhead || epoch + group.EpochsAhead / 2 <= group.LastEpochOf(at)) return AnswerCode.No;
         Change(rows, group, at with { LastEpoch = epoch + group.EpochsAhead });
         return AnswerCode.Done;
@@ -77,11 +77,11 @@ internal sealed partial class GroupCatalogue
     {
         if (!group.IsForgetful) return;
         uint last = Math.Min(group.Partitions.Max(p => group.LastEpochOf(p)), MaxEpoch);
-        if (last > CatalogueRows.HighestEpoch(rows, group.Name)) CatalogueRows.PutEpoch(rows, group.Name, last);
+        if (last > CatalogRows.HighestEpoch(rows, group.Name)) CatalogRows.PutEpoch(rows, group.Name, last);
     }
 
     /// <summary>Checks whether the partition can no longer commit anything.</summary>
-    private bool IsLeft(Rows rows, GroupRow group, GroupPartition at) =>
+    private bool HasEnded(Rows rows, GroupRow group, GroupPartition at) =>
         group.Protocol != GroupRow.PrimaryBackup || views is null ? at.IsLeft
         : views.IsLeft(ViewOf(rows, group, at), at.HasReportedOver);
 
@@ -89,9 +89,9 @@ internal sealed partial class GroupCatalogue
     /// Records that a member stopped a non-durable partition under a new directory, which proves that the known one is gone. Returns null
     /// if the member does not hold the partition, or if the partition is on disk and the known directory may return.
     /// </summary>
-    private static GroupRow? SayEmptied(GroupRow group, int partition, byte member)
+    private static GroupRow? RecordEmptied(GroupRow group, int partition, byte member)
     {
-        int index = CatalogueRows.IndexOf(group, partition);
+        int index = CatalogRows.IndexOf(group, partition);
         var at = group.Partitions[index];
         if (!group.IsForgetful || !at.Names(new ReplicaId(member))) return null;
         if (at.HasReportedOver(new ReplicaId(member))) return group;
@@ -101,9 +101,9 @@ internal sealed partial class GroupCatalogue
     }
 
     /// <summary>The partition is listed when all its members have written down that they hold it.</summary>
-    private static GroupRow BegunAgain(GroupRow group, int partition)
+    private static GroupRow ListIfReady(GroupRow group, int partition)
     {
-        int index = CatalogueRows.IndexOf(group, partition);
+        int index = CatalogRows.IndexOf(group, partition);
         var at = group.Partitions[index];
         if (at.State != GroupState.Offered || !at.Formed.Members.All(m => at.Reported.Contains(m.Id.Value))) return group;
         var partitions = group.Partitions.ToArray();
@@ -116,9 +116,9 @@ internal sealed partial class GroupCatalogue
     {
         int partition = r.Int32();
         long version = r.Int64();
-        if (r.Failed || CatalogueRows.Find(rows, partition) is not { State: GroupState.Listed } group) return null;
+        if (r.Failed || CatalogRows.Find(rows, partition) is not { State: GroupState.Listed } group) return null;
         if (group.Version != version) return null;
-        var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
+        var at = group.Partitions[CatalogRows.IndexOf(group, partition)];
         return states.Contains(at.State) ? (group, at) : null;
     }
 }

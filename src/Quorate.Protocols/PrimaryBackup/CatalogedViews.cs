@@ -1,9 +1,9 @@
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>Adapts <see cref="ViewRules"/> to the group catalog.</summary>
-internal sealed class CataloguedViews : IViewRules
+internal sealed class CatalogedViews : IViewRules
 {
-    public static CataloguedViews Instance { get; } = new();
+    public static CatalogedViews Instance { get; } = new();
 
     public byte[] Found(ClusterConfiguration formed, bool isAsynchronous) =>
         View.Founded(formed.Members.Select(static m => new ReplicaIncarnation(m.Id, m.Directory, 0)),

@@ -7,7 +7,7 @@ namespace Quorate.Primitives.Groups;
 /// <see cref="GroupOperation.Moved"/>. A canceled move must also end that way before the next begins; otherwise, a delayed message about
 /// the first could be attributed to the second.
 /// </summary>
-internal sealed partial class GroupCatalogue
+internal sealed partial class GroupCatalog
 {
     private AnswerCode Move(ref ByteReader r, Rows rows)
     {
@@ -16,28 +16,28 @@ internal sealed partial class GroupCatalogue
         var coming = ClusterConfiguration.Decode(r.Sized());
         var going = new ReplicaId(r.Byte());
         if (r.Failed || coming is not { Members.Length: <= 1 }) return AnswerCode.Invalid; // the caller reports it
-        if (CatalogueRows.FindListed(rows, partition) is not { } group || group.Version != version) return AnswerCode.No;
-        var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
+        if (CatalogRows.FindListed(rows, partition) is not { } group || group.Version != version) return AnswerCode.No;
+        var at = group.Partitions[CatalogRows.IndexOf(group, partition)];
         bool mayResize = rows.Level >= RulesLevel.V1;
         if (coming.Members is [var newcomer])
         {
             if (ValidateMove(at, newcomer, going, mayResize) is { } reason) throw new FunctionException(reason);
             newcomer = newcomer with { Voter = true, Returning = false };
-            Begin(rows, group, at with { Coming = newcomer, Going = at.Present.Find(going), Moves = at.Moves + 1 });
+            BeginMove(rows, group, at with { Coming = newcomer, Going = at.Present.Find(going), Moves = at.Moves + 1 });
             return AnswerCode.Done;
         }
         if (mayResize && at is { IsMoving: false, Present.Members.Length: > 1 } && at.Present.Find(going) is { } surplus)
         {
-            Begin(rows, group, at with { Going = surplus, Moves = at.Moves + 1 });
+            BeginMove(rows, group, at with { Going = surplus, Moves = at.Moves + 1 });
             return AnswerCode.Done;
         }
         if (at.Coming is not { } left || left.Id != going)
             throw new FunctionException($"member {going.Value} does not come to partition {partition}: that cannot be called off");
-        Begin(rows, group, at with { Coming = null, Going = left, Moves = at.Moves + 1 });
+        BeginMove(rows, group, at with { Coming = null, Going = left, Moves = at.Moves + 1 });
         return AnswerCode.Done;
     }
 
-    private void Begin(Rows rows, GroupRow group, GroupPartition moving)
+    private void BeginMove(Rows rows, GroupRow group, GroupPartition moving)
     {
         if (group.Protocol != GroupRow.PrimaryBackup)
         {
@@ -45,7 +45,7 @@ internal sealed partial class GroupCatalogue
             return;
         }
         byte[] view = ViewOf(rows, group, moving);
-        Seat(rows, group, moving, moving.Coming is { } coming ? Views.Admit(view, coming) : view);
+        StoreView(rows, group, moving, moving.Coming is { } coming ? Views.Admit(view, coming) : view);
     }
 
     private static string? ValidateMove(GroupPartition at, ConfiguredMember coming, ReplicaId going, bool mayResize)
@@ -66,9 +66,9 @@ internal sealed partial class GroupCatalogue
         long index = r.Int64();
         var present = ClusterConfiguration.Decode(r.Sized());
         if (r.Failed || present is null) return AnswerCode.Invalid; // the caller reports it
-        if (CatalogueRows.FindListed(rows, partition) is not { } group) return AnswerCode.No;
+        if (CatalogRows.FindListed(rows, partition) is not { } group) return AnswerCode.No;
         if (group.Protocol == GroupRow.PrimaryBackup) return AnswerCode.No; // its view determines its replicas
-        var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
+        var at = group.Partitions[CatalogRows.IndexOf(group, partition)];
         Mutants.Swap(Mutant.MovedOfAnotherMove, ref move, at.Moves);
         if (move != at.Moves || index <= at.PresentAt || !at.IsSettledBy(present) || !at.IsNews(present)) return AnswerCode.No;
         Change(rows, group, at with
@@ -88,8 +88,8 @@ internal sealed partial class GroupCatalogue
         int partition = r.Int32();
         var id = new ReplicaId(r.Byte());
         ulong directory = r.UInt64();
-        if (r.Failed || CatalogueRows.FindListed(rows, partition) is not { } group) return AnswerCode.No;
-        var at = group.Partitions[CatalogueRows.IndexOf(group, partition)];
+        if (r.Failed || CatalogRows.FindListed(rows, partition) is not { } group) return AnswerCode.No;
+        var at = group.Partitions[CatalogRows.IndexOf(group, partition)];
         bool isWanted = at.Names(id);
         Mutants.Swap(Mutant.StrayBelievesItself, ref isWanted, false);
         if (isWanted) return AnswerCode.No;
@@ -102,7 +102,7 @@ internal sealed partial class GroupCatalogue
         byte member = r.Byte();
         bool drains = r.Bool();
         if (r.Failed) return AnswerCode.Invalid; // the caller reports it
-        foreach (var group in CatalogueRows.All(rows))
+        foreach (var group in CatalogRows.All(rows))
         {
             if (group.Drained.Contains(member) == drains) continue;
             var others = group.Drained.Where(m => m != member);
@@ -117,7 +117,7 @@ internal sealed partial class GroupCatalogue
         string name = r.Text();
         int replicas = r.Int32();
         if (r.Failed) return AnswerCode.Invalid; // the caller reports it
-        var group = CatalogueRows.Find(rows, name);
+        var group = CatalogRows.Find(rows, name);
         string? reason = rows.Level < RulesLevel.V1 ? "not every member is known to run release 0.2.0: upgrade and start all members"
             : group is null ? "there is no such group; \"quorate groups\" lists them"
             : group.Name != name ? $"the group is named \"{group.Name}\": use that spelling" // permissions apply to names as written
@@ -126,7 +126,7 @@ internal sealed partial class GroupCatalogue
             : group.State != GroupState.Listed ? "the group is still being created: wait for it, or delete it"
             : ValidateGroup(name, group.Protocol, group.PartitionCount, replicas);
         if (reason is not null) throw new FunctionException($"cannot change the replicas of group \"{name}\": {reason}");
-        if (rows.GroupChecks!.Validate(GroupOperation.SetReplicas, arguments, CatalogueRows.All(rows)) is { } full)
+        if (rows.GroupChecks!.Validate(GroupOperation.SetReplicas, arguments, CatalogRows.All(rows)) is { } full)
             throw new FunctionException(full);
         if (group!.Replicas != replicas) Change(rows, group with { Replicas = replicas });
         return AnswerCode.Done;
@@ -136,7 +136,7 @@ internal sealed partial class GroupCatalogue
     {
         bool balances = r.Bool();
         if (r.Failed) return AnswerCode.Invalid; // the caller reports it
-        foreach (var group in CatalogueRows.All(rows))
+        foreach (var group in CatalogRows.All(rows))
             if (group.Balances != balances) Change(rows, group with { Balances = balances });
         return AnswerCode.Done;
     }
@@ -147,7 +147,7 @@ internal sealed partial class GroupCatalogue
         long version = r.Int64();
         string reason = r.Text();
         if (r.Failed) return AnswerCode.Invalid; // the caller reports it
-        if (CatalogueRows.Find(rows, name) is not { State: GroupState.Listed or GroupState.Leaving } group || group.Version != version)
+        if (CatalogRows.Find(rows, name) is not { State: GroupState.Listed or GroupState.Leaving } group || group.Version != version)
             return AnswerCode.No;
         if (reason != group.Trouble) Change(rows, group with { Trouble = reason });
         return AnswerCode.Done;
@@ -156,7 +156,7 @@ internal sealed partial class GroupCatalogue
     private static void Change(Rows rows, GroupRow group, GroupPartition partition)
     {
         var partitions = group.Partitions.ToArray();
-        partitions[CatalogueRows.IndexOf(group, partition.Number)] = partition;
+        partitions[CatalogRows.IndexOf(group, partition.Number)] = partition;
         Change(rows, group with { Partitions = partitions });
     }
 }

@@ -12,17 +12,17 @@ namespace Quorate.Primitives.Groups;
 /// 4. The partitions of deleted groups are abandoned too. A group that was being created is offered again.
 /// </code>
 /// </summary>
-internal sealed partial class GroupCatalogue
+internal sealed partial class GroupCatalog
 {
     /// <summary>An upper bound on the epochs that a partition can have started without this member's knowledge.</summary>
     private const uint UnknownEpochs = 1 << 17;
 
-    private AnswerCode BeginAnew(ref ByteReader r, Rows rows, ByteWriter answer)
+    private AnswerCode Recover(ref ByteReader r, Rows rows, ByteWriter answer)
     {
         string name = r.Text();
         int count = r.Int32();
-        if (name.Length == 0) return BeginNumbers(ref r, rows, count, answer);
-        if (r.Failed || CatalogueRows.Find(rows, name) is not { } group) return AnswerCode.No;
+        if (name.Length == 0) return RecoverCounters(ref r, rows, count, answer);
+        if (r.Failed || CatalogRows.Find(rows, name) is not { } group) return AnswerCode.No;
         var kept = new Dictionary<int, (ClusterConfiguration Formed, ulong Term)>();
         for (; count > 0; count--)
         {
@@ -33,38 +33,38 @@ internal sealed partial class GroupCatalogue
         if (r.Failed) return AnswerCode.Invalid;
         Change(rows, group.State switch
         {
-            GroupState.Listed => group with { Trouble = "", Partitions = [.. group.Partitions.Select(p => GoOn(rows, group, p, kept))] },
+            GroupState.Listed => group with { Trouble = "", Partitions = [.. group.Partitions.Select(p => RecoverPartition(rows, group, p, kept))] },
             GroupState.Leaving => group with { Partitions = [.. group.Partitions.Select(static p => p.Abandoned)] },
-            _ => group with { Epoch = CatalogueRows.HighestEpoch(rows, name) + 1 },
+            _ => group with { Epoch = CatalogRows.HighestEpoch(rows, name) + 1 },
         });
         return AnswerCode.Done;
     }
 
-    private static AnswerCode BeginNumbers(ref ByteReader r, Rows rows, int leftOut, ByteWriter answer)
+    private static AnswerCode RecoverCounters(ref ByteReader r, Rows rows, int leftOut, ByteWriter answer)
     {
         uint highest = r.UInt32(), epochs = r.UInt32();
         if (r.Failed || leftOut < 0) return AnswerCode.Invalid; // the caller reports it
-        foreach (var group in CatalogueRows.All(rows))
+        foreach (var group in CatalogRows.All(rows))
             foreach (var p in group.Partitions) highest = Math.Max(highest, group.LastEpochOf(p));
-        highest = Math.Max(highest, CatalogueRows.HighestEpochOfAll(rows));
+        highest = Math.Max(highest, CatalogRows.HighestEpochOfAll(rows));
         uint next = highest + epochs;
         Mutants.Swap(Mutant.RecoveredEpochsGoOn, ref next, highest);
         if (next >= MaxEpoch / 2) throw new FunctionException("the versions of this cluster's groups are used up");
-        var head = CatalogueRows.Head(rows);
-        head.Take(leftOut);
-        CatalogueRows.Put(rows, head);
-        CatalogueRows.PutEpoch(rows, "", next);
+        var head = CatalogRows.Head(rows);
+        head.AllocateNumbers(leftOut);
+        CatalogRows.Put(rows, head);
+        CatalogRows.PutEpoch(rows, "", next);
         answer.UInt32(highest);
         return AnswerCode.Done;
     }
 
-    private GroupPartition GoOn(Rows rows, GroupRow group, GroupPartition at, Dictionary<int, (ClusterConfiguration, ulong)> kept)
+    private GroupPartition RecoverPartition(Rows rows, GroupRow group, GroupPartition at, Dictionary<int, (ClusterConfiguration, ulong)> kept)
     {
-        if (at.State == GroupState.Offered) return at with { Epoch = CatalogueRows.HighestEpoch(rows, group.Name) + 1 };
+        if (at.State == GroupState.Offered) return at with { Epoch = CatalogRows.HighestEpoch(rows, group.Name) + 1 };
         if (at.State != GroupState.Listed || !kept.TryGetValue(at.Number, out var copy)) return at.Abandoned;
         var (formed, term) = copy;
         if (group.Protocol == GroupRow.PrimaryBackup)
-            CatalogueRows.PutView(rows, at.Number, Views.BeginAnew(ViewOf(rows, group, at), formed, term));
+            CatalogRows.PutView(rows, at.Number, Views.BeginAnew(ViewOf(rows, group, at), formed, term));
         return new GroupPartition(at.Number, formed, [])
         {
             Moves = at.Moves, Epoch = at.Epoch, LastEpoch = group.EpochOf(at) + (uint)term + group.EpochsAhead,

@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Bootstrap;
 /// <summary>
 /// Changes the group catalog in the root state of a stopped member. It runs the regular catalog functions, but without a log.
 /// </summary>
-internal sealed class OfflineCatalogue(SessionHost root)
+internal sealed class OfflineCatalog(SessionHost root)
 {
     /// <summary>A session id that belongs to no client, so no response is kept for it.</summary>
     private const long Nobodys = long.MaxValue;
@@ -46,7 +46,7 @@ internal sealed class OfflineCatalogue(SessionHost root)
         request.Int64(++_said);
         request.Int64(_said - 1);
         request.Byte((byte)PrimitiveKind.Groups);
-        request.Text(GroupRow.CatalogueName);
+        request.Text(GroupRow.CatalogName);
         request.Byte((byte)GroupOperation.BeginAnew);
         arguments(request);
         long zxid = root.Table.NextZxid(), time = root.Table.LogTimeMillis;
