@@ -83,7 +83,7 @@ internal sealed class LogBytes
 
     private int AddPage()
     {
-        if (_firstPage + _pageCount == _pages.Length) MakeRoom();
+        if (_firstPage + _pageCount == _pages.Length) GrowPageTable();
         _pages[_firstPage + _pageCount] = _free.Count > 0 ? _free.Pop() : new uint[PageSize];
         return _firstPage + _pageCount++;
     }
@@ -97,7 +97,7 @@ internal sealed class LogBytes
         if (--_pageCount == 0) _firstPage = 0;
     }
 
-    private void MakeRoom()
+    private void GrowPageTable()
     {
         bool fits = _firstPage > _pages.Length / 2;
         var (pages, before) = fits ? (_pages, _before) : (new uint[_pages.Length * 2][], new long[_pages.Length * 2]);

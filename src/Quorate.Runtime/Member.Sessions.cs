@@ -33,7 +33,7 @@ internal sealed partial class Member
     public Health.HealthMonitor Health => _health ??= new Health.HealthMonitor(this);
 
     /// <summary>Gets the monitor that tracks which members have full disks.</summary>
-    public RoomWatch Room => Root.Room;
+    public DiskSpaceMonitor DiskSpace => Root.DiskSpace;
 
     /// <summary>Sends this member's load to its peers. It is called about once per second.</summary>
     public void Measured(in MeasuredLoad load)

@@ -100,7 +100,7 @@ public class MembershipTests
     public void Windows_times_members_fit_into_half_a_segment(int window, int entry, int segment, int members, bool fits)
     {
         const int mib = 1024 * 1024;
-        Assert.Equal(fits, new WindowRoom(window * mib, entry * mib, segment * mib).Validate(members) is null);
+        Assert.Equal(fits, new WindowCapacity(window * mib, entry * mib, segment * mib).Validate(members) is null);
     }
 
     [Fact]

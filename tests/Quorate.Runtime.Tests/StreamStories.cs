@@ -188,14 +188,14 @@ public class StreamStories
         var stage = new SessionStage();
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[2]);
-        Assert.True(stage[2].Sessions.HasRoom);
+        Assert.True(stage[2].Sessions.HasDiskSpace);
         stage[1].Sessions.LowSpace = true;
-        stage.Street.Until(() => !stage[2].Sessions.HasRoom);
+        stage.Street.Until(() => !stage[2].Sessions.HasDiskSpace);
         client.Write("numbered before it knew");
         var moved = client.MoveTo(stage[3].Sessions);
         stage.Street.Until(() => moved.Welcomed && stage[1].Machine.Written.Count == 1);
         stage[1].Sessions.LowSpace = false;
-        stage.Street.Until(() => stage[2].Sessions.HasRoom);
+        stage.Street.Until(() => stage[2].Sessions.HasDiskSpace);
     }
 
     /// <summary>

@@ -11,7 +11,7 @@ public class RoomTests
         default(FenceMark).Write(arguments);
         arguments.Int32(changes.Length);
         foreach (var action in changes) new DataChange { Action = action, Key = [1] }.Write(arguments);
-        return RoomRules.NeedsRoom(new ClientRequest(RequestPath.Command, kind, "a"u8, operation, arguments.Written));
+        return CapacityRules.NeedsDiskSpace(new ClientRequest(RequestPath.Command, kind, "a"u8, operation, arguments.Written));
     }
 
     [Fact]

@@ -16,7 +16,7 @@ public sealed class AuditTests : IAudit
         var world = new FaceWorld(audit: this);
         var client = world.Connect();
         client.Create("/a");
-        world.Sessions.HasRoom = false;
+        world.Sessions.HasDiskSpace = false;
         client.Post(OpCode.SetData, RawClient.Set("/a", "x"));
         client.Post(OpCode.Multi, w => w.MultiHeader(-1, true, -1));
         client.Post(OpCode.Delete, _ => { });

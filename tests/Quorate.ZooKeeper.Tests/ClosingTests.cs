@@ -68,7 +68,7 @@ public sealed class ClosingTests
         world.Accept("10.0.0.9:1242").Send(RawClient.ConnectFrame(session: 99));
         Assert.EndsWith("its session is unknown: it expired or was closed", Said(world), StringComparison.Ordinal);
 
-        world.Sessions.HasRoom = false;
+        world.Sessions.HasDiskSpace = false;
         world.Accept("10.0.0.9:1243").Send(RawClient.ConnectFrame());
         Assert.EndsWith("the disk is full: new sessions are refused until space is freed", Said(world), StringComparison.Ordinal);
 

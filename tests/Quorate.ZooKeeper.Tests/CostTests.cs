@@ -146,7 +146,7 @@ public sealed class CostTests
         public bool Serving => true;
         public bool Leading => true;
         public bool Alone => true;
-        public bool HasRoom => true;
+        public bool HasDiskSpace => true;
         public bool WindowOpen => true;
         public long LastZxid => 9;
         public int SessionCount => 1;

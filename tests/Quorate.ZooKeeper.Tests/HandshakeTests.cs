@@ -206,7 +206,7 @@ public sealed class HandshakeTests
     {
         var world = new FaceWorld();
         var holder = world.Connect();
-        world.Sessions.HasRoom = false;
+        world.Sessions.HasDiskSpace = false;
         var opener = world.Accept();
         opener.Send(RawClient.ConnectFrame());
         Assert.True(opener.Over);

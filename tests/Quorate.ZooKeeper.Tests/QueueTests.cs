@@ -272,7 +272,7 @@ public sealed class QueueTests
         client.Create("/a");
         world.Sessions.AtOnce = false;
         client.Post(OpCode.Delete, RawClient.PathInt("/a", -1));
-        world.Sessions.HasRoom = false;
+        world.Sessions.HasDiskSpace = false;
         client.PostCreate("/b");
         client.Post(OpCode.SetData, RawClient.Set("/a", "x"));
         client.Post(OpCode.Multi, w => w.MultiHeader(-1, true, -1));

@@ -197,7 +197,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
             PlaceEnd.Fenced => View!.FenceLost(),
             PlaceEnd.NotAllowed => new QuorateNotAllowedException(reason),
             PlaceEnd.Unavailable => new QuorateUnavailableException($"The {Kind} \"{Text}\" is unavailable: {reason}"),
-            PlaceEnd.NoRoom => RoomErrors.Of(reason),
+            PlaceEnd.NoRoom => CapacityErrors.Of(reason),
             _ => new InvalidOperationException(
                 $"The cluster rejected the request for the {Kind} \"{Text}\": {RefusalTexts.Reword(reason)}"),
         });

@@ -201,7 +201,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         AnswerCode.Fenced => FenceLost(),
         AnswerCode.NotAllowed => new QuorateNotAllowedException(reason),
         AnswerCode.Locked => new QuorateUnavailableException($"Cannot access {this}: {reason}"),
-        AnswerCode.NoRoom => RoomErrors.Of(reason),
+        AnswerCode.NoRoom => CapacityErrors.Of(reason),
         AnswerCode.Invalid when kind == PrimitiveKind.Groups => new InvalidOperationException(RefusalTexts.Reword(reason)),
         AnswerCode.Invalid => new InvalidOperationException($"The cluster rejected the request for {this}: {RefusalTexts.Reword(reason)}"),
         _ => new QuorateException($"The cluster returned the unexpected code {code} for {this}: {reason}"),

@@ -93,7 +93,7 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
             yield return "--members";
             yield return string.Join(',', Enumerable.Range(0, count).Select(i => (i + 1).ToString(CultureInfo.InvariantCulture) + "=" + Loopback(peerPort + i)));
         }
-        long min = new WindowRoom(Limits.StreamWindowBytes, Limits.MaxEntryBytes, Limits.SegmentBytes).MinSegmentBytes(count);
+        long min = new WindowCapacity(Limits.StreamWindowBytes, Limits.MaxEntryBytes, Limits.SegmentBytes).MinSegmentBytes(count);
         if (min > Limits.SegmentBytes)
         {
             yield return "--set"; // nine members do not fit into the default; a --set of the user's comes behind it and wins

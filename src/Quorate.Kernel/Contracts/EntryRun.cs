@@ -45,7 +45,7 @@ internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
         run = default;
         int count = r.Count(MinEntryBytes);
         if (r.Failed || term > max) return false;
-        var entries = Room(count);
+        var entries = EnsureCapacity(count);
         for (int i = 0; i < count; i++)
             if (!TryRead(ref r, ref term, max, chunks, out entries[i])) return false;
         run = entries.AsMemory(0, count);
@@ -73,7 +73,7 @@ internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
     }
 
     /// <summary>Sizes the buffer, and clears leftovers of the previous run so that their chunks can be collected.</summary>
-    private TermedEntry[] Room(int count)
+    private TermedEntry[] EnsureCapacity(int count)
     {
         if (_entries.Length < count) _entries = new TermedEntry[Math.Max(count, _entries.Length * 2)];
         else if (_used > count) Array.Clear(_entries, count, _used - count);

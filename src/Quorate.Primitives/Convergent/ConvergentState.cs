@@ -81,7 +81,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     }
 
     /// <summary>Checks whether a write stays within the sibling limit. Each write that is based on a stale read adds a sibling.</summary>
-    public bool HasRoom(ReadOnlySpan<byte> key, IReadOnlyList<Dot>? over)
+    public bool CanAddSibling(ReadOnlySpan<byte> key, IReadOnlyList<Dot>? over)
     {
         if (over is null) return true;
         int left = Sibling.DotsOf(Find(key)).Count(d => !over.Contains(d));

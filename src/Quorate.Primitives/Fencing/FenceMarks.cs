@@ -62,7 +62,7 @@ internal sealed class FenceMarks(Rows own, RowLocks locks)
     {
         ThrowIfLocked(asker, key);
         if (own.TryGet(key, out var old)) DeleteAge(key, old.Version);
-        else MakeRoom(asker);
+        else EvictIfFull(asker);
         _value.Clear();
         _value.Int64(mark.Token);
         if (mark.IsConfirmed) _value.Byte(mark.WasHeld ? Held : Confirmed);
@@ -97,7 +97,7 @@ internal sealed class FenceMarks(Rows own, RowLocks locks)
         return own;
     }
 
-    private void MakeRoom(Rows asker)
+    private void EvictIfFull(Rows asker)
     {
         var (evicted, count) = ReadHead(own);
         if (count < own.SpaceLimits.FenceMarks) count++;

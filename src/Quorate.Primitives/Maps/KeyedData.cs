@@ -155,7 +155,7 @@ internal sealed partial class KeyedData : IPrimitive
     {
         int removed = 0;
         bool found = rows.TryGetFrom(change.Key, out var row);
-        while (found && IsBefore(row.Key, change.Value) && removed < MaxRemoved && rows.HasRoom)
+        while (found && IsBefore(row.Key, change.Value) && removed < MaxRemoved && rows.HasBudget)
         {
             if (row.IsLocked && removed > 0) break; // the next command removes the rest
             rows.Delete(row.Key);

@@ -65,7 +65,7 @@ internal sealed partial class WorkQueue
     {
         for (int max = MaxAtOnce; head.Ready > 0 && head.Waiting > 0; max--)
         {
-            if (max == 0 || !rows.HasRoom)
+            if (max == 0 || !rows.HasBudget)
             {
                 Continue(part, rows);
                 return;

@@ -202,7 +202,7 @@ internal sealed partial class WorkQueue : IPrimitive
         Span<byte> first = stackalloc byte[QueueKeys.NumberedBytes];
         QueueKeys.Write(first, kind, part, kind == QueueRow.Ready ? head.FirstReady : 0);
         bool found = rows.TryGetFrom(first, out var row);
-        while (found && row.Key.StartsWith(first[..QueueKeys.HeadBytes]) && left > 0 && rows.HasRoom)
+        while (found && row.Key.StartsWith(first[..QueueKeys.HeadBytes]) && left > 0 && rows.HasBudget)
         {
             Remove(ref head, part, QueueKeys.NumberOf(row.Key), rows);
             left--;

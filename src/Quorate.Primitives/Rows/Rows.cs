@@ -171,7 +171,7 @@ internal sealed class Rows
     /// Gets whether less than half of the call's budget and of the log entry is used. Bulk operations stop when this is false, and continue
     /// in the next command.
     /// </summary>
-    public bool HasRoom => _finishes ? FinishHasRoomFor(0)
+    public bool HasBudget => _finishes ? FinishHasCapacityFor(0)
         : _rest > SpaceLimits.RowBudget / 2 && _restBytes > 0 && _locksPassed <= SpaceLimits.RowBudget / 2;
 
     /// <summary>Switches the view to another primitive. The call keeps its budget.</summary>
@@ -204,7 +204,7 @@ internal sealed class Rows
     }
 
     /// <summary>Gets whether the log entry that finishes a transaction can take another change with a value of this size.</summary>
-    internal bool FinishHasRoomFor(int valueBytes) => _pending.RequestBytes + valueBytes <= _finishBytes;
+    internal bool FinishHasCapacityFor(int valueBytes) => _pending.RequestBytes + valueBytes <= _finishBytes;
 
     /// <summary>Makes a read wait for the prepared transactions that add items to this queue.</summary>
     internal void ThrowIfAdding() => Locks!.ThrowIfAdding(this);

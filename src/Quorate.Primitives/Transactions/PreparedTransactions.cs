@@ -183,7 +183,7 @@ internal sealed class PreparedTransactions(TransactionParts parts)
 
         public bool TryTake(Rows rows, int valueBytes)
         {
-            IsEntryFull |= maySplit && Count > doneBefore && !rows.FinishHasRoomFor(valueBytes);
+            IsEntryFull |= maySplit && Count > doneBefore && !rows.FinishHasCapacityFor(valueBytes);
             return !IsEntryFull && ++Count > doneBefore;
         }
     }

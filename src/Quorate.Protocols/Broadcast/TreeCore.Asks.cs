@@ -179,11 +179,11 @@ internal sealed partial class TreeCore
         }
         bool isWhole = at == flow.Kept.Count || (m.Before > 0 && flow.Kept[at].Number >= m.Before);
         if (!isWhole || (bytes == 0 && !isGone)) Answer(from, flow, first);
-        else if (m.Before == 0 && TakesOn(flow)) flow.Eager |= from;
+        else if (m.Before == 0 && HasEagerCapacity(flow)) flow.Eager |= from;
     }
 
     /// <summary>A source has so many at most; a relay has room for everybody who asks it.</summary>
-    private bool TakesOn(TreeFlow flow)
+    private bool HasEagerCapacity(TreeFlow flow)
     {
         int max = flow == S.Own ? _options.MaxDirect : int.MaxValue;
         Mutants.Swap(Mutant.TreeSendsToAll, ref max, int.MaxValue);

@@ -11,7 +11,7 @@ internal sealed partial class TreeCore
         if (S.Up.Has(peer)) Part(peer); // what was on the old link may be lost
         S.Up |= peer;
         SayReach();
-        if (TakesOn(S.Own)) S.Own.Eager |= peer;
+        if (HasEagerCapacity(S.Own)) S.Own.Eager |= peer;
         var ranges = new List<TreeRange>();
         foreach (var flow in S.Flows)
             if (flow == S.Own ? flow.Last > 0 : flow.Kept.Count > 0 && Depending(flow).Has(peer)) ranges.Add(RangeOf(flow, peer));

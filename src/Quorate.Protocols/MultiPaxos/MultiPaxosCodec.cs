@@ -198,7 +198,7 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
     }
 
     /// <summary>The buffer of the entries that are decoded; what the message before left behind the new ones is forgotten, or its chunks would live on.</summary>
-    private StampedEntry[] Room(int count)
+    private StampedEntry[] EnsureCapacity(int count)
     {
         if (_entries.Length < count) _entries = new StampedEntry[Math.Max(count, _entries.Length * 2)];
         else if (_used > count) Array.Clear(_entries, count, _used - count);
@@ -210,7 +210,7 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
     {
         int count = r.Count(MinEntryBytes);
         if (r.Failed) return default;
-        var entries = Room(count);
+        var entries = EnsureCapacity(count);
         ulong stamp = 0;
         for (int i = 0; i < count; i++)
         {

@@ -57,7 +57,7 @@ internal sealed partial class TotemCodec
         long decided = r.Int64();
         int count = r.Count(MinEntryBytes);
         if (r.Failed || prev < 0 || decided < 0 || (!matches && count > 0)) return null;
-        var entries = Room(count);
+        var entries = EntryBuffer(count);
         ulong term = prevTerm;
         for (int i = 0; i < count; i++)
         {
@@ -78,7 +78,7 @@ internal sealed partial class TotemCodec
     }
 
     /// <summary>What the message before left behind the new entries is forgotten, or its chunks would live on.</summary>
-    private TermedEntry[] Room(int count)
+    private TermedEntry[] EntryBuffer(int count)
     {
         if (_entries.Length < count) _entries = new TermedEntry[Math.Max(count, _entries.Length * 2)];
         else if (_used > count) Array.Clear(_entries, count, _used - count);

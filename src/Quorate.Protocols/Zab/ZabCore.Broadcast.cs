@@ -19,7 +19,7 @@ internal sealed partial class ZabCore
 #endif
         if (S.Role != Role.Leader) _out.Answer(p.Id, AnswerKind.Redirect);
         else if (p.Payload.Length > _options.MaxEntryBytes) _out.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
-        else if (Room() < p.Payload.Length) _out.Answer(p.Id, AnswerKind.Busy);
+        else if (ProposalCapacity() < p.Payload.Length) _out.Answer(p.Id, AnswerKind.Busy);
         else
         {
             // L6: zxids have no gaps. An entry that takes no zxid keeps the previous one (zab.md §9 H1).

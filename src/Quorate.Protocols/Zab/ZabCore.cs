@@ -182,10 +182,10 @@ internal sealed partial class ZabCore : IProtocolCore
         if (Mutants.On(Mutant.ZabProposesEarly) && S.Role == Role.Leader && S.Heir.IsNone) return _options.MaxEntryBytes;
         if (Mutants.On(Mutant.ZabCounterOverflows) && S.IsEstablished && S.Heir.IsNone) return _options.MaxEntryBytes;
 #endif
-        return S.Counter < _options.CounterLimit ? (int)Math.Clamp(Room(), 0, int.MaxValue) : 0;
+        return S.Counter < _options.CounterLimit ? (int)Math.Clamp(ProposalCapacity(), 0, int.MaxValue) : 0;
     }
 
-    private long Room()
+    private long ProposalCapacity()
     {
         if (!S.IsEstablished || !S.Heir.IsNone) return 0;
         long uncommitted = S.Log.BytesOf(S.Commit + 1, S.Log.Last), room = _options.MaxUncommittedBytes - uncommitted;

@@ -23,7 +23,7 @@ internal sealed class Backlog(ServingLimits options)
     private long _nextCheck, _written;
 
     /// <summary>Gets the unread bytes up to which a connection still gets new responses.</summary>
-    public long Room { get; private set; } = options.MaxAheadBytes;
+    public long CapacityPerConnection { get; private set; } = options.MaxAheadBytes;
 
     /// <summary>Unread bytes of all connections at the last look.</summary>
     public long Bytes { get; private set; }
@@ -74,7 +74,7 @@ internal sealed class Backlog(ServingLimits options)
         }
         _clients.RemoveRange(kept, _clients.Count - kept);
         Bytes = total;
-        Room = Math.Clamp((_maxBytes - total) / Share, 0, options.MaxAheadBytes);
+        CapacityPerConnection = Math.Clamp((_maxBytes - total) / Share, 0, options.MaxAheadBytes);
         while (total > _maxBytes && Longest() is { } client)
         {
             total -= client.UnreadBytes;

@@ -41,7 +41,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         Answer = 8,
 
         /// <summary>The client has not read enough of its answers.</summary>
-        Room = 16,
+        Output = 16,
 
         /// <summary>The work budget of the turn is used up.</summary>
         Line = 32,
@@ -92,7 +92,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     /// <summary>Unread bytes that earlier turns left over.</summary>
     internal long LeftBytes => _stage == Stage.Gone ? 0 : _left;
 
-    internal bool HoldsOutput => _stage != Stage.Gone && (_connection.Unsent > 0 || IsBehind || (_hold & Hold.Room) != 0);
+    internal bool HoldsOutput => _stage != Stage.Gone && (_connection.Unsent > 0 || IsBehind || (_hold & Hold.Output) != 0);
 
     /// <summary>Bytes of memory that wait for the client to read.</summary>
     internal long UnreadBytes => _stage == Stage.Gone ? 0 : _connection.Unsent + BehindBytes + KeptBytes;
@@ -229,9 +229,9 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     private protected virtual bool MayGoOn()
     {
         if (BudgetUsed) _connection.Again();
-        else if (!HasRoom)
+        else if (!HasOutputCapacity)
         {
-            Holding(Hold.Room);
+            Holding(Hold.Output);
             _shares.Backlog.Add(this);
         }
         else if (_called || !_shares.Turns.IsOver) return true;
@@ -302,12 +302,12 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
 
     // ---- Unread output
 
-    private protected bool HasRoom => _connection.Unsent <= _shares.Backlog.Room && !_shares.Backlog.IsFlooded;
+    private protected bool HasOutputCapacity => _connection.Unsent <= _shares.Backlog.CapacityPerConnection && !_shares.Backlog.IsFlooded;
 
     /// <summary>
     /// Gets a value indicating whether at most half of the capacity is in use. The margin makes the connection resume in large steps.
     /// </summary>
-    private bool HasRead => _connection.Unsent <= _shares.Backlog.Room / 2;
+    private bool HasRead => _connection.Unsent <= _shares.Backlog.CapacityPerConnection / 2;
 
     /// <summary>
     /// Checks a client that has unread output: resumes it if it is reading, and disconnects it if it has stalled for too long.
@@ -331,7 +331,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         else if (HasRead)
         {
             if (IsBehind) CatchUp();
-            Release(Hold.Room);
+            Release(Hold.Output);
         }
     }
 

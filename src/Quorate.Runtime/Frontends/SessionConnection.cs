@@ -124,14 +124,14 @@ internal interface ISessions
     /// Gets a value indicating whether there is disk space for writes. Otherwise create, setData, setACL and multi fail without being
     /// numbered (sessions.md §4.4).
     /// </summary>
-    bool HasRoom { get; }
+    bool HasDiskSpace { get; }
 
     /// <summary>True while no member is known to be out of memory. Then a write need not be classified.</summary>
     bool HasMemory => true;
 
     /// <summary>Checks the memory of all replicas for a new write, before it gets a number (sessions.md §4.5).</summary>
     /// <returns>The error message, or <see langword="null"/> if the write is accepted.</returns>
-    string? RefuseForMemory(Wire.RoomNeed need) => null;
+    string? RefuseForMemory(Wire.CapacityNeed need) => null;
 
     /// <summary>Gets a value indicating whether every reachable replica has memory left in its reserve.</summary>
     bool HasReserve => true;
@@ -143,7 +143,7 @@ internal interface ISessions
     /// <summary>
     /// Gets a value indicating whether there is enough disk space to open a session, so that clients can at least delete data.
     /// </summary>
-    bool TakesClients => HasRoom;
+    bool AcceptsSessions => HasDiskSpace;
 
     /// <summary>False while the stream's window is full: a write that is next stays unread (sessions.md §7.2).</summary>
     bool WindowOpen { get; }

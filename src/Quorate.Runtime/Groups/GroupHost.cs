@@ -345,7 +345,7 @@ internal sealed partial class GroupHost
             Asks = query => Primaries.Ask(_now, assignment.Partition, query),
         };
         host.Sends.MayRead = _links.MayRead;
-        var room = new WindowRoom(settings.StreamWindowBytes, settings.MaxEntryBytes, options.Storage.SegmentBytes);
+        var room = new WindowCapacity(settings.StreamWindowBytes, settings.MaxEntryBytes, options.Storage.SegmentBytes);
         var membership = new Membership.Membership(sessions, notes, room, store, "")
         {
             IsRoot = false, IsDecidedElsewhere = assignment.Protocol == GroupRow.PrimaryBackup,

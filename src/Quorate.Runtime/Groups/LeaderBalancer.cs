@@ -34,7 +34,7 @@ internal sealed class LeaderBalancer(Member member)
         }
         bool isFull = sessions.LowSpace;
         Mutants.Swap(Mutant.FullMemberLeadsPartitions, ref isFull, false);
-        var heir = isFull ? sessions.RoomiestVoter() : Placement.Preferred(row);
+        var heir = isFull ? sessions.BestVoterWithSpace() : Placement.Preferred(row);
         bool standsIn = !isFull && !IsReachable(heir);
         Mutants.Swap(Mutant.NobodyStandsIn, ref standsIn, false);
         if (standsIn) heir = _substituted.Contains(partition.Number) ? ReplicaId.None : Placement.Preferred(row, IsReachable);

@@ -13,7 +13,7 @@ internal enum MembershipChange : byte { Add, Remove, Promote, Keep }
 /// automatically in two committed changes (storage.md §6.3): the old directory loses its vote, and the new one gets a vote after catching
 /// up.
 /// </summary>
-internal sealed class Membership(SessionHost sessions, IEventLog eventLog, WindowRoom room, MemberStore store, string ownAddress)
+internal sealed class Membership(SessionHost sessions, IEventLog eventLog, WindowCapacity room, MemberStore store, string ownAddress)
 {
     private const long RetryMicros = 250_000;
 

@@ -34,7 +34,7 @@ internal sealed record MemoryLimits(long Data, long Clients)
     /// <summary>The usage from which the member warns.</summary>
     public long Warning => Data / 5 * 4;
 
-    /// <summary>Bytes above <see cref="Data"/> for writes that need <see cref="Wire.RoomNeed.Reserve"/>.</summary>
+    /// <summary>Bytes above <see cref="Data"/> for writes that need <see cref="Wire.CapacityNeed.Reserve"/>.</summary>
     public long Reserve => Data / 8;
 
     /// <summary>Bytes that deleted rows may leave unreleased before they count as used.</summary>

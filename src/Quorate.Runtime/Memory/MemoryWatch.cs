@@ -49,21 +49,21 @@ internal sealed class MemoryWatch(Member member)
     /// <param name="need">What the write needs.</param>
     /// <param name="replicas">The members that would store it.</param>
     /// <returns>The error message, or <see langword="null"/> if the write is accepted.</returns>
-    public string? Refuse(RoomNeed need, ClusterConfiguration replicas)
+    public string? Refuse(CapacityNeed need, ClusterConfiguration replicas)
     {
         var full = FullReplica(need, replicas);
         if (full.IsNone) return null;
         Refused++;
-        return need == RoomNeed.Data
+        return need == CapacityNeed.Data
             ? $"the memory budget of member {full.Value} is used up, so writes that add data are refused: delete data or raise memoryBudget"
             : $"the memory budget of member {full.Value} and its reserve are used up: release locks, delete data or raise memoryBudget";
     }
 
     /// <summary>Finds a reachable replica that has no memory for such a write. Returns none if all have.</summary>
-    public ReplicaId FullReplica(RoomNeed need, ClusterConfiguration replicas)
+    public ReplicaId FullReplica(CapacityNeed need, ClusterConfiguration replicas)
     {
-        if (need == RoomNeed.None || !IsAnyFull) return ReplicaId.None;
-        var refusing = need == RoomNeed.Data ? MemoryLevel.Full : MemoryLevel.Exhausted;
+        if (need == CapacityNeed.None || !IsAnyFull) return ReplicaId.None;
+        var refusing = need == CapacityNeed.Data ? MemoryLevel.Full : MemoryLevel.Exhausted;
         Mutants.Swap(Mutant.MemoryHasNoReserve, ref refusing, MemoryLevel.Full);
         if (Level >= refusing) return member.Options.Self;
         // In a Byzantine group, the reports of faulty members alone must not stop writes.

@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Messages;
 internal interface IMessageRoutes
 {
     /// <summary>Determines whether a peer is keeping up, so that more messages may be sent to it.</summary>
-    bool HasRoom(ReplicaId to);
+    bool HasCapacity(ReplicaId to);
 
     /// <summary>Begins a frame, or returns <see langword="null"/> if the peer is unreachable or far behind.</summary>
     ByteWriter? Begin(ReplicaId to);
@@ -25,9 +25,9 @@ internal interface IMessageRoutes
 internal sealed class MeshRoutes(Mesh mesh, PeerWatch peers) : IMessageRoutes
 {
     /// <summary>The unsent bytes per peer at which publishers start to wait, and at which nothing more is written.</summary>
-    private const int FewBytes = 512 * 1024, MaxBytes = 4 * 1024 * 1024;
+    private const int BackpressureBytes = 512 * 1024, MaxBytes = 4 * 1024 * 1024;
 
-    public bool HasRoom(ReplicaId to) => !mesh.IsBusy(to) && mesh.Unsent(to) < FewBytes;
+    public bool HasCapacity(ReplicaId to) => !mesh.IsBusy(to) && mesh.Unsent(to) < BackpressureBytes;
 
     public ByteWriter? Begin(ReplicaId to) => mesh.Unsent(to) > MaxBytes ? null : mesh.Begin(to, FrameKind.Messages);
 

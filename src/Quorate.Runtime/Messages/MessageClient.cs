@@ -9,7 +9,7 @@ internal interface IMessageConnection
     ulong Peer { get; }
 
     /// <summary>Determines whether the client can take more output. If not, <see cref="Messenger.Resume"/> is called when it can.</summary>
-    bool TryGetRoom();
+    bool TryReserveOutput();
 
     /// <summary>Begins the answer to one of its questions; append the rest to what is returned, and call <see cref="End"/>.</summary>
     ByteWriter Begin(long query, AnswerCode code);
@@ -110,7 +110,7 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
     }
 
     /// <summary>Determines whether a message of this size fits without dropping the oldest one.</summary>
-    public bool HasRoomFor(int bytes) => _queue.Count == 0 || (_queue.Count < MaxMessages && Bytes + bytes <= MaxBytes);
+    public bool HasCapacityFor(int bytes) => _queue.Count == 0 || (_queue.Count < MaxMessages && Bytes + bytes <= MaxBytes);
 
     /// <summary>Drops the oldest message and counts the loss.</summary>
     public QueuedMessage Drop()
@@ -134,7 +134,7 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
     public void TryFlush(Messenger messenger)
     {
         while (_queue.TryPeek(out var late) && !messenger.IsWanted(late)) Take();
-        if (PendingQuery == 0 || _queue.Count == 0 || !client.Connection.TryGetRoom()) return;
+        if (PendingQuery == 0 || _queue.Count == 0 || !client.Connection.TryReserveOutput()) return;
         var w = client.Connection.Begin(PendingQuery, AnswerCode.Done);
         PendingQuery = 0;
         int at = w.Length, count = 0;

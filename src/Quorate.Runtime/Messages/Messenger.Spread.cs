@@ -49,7 +49,7 @@ internal sealed partial class Messenger
 
     private bool TrySendTreeMessage(ReplicaId to)
     {
-        if (!_routes.HasRoom(to) || _routes.Begin(to) is not { } w) return false;
+        if (!_routes.HasCapacity(to) || _routes.Begin(to) is not { } w) return false;
         w.Bytes(_encoded.Written);
         _routes.End(to);
         return true;

@@ -146,7 +146,7 @@ internal sealed partial class Messenger
         Mutants.Swap(Mutant.MessageWaitsForEver, ref timeout, Instant.Never);
         foreach (var other in _others)
         {
-            if (_routes.HasRoom(other.Id)) other.FullSince = Instant.Never;
+            if (_routes.HasCapacity(other.Id)) other.FullSince = Instant.Never;
             else if (other.FullSince == Instant.Never) other.FullSince = _now.Micros;
             may &= other.FullSince == Instant.Never || _now.Micros - other.FullSince >= timeout;
         }
@@ -171,7 +171,7 @@ internal sealed partial class Messenger
     {
         int bytes = message.Value.Length;
         long budget = Math.Min(QueueBudget, MaxQueuedBytes);
-        while (!listener.HasRoomFor(bytes) || (_queued + bytes > budget && listener.HasQueue)) DropOldest(listener);
+        while (!listener.HasCapacityFor(bytes) || (_queued + bytes > budget && listener.HasQueue)) DropOldest(listener);
         listener.Add(message);
         _queued += bytes;
         _written += bytes;

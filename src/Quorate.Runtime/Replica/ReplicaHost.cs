@@ -253,7 +253,7 @@ internal partial class ReplicaHost
         }
         TakeDurable();
         TakeSnapshotEvents();
-        TakeSpace();
+        CheckDiskSpace();
         if (_core.NextWake <= now.Micros)
         {
             _core.Wake(now, _outbox);
@@ -488,7 +488,7 @@ internal partial class ReplicaHost
         Notify(_now, new Answered(_answeredUpTo));
     }
 
-    private void TakeSpace()
+    private void CheckDiskSpace()
     {
         _lowSpace = _log.LowSpace;
         _state.LowSpace = _lowSpace;

@@ -63,7 +63,7 @@ internal class RequestRing
     public long Add(CommandKind kind, ReadOnlySpan<byte> first, ReadOnlySpan<byte> second, Frontends.SessionConnection? connection)
     {
         if (Count == _slots.Length) GrowSlots();
-        int length = first.Length + second.Length, offset = Room(length);
+        int length = first.Length + second.Length, offset = Allocate(length);
         first.CopyTo(_bytes.AsSpan(offset));
         second.CopyTo(_bytes.AsSpan(offset + first.Length));
         _slots[(_firstSlot + Count) & (_slots.Length - 1)] = new RequestSlot { Offset = offset, Length = length, Kind = kind, Connection = connection };
@@ -92,7 +92,7 @@ internal class RequestRing
         if (_slots.Length > Math.Max(max / SlotBytes, FirstSlots)) (_slots, _firstSlot) = (new RequestSlot[FirstSlots], 0);
     }
 
-    private int Room(int length)
+    private int Allocate(int length)
     {
         bool wrapped = Count > 0 && _tail <= _head;
         if (!wrapped && _bytes.Length - _tail >= length) return Take(_tail, length);

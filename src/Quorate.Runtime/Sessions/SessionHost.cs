@@ -161,25 +161,25 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public (long Applied, long HeardAt) ReportOf(ReplicaId member) => _streams[member] is { } s ? (s.Applied, s.LastContact) : (0, 0);
 
     /// <inheritdoc cref="MemberStreams.BestVoterWithSpace"/>
-    public ReplicaId RoomiestVoter() => _streams.BestVoterWithSpace();
+    public ReplicaId BestVoterWithSpace() => _streams.BestVoterWithSpace();
 
     // ---- Admission (sessions.md §4.4, §4.5)
 
     public bool LowSpace { get => _context.LowSpace; set => _context.LowSpace = value; }
     public bool MayPrepare { get => _context.MayPrepare; set => _context.MayPrepare = value; }
-    public bool HasRoom => !(IsFollower ? _follower.LeaderIsLowOnSpace : _streams.IsClusterLowOnSpace);
-    public bool TakesClients => IsFollower ? !_follower.LeaderRefusesSessions : MayPrepare;
+    public bool HasDiskSpace => !(IsFollower ? _follower.LeaderIsLowOnSpace : _streams.IsClusterLowOnSpace);
+    public bool AcceptsSessions => IsFollower ? !_follower.LeaderRefusesSessions : MayPrepare;
     public bool WindowOpen => _window.IsOpen;
     public bool HasWindowFor(int bytes) => _window.Accepts(bytes);
     public int MaxRequestBytes => _context.Options.MaxEntryBytes - Command.HeaderBytes - StreamRequest.HeaderBytes - 1024;
     public bool HasMemory => Memory is not { IsAnyFull: true };
-    public bool HasReserve => Memory is null || Memory.FullReplica(RoomNeed.Reserve, Configuration).IsNone;
-    public string? RefuseForMemory(RoomNeed need) => Memory?.Refuse(need, Configuration);
+    public bool HasReserve => Memory is null || Memory.FullReplica(CapacityNeed.Reserve, Configuration).IsNone;
+    public string? RefuseForMemory(CapacityNeed need) => Memory?.Refuse(need, Configuration);
 
     public string? RefuseSession(SessionConnection connection, int timeoutMillis, bool isOperator)
     {
         if (HasReserve || (_spareSessions ??= new SpareSessions(this)).TryTake(connection, timeoutMillis, isOperator)) return null;
-        return $"no new sessions: {RefuseForMemory(RoomNeed.Reserve)}. To free memory, connect to 127.0.0.1 on a member's machine";
+        return $"no new sessions: {RefuseForMemory(CapacityNeed.Reserve)}. To free memory, connect to 127.0.0.1 on a member's machine";
     }
 
     // ---- Client requests

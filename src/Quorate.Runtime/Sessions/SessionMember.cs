@@ -22,7 +22,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     private GroupHost? _groups;
     private RemovalNotifier? _notifier;
     private PeerLoads? _loads;
-    private RoomWatch? _room;
+    private DiskSpaceMonitor? _diskSpace;
     private PeerWatch? _peers;
     private Messenger? _messages;
     private long _peersOf = -1;
@@ -33,7 +33,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     public FenceLookups? Fences { get; private set; }
     public RemovalNotifier Farewell => _notifier!;
     public PeerLoads Loads => _loads!;
-    public RoomWatch Room => _room!;
+    public DiskSpaceMonitor DiskSpace => _diskSpace!;
 
     /// <summary>Gets the advisory view of which members and clients are alive, or null if this member keeps none.</summary>
     public PeerWatch? Peers => _peers;
@@ -57,9 +57,9 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     private SessionHost Sessions => _partition!.Sessions;
     private MemberOptions Options => _member!.Options;
 
-    public string? Validate(MemberOptions options) => RoomOf(options).Validate(options.Members.Count);
+    public string? Validate(MemberOptions options) => WindowCapacityOf(options).Validate(options.Members.Count);
 
-    private static WindowRoom RoomOf(MemberOptions options) =>
+    private static WindowCapacity WindowCapacityOf(MemberOptions options) =>
         new(options.Sessions.StreamWindowBytes, options.Sessions.MaxEntryBytes, options.Storage.SegmentBytes);
 
     public ClusterConfiguration? Recorded(MemberStore store, FormedList? stored) => store.LatestConfiguration(0) ?? stored?.Configuration;
@@ -83,7 +83,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             member.Seed, member.Notes);
         var frontend = frontends.CreateFrontend(machine, sessions, member);
         sessions.SetFrontend(frontend);
-        var membership = new Membership.Membership(sessions, member.Notes, RoomOf(Options), member.Store, ownAddress);
+        var membership = new Membership.Membership(sessions, member.Notes, WindowCapacityOf(Options), member.Store, ownAddress);
         _partition = new Partition(0, sessions, frontend, membership, member.Linked) { GridMicros = Options.Agreement.RootsGridMicros };
         _notifier = new RemovalNotifier(sessions, member.Mesh, member.Notes);
         _loads = new PeerLoads(member.Mesh, sessions, now);
@@ -112,7 +112,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
 
     public PeerFact Listen(ulong life)
     {
-        if (RoomOf(Options).Validate(Configuration.Members.Length) is { } tooMany) throw new StorageRefusal(tooMany);
+        if (WindowCapacityOf(Options).Validate(Configuration.Members.Length) is { } tooMany) throw new StorageRefusal(tooMany);
         if (Options.ClientAddress is { } clients) ClientAddress = _member!.Network.Listen(clients, Partition.Frontend.Accept);
         if (Options.SecureClients is { } secure) SecureClientAddress = secure.Doors.Listen(secure.Address, AcceptSecure);
         return new PeerFact(life, ClientAddress, frontends.Features) { Secure = SecureClientAddress };
@@ -127,7 +127,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     public void Start(Instant now)
     {
         var member = _member!;
-        _room = new RoomWatch(Sessions, member.Facts, member.Notes);
+        _diskSpace = new DiskSpaceMonitor(Sessions, member.Facts, member.Notes);
         if (Options.Group is not null || frontends.CatalogOf(Sessions.Machine) is not { } catalog) return;
         var doors = new PartitionDoors(member.Network, member.Seed, member.Notes, frontends);
         _groups = new GroupHost(member, catalog, member.Copies, member.Linked, doors);
@@ -148,7 +148,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     {
         if (!Partition.IsDue(now, 0)) _member!.Store.Poll(now); // completed disk I/O may make it due
         if (Partition.IsDue(now, 0)) Partition.Poll(now);
-        _room!.Poll(now, Host!);
+        _diskSpace!.Poll(now, Host!);
         if (_notifier!.Poll(now)) _dialled = false;
         DialConfigured();
         CheckMemberList();
@@ -170,7 +170,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             if (_groups is not null) wake = Math.Min(wake, Math.Min(_groups.NextWake, Fences!.NextWake));
             if (_peers is not null) wake = Math.Min(wake, Math.Min(_peers.NextWake, _messages!.NextWake));
             if (Host is null) return wake;
-            return Math.Min(Math.Min(wake, _room!.NextWake), Math.Min(Partition.NextWake(0), _notifier!.NextWake));
+            return Math.Min(Math.Min(wake, _diskSpace!.NextWake), Math.Min(Partition.NextWake(0), _notifier!.NextWake));
         }
     }
 

@@ -80,7 +80,7 @@ internal sealed class TreeLink
     /// <summary>False: there is no room, or no link.</summary>
     public bool Send(TreeMessage message)
     {
-        if (!IsUp || _way.Count >= _world.Plan.Room)
+        if (!IsUp || _way.Count >= _world.Plan.Capacity)
         {
             if (IsUp) _world.Refused++;
             return false;

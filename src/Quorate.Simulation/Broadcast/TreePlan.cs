@@ -9,7 +9,7 @@ internal sealed class TreePlan
     {
         Members = (int)(prng.Below(40) switch { < 30 => prng.Between(2, 8), < 39 => prng.Between(8, 16), _ => prng.Between(16, 50) });
         DelayMicros = prng.Between(100, 5_000);
-        Room = (int)(prng.Chance(0.5) ? prng.Between(4, 20) : 1_000);
+        Capacity = (int)(prng.Chance(0.5) ? prng.Between(4, 20) : 1_000);
         PauseMicros = prng.Chance(0.5) ? prng.Between(100_000, 1_000_000) : prng.Between(1_000_000, 10_000_000);
         PauseMicros = Math.Max(PauseMicros, Members * Members * 5_000L); // each message goes to all
         Options = new TreeOptions
@@ -27,7 +27,7 @@ internal sealed class TreePlan
     public long DelayMicros { get; init; }
 
     /// <summary>Messages that a link takes before the first of them is read.</summary>
-    public int Room { get; init; }
+    public int Capacity { get; init; }
 
     /// <summary>Between two publications of one member, about.</summary>
     public long PauseMicros { get; init; }

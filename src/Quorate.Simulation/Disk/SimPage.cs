@@ -9,7 +9,7 @@ namespace Quorate.Simulation;
 internal sealed class SimPage
 {
     public const int Bytes = Limits.BlockBytes;
-    private const int LeastRoom = 256;
+    private const int MinCapacity = 256;
     private byte[] _bytes = [];
 
     /// <summary>The next page that its file has no use for; a file keeps those.</summary>
@@ -69,7 +69,7 @@ internal sealed class SimPage
     /// <summary>The content goes up to <paramref name="end"/> from now on; what stood behind the old end is made the zeros that it reads as, up to <paramref name="from"/>.</summary>
     private void Reach(int from, int end)
     {
-        if (end > _bytes.Length) Array.Resize(ref _bytes, Math.Max(LeastRoom, (int)BitOperations.RoundUpToPowerOf2((uint)end)));
+        if (end > _bytes.Length) Array.Resize(ref _bytes, Math.Max(MinCapacity, (int)BitOperations.RoundUpToPowerOf2((uint)end)));
         if (from > _end) _bytes.AsSpan(_end, from - _end).Clear();
         _end = end;
     }

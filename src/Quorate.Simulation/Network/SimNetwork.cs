@@ -148,7 +148,7 @@ internal sealed class SimNetwork : INetwork
 
     internal void ClosedLater(SimConnection end, string reason, long delay) => _fabric.Schedule.After(delay, () => Closed(end, reason));
 
-    internal void RoomAgain(SimConnection end)
+    internal void OnCapacityAvailable(SimConnection end)
     {
         if (!end.Over) end.Flush();
     }
@@ -199,7 +199,7 @@ internal sealed class SimNetwork : INetwork
     private void Send(SimConnection end)
     {
         if (end.Over || end.Out is null) return;
-        int n = Math.Min(end.Output.Length, end.Out.Room);
+        int n = Math.Min(end.Output.Length, end.Out.Capacity);
         if (n > 0)
         {
             end.Out.Send(end.Output.Written[..n]);

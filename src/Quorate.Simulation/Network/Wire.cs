@@ -73,7 +73,7 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
     /// <summary>Bytes under way or not yet read at the other end.</summary>
     public int Outstanding { get; private set; }
 
-    public int Room => fabric.WindowBytes - Outstanding;
+    public int Capacity => fabric.WindowBytes - Outstanding;
 
     public void Send(ReadOnlySpan<byte> bytes)
     {
@@ -103,9 +103,9 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
     /// <summary>The receiver took bytes; a sender that waits for room goes on.</summary>
     public void Consumed(int bytes)
     {
-        bool full = Room <= 0;
+        bool full = Capacity <= 0;
         Outstanding -= bytes;
-        if (full && !from.Over && from.Output.Length > 0) fabric.Schedule.After(fabric.DelayOf(to.Home.Number, from.Home.Number), () => from.Home.RoomAgain(from));
+        if (full && !from.Over && from.Output.Length > 0) fabric.Schedule.After(fabric.DelayOf(to.Home.Number, from.Home.Number), () => from.Home.OnCapacityAvailable(from));
     }
 
     public void Resume()

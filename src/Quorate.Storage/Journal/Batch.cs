@@ -21,9 +21,9 @@ internal sealed class Batch
     public ulong Needed { get; private set; }
     public Chunk Chunk { get; set; } = null!;
 
-    /// <summary>Gets or sets the offset of the front header in the chunk. The region starts <see cref="FrontRoom"/> bytes later.</summary>
+    /// <summary>Gets or sets the offset of the front header in the chunk. The region starts <see cref="FrontHeaderBytes"/> bytes later.</summary>
     public int Start { get; set; }
-    public int FrontRoom { get; set; }
+    public int FrontHeaderBytes { get; set; }
 
     /// <summary>Where the next batch begins in the chunk, once this one is closed and waits; 0 before.</summary>
     public int Limit { get; set; }
@@ -45,7 +45,7 @@ internal sealed class Batch
 
     public Span<BatchOp> Ops => _ops.AsSpan(0, OpCount);
     public ReadOnlySpan<(PartitionLog Log, Ticket Ticket)> Touched => _touched.AsSpan(0, TouchedCount);
-    public int RegionStart => Start + FrontRoom;
+    public int RegionStart => Start + FrontHeaderBytes;
 
     /// <summary>Gets the maximum size of its header, excluding an opening's facts.</summary>
     public int HeaderBound => BatchHeader.FixedBytes + _opBytes;
@@ -55,7 +55,7 @@ internal sealed class Batch
 
     /// <summary>Gets that maximum size after adding bytes to the region and the header.</summary>
     public int LengthWith(int regionBytes, int headerBytes) =>
-        BatchHeader.RoundUp(Math.Max(FrontRoom, RoundUp8(HeaderBound + headerBytes)) + RegionLength + regionBytes) + BatchHeader.RoundUp(HeaderBound + headerBytes);
+        BatchHeader.RoundUp(Math.Max(FrontHeaderBytes, RoundUp8(HeaderBound + headerBytes)) + RegionLength + regionBytes) + BatchHeader.RoundUp(HeaderBound + headerBytes);
 
     public void Begin(ulong number, ulong needed)
     {

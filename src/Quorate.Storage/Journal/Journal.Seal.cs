@@ -72,7 +72,7 @@ internal sealed partial class Journal
             _partitions[IndexOf(op.Partition)].Written.Apply(op);
         }
         records += batch.OpCount;
-        if (IsInMemory) batch.Length = batch.FrontRoom + batch.RegionLength;
+        if (IsInMemory) batch.Length = batch.FrontHeaderBytes + batch.RegionLength;
         else Frame(batch, h, records);
         ref var place = ref _table[batch.Number];
         place.Segment = segment;
@@ -93,18 +93,18 @@ internal sealed partial class Journal
     private void Frame(Batch batch, BatchHeader h, int records)
     {
         int front = Batch.RoundUp8(_header.Length), back = BatchHeader.RoundUp(_header.Length);
-        int room = Math.Max(batch.FrontRoom, front);
+        int room = Math.Max(batch.FrontHeaderBytes, front);
         int backAt = BatchHeader.RoundUp(room + batch.RegionLength);
         batch.Length = backAt + back;
-        if (front > batch.FrontRoom || batch.Start + batch.Length > (batch.Limit > 0 ? batch.Limit : batch.Chunk.Bytes.Length)) MoveToLarger(batch, room, batch.Length);
+        if (front > batch.FrontHeaderBytes || batch.Start + batch.Length > (batch.Limit > 0 ? batch.Limit : batch.Chunk.Bytes.Length)) MoveToLarger(batch, room, batch.Length);
         Invariant.That(h.Offset + batch.Length <= _ring[^1].Length, "ABatchFitsItsSegment");
-        h.RegionOffset = batch.FrontRoom;
+        h.RegionOffset = batch.FrontHeaderBytes;
         h.Length = batch.Length;
         h.Seal(_header, records);
         var bytes = batch.Chunk.Bytes.AsSpan(batch.Start, batch.Length);
         _header.Written.CopyTo(bytes);
-        bytes[_header.Length..batch.FrontRoom].Clear();
-        bytes[(batch.FrontRoom + batch.RegionLength)..].Clear();
+        bytes[_header.Length..batch.FrontHeaderBytes].Clear();
+        bytes[(batch.FrontHeaderBytes + batch.RegionLength)..].Clear();
 #if MUTANTS
         if (!Mutants.On(Mutant.HeaderBehindLeftOut))
 #endif

@@ -29,9 +29,9 @@ internal sealed partial class Journal
     /// <summary>Segments that hold log, and spare ones: for metrics.</summary>
     public (int Ring, int Spare) Segments => (_ring.Count, _spares.Count);
 
-    private long RoomWake => _making is null && _spares.Count < MinSpares && _cannotMake ? _retryAt : Instant.Never;
+    private long SpareRetryAt => _making is null && _spares.Count < MinSpares && _cannotMake ? _retryAt : Instant.Never;
 
-    private void PumpRoom(Instant now)
+    private void PollSpares(Instant now)
     {
         if (ReserveShort && _spares.Count > MinSpares && _spares[^1].Reads == 0) LetSpareGo();
         if (_making is not null || _spares.Count >= MinSpares) return;
@@ -50,7 +50,7 @@ internal sealed partial class Journal
     }
 
     /// <summary>Completes segment work, or returns false if the work is of another kind.</summary>
-    private bool TakeRoom(DiskWork work)
+    private bool CompleteSegmentWork(DiskWork work)
     {
         if (work is RemoveFile) return true; // a file that could not be removed is removed at the next start
         if (work != _making) return false;

@@ -8,7 +8,7 @@ internal sealed partial class Journal
 {
     /// <summary>Micros after the last batch at which the empty one is written (§1.6).</summary>
     private const long EmptyBatchMicros = 100_000;
-    private const int FrontRoomBytes = 512;
+    private const int FrontHeaderBytes = 512;
     private const int ChunkBytes = 1024 * 1024 + 64 * 1024, MinChunkBytes = 20 * 1024;
 
     private readonly IDisk _disk;
@@ -141,7 +141,7 @@ internal sealed partial class Journal
     internal static long MinSegmentBytes(int maxEntryBytes, int partitions)
     {
         long opening = 2L * BatchHeader.RoundUp(BatchHeader.FixedBytes + 1024 * partitions);
-        long entry = BatchHeader.RoundUp(FrontRoomBytes + EntryRecord.BytesOf(maxEntryBytes)) + Limits.BlockBytes;
+        long entry = BatchHeader.RoundUp(FrontHeaderBytes + EntryRecord.BytesOf(maxEntryBytes)) + Limits.BlockBytes;
         return 4 * entry + opening;
     }
 
@@ -172,7 +172,7 @@ internal sealed partial class Journal
         _limit.Poll(now);
         if (_emptyAt != Instant.Never && (now.Micros >= _emptyAt || _closing) && IsQuiet) BeginEmptyBatch();
         SubmitNext();
-        PumpRoom(now);
+        PollSpares(now);
     }
 
     /// <summary>Gets the time at which the journal must next be polled.</summary>
@@ -183,7 +183,7 @@ internal sealed partial class Journal
             if (Failed is not null) return Instant.Never;
             if (_writing is null && !_held && (_gathering is not null || _closed.Count > 0)) return MayLinger ? _lingerUntil : _now;
             if (_closing && IsQuiet && !_lastIsEmpty) return _now;
-            return Math.Min(IsQuiet ? _emptyAt : Instant.Never, RoomWake);
+            return Math.Min(IsQuiet ? _emptyAt : Instant.Never, SpareRetryAt);
         }
     }
 
@@ -202,7 +202,7 @@ internal sealed partial class Journal
     /// <summary>Completes finished disk work, or returns false if it is not the journal's.</summary>
     internal bool Take(DiskWork work)
     {
-        if (TakeRoom(work)) return true;
+        if (CompleteSegmentWork(work)) return true;
         if (work is ReadEntriesWork read)
         {
             TakeRead(read);
@@ -262,7 +262,7 @@ internal sealed partial class Journal
         batch.Begin(number, _table.Trim(number));
         batch.Chunk = _recent.Begin(number, 16 * 1024);
         batch.Start = batch.Chunk.Used;
-        batch.FrontRoom = FrontRoomBytes;
+        batch.FrontHeaderBytes = FrontHeaderBytes;
         ref var place = ref _table.Add(number);
         place.Chunk = batch.Chunk;
         place.ChunkAt = batch.RegionStart;
@@ -275,7 +275,7 @@ internal sealed partial class Journal
         int at = batch.RegionStart + batch.RegionLength;
         if (at + bytes > batch.Chunk.Bytes.Length)
         {
-            MoveToLarger(batch, batch.FrontRoom, batch.FrontRoom + batch.RegionLength + bytes);
+            MoveToLarger(batch, batch.FrontHeaderBytes, batch.FrontHeaderBytes + batch.RegionLength + bytes);
             at = batch.RegionStart + batch.RegionLength;
         }
         batch.RegionLength += bytes;
@@ -301,7 +301,7 @@ internal sealed partial class Journal
         if (batch.Chunk.LastBatch == batch.Number) batch.Chunk.Used = batch.Start;
         batch.Chunk = chunk;
         batch.Start = batch.Limit = 0;
-        batch.FrontRoom = frontRoom;
+        batch.FrontHeaderBytes = frontRoom;
         chunk.Used = frontRoom + batch.RegionLength;
         ref var place = ref _table[batch.Number];
         place.Chunk = chunk;

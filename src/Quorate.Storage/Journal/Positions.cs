@@ -51,7 +51,7 @@ internal sealed class Positions
         long at = Count + _skip;
         if (at >> PageBits == _pageCount)
         {
-            if (_firstPage + _pageCount == _pages.Length) MakeRoom();
+            if (_firstPage + _pageCount == _pages.Length) GrowPageTable();
             _pages[_firstPage + _pageCount++] = _free.Count > 0 ? _free.Pop() : new Position[PageSize];
         }
         _pages[_firstPage + (int)(at >> PageBits)][at & (PageSize - 1)] = position;
@@ -82,7 +82,7 @@ internal sealed class Positions
         if (--_pageCount == 0) _firstPage = 0;
     }
 
-    private void MakeRoom()
+    private void GrowPageTable()
     {
         var target = _firstPage > _pages.Length / 2 ? _pages : new Position[_pages.Length * 2][];
         Array.Copy(_pages, _firstPage, target, 0, _pageCount);

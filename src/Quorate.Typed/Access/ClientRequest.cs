@@ -125,11 +125,11 @@ internal readonly record struct DataActions(int Bits, bool HasCondition)
     /// <summary>Whether there are changes, and all of them only test a condition.</summary>
     public bool OnlyCheck => Bits == BitOf(DataAction.Check);
 
-    public RoomNeed Room => (Bits & ~(BitOf(DataAction.Remove) | BitOf(DataAction.RemoveRange) | BitOf(DataAction.Check))) switch
+    public CapacityNeed Capacity => (Bits & ~(BitOf(DataAction.Remove) | BitOf(DataAction.RemoveRange) | BitOf(DataAction.Check))) switch
     {
-        0 => RoomNeed.None,
-        1 << (int)DataAction.Expire => RoomNeed.Reserve,
-        _ => RoomNeed.Data,
+        0 => CapacityNeed.None,
+        1 << (int)DataAction.Expire => CapacityNeed.Reserve,
+        _ => CapacityNeed.Data,
     };
 
     public static int BitOf(DataAction action) => 1 << Math.Min((int)action, 30);

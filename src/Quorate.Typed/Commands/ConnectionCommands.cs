@@ -87,7 +87,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
         if (bytes > max) return new(AnswerCode.Invalid, $"a command may have {max} bytes, and this one has {bytes}");
         if (command.Number - command.Confirmed > MaxUnconfirmed)
             return new(AnswerCode.Busy, $"{MaxUnconfirmed} responses are waiting to be confirmed");
-        if (RoomRules.Check(asked, client.Sessions) is { } full) return full;
+        if (CapacityRules.Check(asked, client.Sessions) is { } full) return full;
         bool hasReserve = client.Sessions.HasReserve;
         if (!hasReserve && AbortRecords.Check(asked, client.Frontend.Space, client.Sessions) is { } noRecord) return noRecord;
         if (_responses.Check(responseCost, hasReserve) is { } unconfirmed) return unconfirmed;

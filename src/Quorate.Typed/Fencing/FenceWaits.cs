@@ -113,8 +113,8 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
 
     private void Submit(Confirmation confirmation)
     {
-        if (!sessions.HasRoom) RefuseAll(confirmation, AnswerCode.NoRoom, "the fence cannot be recorded because the disks are full");
-        else if (sessions.RefuseForMemory(RoomNeed.Reserve) is { } full) RefuseAll(confirmation, AnswerCode.NoRoom, full);
+        if (!sessions.HasDiskSpace) RefuseAll(confirmation, AnswerCode.NoRoom, "the fence cannot be recorded because the disks are full");
+        else if (sessions.RefuseForMemory(CapacityNeed.Reserve) is { } full) RefuseAll(confirmation, AnswerCode.NoRoom, full);
         else if (!sessions.WindowOpen || !IsOpen) RefuseAll(confirmation, AnswerCode.Busy, "the member cannot accept a write now");
         else
         {

@@ -28,7 +28,7 @@ internal abstract class FramedConnection : PacedConnection
     internal bool IsEndingSession { get; private protected set; }
 
     /// <summary>Gets a value indicating whether the client has read enough of its output for more to be written.</summary>
-    internal bool AcceptsFrames => HasRoom;
+    internal bool AcceptsFrames => HasOutputCapacity;
 
     /// <summary>Starts this turn's accounting. Call it before writing frames outside the handling of input.</summary>
     internal void BeginOutput() => BeginTurn();

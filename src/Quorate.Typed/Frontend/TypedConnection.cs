@@ -181,7 +181,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         r.Sized(); // the client's name, which only helps to read a recording
         if (r.Failed || !r.AtEnd || timeout <= 0) return false;
         if (!_sessions.Serving) RefuseHello(Verdict.NotServing, 1, _sessions.NotServingReason);
-        else if (session == 0 && !_sessions.TakesClients) RefuseHello(Verdict.NotServing, 2, ClosingReasons.DiskFull);
+        else if (session == 0 && !_sessions.AcceptsSessions) RefuseHello(Verdict.NotServing, 2, ClosingReasons.DiskFull);
         else if (Access.Authenticate() is { } unknownUser) RefuseHello(Verdict.NotAllowed, 2, ClosingReasons.NoUser, unknownUser);
         else if (session != 0 && !Access.MayResume(Frontend.Space, session)) RefuseResumption();
         else if (UpgradePendingReason is { } reason) RefuseHello(Verdict.NotYet, 2, ClosingReasons.TypedUnavailable, ": " + reason);

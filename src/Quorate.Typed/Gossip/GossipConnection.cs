@@ -111,7 +111,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         var primitive = (PrimitiveKind)r.Byte();
         var request = new ClientRequest(RequestPath.Gossip, primitive, r.Sized(), (byte)kind, default);
         if (request.Operation is null) return false;
-        var refusal = _access.Authorize(request) ?? Validate(kind, request, ref r) ?? RoomRules.Check(request, member.Sessions);
+        var refusal = _access.Authorize(request) ?? Validate(kind, request, ref r) ?? CapacityRules.Check(request, member.Sessions);
         if (refusal is null && kind == GossipFrame.Watch) return Watch(id, ref r);
         if (refusal is null && kind is GossipFrame.Write or GossipFrame.Remove) _rewritten += Core!.State.Find(_key.Written).Length;
         var answer = connection.Output;

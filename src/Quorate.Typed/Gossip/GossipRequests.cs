@@ -66,7 +66,7 @@ internal static class GossipRequests
         if (r.Failed) return null;
         if (ConvergentState.IsCounter(request.Key)) return Invalid("a gossip counter cannot be written: add to it instead");
         if (ValidateReplaced(core.State, over) is { } refusal) return refusal;
-        if (!core.State.HasRoom(request.Key, over))
+        if (!core.State.CanAddSibling(request.Key, over))
             return Invalid($"the entry has {ConvergentState.MaxSiblings} values that this writer has not seen: read it, and merge them");
         int bytes = core.State.BytesAfterWrite(request.Key, value.Length, over);
         if (bytes > core.Limits.EntryBytes && bytes > core.State.Find(request.Key).Length)

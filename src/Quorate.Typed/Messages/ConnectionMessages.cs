@@ -21,7 +21,7 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
 
     ulong IMessageConnection.Peer => presence.PeerId;
 
-    bool IMessageConnection.TryGetRoom()
+    bool IMessageConnection.TryReserveOutput()
     {
         if (client.AcceptsFrames) return true;
         IsLate = true;

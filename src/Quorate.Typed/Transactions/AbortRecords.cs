@@ -21,6 +21,6 @@ internal static class AbortRecords
         Decisions.WriteKey(key, id);
         bool mayBeDecided = id.Session < 0 || sessions.Knows(id.Session); // the deciders that replace retired ones are negative
         if (!mayBeDecided || space.TryGetRow(PrimitiveKind.Transaction, TransactionLog.Key, key, out _)) return null;
-        return sessions.RefuseForMemory(RoomNeed.Reserve) is { } full ? new(AnswerCode.NoRoom, full) : null;
+        return sessions.RefuseForMemory(CapacityNeed.Reserve) is { } full ? new(AnswerCode.NoRoom, full) : null;
     }
 }

@@ -61,7 +61,7 @@ internal enum Permission : byte
 }
 
 /// <summary>Classifies a write by the capacity that it needs, in ascending order. A full disk refuses every write that needs any.</summary>
-internal enum RoomNeed : byte
+internal enum CapacityNeed : byte
 {
     /// <summary>The write deletes, releases or finishes something. It is never refused for lack of capacity.</summary>
     None,
@@ -113,10 +113,10 @@ internal enum OperationTraits : ushort
 /// <param name="Code">The operation code on the wire.</param>
 /// <param name="Name">The audit log's <c>what</c>. Operators search for these strings, so they never change.</param>
 /// <param name="Permission">What the user needs.</param>
-/// <param name="Room">The capacity that it needs, not counting its changes and parts.</param>
+/// <param name="Capacity">The capacity that it needs, not counting its changes and parts.</param>
 /// <param name="Traits">The layout of its arguments, and whether a transaction may contain it.</param>
 internal sealed record Operation(
-    RequestPath Path, PrimitiveKind Kind, byte Code, string Name, Permission Permission, RoomNeed Room, OperationTraits Traits)
+    RequestPath Path, PrimitiveKind Kind, byte Code, string Name, Permission Permission, CapacityNeed Capacity, OperationTraits Traits)
 {
     /// <summary>Whether it can change stored data. These operations appear in the audit log.</summary>
     public bool Writes { get; } = Path switch

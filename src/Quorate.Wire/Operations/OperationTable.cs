@@ -45,10 +45,10 @@ internal static class OperationTable
 
         public List<Operation> Build()
         {
-            Of(() => Command(0, "confirm", Permission.None, RoomNeed.None), PrimitiveKind.Session);
+            Of(() => Command(0, "confirm", Permission.None, CapacityNeed.None), PrimitiveKind.Session);
             Of(Lines, PrimitiveKind.Lock, PrimitiveKind.ReaderWriterLock, PrimitiveKind.Semaphore, PrimitiveKind.Election);
             Of(Leases, PrimitiveKind.Lock);
-            Of(() => Command((byte)LineOperation.Share, "share", Permission.None, RoomNeed.None), PrimitiveKind.ReaderWriterLock);
+            Of(() => Command((byte)LineOperation.Share, "share", Permission.None, CapacityNeed.None), PrimitiveKind.ReaderWriterLock);
             Of(() => Data(InTransaction), PrimitiveKind.Map, PrimitiveKind.Variable, PrimitiveKind.Counter, PrimitiveKind.IdGenerator,
                 PrimitiveKind.Set, PrimitiveKind.Multimap, PrimitiveKind.Tree);
             Of(() => Ask((byte)DataOperation.Family, "family", Permission.ReadOrWrite, Fenced), PrimitiveKind.Map);
@@ -71,23 +71,23 @@ internal static class OperationTable
 
         private void Lines()
         {
-            Command((byte)LineOperation.Join, "join", Permission.Hold, RoomNeed.Reserve);
-            Command((byte)LineOperation.Leave, "leave", Permission.None, RoomNeed.None);
+            Command((byte)LineOperation.Join, "join", Permission.Hold, CapacityNeed.Reserve);
+            Command((byte)LineOperation.Leave, "leave", Permission.None, CapacityNeed.None);
             Ask((byte)LineOperation.Holders, "holders", Permission.ReadOrHold);
             Watch(Permission.ReadOrHold);
         }
 
         private void Leases()
         {
-            Command((byte)LineOperation.Lease, "lease", Permission.Hold, RoomNeed.None);
-            Command((byte)LineOperation.Renew, "renew", Permission.Hold, RoomNeed.None);
-            Command((byte)LineOperation.Return, "return", Permission.Hold, RoomNeed.None); // it names a token, which is no secret
+            Command((byte)LineOperation.Lease, "lease", Permission.Hold, CapacityNeed.None);
+            Command((byte)LineOperation.Renew, "renew", Permission.Hold, CapacityNeed.None);
+            Command((byte)LineOperation.Return, "return", Permission.Hold, CapacityNeed.None); // it names a token, which is no secret
         }
 
         private void Data(OperationTraits change)
         {
-            Command((byte)DataOperation.Change, "change", Permission.Write, RoomNeed.None, Fenced | HasChanges | change);
-            Command((byte)DataOperation.Mark, "mark", Permission.ReadOrWrite, RoomNeed.Reserve, Fenced); // fenced reads need it too
+            Command((byte)DataOperation.Change, "change", Permission.Write, CapacityNeed.None, Fenced | HasChanges | change);
+            Command((byte)DataOperation.Mark, "mark", Permission.ReadOrWrite, CapacityNeed.Reserve, Fenced); // fenced reads need it too
             Ask((byte)DataOperation.Get, "get", Permission.Read, Fenced);
             Ask((byte)DataOperation.Read, "read", Permission.Read, Fenced);
             Ask((byte)DataOperation.Count, "count", Permission.Read, Fenced);
@@ -97,27 +97,27 @@ internal static class OperationTable
         private void Countdowns()
         {
             Data(InTransaction);
-            Command((byte)CountdownOperation.Signal, "signal", Permission.Write, RoomNeed.Data, Fenced);
-            Command((byte)CountdownOperation.Reset, "reset", Permission.Write, RoomNeed.Data, Fenced);
+            Command((byte)CountdownOperation.Signal, "signal", Permission.Write, CapacityNeed.Data, Fenced);
+            Command((byte)CountdownOperation.Reset, "reset", Permission.Write, CapacityNeed.Data, Fenced);
         }
 
         private void Records()
         {
             Data(None);
-            Command((byte)RecordOperation.Append, "append", Permission.Write, RoomNeed.Data, Fenced);
+            Command((byte)RecordOperation.Append, "append", Permission.Write, CapacityNeed.Data, Fenced);
         }
 
         private void Queues(OperationTraits add)
         {
-            Command((byte)QueueOperation.Take, "take", Permission.Write, RoomNeed.Reserve, Fenced);
-            Command((byte)QueueOperation.Leave, "leave", Permission.None, RoomNeed.None);
-            Command((byte)QueueOperation.Mark, "mark", Permission.ReadOrWrite, RoomNeed.Reserve, Fenced);
-            Command((byte)QueueOperation.Add, "add", Permission.Write, RoomNeed.Data, Fenced | add);
-            Command((byte)QueueOperation.Complete, "complete", Permission.Write, RoomNeed.None, Fenced);
-            Command((byte)QueueOperation.Retry, "retry", Permission.Write, RoomNeed.Reserve, Fenced);
-            Command((byte)QueueOperation.Extend, "extend", Permission.Write, RoomNeed.Reserve, Fenced);
-            Command((byte)QueueOperation.Clear, "clear", Permission.Write, RoomNeed.None, Fenced);
-            Command((byte)QueueOperation.Put, "put", Permission.Write, RoomNeed.Data, Fenced);
+            Command((byte)QueueOperation.Take, "take", Permission.Write, CapacityNeed.Reserve, Fenced);
+            Command((byte)QueueOperation.Leave, "leave", Permission.None, CapacityNeed.None);
+            Command((byte)QueueOperation.Mark, "mark", Permission.ReadOrWrite, CapacityNeed.Reserve, Fenced);
+            Command((byte)QueueOperation.Add, "add", Permission.Write, CapacityNeed.Data, Fenced | add);
+            Command((byte)QueueOperation.Complete, "complete", Permission.Write, CapacityNeed.None, Fenced);
+            Command((byte)QueueOperation.Retry, "retry", Permission.Write, CapacityNeed.Reserve, Fenced);
+            Command((byte)QueueOperation.Extend, "extend", Permission.Write, CapacityNeed.Reserve, Fenced);
+            Command((byte)QueueOperation.Clear, "clear", Permission.Write, CapacityNeed.None, Fenced);
+            Command((byte)QueueOperation.Put, "put", Permission.Write, CapacityNeed.Data, Fenced);
             Ask((byte)QueueOperation.Count, "count", Permission.ReadOrWrite, Fenced);
             Ask((byte)QueueOperation.Get, "get", Permission.ReadOrWrite, Fenced);
             Watch(Permission.ReadOrWrite);
@@ -125,40 +125,40 @@ internal static class OperationTable
 
         private void Barriers()
         {
-            Command((byte)BarrierOperation.Arrive, "arrive", Permission.Write, RoomNeed.Reserve);
-            Command((byte)BarrierOperation.Leave, "leave", Permission.None, RoomNeed.None);
+            Command((byte)BarrierOperation.Arrive, "arrive", Permission.Write, CapacityNeed.Reserve);
+            Command((byte)BarrierOperation.Leave, "leave", Permission.None, CapacityNeed.None);
             Watch(Permission.ReadOrWrite);
         }
 
         private void Transactions()
         {
-            Command((byte)TransactionOperation.Run, "run", Permission.None, RoomNeed.None, HasParts);
-            Command((byte)TransactionOperation.Prepare, "prepare", Permission.SomeData, RoomNeed.Reserve, HasParts | Holds);
-            Command((byte)TransactionOperation.Finish, "finish", Permission.None, RoomNeed.None);
-            Command((byte)TransactionOperation.Begin, "begin", Permission.SomeData, RoomNeed.None);
-            Command((byte)TransactionOperation.Decide, "decide", Permission.SomeData, RoomNeed.None, HasParts | Holds);
-            Command((byte)TransactionOperation.Settle, "settle", Permission.None, RoomNeed.None);
-            Command((byte)TransactionOperation.Ask, "ask", Permission.None, RoomNeed.None);
-            Command((byte)TransactionOperation.Reserve, "reserve", Permission.None, RoomNeed.None, HasParts | PartsOnlyName | Holds);
-            Command((byte)TransactionOperation.Release, "release", Permission.None, RoomNeed.None);
+            Command((byte)TransactionOperation.Run, "run", Permission.None, CapacityNeed.None, HasParts);
+            Command((byte)TransactionOperation.Prepare, "prepare", Permission.SomeData, CapacityNeed.Reserve, HasParts | Holds);
+            Command((byte)TransactionOperation.Finish, "finish", Permission.None, CapacityNeed.None);
+            Command((byte)TransactionOperation.Begin, "begin", Permission.SomeData, CapacityNeed.None);
+            Command((byte)TransactionOperation.Decide, "decide", Permission.SomeData, CapacityNeed.None, HasParts | Holds);
+            Command((byte)TransactionOperation.Settle, "settle", Permission.None, CapacityNeed.None);
+            Command((byte)TransactionOperation.Ask, "ask", Permission.None, CapacityNeed.None);
+            Command((byte)TransactionOperation.Reserve, "reserve", Permission.None, CapacityNeed.None, HasParts | PartsOnlyName | Holds);
+            Command((byte)TransactionOperation.Release, "release", Permission.None, CapacityNeed.None);
             MemberOnly((byte)TransactionOperation.Resolve, "resolve");
             MemberOnly((byte)TransactionOperation.Finished, "finished");
         }
 
         private void Own()
         {
-            Command((byte)OwnOperation.Ask, "ask", Permission.Write, RoomNeed.Data, Fenced);
+            Command((byte)OwnOperation.Ask, "ask", Permission.Write, CapacityNeed.Data, Fenced);
             Watch(Permission.Read);
         }
 
         /// <summary>Every client may read the catalog, because it needs it to find the partition of a name.</summary>
         private void Groups()
         {
-            Command((byte)GroupOperation.Create, "create", Permission.Manage, RoomNeed.Data, NamesGroup);
-            Command((byte)GroupOperation.Delete, "delete", Permission.Manage, RoomNeed.None, NamesGroup);
-            Command((byte)GroupOperation.Balance, "balance", Permission.Manage, RoomNeed.Reserve);
-            Command((byte)GroupOperation.Promote, "promote", Permission.Manage, RoomNeed.Reserve, NamesGroup);
-            Command((byte)GroupOperation.SetReplicas, "setreplicas", Permission.Manage, RoomNeed.Reserve, NamesGroup);
+            Command((byte)GroupOperation.Create, "create", Permission.Manage, CapacityNeed.Data, NamesGroup);
+            Command((byte)GroupOperation.Delete, "delete", Permission.Manage, CapacityNeed.None, NamesGroup);
+            Command((byte)GroupOperation.Balance, "balance", Permission.Manage, CapacityNeed.Reserve);
+            Command((byte)GroupOperation.Promote, "promote", Permission.Manage, CapacityNeed.Reserve, NamesGroup);
+            Command((byte)GroupOperation.SetReplicas, "setreplicas", Permission.Manage, CapacityNeed.Reserve, NamesGroup);
             Ask((byte)GroupOperation.Read, "read", Permission.None);
             Watch(Permission.None);
             MemberOnly((byte)GroupOperation.Offer, "offer");
@@ -197,12 +197,12 @@ internal static class OperationTable
 
         private void Gossip()
         {
-            Gossip(GossipFrame.Read, "read", Permission.Read, RoomNeed.None);
-            Gossip(GossipFrame.List, "list", Permission.Read, RoomNeed.None);
-            Gossip(GossipFrame.Watch, "watch", Permission.Read, RoomNeed.None);
-            Gossip(GossipFrame.Write, "write", Permission.Write, RoomNeed.Data);
-            Gossip(GossipFrame.Remove, "remove", Permission.Write, RoomNeed.None);
-            Gossip(GossipFrame.Add, "add", Permission.ReadAndWrite, RoomNeed.Data);
+            Gossip(GossipFrame.Read, "read", Permission.Read, CapacityNeed.None);
+            Gossip(GossipFrame.List, "list", Permission.Read, CapacityNeed.None);
+            Gossip(GossipFrame.Watch, "watch", Permission.Read, CapacityNeed.None);
+            Gossip(GossipFrame.Write, "write", Permission.Write, CapacityNeed.Data);
+            Gossip(GossipFrame.Remove, "remove", Permission.Write, CapacityNeed.None);
+            Gossip(GossipFrame.Add, "add", Permission.ReadAndWrite, CapacityNeed.Data);
         }
 
         private void HttpMonitoring()
@@ -242,7 +242,7 @@ internal static class OperationTable
             foreach (var verb in verbs)
             {
                 string name = "http " + verb.ToString().ToLowerInvariant();
-                _rows.Add(new(RequestPath.Http, default, (byte)verb, name, permission, RoomNeed.None, traits) { Route = route });
+                _rows.Add(new(RequestPath.Http, default, (byte)verb, name, permission, CapacityNeed.None, traits) { Route = route });
             }
         }
 
@@ -255,18 +255,18 @@ internal static class OperationTable
             }
         }
 
-        private void Command(byte code, string name, Permission permission, RoomNeed room, OperationTraits traits = None) =>
+        private void Command(byte code, string name, Permission permission, CapacityNeed room, OperationTraits traits = None) =>
             _rows.Add(new(RequestPath.Command, _kind, code, $"{NameOf(_kind)} {name}", permission, room, traits));
 
-        private void MemberOnly(byte code, string name) => Command(code, name, Permission.MemberOnly, RoomNeed.None);
+        private void MemberOnly(byte code, string name) => Command(code, name, Permission.MemberOnly, CapacityNeed.None);
 
         private void Ask(byte code, string name, Permission permission, OperationTraits traits = None) =>
-            _rows.Add(new(RequestPath.Ask, _kind, code, $"{NameOf(_kind)} {name}", permission, RoomNeed.None, traits));
+            _rows.Add(new(RequestPath.Ask, _kind, code, $"{NameOf(_kind)} {name}", permission, CapacityNeed.None, traits));
 
         private void Watch(Permission permission) =>
-            _rows.Add(new(RequestPath.Watch, _kind, 0, $"{NameOf(_kind)} watch", permission, RoomNeed.None, None));
+            _rows.Add(new(RequestPath.Watch, _kind, 0, $"{NameOf(_kind)} watch", permission, CapacityNeed.None, None));
 
-        private void Gossip(GossipFrame frame, string name, Permission permission, RoomNeed room) =>
+        private void Gossip(GossipFrame frame, string name, Permission permission, CapacityNeed room) =>
             _rows.Add(new(RequestPath.Gossip, default, (byte)frame, "gossip " + name, permission, room, None));
     }
 }

@@ -8,21 +8,21 @@ namespace Quorate.Wire.Tls;
 
 /// <summary>
 /// Gives the event loop nonblocking access to a TLS stream. Background tasks encrypt, decrypt and wait for the socket, while the event loop
-/// only copies plaintext through two pipes. Each pipe holds <see cref="Room"/> bytes, which provides backpressure.
+/// only copies plaintext through two pipes. Each pipe holds <see cref="PipeCapacity"/> bytes, which provides backpressure.
 /// </summary>
 internal sealed class SecureStream
 {
     /// <summary>The results that Read and Write can return instead of a byte count.</summary>
     public const int WouldBlock = -1, Failed = -2;
 
-    private const int Room = 128 * 1024, RecordBytes = 16 * 1024;
+    private const int PipeCapacity = 128 * 1024, RecordBytes = 16 * 1024;
     private static readonly TimeSpan s_sendTimeout = TimeSpan.FromSeconds(10), s_drainTimeout = TimeSpan.FromSeconds(1);
 
     private readonly SslStream _stream;
     private readonly Action _ready;
-    private readonly Pipe _in = new(OfRoom(Room)), _out = new(OfRoom(0)); // what waits in the second one is counted here
+    private readonly Pipe _in = new(PipeOptionsFor(PipeCapacity)), _out = new(PipeOptionsFor(0)); // what waits in the second one is counted here
     private Task _receiving = Task.CompletedTask, _sending = Task.CompletedTask;
-    private int _waiting, _wantsRoom;
+    private int _waiting, _wantsCapacity;
     private volatile string? _failure;
 
     /// <summary>Wraps a stream.</summary>
@@ -70,7 +70,7 @@ internal sealed class SecureStream
     public int Write(ReadOnlySpan<byte> bytes)
     {
         if (_failure is not null) return Failed;
-        int count = Math.Min(bytes.Length, Room - Volatile.Read(ref _waiting));
+        int count = Math.Min(bytes.Length, PipeCapacity - Volatile.Read(ref _waiting));
         if (count > 0)
         {
             _out.Writer.Write(bytes[..count]);
@@ -79,8 +79,8 @@ internal sealed class SecureStream
             if (flushed.IsCompletedSuccessfully) _ = flushed.Result;
         }
         if (count >= bytes.Length) return count;
-        Interlocked.Exchange(ref _wantsRoom, 1);
-        TellRoom(Volatile.Read(ref _waiting)); // the sender may have been faster than the line above
+        Interlocked.Exchange(ref _wantsCapacity, 1);
+        NotifyWritable(Volatile.Read(ref _waiting)); // the sender may have been faster than the line above
         return count > 0 ? count : WouldBlock;
     }
 
@@ -140,7 +140,7 @@ internal sealed class SecureStream
                 int count = (int)filled.Buffer.Length;
                 foreach (var piece in filled.Buffer) await _stream.WriteAsync(piece).ConfigureAwait(false);
                 _out.Reader.AdvanceTo(filled.Buffer.End);
-                TellRoom(Interlocked.Add(ref _waiting, -count));
+                NotifyWritable(Interlocked.Add(ref _waiting, -count));
                 if (filled.IsCompleted) break;
             }
             await _stream.ShutdownAsync().ConfigureAwait(false);
@@ -156,12 +156,12 @@ internal sealed class SecureStream
         }
     }
 
-    private static PipeOptions OfRoom(int bytes) => new(
+    private static PipeOptions PipeOptionsFor(int bytes) => new(
         pauseWriterThreshold: bytes, resumeWriterThreshold: bytes / 2, minimumSegmentSize: RecordBytes, useSynchronizationContext: false);
 
-    private void TellRoom(int waiting)
+    private void NotifyWritable(int waiting)
     {
-        if (waiting <= Room / 2 && Interlocked.Exchange(ref _wantsRoom, 0) == 1) _ready();
+        if (waiting <= PipeCapacity / 2 && Interlocked.Exchange(ref _wantsCapacity, 0) == 1) _ready();
     }
 
     /// <summary>

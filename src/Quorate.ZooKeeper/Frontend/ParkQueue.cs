@@ -64,7 +64,7 @@ internal sealed class ParkQueue
         if (Count == _ring.Length) GrowRing();
         ref var slot = ref _ring[(_head + Count) & (_ring.Length - 1)];
         slot = parked;
-        if (body.Length > _bytes.Length - _end) MakeRoom(body.Length);
+        if (body.Length > _bytes.Length - _end) EnsureCapacity(body.Length);
         body.CopyTo(_bytes.AsSpan(_end));
         slot.At = _base + _end;
         slot.Length = body.Length;
@@ -97,7 +97,7 @@ internal sealed class ParkQueue
         _head = 0;
     }
 
-    private void MakeRoom(int count)
+    private void EnsureCapacity(int count)
     {
         int live = _end - _begin;
         var target = _bytes.Length >= live + count && _begin >= _bytes.Length / 2 ? _bytes : new byte[Math.Max(4096, Math.Max(_bytes.Length * 2, live + count))];

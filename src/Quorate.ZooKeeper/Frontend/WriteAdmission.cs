@@ -13,14 +13,14 @@ internal static class WriteAdmission
 
     /// <summary>Checks disk space and memory for a write, before it gets a number.</summary>
     public static bool Fits(int op, JuteReader body, ISessions sessions) =>
-        op == OpCode.Delete || (sessions.HasRoom && (sessions.HasMemory || sessions.RefuseForMemory(Of(op, body)) is null));
+        op == OpCode.Delete || (sessions.HasDiskSpace && (sessions.HasMemory || sessions.RefuseForMemory(Of(op, body)) is null));
 
     /// <summary>Classifies a write. A body that cannot be decoded is rejected later, whatever this returns.</summary>
-    private static RoomNeed Of(int op, JuteReader body) => op switch
+    private static CapacityNeed Of(int op, JuteReader body) => op switch
     {
-        OpCode.Multi when OnlyDeletes(ref body) => RoomNeed.None,
-        OpCode.Create or OpCode.Create2 when body.Remaining <= MaxLockBytes && IsEphemeral(ref body) => RoomNeed.Reserve,
-        _ => RoomNeed.Data,
+        OpCode.Multi when OnlyDeletes(ref body) => CapacityNeed.None,
+        OpCode.Create or OpCode.Create2 when body.Remaining <= MaxLockBytes && IsEphemeral(ref body) => CapacityNeed.Reserve,
+        _ => CapacityNeed.Data,
     };
 
     private static bool IsEphemeral(ref JuteReader create)

@@ -79,7 +79,7 @@ internal sealed partial class ZooKeeperConnection
     {
         while (_long is { } answer)
         {
-            long room = _shares.Backlog.Room - _connection.Unsent;
+            long room = _shares.Backlog.CapacityPerConnection - _connection.Unsent;
             if (_connection.Unsent == 0) room = Math.Max(room, MinSlice);
             long max = Math.Min(_frontend.Options.TurnReplyBytes - _turnBytes, room), left = max;
             if (max <= 0)

@@ -72,7 +72,7 @@ internal sealed partial class ZooKeeperConnection
         _readOnlyByte = r.Remaining > 0;
         if (r.Failed) Refuse(2, ClosingReasons.Undecodable);
         else if (!_sessions.Serving) Refuse(1, ClosingReasons.NotServing);
-        else if (session == 0 && !_sessions.TakesClients) Refuse(2, ClosingReasons.DiskFull);
+        else if (session == 0 && !_sessions.AcceptsSessions) Refuse(2, ClosingReasons.DiskFull);
         if (_stage == Stage.Gone) return;
         _stage = Stage.Handshaking;
         Count(OpCode.Notification, 0);

@@ -152,7 +152,7 @@ internal sealed partial class ZooKeeperConnection
         EndReply(frame);
     }
 
-    private bool Fits(int length) => _long is null && _connection.Unsent + length <= _shares.Backlog.Room;
+    private bool Fits(int length) => _long is null && _connection.Unsent + length <= _shares.Backlog.CapacityPerConnection;
 
     private LongRead BeginRead(int xid, bool multi)
     {

@@ -29,9 +29,9 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
         var (status, sessions, formed) = (member.Status, member.Sessions, member.Formed);
         return _last = WithGroups(now, new MemberMetrics
         {
-            Formed = formed, LowSpace = formed && sessions.LowSpace, WritesRefused = formed && !(sessions.HasRoom && sessions.HasMemory),
+            Formed = formed, LowSpace = formed && sessions.LowSpace, WritesRefused = formed && !(sessions.HasDiskSpace && sessions.HasMemory),
             Memory = MemoryMetrics.Of(member.Memory, frontends.Frontend.Shares.Memory),
-            TakesClients = member.Serving && sessions.TakesClients,
+            TakesClients = member.Serving && sessions.AcceptsSessions,
             Damaged = status.Marked, DamagedHighest = status.MarkedHighest, Mended = _mended,
             Role = (int)status.Role, Term = status.Term, Leader = status.Leader.Value, Elections = _elections,
             Commit = status.Commit, Applied = sessions.AppliedIndex, AppliedBytes = member.Host?.AppliedBytes ?? 0,

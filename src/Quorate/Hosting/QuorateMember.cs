@@ -333,7 +333,7 @@ public sealed partial class QuorateMember : IServed
             Applied = sessions.AppliedIndex, Zxid = "0x" + sessions.LastZxid.ToString("x", CultureInfo.InvariantCulture),
             Sessions = sessions.SessionCount, Connections = _frontends!.ConnectionCount, Watches = _frontends.WatchCount,
             Nodes = _tree!.NodeCount + RootTwice, DataBytes = _tree.DataBytes,
-            Storage = Options.Storage, LowSpace = formed && sessions.LowSpace, WritesRefused = formed && !sessions.HasRoom,
+            Storage = Options.Storage, LowSpace = formed && sessions.LowSpace, WritesRefused = formed && !sessions.HasDiskSpace,
             Damaged = status.Marked, DamagedHighest = status.MarkedHighest,
             Cluster = identity.ClusterId.ToString("x16", CultureInfo.InvariantCulture),
             Directory = identity.Directory.ToString("x16", CultureInfo.InvariantCulture), Run = identity.Starts,

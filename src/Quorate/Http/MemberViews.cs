@@ -73,7 +73,7 @@ internal static class MemberViews
         return new MemberView(m.Id.Value, m.Address, m.Voter, linked, reported ?? load?.Applied, HttpPlace.Reachable(http, m.Address))
         {
             Why = member.Mesh.DownReason(m.Id), Since = linked ? "" : TimeOf(member.Loads.MissingSince(m.Id)),
-            Behind = load?.Behind, Lags = load?.Lags, LowSpace = member.Formed && member.Room.IsFull(m.Id),
+            Behind = load?.Behind, Lags = load?.Lags, LowSpace = member.Formed && member.DiskSpace.IsFull(m.Id),
             FreeBytes = Known(load?.Measured.FreeBytes), DiskBytes = Known(load?.Measured.DiskBytes),
             RequestsPerSecond = load?.Measured.RequestsPerSecond, Connections = load?.Connections,
             Labels = Labels.Text(member.Facts.Of(m.Id)?.Labels ?? []),

@@ -127,11 +127,11 @@ public sealed class ConvergentTests
     {
         var one = Replica(1);
         int written = 0;
-        for (; one.HasRoom(s_key, []) && written < 1_000; written++) one.Write(s_key, [], written, []);
+        for (; one.CanAddSibling(s_key, []) && written < 1_000; written++) one.Write(s_key, [], written, []);
         Assert.Equal(ConvergentState.MaxSiblings, written);
-        Assert.True(one.HasRoom(s_key, null));
+        Assert.True(one.CanAddSibling(s_key, null));
         one.Write(s_key, [], 0, null); // which has seen them all
-        Assert.True(one.HasRoom(s_key, []));
+        Assert.True(one.CanAddSibling(s_key, []));
     }
 
     [Fact]

@@ -83,7 +83,7 @@ internal sealed class Messengers
     {
         private readonly ByteWriter _frame = new();
 
-        public bool HasRoom(ReplicaId to) => !all.Full.Contains(to.Value);
+        public bool HasCapacity(ReplicaId to) => !all.Full.Contains(to.Value);
 
         public ByteWriter? Begin(ReplicaId to)
         {
@@ -133,7 +133,7 @@ internal sealed class Talker : IMessageConnection
     /// <summary>Tickets of the questions that it heard.</summary>
     public List<ulong> Tickets { get; } = [];
 
-    public bool TryGetRoom() => !IsFull;
+    public bool TryReserveOutput() => !IsFull;
 
     public ByteWriter Begin(long query, AnswerCode code)
     {

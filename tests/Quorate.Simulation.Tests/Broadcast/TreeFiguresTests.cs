@@ -17,7 +17,7 @@ public class TreeFiguresTests(ITestOutputHelper output)
     public void A_message_costs_little_more_than_its_way_to_each(int members, int cuts, int mostFrames, int mostBytes)
     {
         var prng = new Prng(1);
-        var plan = new TreePlan(ref prng) { Members = members, DelayMicros = 1_000, Room = 1_000, Options = new(), PayloadBytes = 100 };
+        var plan = new TreePlan(ref prng) { Members = members, DelayMicros = 1_000, Capacity = 1_000, Options = new(), PayloadBytes = 100 };
         var world = new TreeWorld(1, new SimOptions { World = WorldKind.Tree }, plan);
         world.Form();
         if (cuts > 0) world.CutPair(1, 2);

@@ -68,5 +68,5 @@ public class OperationTableTests
     [Fact]
     public void A_write_that_needs_no_permission_adds_no_data_by_itself() =>
         Assert.All(OperationTable.All.Where(row => row.Writes && row.Permission == Permission.None),
-            row => Assert.Equal(RoomNeed.None, row.Room));
+            row => Assert.Equal(CapacityNeed.None, row.Capacity));
 }

@@ -31,7 +31,7 @@ internal sealed class FakeSessions(DataTree tree) : ISessions
     public bool Serving { get; set; } = true;
     public bool Leading => true;
     public bool Alone => true;
-    public bool HasRoom { get; set; } = true;
+    public bool HasDiskSpace { get; set; } = true;
     public bool WindowOpen => _log.Count < WindowSize;
     public int WindowSize { get; set; } = int.MaxValue;
     public long LastZxid { get; set; }

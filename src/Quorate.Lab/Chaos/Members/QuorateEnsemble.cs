@@ -40,7 +40,7 @@ internal sealed class QuorateEnsemble : Ensemble
     ];
 
     /// <summary>The least that so many members may have, so that segments change often and a disk is soon full.</summary>
-    private long SegmentBytes => new WindowRoom(Limits.StreamWindowBytes, Limits.MaxEntryBytes, Limits.SegmentBytes).MinSegmentBytes(Count);
+    private long SegmentBytes => new WindowCapacity(Limits.StreamWindowBytes, Limits.MaxEntryBytes, Limits.SegmentBytes).MinSegmentBytes(Count);
 
     private string Keys => Path.Combine(Directory, "group.keys");
 

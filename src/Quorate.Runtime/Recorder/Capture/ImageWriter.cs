@@ -54,7 +54,7 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
             var shape = ShapeOf(_owner = o.GetType());
             if (shape.Element is not null) shape.WriteElements!(this, (Array)o);
             else shape.Write!(this, o);
-            Room();
+            FlushIfFull();
         }
         _pending.Clear();
         _known.Clear();
@@ -170,7 +170,7 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         Ref(call.Target);
     }
 
-    private void Room()
+    private void FlushIfFull()
     {
         if (_out.Length >= PieceBytes) _out = _full(_out);
     }
@@ -183,7 +183,7 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         for (int at = 0; at < used; at += PieceBytes)
         {
             _out.Bytes(bytes.Slice(at, Math.Min(PieceBytes, used - at)));
-            Room();
+            FlushIfFull();
         }
     }
 
@@ -215,7 +215,7 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         foreach (object? o in array)
         {
             Ref(o);
-            Room();
+            FlushIfFull();
         }
     }
 
@@ -261,7 +261,7 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         foreach (var value in (T[])array)
         {
             one(writer, value);
-            writer.Room();
+            writer.FlushIfFull();
         }
     };
 

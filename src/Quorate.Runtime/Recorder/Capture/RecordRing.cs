@@ -196,13 +196,13 @@ internal sealed class RecordRing : IDisposable
         _cipher = RecordFormat.Cipher(_key, head);
         _index = 0;
         _segments.Add((_number, 0));
-        head.CopyTo(Room(head.Length));
+        head.CopyTo(Reserve(head.Length));
     }
 
     private void Write(ReadOnlySpan<byte> bytes, RecordPiece piece)
     {
         if (_cipher is null) return;
-        var all = Room(RecordFormat.PieceHeadBytes + bytes.Length + RecordFormat.TagBytes);
+        var all = Reserve(RecordFormat.PieceHeadBytes + bytes.Length + RecordFormat.TagBytes);
         var head = all[..RecordFormat.PieceHeadBytes];
         RecordFormat.PieceHead(head, bytes.Length, _index, piece);
         Span<byte> nonce = stackalloc byte[12];
@@ -212,7 +212,7 @@ internal sealed class RecordRing : IDisposable
     }
 
     /// <summary>Reserves space at the end of the segment, deleting the oldest segments if the ring is full.</summary>
-    private Span<byte> Room(int length)
+    private Span<byte> Reserve(int length)
     {
         while (_segments.Count > 1 && _total + length > _limit)
         {

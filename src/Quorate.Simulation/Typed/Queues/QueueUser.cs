@@ -16,7 +16,7 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
     public static readonly PrimitiveKind[] Kinds = [PrimitiveKind.WorkQueue, PrimitiveKind.Queue];
 
     private WantedItem? _item, _completing;
-    private WantedRoom? _room;
+    private SimCapacityRequest? _room;
     private int _next;
     private bool _hasAdded;
 
@@ -45,7 +45,7 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
         Over();
     }
 
-    public void Over(WantedRoom room)
+    public void Over(SimCapacityRequest room)
     {
         if (room != _room) return;
         _room = null;
@@ -161,7 +161,7 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
     {
         long value = World.NextValue();
         Work.Items.Asked(value);
-        _room = new WantedRoom(World, Client, this, Name, Capacity, value) { IsOnce = true, WaitsIndefinitely = IsPatient };
+        _room = new SimCapacityRequest(World, Client, this, Name, Capacity, value) { IsOnce = true, WaitsIndefinitely = IsPatient };
         Wait(Chance.Below(2_000_000));
         Client.Enter(_room);
     }

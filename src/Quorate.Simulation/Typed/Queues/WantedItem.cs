@@ -72,7 +72,7 @@ internal sealed class WantedItem(ServedWorld world, TypedClient client, QueueUse
 }
 
 /// <summary>A producer that waits with its item for capacity in a queue.</summary>
-internal sealed class WantedRoom(ServedWorld world, TypedClient client, QueueUser user, byte[] name, int capacity, long value)
+internal sealed class SimCapacityRequest(ServedWorld world, TypedClient client, QueueUser user, byte[] name, int capacity, long value)
     : Place(PrimitiveKind.Queue, name)
 {
     private bool _hasWaited;

@@ -1,7 +1,7 @@
 namespace Quorate.Client;
 
 /// <summary>Creates the exception for a write that a member refused for lack of disk space or memory.</summary>
-internal static class RoomErrors
+internal static class CapacityErrors
 {
     /// <summary>Both causes share one answer code, which older clients understand. The reason for memory already says what to do.</summary>
     public static QuorateUnavailableException Of(string reason) =>

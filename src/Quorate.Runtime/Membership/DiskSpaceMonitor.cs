@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Membership;
 /// Tracks which members have full disks, and logs each by name (storage.md §3). A leader with a full disk transfers leadership to a voter
 /// with free space, because it would otherwise stop the whole cluster.
 /// </summary>
-internal sealed class RoomWatch(SessionHost sessions, PeerFacts facts, IEventLog eventLog)
+internal sealed class DiskSpaceMonitor(SessionHost sessions, PeerFacts facts, IEventLog eventLog)
 {
     /// <summary>The minimum time between two transfers, so that leadership does not oscillate.</summary>
     private const long PauseMicros = 5_000_000;
@@ -32,13 +32,13 @@ internal sealed class RoomWatch(SessionHost sessions, PeerFacts facts, IEventLog
             facts.Announce(_own);
         }
         foreach (var m in sessions.Configuration.Members)
-            if (m.Id != sessions.Self && IsFull(m.Id) != _full[m.Id.Value]) NoteOther(m);
+            if (m.Id != sessions.Self && IsFull(m.Id) != _full[m.Id.Value]) LogPeerChange(m);
         _leads = host.Status.Role == Role.Leader && sessions.Leading;
         if (!_own) _stuck = false;
         else if (_leads && now.Micros >= _next) HandOver(now, host);
     }
 
-    private void NoteOther(ConfiguredMember member)
+    private void LogPeerChange(ConfiguredMember member)
     {
         bool full = _full[member.Id.Value] = IsFull(member.Id);
         eventLog.Log(full ? LogEvent.NoRoom : LogEvent.RoomAgain, full ? 2 : 1, full
@@ -48,7 +48,7 @@ internal sealed class RoomWatch(SessionHost sessions, PeerFacts facts, IEventLog
 
     private void HandOver(Instant now, ReplicaHost host)
     {
-        var heir = sessions.RoomiestVoter();
+        var heir = sessions.BestVoterWithSpace();
 #if MUTANTS
         if (Mutants.On(Mutant.FullLeaderStays)) heir = ReplicaId.None;
         if (Mutants.On(Mutant.FullLeaderHandsOverToAnybody))

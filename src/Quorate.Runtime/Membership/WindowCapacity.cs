@@ -5,7 +5,7 @@ namespace Quorate.Runtime.Membership;
 /// all windows together must fit into half a segment. A numbered write can no longer be refused, so it goes into the first spare segment
 /// when the disk is full (storage.md §3.1).
 /// </summary>
-internal readonly record struct WindowRoom(int WindowBytes, int MaxEntryBytes, int SegmentBytes)
+internal readonly record struct WindowCapacity(int WindowBytes, int MaxEntryBytes, int SegmentBytes)
 {
     /// <summary>Returns the minimum segment size for a number of members.</summary>
     public long MinSegmentBytes(int members) => 2L * WindowBytes * members;

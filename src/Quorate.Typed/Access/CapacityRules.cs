@@ -7,7 +7,7 @@ namespace Quorate.Typed;
 /// Decides whether a write is refused for lack of disk space or memory. Requests that release something are always accepted; otherwise
 /// a lock that its holder has given up would stay held for as long as that client runs.
 /// </summary>
-internal static class RoomRules
+internal static class CapacityRules
 {
     /// <summary>Checks a typed or gossip write before it takes effect or is numbered.</summary>
     /// <param name="request">A request whose operation has a row.</param>
@@ -16,40 +16,40 @@ internal static class RoomRules
     public static Refusal? Check(in ClientRequest request, ISessions sessions)
     {
         bool isLogged = request.Path == RequestPath.Command;
-        if (isLogged && !sessions.HasRoom && NeedsRoom(request)) return new(AnswerCode.NoRoom, "the disks of the members are full");
+        if (isLogged && !sessions.HasDiskSpace && NeedsDiskSpace(request)) return new(AnswerCode.NoRoom, "the disks of the members are full");
         if (sessions.HasMemory) return null;
         return sessions.RefuseForMemory(Max(NeedOf(request), NeedOfRecords(request))) is { } full ? new(AnswerCode.NoRoom, full) : null;
     }
 
     /// <summary>Checks whether a request is refused while the disks are full.</summary>
-    public static bool NeedsRoom(in ClientRequest request)
+    public static bool NeedsDiskSpace(in ClientRequest request)
     {
-        bool frees = NeedOf(request) == RoomNeed.None;
+        bool frees = NeedOf(request) == CapacityNeed.None;
         Mutants.Swap(Mutant.QueueGivesBackWithRoomOnly, ref frees, frees && request.Kind <= PrimitiveKind.Election);
         return !frees;
     }
 
     /// <summary>Gets the greatest need among a request's row, its changes and its parts. It decodes the arguments.</summary>
-    public static RoomNeed NeedOf(in ClientRequest request)
+    public static CapacityNeed NeedOf(in ClientRequest request)
     {
         var need = NeedOfOne(request);
         var parts = request.Parts();
         for (int left = parts.Int32(); left > 0 && parts.Ok; left--) need = Max(need, NeedOfOne(ClientRequest.ReadPart(ref parts)));
-        return parts.Ok ? need : RoomNeed.Data;
+        return parts.Ok ? need : CapacityNeed.Data;
     }
 
     /// <summary>
     /// Gets the memory that a transaction needs for the rows that record it, even if its parts only delete (transactions.md §7).
     /// A full disk does not refuse these rows.
     /// </summary>
-    private static RoomNeed NeedOfRecords(in ClientRequest request)
+    private static CapacityNeed NeedOfRecords(in ClientRequest request)
     {
-        if (request is not { Path: RequestPath.Command, Kind: PrimitiveKind.Transaction, Operation.Code: var code }) return RoomNeed.None;
+        if (request is not { Path: RequestPath.Command, Kind: PrimitiveKind.Transaction, Operation.Code: var code }) return CapacityNeed.None;
         return (TransactionOperation)code switch
         {
-            TransactionOperation.Decide => KeepsOutcome(request.Arguments) ? RoomNeed.Data : RoomNeed.Reserve,
-            TransactionOperation.Reserve => RoomNeed.Reserve,
-            _ => RoomNeed.None,
+            TransactionOperation.Decide => KeepsOutcome(request.Arguments) ? CapacityNeed.Data : CapacityNeed.Reserve,
+            TransactionOperation.Reserve => CapacityNeed.Reserve,
+            _ => CapacityNeed.None,
         };
     }
 
@@ -60,7 +60,7 @@ internal static class RoomRules
         return r.Bool();
     }
 
-    private static RoomNeed NeedOfOne(in ClientRequest request) => Max(request.Operation?.Room ?? RoomNeed.Data, request.Actions().Room);
+    private static CapacityNeed NeedOfOne(in ClientRequest request) => Max(request.Operation?.Capacity ?? CapacityNeed.Data, request.Actions().Capacity);
 
-    private static RoomNeed Max(RoomNeed a, RoomNeed b) => a > b ? a : b;
+    private static CapacityNeed Max(CapacityNeed a, CapacityNeed b) => a > b ? a : b;
 }
