@@ -168,7 +168,7 @@ public class CommandTests
         r.Int64();
         Assert.Equal(AnswerCode.Done, (AnswerCode)r.Byte());
         var tokens = new List<long>();
-        for (int left = r.Int32(); left > 0; left--) tokens.Add(LineEntry.Read(ref r).Token);
+        for (int left = r.Int32(); left > 0; left--) tokens.Add(WaiterEntry.Read(ref r).Token);
         Assert.True(r.Ok && r.AtEnd);
         return tokens;
     }

@@ -5,9 +5,9 @@ namespace Quorate.Client;
 /// <summary>Joins the wait queue of a lock, reader-writer lock, semaphore or election, and queries its holders.</summary>
 internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, string name, string operations)
 {
-    private static readonly Func<HeldPlace, Grant> s_exclusive = static place => new HeldGrant(place);
-    private static readonly Func<HeldPlace, Grant> s_shared = static place => new SharedGrant(place);
-    private static readonly Func<HeldPlace, Grant> s_leadership = static place => new HeldLeadership(place);
+    private static readonly Func<GrantWaiter, Grant> s_exclusive = static place => new HeldGrant(place);
+    private static readonly Func<GrantWaiter, Grant> s_shared = static place => new SharedGrant(place);
+    private static readonly Func<GrantWaiter, Grant> s_leadership = static place => new HeldLeadership(place);
 
     private readonly string _acquire = operations + ".acquire", _holders = operations + ".get_holders", _share = operations + ".downgrade";
 
@@ -48,10 +48,10 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
     {
         ArgumentNullException.ThrowIfNull(writer);
         cancellationToken.ThrowIfCancellationRequested();
-        if (writer.Fence.Place is not { } held || held.Kind != kind || held.Text != name)
+        if (writer.Fence.Waiter is not { } held || held.Kind != kind || held.Text != name)
             throw new ArgumentException($"The grant is not a write lock of \"{name}\" that this process holds.", nameof(writer));
         if (!held.TryHandOver(client)) throw new QuorateLostException($"The write lock \"{name}\" is no longer held.");
-        var place = new SharedPlace(client, held) { Hand = s_shared, IsShared = true, IsOnce = true, WaitsIndefinitely = true };
+        var place = new DowngradeWaiter(client, held) { Hand = s_shared, IsShared = true, IsUnrepeatable = true, WaitsIndefinitely = true };
         return (await place.EnterAsync(_share, cancellationToken).ConfigureAwait(false))!;
     }
 
@@ -75,9 +75,9 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
 
     private async Task<Grant?> EnterAsync(long until, bool isShared, bool isPatient, CancellationToken cancellationToken)
     {
-        var place = new HeldPlace(client, kind, name)
+        var place = new GrantWaiter(client, kind, name)
         {
-            Until = until, WaitsIndefinitely = isPatient, IsShared = isShared, Capacity = Capacity, Who = Who,
+            WaitDeadline = until, WaitsIndefinitely = isPatient, IsShared = isShared, Capacity = Capacity, Description = Who,
             Hand = kind == PrimitiveKind.Election ? s_leadership : isShared || kind == PrimitiveKind.Semaphore ? s_shared : s_exclusive,
         };
         return await place.EnterAsync(_acquire, cancellationToken).ConfigureAwait(false);

@@ -103,10 +103,10 @@ internal sealed class ClientThread : ILoopClient
     public void Answered(IThreadPoolWorkItem call) => _loop.Answered(call);
 
     /// <summary>Leaves a wait queue, and completes <paramref name="left"/> when the cluster confirms or is unreachable.</summary>
-    public void LeaveAndNotify(Place place, TaskCompletionSource left)
+    public void LeaveAndNotify(Waiter waiter, TaskCompletionSource left)
     {
-        Core.Waiters.Leave(place);
-        if (place.State == PlaceState.Out) left.TrySetResult();
+        Core.Waiters.Leave(waiter);
+        if (waiter.State == WaiterState.Out) left.TrySetResult();
         else _leaving.Enqueue((ClientClock.Micros() + LeaveMicros, left));
     }
 

@@ -260,7 +260,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         switch (call)
         {
             case Command command: Commands.Fail(command, reason); break;
-            case Place waiter: Waiters.Fail(waiter, reason); break;
+            case Waiter waiter: Waiters.Fail(waiter, reason); break;
             case Registration registration: Registrations.Fail(registration, reason); break;
             case Query query: Queries.Fail(query, reason); break;
             case Follow follow: Follows.Fail(follow, reason); break;

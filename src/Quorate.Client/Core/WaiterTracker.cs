@@ -9,76 +9,76 @@ namespace Quorate.Client.Core;
 internal sealed class WaiterTracker(
     SessionChannel channel, CallTimeouts timeouts, PendingReads reads, CommandWindow commands, string clientName)
 {
-    private readonly SortedSet<Place> _waiters = new(Comparer<Place>.Create((a, b) => a.Order.CompareTo(b.Order)));
-    private readonly SortedSet<Place> _waitDeadlines = new(Comparer<Place>.Create(
-        (a, b) => a.Until != b.Until ? a.Until.CompareTo(b.Until) : a.Order.CompareTo(b.Order)));
+    private readonly SortedSet<Waiter> _waiters = new(Comparer<Waiter>.Create((a, b) => a.Order.CompareTo(b.Order)));
+    private readonly SortedSet<Waiter> _waitDeadlines = new(Comparer<Waiter>.Create(
+        (a, b) => a.WaitDeadline != b.WaitDeadline ? a.WaitDeadline.CompareTo(b.WaitDeadline) : a.Order.CompareTo(b.Order)));
 
-    private readonly SortedSet<Place> _holdDeadlines = new(Comparer<Place>.Create(
+    private readonly SortedSet<Waiter> _holdDeadlines = new(Comparer<Waiter>.Create(
         (a, b) => a.HeldUntil != b.HeldUntil ? a.HeldUntil.CompareTo(b.HeldUntil) : a.Order.CompareTo(b.Order)));
 
-    private readonly SortedDictionary<long, Place> _watches = [];
+    private readonly SortedDictionary<long, Waiter> _watches = [];
     private long _lastOrder;
 
-    public long NextWake => Math.Min(_waitDeadlines.Min?.Until ?? Instant.Never, _holdDeadlines.Min?.HeldUntil ?? Instant.Never);
+    public long NextWake => Math.Min(_waitDeadlines.Min?.WaitDeadline ?? Instant.Never, _holdDeadlines.Min?.HeldUntil ?? Instant.Never);
 
-    /// <summary>Joins a wait queue. <see cref="Place.OnGranted"/> or <see cref="Place.OnEnded"/> is called with the result.</summary>
-    public void Enter(Place waiter)
+    /// <summary>Joins a wait queue. <see cref="Waiter.OnGranted"/> or <see cref="Waiter.OnEnded"/> is called with the result.</summary>
+    public void Enter(Waiter waiter)
     {
         if (channel.IsClosed)
         {
-            waiter.OnEnded(PlaceEnd.Closed, "");
+            waiter.OnEnded(WaitFailure.Closed, "");
             return;
         }
         waiter.Order = ++_lastOrder;
         _waiters.Add(waiter);
         timeouts.Start(waiter);
-        if (waiter.Until is > 0 and < Instant.Never) _waitDeadlines.Add(waiter);
+        if (waiter.WaitDeadline is > 0 and < Instant.Never) _waitDeadlines.Add(waiter);
         SendJoin(waiter);
     }
 
     /// <summary>Leaves the queue or releases the grant. The client retries until a member has confirmed it or the session ends.</summary>
-    public void Leave(Place waiter)
+    public void Leave(Waiter waiter)
     {
-        if (waiter.State is PlaceState.Out or PlaceState.Leaving) return;
-        bool wasSent = waiter.Current is not { Number: 0 };
-        long number = waiter.Number;
-        Mutants.Swap(Mutant.LeavesOnlyWhatWasAnswered, ref wasSent, waiter.State != PlaceState.Joining);
+        if (waiter.State is WaiterState.Out or WaiterState.Leaving) return;
+        bool wasSent = waiter.CurrentCommand is not { Number: 0 };
+        long number = waiter.JoinNumber;
+        Mutants.Swap(Mutant.LeavesOnlyWhatWasAnswered, ref wasSent, waiter.State != WaiterState.Joining);
         StopWaiting(waiter);
         if (!wasSent)
         {
             Remove(waiter);
             return;
         }
-        waiter.State = PlaceState.Leaving;
-        commands.Enqueue(waiter.Current = new LeaveCommand(this, waiter, number));
+        waiter.State = WaiterState.Leaving;
+        commands.Enqueue(waiter.CurrentCommand = new LeaveCommand(this, waiter, number));
     }
 
     /// <summary>
     /// Withdraws a waiter whose fence has ended, in such a way that its caller learns whether the Join had an effect. If the Join has no
     /// answer yet, the waiter leaves when the answer says that it must wait.
     /// </summary>
-    public void Withdraw(Place waiter)
+    public void Withdraw(Waiter waiter)
     {
-        if (waiter.State == PlaceState.Waiting) Leave(waiter);
-        else if (waiter is { State: PlaceState.Joining, Current.Number: 0 }) End(waiter, PlaceEnd.Fenced, "");
+        if (waiter.State == WaiterState.Waiting) Leave(waiter);
+        else if (waiter is { State: WaiterState.Joining, CurrentCommand.Number: 0 }) End(waiter, WaitFailure.Fenced, "");
     }
 
     /// <summary>
     /// Downgrades a writer to a reader, with no other writer in between. The reader takes over the writer's entry at once, so a loss is
-    /// reported by its <see cref="Place.OnLost"/>. Its <see cref="Place.OnGranted"/> is called when other readers may enter, too.
+    /// reported by its <see cref="Waiter.OnLost"/>. Its <see cref="Waiter.OnGranted"/> is called when other readers may enter, too.
     /// </summary>
-    public void Share(Place writer, Place reader)
+    public void Share(Waiter writer, Waiter reader)
     {
-        if (writer.State != PlaceState.Held)
+        if (writer.State != WaiterState.Held)
         {
-            reader.OnEnded(channel.IsClosed ? PlaceEnd.Closed : PlaceEnd.Lost, "");
+            reader.OnEnded(channel.IsClosed ? WaitFailure.Closed : WaitFailure.Lost, "");
             return;
         }
         _waiters.Remove(writer);
-        writer.State = PlaceState.Out;
-        long number = writer.Number;
+        writer.State = WaiterState.Out;
+        long number = writer.JoinNumber;
         Mutants.Swap(Mutant.SharedPlaceUnnamed, ref number, 0);
-        (reader.Order, reader.Number, reader.Token, reader.State) = (writer.Order, number, writer.Token, PlaceState.Held);
+        (reader.Order, reader.JoinNumber, reader.Token, reader.State) = (writer.Order, number, writer.Token, WaiterState.Held);
         _waiters.Add(reader);
         commands.Enqueue(new ShareCommand(this, reader));
     }
@@ -87,20 +87,20 @@ internal sealed class WaiterTracker(
     /// Starts the holding time of a grant, so that it is lost here before the members reassign it (primitives.md §5). They count from the
     /// grant, which the client learned of later. It was not made before <paramref name="begun"/>.
     /// </summary>
-    public void Limit(Place waiter, long begun)
+    public void Limit(Waiter waiter, long begun)
     {
-        if (waiter.HeldFor == Instant.Never || waiter.State != PlaceState.Held) return;
-        long reassignedAt = begun + waiter.TakenAfter;
+        if (waiter.MaxHoldMicros == Instant.Never || waiter.State != WaiterState.Held) return;
+        long reassignedAt = begun + waiter.ReassignAfterMicros;
         Mutants.Swap(Mutant.QueueItemHeldFromHearing, ref reassignedAt, Instant.Never);
         _holdDeadlines.Remove(waiter);
-        waiter.HeldUntil = Math.Min(channel.Now + waiter.HeldFor, reassignedAt);
+        waiter.HeldUntil = Math.Min(channel.Now + waiter.MaxHoldMicros, reassignedAt);
         _holdDeadlines.Add(waiter);
     }
 
     /// <summary>Removes a grant that the members already know to be released.</summary>
-    public void Drop(Place waiter)
+    public void Drop(Waiter waiter)
     {
-        if (waiter.State == PlaceState.Held) Remove(waiter);
+        if (waiter.State == WaiterState.Held) Remove(waiter);
     }
 
     /// <summary>Ends the grants and waits whose time is over. The members revoke such a grant later, by their own clock.</summary>
@@ -111,10 +111,10 @@ internal sealed class WaiterTracker(
             Remove(holder);
             holder.OnLost();
         }
-        while (_waitDeadlines.Min is { } waiter && waiter.Until <= channel.Now)
+        while (_waitDeadlines.Min is { } waiter && waiter.WaitDeadline <= channel.Now)
         {
             _waitDeadlines.Remove(waiter);
-            if (waiter.State == PlaceState.Waiting) End(waiter, PlaceEnd.Taken, "");
+            if (waiter.State == WaiterState.Waiting) End(waiter, WaitFailure.Taken, "");
         }
     }
 
@@ -127,7 +127,7 @@ internal sealed class WaiterTracker(
     {
         if (!_watches.TryGetValue(id, out var waiter)) return false;
         var w = channel.Begin(ClientFrame.Watch, out int frame);
-        w.Int64(waiter.Watch);
+        w.Int64(waiter.WatchId);
         w.Int64(channel.Zxid);
         w.Byte((byte)waiter.Kind);
         w.Sized(waiter.Name);
@@ -139,7 +139,7 @@ internal sealed class WaiterTracker(
     public bool TryRefuseWatch(long id, AnswerCode code, string reason)
     {
         if (!_watches.TryGetValue(id, out var waiter)) return false;
-        End(waiter, code == AnswerCode.NotAllowed ? PlaceEnd.NotAllowed : PlaceEnd.Invalid, reason);
+        End(waiter, code == AnswerCode.NotAllowed ? WaitFailure.NotAllowed : WaitFailure.Invalid, reason);
         return true;
     }
 
@@ -169,59 +169,59 @@ internal sealed class WaiterTracker(
         foreach (var waiter in _waiters.ToArray())
         {
             Unwatch(waiter);
-            if (waiter.State == PlaceState.Held)
+            if (waiter.State == WaiterState.Held)
             {
                 Remove(waiter);
                 waiter.OnLost();
             }
-            else if (waiter.State == PlaceState.Leaving) Remove(waiter);
-            else if (waiter.Current is not { Number: 0 }) Rejoin(waiter);
+            else if (waiter.State == WaiterState.Leaving) Remove(waiter);
+            else if (waiter.CurrentCommand is not { Number: 0 }) Rejoin(waiter);
         }
     }
 
-    public void Fail(Place waiter, string reason)
+    public void Fail(Waiter waiter, string reason)
     {
         // Such a Join may still take effect until the members have ended its session.
-        bool mayCount = waiter is { IsOnce: true, Current.Number: not 0 };
+        bool mayCount = waiter is { IsUnrepeatable: true, CurrentCommand.Number: not 0 };
         Leave(waiter);
-        if (mayCount) waiter.OnEnded(PlaceEnd.Lost, reason);
+        if (mayCount) waiter.OnEnded(WaitFailure.Lost, reason);
         else waiter.OnUnavailable(reason);
     }
 
     public void FailWaiting(string reason)
     {
         foreach (var waiter in _waiters.ToArray())
-            if (waiter.State is PlaceState.Joining or PlaceState.Waiting) Fail(waiter, reason);
+            if (waiter.State is WaiterState.Joining or WaiterState.Waiting) Fail(waiter, reason);
     }
 
     public void Close()
     {
         foreach (var waiter in _waiters.ToArray())
         {
-            bool held = waiter.State == PlaceState.Held, waited = waiter.State is PlaceState.Joining or PlaceState.Waiting;
+            bool held = waiter.State == WaiterState.Held, waited = waiter.State is WaiterState.Joining or WaiterState.Waiting;
             StopWaiting(waiter);
             Remove(waiter);
             if (held) waiter.OnLost();
-            if (waited) waiter.OnEnded(PlaceEnd.Closed, "");
+            if (waited) waiter.OnEnded(WaitFailure.Closed, "");
         }
     }
 
-    private void SendJoin(Place waiter)
+    private void SendJoin(Waiter waiter)
     {
-        waiter.State = PlaceState.Joining;
+        waiter.State = WaiterState.Joining;
         waiter.Token = 0;
-        commands.Enqueue(waiter.Current = new JoinCommand(this, waiter));
+        commands.Enqueue(waiter.CurrentCommand = new JoinCommand(this, waiter));
     }
 
-    private void WriteJoin(Place waiter, long number, ByteWriter into)
+    private void WriteJoin(Waiter waiter, long number, ByteWriter into)
     {
-        (waiter.Number, waiter.SentAt) = (number, channel.Now);
-        waiter.WriteJoining(into, clientName);
+        (waiter.JoinNumber, waiter.SentAt) = (number, channel.Now);
+        waiter.WriteJoin(into, clientName);
     }
 
-    private void Rejoin(Place waiter)
+    private void Rejoin(Waiter waiter)
     {
-        bool isOnce = waiter.IsOnce;
+        bool isOnce = waiter.IsUnrepeatable;
         Mutants.Swap(Mutant.BarrierEnteredAgain, ref isOnce, false);
         if (!isOnce)
         {
@@ -230,10 +230,10 @@ internal sealed class WaiterTracker(
         }
         StopWaiting(waiter);
         Remove(waiter);
-        waiter.OnEnded(PlaceEnd.Lost, "");
+        waiter.OnEnded(WaitFailure.Lost, "");
     }
 
-    private void OnJoinAnswer(Place waiter, AnswerCode code, ref ByteReader r)
+    private void OnJoinAnswer(Waiter waiter, AnswerCode code, ref ByteReader r)
     {
         switch (code)
         {
@@ -245,29 +245,29 @@ internal sealed class WaiterTracker(
                     Grant(waiter, token, ref r);
                     break;
                 }
-                waiter.State = PlaceState.Waiting;
-                if (waiter.Until <= channel.Now) End(waiter, PlaceEnd.Taken, "");
+                waiter.State = WaiterState.Waiting;
+                if (waiter.WaitDeadline <= channel.Now) End(waiter, WaitFailure.Taken, "");
                 else if (waiter.IsFenceOver) Leave(waiter);
-                else _watches.Add(waiter.Watch = reads.EnqueueNew(), waiter);
+                else _watches.Add(waiter.WatchId = reads.EnqueueNew(), waiter);
                 break;
-            case AnswerCode.No: End(waiter, PlaceEnd.Taken, ""); break;
-            case AnswerCode.NoRoom: End(waiter, PlaceEnd.NoRoom, r.Text()); break;
-            case AnswerCode.Locked: End(waiter, PlaceEnd.Unavailable, r.Text()); break;
-            case AnswerCode.Fenced: End(waiter, PlaceEnd.Fenced, ""); break;
-            case AnswerCode.NotAllowed: End(waiter, PlaceEnd.NotAllowed, r.Text()); break;
-            default: End(waiter, PlaceEnd.Invalid, r.Text()); break;
+            case AnswerCode.No: End(waiter, WaitFailure.Taken, ""); break;
+            case AnswerCode.NoRoom: End(waiter, WaitFailure.NoRoom, r.Text()); break;
+            case AnswerCode.Locked: End(waiter, WaitFailure.Unavailable, r.Text()); break;
+            case AnswerCode.Fenced: End(waiter, WaitFailure.Fenced, ""); break;
+            case AnswerCode.NotAllowed: End(waiter, WaitFailure.NotAllowed, r.Text()); break;
+            default: End(waiter, WaitFailure.Invalid, r.Text()); break;
         }
     }
 
-    private void Grant(Place waiter, long token, ref ByteReader entry)
+    private void Grant(Waiter waiter, long token, ref ByteReader entry)
     {
         waiter.ReadEntry(token, ref entry);
         StopWaiting(waiter);
-        waiter.State = PlaceState.Held;
+        waiter.State = WaiterState.Held;
         waiter.Token = token;
-        if (waiter.HeldFor != Instant.Never)
+        if (waiter.MaxHoldMicros != Instant.Never)
         {
-            bool isLate = waiter.SentAt + waiter.TakenAfter < channel.Now + waiter.HeldFor;
+            bool isLate = waiter.SentAt + waiter.ReassignAfterMicros < channel.Now + waiter.MaxHoldMicros;
             Mutants.Swap(Mutant.QueueItemHeldFromHearing, ref isLate, false);
             waiter.IsLate = isLate;
             if (!isLate) Limit(waiter, waiter.SentAt);
@@ -275,16 +275,16 @@ internal sealed class WaiterTracker(
         waiter.OnGranted();
     }
 
-    private void End(Place waiter, PlaceEnd end, string reason)
+    private void End(Waiter waiter, WaitFailure end, string reason)
     {
         StopWaiting(waiter);
-        if (waiter.State == PlaceState.Joining) Remove(waiter);
+        if (waiter.State == WaiterState.Joining) Remove(waiter);
         else Leave(waiter);
         waiter.OnEnded(end, reason);
     }
 
     /// <summary>Cancels the waiter's timers and its watch.</summary>
-    private void StopWaiting(Place waiter)
+    private void StopWaiting(Waiter waiter)
     {
         timeouts.Stop(waiter);
         _waitDeadlines.Remove(waiter);
@@ -292,25 +292,25 @@ internal sealed class WaiterTracker(
         Unwatch(waiter);
     }
 
-    private void Unwatch(Place waiter)
+    private void Unwatch(Waiter waiter)
     {
-        if (_watches.Remove(waiter.Watch)) channel.SendUnwatch(waiter.Watch);
+        if (_watches.Remove(waiter.WatchId)) channel.SendUnwatch(waiter.WatchId);
     }
 
-    private void Remove(Place waiter)
+    private void Remove(Waiter waiter)
     {
-        bool left = waiter.State == PlaceState.Leaving;
+        bool left = waiter.State == WaiterState.Leaving;
         _waiters.Remove(waiter);
         _holdDeadlines.Remove(waiter);
-        waiter.State = PlaceState.Out;
-        waiter.Current = null;
+        waiter.State = WaiterState.Out;
+        waiter.CurrentCommand = null;
         if (left) waiter.OnLeft();
     }
 
     /// <summary>Adds an entry to a wait queue.</summary>
-    private sealed class JoinCommand(WaiterTracker tracker, Place waiter) : Command(waiter.Kind, waiter.Name, waiter.Joining)
+    private sealed class JoinCommand(WaiterTracker tracker, Waiter waiter) : Command(waiter.Kind, waiter.Name, waiter.JoinOperation)
     {
-        internal override bool IsWanted => waiter.Current == this;
+        internal override bool IsWanted => waiter.CurrentCommand == this;
 
         protected internal override bool IsFenceOver => waiter.IsFenceOver;
 
@@ -323,37 +323,37 @@ internal sealed class WaiterTracker(
     }
 
     /// <summary>Removes the entry that the Join with the given number created.</summary>
-    private sealed class LeaveCommand(WaiterTracker tracker, Place waiter, long number)
+    private sealed class LeaveCommand(WaiterTracker tracker, Waiter waiter, long number)
         : Command(waiter.Kind, waiter.Name, (byte)LineOperation.Leave)
     {
-        internal override bool IsWanted => waiter.Current == this;
+        internal override bool IsWanted => waiter.CurrentCommand == this;
 
         internal override bool OutlastsRefusedLogin => true;
 
-        internal override void Write(ByteWriter into) => waiter.WriteLeaving(into, number);
+        internal override void Write(ByteWriter into) => waiter.WriteLeave(into, number);
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
         {
             if (!IsWanted) return;
-            waiter.ReadLeft(code, ref rest);
+            waiter.ReadLeaveAnswer(code, ref rest);
             tracker.Remove(waiter);
         }
     }
 
     /// <summary>Turns an exclusive entry into a shared one. It is dropped once the entry is released or lost.</summary>
-    private sealed class ShareCommand(WaiterTracker tracker, Place reader) : Command(reader.Kind, reader.Name, (byte)LineOperation.Share)
+    private sealed class ShareCommand(WaiterTracker tracker, Waiter reader) : Command(reader.Kind, reader.Name, (byte)LineOperation.Share)
     {
-        internal override bool IsWanted => reader.State == PlaceState.Held;
+        internal override bool IsWanted => reader.State == WaiterState.Held;
 
         internal override bool OutlastsRefusedLogin => true;
 
-        internal override void Write(ByteWriter into) => into.Int64(reader.Number);
+        internal override void Write(ByteWriter into) => into.Int64(reader.JoinNumber);
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
         {
             if (!IsWanted) return;
             if (code == AnswerCode.Done) reader.OnGranted();
-            else tracker.End(reader, code == AnswerCode.NoRoom ? PlaceEnd.NoRoom : PlaceEnd.Lost, "");
+            else tracker.End(reader, code == AnswerCode.NoRoom ? WaitFailure.NoRoom : WaitFailure.Lost, "");
         }
     }
 }

@@ -74,11 +74,11 @@ internal sealed class LeaderSight
     private void Grant(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         var r = new ByteReader(value);
-        var entry = LineEntry.Read(ref r);
+        var entry = WaiterEntry.Read(ref r);
         if (r.Failed || entry.Token < _highest || entry.Token == 0) return; // a waiter, or older than the queried leader
         _highest = entry.Token;
         _key = key.ToArray();
-        _leader = new Holder(Encoding.UTF8.GetString(entry.Who), entry.Token, DateTimeOffset.FromUnixTimeMilliseconds(entry.SinceMillis));
+        _leader = new Holder(Encoding.UTF8.GetString(entry.Description), entry.Token, DateTimeOffset.FromUnixTimeMilliseconds(entry.SinceMillis));
     }
 
     private bool IsNews(Holder? leader)

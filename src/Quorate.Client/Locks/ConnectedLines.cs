@@ -80,7 +80,7 @@ internal sealed partial class ConnectedElection(PartitionClient client, ClientLi
             try
             {
                 await lead(term, either.Token).ConfigureAwait(false);
-                if (!term.Fence.Place!.IsLost || cancellationToken.IsCancellationRequested) return;
+                if (!term.Fence.Waiter!.IsLost || cancellationToken.IsCancellationRequested) return;
                 failures = -1; // it may have returned only because of the loss
             }
             catch (OperationCanceledException) when (term.Lost.IsCancellationRequested && !cancellationToken.IsCancellationRequested)

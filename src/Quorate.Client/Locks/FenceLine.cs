@@ -36,7 +36,7 @@ internal sealed class FenceLine
 
     public bool IsOf(Fence fence) => FenceNames.AreOfOneLock(fence, _fence);
 
-    public bool Is(Fence fence) => fence.Token == _fence.Token && fence.Place == _fence.Place && IsOf(fence);
+    public bool Is(Fence fence) => fence.Token == _fence.Token && fence.Waiter == _fence.Waiter && IsOf(fence);
 
     public Task StandAsync(DataRows rows, CancellationToken cancellationToken)
     {
@@ -45,10 +45,10 @@ internal sealed class FenceLine
     }
 
     /// <summary>Determines whether the fence is known to be lost. It reads the clock if this process holds the grant.</summary>
-    public bool IsLost(PartitionClient client) => _fence.Place is { IsHeld: false } || Generation != client.Generation;
+    public bool IsLost(PartitionClient client) => _fence.Waiter is { IsHeld: false } || Generation != client.Generation;
 
     /// <summary>Gets a token that is canceled when this process's own grant is over.</summary>
-    public CancellationToken Ended => _fence.Place?.Ended ?? default;
+    public CancellationToken Ended => _fence.Waiter?.Ended ?? default;
 
     public void ThrowIfLost(DataRows rows)
     {

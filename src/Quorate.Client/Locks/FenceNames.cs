@@ -12,11 +12,11 @@ internal static class FenceNames
     private static readonly (PrimitiveKind Kind, string Word)[] s_words =
         [(PrimitiveKind.Lock, "lock"), (PrimitiveKind.ReaderWriterLock, "writer"), (PrimitiveKind.Election, "election")];
 
-    public static Fence Of(HeldPlace place)
+    public static Fence Of(GrantWaiter place)
     {
         string word = Array.Find(s_words, w => w.Kind == place.Kind).Word;
         string at = place.Group == GroupRow.DefaultName ? "" : "@" + place.Group;
-        return new($"{word}{at}/{place.Text}", place.Token) { Place = place };
+        return new($"{word}{at}/{place.Text}", place.Token) { Waiter = place };
     }
 
     /// <summary>Determines whether two fences are of the same lock, however their group is spelled.</summary>

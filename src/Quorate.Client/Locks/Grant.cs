@@ -63,7 +63,7 @@ public abstract class ExclusiveGrant : Grant
 public readonly record struct Fence(string Name, long Token)
 {
     /// <summary>Gets the waiter that holds the grant, if this process holds it.</summary>
-    internal HeldPlace? Place { get; init; }
+    internal GrantWaiter? Waiter { get; init; }
 
     /// <summary>Determines whether two fences have the same name and token.</summary>
     /// <param name="other">The fence to compare with.</param>

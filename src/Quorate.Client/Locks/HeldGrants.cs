@@ -1,7 +1,7 @@
 namespace Quorate.Client;
 
 /// <summary>The grant of a lock or write lock.</summary>
-internal sealed class HeldGrant(HeldPlace place) : ExclusiveGrant
+internal sealed class HeldGrant(GrantWaiter place) : ExclusiveGrant
 {
     ~HeldGrant() => place.GiveBackForgotten();
 
@@ -20,7 +20,7 @@ internal sealed class HeldGrant(HeldPlace place) : ExclusiveGrant
 }
 
 /// <summary>The grant of a permit or read lock.</summary>
-internal sealed class SharedGrant(HeldPlace place) : Grant
+internal sealed class SharedGrant(GrantWaiter place) : Grant
 {
     ~SharedGrant() => place.GiveBackForgotten();
 
@@ -38,7 +38,7 @@ internal sealed class SharedGrant(HeldPlace place) : Grant
 }
 
 /// <summary>The grant of one term as leader.</summary>
-internal sealed class HeldLeadership(HeldPlace place) : Leadership
+internal sealed class HeldLeadership(GrantWaiter place) : Leadership
 {
     ~HeldLeadership() => place.GiveBackForgotten();
 

@@ -33,9 +33,9 @@ internal sealed class HoldersQuery(PartitionClient client, PrimitiveKind kind, s
         var holders = new List<Holder>();
         for (int left = rest.Count(1); left > 0 && rest.Ok; left--)
         {
-            var entry = LineEntry.Read(ref rest);
+            var entry = WaiterEntry.Read(ref rest);
             var since = DateTimeOffset.FromUnixTimeMilliseconds(entry.SinceMillis);
-            holders.Add(new Holder(Encoding.UTF8.GetString(entry.Who), entry.Token, since));
+            holders.Add(new Holder(Encoding.UTF8.GetString(entry.Description), entry.Token, since));
         }
         if (rest.Ok) _answer.TrySetResult(holders);
         else _answer.TrySetException(new QuorateException("Cannot parse the member's response. It may run a newer release."));

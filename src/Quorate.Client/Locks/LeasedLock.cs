@@ -17,11 +17,11 @@ internal sealed class LeasedLock(PartitionClient client, string name)
         var grant = await line.TryEnterAsync<ExclusiveGrant>(wait, cancellationToken).ConfigureAwait(false);
         if (grant is null) return null;
         await using var given = grant.ConfigureAwait(false); // releases the lock unless it becomes a lease
-        var place = grant.Fence.Place!;
+        var place = grant.Fence.Waiter!;
         cancellationToken.ThrowIfCancellationRequested();
         bool isLeased = await SendAsync(LineOperation.Lease, "lease", w =>
         {
-            w.Int64(place.Number);
+            w.Int64(place.JoinNumber);
             w.Int64(place.Token);
             w.Int64(TimesToLive.Millis(lease));
         }).ConfigureAwait(false);

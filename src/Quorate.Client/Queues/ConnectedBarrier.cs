@@ -11,9 +11,9 @@ internal sealed class ConnectedBarrier(PartitionClient client, string name, int 
 
     public override async Task<long> SignalAndWaitAsync(CancellationToken cancellationToken = default)
     {
-        var place = new BarrierPlace(client, name, participants)
+        var place = new BarrierWaiter(client, name, participants)
         {
-            Hand = static arrived => new SharedGrant(arrived), IsOnce = true, WaitsIndefinitely = cancellationToken.CanBeCanceled,
+            Hand = static arrived => new SharedGrant(arrived), IsUnrepeatable = true, WaitsIndefinitely = cancellationToken.CanBeCanceled,
         };
         var gone = await place.EnterAsync("barrier.signal_and_wait", cancellationToken).ConfigureAwait(false);
         _ = gone!.DisposeAsync().AsTask(); // removes the arrival; this never throws, and the caller need not wait for it
@@ -22,9 +22,9 @@ internal sealed class ConnectedBarrier(PartitionClient client, string name, int 
 }
 
 /// <summary>An arrival at a barrier. It is granted when the barrier opens.</summary>
-internal sealed class BarrierPlace(PartitionClient client, string name, int participants) : HeldPlace(client, PrimitiveKind.Barrier, name)
+internal sealed class BarrierWaiter(PartitionClient client, string name, int participants) : GrantWaiter(client, PrimitiveKind.Barrier, name)
 {
-    protected internal override void WriteJoining(ByteWriter into, string client) => into.Int32(participants);
+    protected internal override void WriteJoin(ByteWriter into, string client) => into.Int32(participants);
 
     protected override Exception LostWaiting(string reason) => new QuorateLostException(
         $"{SessionLost(reason)} while this client waited at the barrier \"{Text}\": " +

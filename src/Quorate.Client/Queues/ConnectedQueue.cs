@@ -38,9 +38,9 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
         if (value.Length > MaxBytes)
             throw new ArgumentException($"The item has {value.Length} bytes. The limit is {MaxBytes}.", nameof(item));
         await rows.WithoutTimeout().StandAsync(cancellationToken).ConfigureAwait(false);
-        var place = new RoomPlace(client, rows, capacity, value)
+        var place = new EnqueueWaiter(client, rows, capacity, value)
         {
-            View = rows, Hand = static put => new SharedGrant(put), IsOnce = true, WaitsIndefinitely = cancellationToken.CanBeCanceled,
+            View = rows, Hand = static put => new SharedGrant(put), IsUnrepeatable = true, WaitsIndefinitely = cancellationToken.CanBeCanceled,
         };
         var room = await place.EnterAsync(rows.OperationName("enqueue"), cancellationToken).ConfigureAwait(false);
         if (room is null) return; // the item was added just before its wait was ended
@@ -71,7 +71,7 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
 }
 
 /// <summary>A producer that waits for capacity in a queue, with its item.</summary>
-internal sealed class RoomPlace(PartitionClient client, DataRows rows, int capacity, byte[] value) : HeldPlace(client, rows.Kind, rows.Name)
+internal sealed class EnqueueWaiter(PartitionClient client, DataRows rows, int capacity, byte[] value) : GrantWaiter(client, rows.Kind, rows.Name)
 {
     /// <summary>Whether the item had been added when the waiter left, or null if that is unknown.</summary>
     private bool? _wasAdded;
@@ -82,16 +82,16 @@ internal sealed class RoomPlace(PartitionClient client, DataRows rows, int capac
     /// <summary>Gets whether the producer had to wait, so that it has a row that must be removed.</summary>
     public bool HasWaited { get; private set; }
 
-    protected internal override byte Joining => (byte)QueueOperation.Put;
+    protected internal override byte JoinOperation => (byte)QueueOperation.Put;
 
-    protected internal override void WriteJoining(ByteWriter into, string client)
+    protected internal override void WriteJoin(ByteWriter into, string client)
     {
         rows.WriteFence(into);
         into.Int32(capacity);
         into.Sized(value);
     }
 
-    protected internal override void WriteLeaving(ByteWriter into, long number)
+    protected internal override void WriteLeave(ByteWriter into, long number)
     {
         into.Int64(number);
         into.Bool(false);
@@ -99,7 +99,7 @@ internal sealed class RoomPlace(PartitionClient client, DataRows rows, int capac
 
     protected internal override void ReadEntry(long token, ref ByteReader rest) => HasWaited = rest.Remaining > 0;
 
-    protected internal override void ReadLeft(AnswerCode code, ref ByteReader rest) =>
+    protected internal override void ReadLeaveAnswer(AnswerCode code, ref ByteReader rest) =>
         _wasAdded = code == AnswerCode.NotHeld ? false : code == AnswerCode.Done && !rest.AtEnd ? rest.Bool() : null;
 
     /// <summary>The item may be added at any moment, so the caller waits until the members have removed the place.</summary>
@@ -107,7 +107,7 @@ internal sealed class RoomPlace(PartitionClient client, DataRows rows, int capac
 
     protected override void OnRefused(Exception refusal)
     {
-        if (State == PlaceState.Leaving) _refusal = refusal;
+        if (State == WaiterState.Leaving) _refusal = refusal;
         else EndWait(refusal);
     }
 

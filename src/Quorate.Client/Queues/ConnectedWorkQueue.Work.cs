@@ -30,7 +30,7 @@ internal sealed partial class ConnectedWorkQueue<T>
     /// <summary>
     /// Completes an item idempotently. If the session ends before the answer, the item's id and token remain valid in the next one.
     /// </summary>
-    public async Task CompleteAsync(ItemPlace place, CancellationToken cancellationToken)
+    public async Task CompleteAsync(ItemWaiter place, CancellationToken cancellationToken)
     {
         if (place.IsDone) return;
         bool wasSent = place.MayBeCompleted, done;
@@ -58,7 +58,7 @@ internal sealed partial class ConnectedWorkQueue<T>
     }
 
     /// <summary>Repeats a completion whose answer was lost. If it cannot be sent, the outcome of the first one stays unknown.</summary>
-    private async Task<bool> CompleteAgainAsync(ItemPlace place, QuorateOutcomeUnknownException first, CancellationToken cancellationToken)
+    private async Task<bool> CompleteAgainAsync(ItemWaiter place, QuorateOutcomeUnknownException first, CancellationToken cancellationToken)
     {
         try
         {
@@ -70,7 +70,7 @@ internal sealed partial class ConnectedWorkQueue<T>
         }
     }
 
-    public async Task RetryAsync(ItemPlace place, TimeSpan delay, CancellationToken cancellationToken)
+    public async Task RetryAsync(ItemWaiter place, TimeSpan delay, CancellationToken cancellationToken)
     {
         long millis = Queues.Delay(delay, nameof(delay));
         bool done = !place.IsDone
@@ -129,8 +129,8 @@ internal sealed partial class ConnectedWorkQueue<T>
         try
         {
             await work(item, either.Token).ConfigureAwait(false);
-            if (item.Place.IsDone) return;
-            if (item.Place.IsLost || either.IsCancellationRequested)
+            if (item.Waiter.IsDone) return;
+            if (item.Waiter.IsLost || either.IsCancellationRequested)
             {
                 client.LogWork(2, $"the work on item {item.Id} of {rows} returned after its token was canceled, so the item is not completed");
                 stopping.ThrowIfCancellationRequested();
@@ -151,12 +151,12 @@ internal sealed partial class ConnectedWorkQueue<T>
     }
 
     /// <summary>Logs that an item becomes a dead letter, if this was its last attempt. The members do not report that.</summary>
-    public void LogIfDeadLetter(ItemPlace place)
+    public void LogIfDeadLetter(ItemWaiter place)
     {
         if (part == QueuePart.DeadLetters || place.Attempt < options.MaxAttempts) return;
         client.LogWork(2, $"item {place.Id} of {rows} is a dead letter now: attempt {place.Attempt} was its last");
     }
 
-    private QuorateLostException Lost(ItemPlace place) => new(
+    private QuorateLostException Lost(ItemWaiter place) => new(
         $"Item {place.Id} of {rows} is no longer held. Either it was removed, or MaxDuration or the session expired and it is retried.");
 }

@@ -7,7 +7,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     : QuorateWorkQueue<T>
 {
     private readonly TakeTerms _terms =
-        new(part, ItemPlace.ReservationMillis(options.MaxDuration), options.MaxAttempts, (long)Math.Ceiling(options.RetryDelay.TotalMilliseconds));
+        new(part, ItemWaiter.ReservationMillis(options.MaxDuration), options.MaxAttempts, (long)Math.Ceiling(options.RetryDelay.TotalMilliseconds));
 
     public override string Name => rows.Name;
 
@@ -53,7 +53,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     /// <summary>Gets this queue for workers, whose calls the operation timeout does not limit.</summary>
     public ConnectedWorkQueue<T> WithoutTimeout => rows.Timeout is null ? this : new(client, rows.WithoutTimeout(), part, options);
 
-    public Decoded<T> Read(ItemPlace place) => rows.Values.Read<T, long>(place.Value!.Written, rows, "item", place.Id);
+    public Decoded<T> Read(ItemWaiter place) => rows.Values.Read<T, long>(place.Value!.Written, rows, "item", place.Id);
 
     private async Task AddAsync(T value, long delayMillis, CancellationToken cancellationToken)
     {
@@ -71,11 +71,11 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         while (true)
         {
             await rows.WithoutTimeout().StandAsync(cancellationToken).ConfigureAwait(false);
-            var place = new ItemPlace(client, rows, _terms)
+            var place = new ItemWaiter(client, rows, _terms)
             {
-                HeldFor = _terms.TtlMillis == 0 ? Instant.Never : (long)options.MaxDuration.TotalMicroseconds,
-                TakenAfter = _terms.TtlMillis * Instant.MicrosPerMilli,
-                View = rows, Hand = taken => new HeldItem<T>(this, (ItemPlace)taken), WaitsIndefinitely = cancellationToken.CanBeCanceled,
+                MaxHoldMicros = _terms.TtlMillis == 0 ? Instant.Never : (long)options.MaxDuration.TotalMicroseconds,
+                ReassignAfterMicros = _terms.TtlMillis * Instant.MicrosPerMilli,
+                View = rows, Hand = taken => new HeldItem<T>(this, (ItemWaiter)taken), WaitsIndefinitely = cancellationToken.CanBeCanceled,
             };
             var item = (HeldItem<T>)(await place.EnterAsync(rows.OperationName("take"), cancellationToken).ConfigureAwait(false))!;
             try
@@ -98,7 +98,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     /// <summary>
     /// Extends a late grant and fetches a large value before the worker gets the item. Returns false if the item is gone.
     /// </summary>
-    private async ValueTask<bool> PrepareAsync(ItemPlace place, CancellationToken cancellationToken)
+    private async ValueTask<bool> PrepareAsync(ItemWaiter place, CancellationToken cancellationToken)
     {
         if (place.IsLate)
         {
@@ -109,7 +109,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         return place.Value is not null || await ReadLargeAsync(place, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<bool> ReadLargeAsync(ItemPlace place, CancellationToken cancellationToken)
+    private async Task<bool> ReadLargeAsync(ItemWaiter place, CancellationToken cancellationToken)
     {
         var call = rows.Begin();
         call.Generation = place.GrantedIn;
@@ -131,7 +131,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
 
     /// <summary>Sends a command for a taken item. Returns false if this token no longer holds it.</summary>
     private async Task<bool> SendItemCommandAsync(
-        ItemPlace place, QueueOperation operation, string told, CancellationToken cancellationToken, long? delayMillis = null)
+        ItemWaiter place, QueueOperation operation, string told, CancellationToken cancellationToken, long? delayMillis = null)
     {
         var call = rows.Begin();
         call.Generation = place.GrantedIn;

@@ -3,11 +3,11 @@ using System.Diagnostics.CodeAnalysis;
 namespace Quorate.Client;
 
 /// <summary>A work item that this client has taken.</summary>
-internal sealed class HeldItem<T>(ConnectedWorkQueue<T> queue, ItemPlace place) : WorkItem<T>
+internal sealed class HeldItem<T>(ConnectedWorkQueue<T> queue, ItemWaiter place) : WorkItem<T>
 {
     ~HeldItem() => place.FailForgotten();
 
-    public ItemPlace Place => place;
+    public ItemWaiter Waiter => place;
 
     public override string Name => place.Text;
     public override bool IsHeld => place.IsHeld;

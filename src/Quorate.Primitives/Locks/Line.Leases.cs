@@ -46,7 +46,7 @@ internal sealed partial class Line
     {
         key = default;
         row = default;
-        if (!rows.TryGetFrom(LineKeys.FirstPlace, out var first)) return false;
+        if (!rows.TryGetFrom(LineKeys.FirstPosition, out var first)) return false;
         key = first.Value;
         return rows.TryGet(key, out row) && row.TtlMillis != 0 && Decode(row.Value).Token == token;
     }

@@ -66,10 +66,10 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
             WriteHead(before, head, rows);
             return AnswerCode.No;
         }
-        Span<byte> key = stackalloc byte[LineKeys.EntryBytes], place = stackalloc byte[LineKeys.PlaceBytes];
+        Span<byte> key = stackalloc byte[LineKeys.EntryBytes], place = stackalloc byte[LineKeys.PositionBytes];
         LineKeys.WriteEntry(key, rows.Session, rows.Number);
-        LineKeys.WritePlace(place, rows.Version);
-        var entry = new LineEntry { Permits = permits, Shared = shared, Session = rows.Session, Number = rows.Number, Who = who };
+        LineKeys.WritePosition(place, rows.Version);
+        var entry = new WaiterEntry { Permits = permits, Shared = shared, Session = rows.Session, Number = rows.Number, Description = who };
         if (fits) entry = Grant(ref head, entry, rows);
         else if (head.Waiting++ == 0) head.FirstWaiting = rows.Version;
         Encode(entry);
@@ -122,10 +122,10 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
         int at = answer.Length, count = 0;
         answer.Int32(0);
         if (!TryReadHead(rows, out var head)) return AnswerCode.Done;
-        Span<byte> place = stackalloc byte[LineKeys.PlaceBytes];
-        LineKeys.WritePlace(place, 0);
+        Span<byte> place = stackalloc byte[LineKeys.PositionBytes];
+        LineKeys.WritePosition(place, 0);
         bool found = rows.TryGetFrom(place, out var next);
-        while (found && (head.Waiting == 0 || LineKeys.PlaceOf(next.Key) < head.FirstWaiting))
+        while (found && (head.Waiting == 0 || LineKeys.PositionOf(next.Key) < head.FirstWaiting))
         {
             if (rows.TryGet(next.Value, out var entry))
             {
@@ -142,7 +142,7 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
     /// <summary>Grants waiters in order for as long as they fit.</summary>
     private void LetIn(ref LineHead head, Rows rows)
     {
-        Span<byte> from = stackalloc byte[LineKeys.PlaceBytes];
+        Span<byte> from = stackalloc byte[LineKeys.PositionBytes];
         for (int max = MaxAtOnce; head.Waiting > 0 && head.Held < head.Capacity; max--)
         {
             if (max == 0)
@@ -150,9 +150,9 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
                 rows.Continue(default);
                 return;
             }
-            LineKeys.WritePlace(from, head.FirstWaiting);
+            LineKeys.WritePosition(from, head.FirstWaiting);
             if (!rows.TryGetFrom(from, out var place)) return;
-            head.FirstWaiting = LineKeys.PlaceOf(place.Key);
+            head.FirstWaiting = LineKeys.PositionOf(place.Key);
 
             // Its session ended. Granting resumes here when the due list reports that.
             if (!rows.TryGet(place.Value, out var row)) return;
@@ -180,7 +180,7 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
         }
     }
 
-    private LineEntry Grant(scoped ref LineHead head, scoped in LineEntry entry, Rows rows)
+    private WaiterEntry Grant(scoped ref LineHead head, scoped in WaiterEntry entry, Rows rows)
     {
         head.Held += WeightOf(entry.Permits, entry.Shared);
         head.Holders++;
@@ -197,8 +197,8 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
             head.Holders--;
             head.Held -= WeightOf(entry.Permits, entry.Shared);
         }
-        Span<byte> place = stackalloc byte[LineKeys.PlaceBytes];
-        LineKeys.WritePlace(place, row.Created);
+        Span<byte> place = stackalloc byte[LineKeys.PositionBytes];
+        LineKeys.WritePosition(place, row.Created);
         rows.Delete(place);
     }
 
@@ -233,19 +233,19 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
         rows.SetValue(default, value);
     }
 
-    private static LineEntry With(scoped in LineEntry entry, long token, long sinceMillis, bool shared) => new()
+    private static WaiterEntry With(scoped in WaiterEntry entry, long token, long sinceMillis, bool shared) => new()
     {
         Token = token, Permits = entry.Permits, Shared = shared, Session = entry.Session, Number = entry.Number, SinceMillis = sinceMillis,
-        Who = entry.Who,
+        Description = entry.Description,
     };
 
-    private static LineEntry Decode(ReadOnlySpan<byte> value)
+    private static WaiterEntry Decode(ReadOnlySpan<byte> value)
     {
         var r = new ByteReader(value);
-        return LineEntry.Read(ref r);
+        return WaiterEntry.Read(ref r);
     }
 
-    private void Encode(in LineEntry entry)
+    private void Encode(in WaiterEntry entry)
     {
         _entry.Clear();
         entry.Write(_entry);

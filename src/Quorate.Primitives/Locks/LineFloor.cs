@@ -10,10 +10,10 @@ internal static class LineFloor
     public static FenceFloor Of(Rows rows, long nextVersion)
     {
         // An exclusive holder is always first. Its entry is gone as soon as its session or its lease has ended.
-        if (rows.TryGetFrom(LineKeys.FirstPlace, out var first) && rows.TryGet(first.Value, out var row))
+        if (rows.TryGetFrom(LineKeys.FirstPosition, out var first) && rows.TryGet(first.Value, out var row))
         {
             var r = new ByteReader(row.Value);
-            if (LineEntry.Read(ref r) is { Token: > 0, Shared: false } holder) return new FenceFloor(holder.Token, IsHeld: true);
+            if (WaiterEntry.Read(ref r) is { Token: > 0, Shared: false } holder) return new FenceFloor(holder.Token, IsHeld: true);
         }
         return new FenceFloor(nextVersion, IsHeld: false);
     }

@@ -47,11 +47,11 @@ internal record struct LineHead
 internal static class LineKeys
 {
     public const int EntryBytes = 1 + 8 + 8;
-    public const int PlaceBytes = 1 + 8;
-    private const byte Entry = 1, Place = 2;
+    public const int PositionBytes = 1 + 8;
+    private const byte Entry = 1, Position = 2;
 
     /// <summary>Before every place.</summary>
-    public static ReadOnlySpan<byte> FirstPlace => [Place, 0, 0, 0, 0, 0, 0, 0, 0];
+    public static ReadOnlySpan<byte> FirstPosition => [Position, 0, 0, 0, 0, 0, 0, 0, 0];
 
     public static void WriteEntry(Span<byte> into, long session, long number)
     {
@@ -63,11 +63,11 @@ internal static class LineKeys
     public static (long Session, long Number) NameOf(ReadOnlySpan<byte> entryKey) =>
         (BinaryPrimitives.ReadInt64BigEndian(entryKey[1..]), BinaryPrimitives.ReadInt64BigEndian(entryKey[9..]));
 
-    public static void WritePlace(Span<byte> into, long came)
+    public static void WritePosition(Span<byte> into, long came)
     {
-        into[0] = Place;
+        into[0] = Position;
         BinaryPrimitives.WriteInt64BigEndian(into[1..], came);
     }
 
-    public static long PlaceOf(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt64BigEndian(key[1..]);
+    public static long PositionOf(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt64BigEndian(key[1..]);
 }

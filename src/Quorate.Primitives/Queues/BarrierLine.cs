@@ -12,8 +12,8 @@ internal sealed class BarrierLine : IPrimitive
     /// <summary>The maximum number of participants. One transaction releases a whole phase, so none can leave partway through.</summary>
     private const int MaxParticipants = 1_000;
 
-    private const byte Head = 1, Arrival = 2, Place = 3;
-    private const int HeadBytes = sizeof(long) + sizeof(int), ArrivalBytes = 1 + 8 + 8, PlaceBytes = 1 + 8;
+    private const byte Head = 1, Arrival = 2, Position = 3;
+    private const int HeadBytes = sizeof(long) + sizeof(int), ArrivalBytes = 1 + 8 + 8, PositionBytes = 1 + 8;
 
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) => (BarrierOperation)operation switch
     {
@@ -35,9 +35,9 @@ internal sealed class BarrierLine : IPrimitive
     private static AnswerCode Arrive(int participants, Rows rows, ByteWriter answer)
     {
         if (participants is < 1 or > MaxParticipants) return Refuse(answer, $"a barrier has 1 to {MaxParticipants} participants");
-        Span<byte> key = stackalloc byte[ArrivalBytes], place = stackalloc byte[PlaceBytes], phase = stackalloc byte[sizeof(long)];
+        Span<byte> key = stackalloc byte[ArrivalBytes], place = stackalloc byte[PositionBytes], phase = stackalloc byte[sizeof(long)];
         WriteArrival(key, rows.Session, rows.Number);
-        WritePlace(place, rows.Version);
+        WritePosition(place, rows.Version);
         phase.Clear();
         rows.Put(key, phase, rows.Session, tellsEnd: true);
         rows.Put(place, key);
@@ -62,8 +62,8 @@ internal sealed class BarrierLine : IPrimitive
     /// <summary>Removes a waiter, unless it was already released.</summary>
     private static void StopWaiting(long came, Rows rows)
     {
-        Span<byte> place = stackalloc byte[PlaceBytes];
-        WritePlace(place, came);
+        Span<byte> place = stackalloc byte[PositionBytes];
+        WritePosition(place, came);
         if (!rows.TryGet(place, out _)) return;
         rows.Delete(place);
         var (waiting, participants) = ReadHead(rows);
@@ -77,8 +77,8 @@ internal sealed class BarrierLine : IPrimitive
         bool isComplete = waiting > 0 && waiting >= participants;
         Mutants.Swap(Mutant.BarrierCountsWhoLeft, ref isComplete, waiting > 0);
         if (!isComplete) return;
-        Span<byte> place = stackalloc byte[PlaceBytes], phase = stackalloc byte[sizeof(long)];
-        WritePlace(place, 0);
+        Span<byte> place = stackalloc byte[PositionBytes], phase = stackalloc byte[sizeof(long)];
+        WritePosition(place, 0);
         BinaryPrimitives.WriteInt64LittleEndian(phase, rows.Version);
         bool found = rows.TryGetFrom(place, out var next);
         for (int left = participants; left > 0 && found; left--)
@@ -122,9 +122,9 @@ internal sealed class BarrierLine : IPrimitive
         BinaryPrimitives.WriteInt64BigEndian(into[9..], number);
     }
 
-    private static void WritePlace(Span<byte> into, long came)
+    private static void WritePosition(Span<byte> into, long came)
     {
-        into[0] = Place;
+        into[0] = Position;
         BinaryPrimitives.WriteInt64BigEndian(into[1..], came);
     }
 

@@ -88,7 +88,7 @@ internal enum QueueRow : byte
     /// Part, the version at which a taker came: the key of its row, while it waits, and then its <see cref="FenceMark"/> if it has one.
     /// That is the order of takers.
     /// </summary>
-    Place = 7,
+    Position = 7,
 }
 
 /// <summary>Keys within a queue. Numbers are big-endian, so that their order is that of the keys.</summary>

@@ -8,7 +8,7 @@ namespace Quorate.Primitives.Queues;
 /// </summary>
 internal sealed partial class WorkQueue
 {
-    private readonly byte[] _place = new byte[QueueKeys.NumberedBytes];
+    private readonly byte[] _positionKey = new byte[QueueKeys.NumberedBytes];
 
     private AnswerCode Put(ref ByteReader r, in FenceMark fence, Rows rows, ByteWriter answer)
     {
@@ -63,10 +63,10 @@ internal sealed partial class WorkQueue
     /// <summary>Removes the first waiter from the wait queue, unless its session has ended.</summary>
     private WaiterTurn TakeFirst(ref QueueHead head, QueuePart part, Rows rows, out ReadOnlySpan<byte> key, out Row row)
     {
-        QueueKeys.Write(_place, QueueRow.Place, part, head.FirstWaiting);
+        QueueKeys.Write(_positionKey, QueueRow.Position, part, head.FirstWaiting);
         key = default;
         row = default;
-        if (!rows.TryGetFrom(_place, out var place)) return WaiterTurn.SessionEnded;
+        if (!rows.TryGetFrom(_positionKey, out var place)) return WaiterTurn.SessionEnded;
         head.FirstWaiting = QueueKeys.NumberOf(place.Key);
         key = place.Value[..QueueKeys.TakerBytes];
         if (!rows.TryGet(key, out row)) return WaiterTurn.SessionEnded;

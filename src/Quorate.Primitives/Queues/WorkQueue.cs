@@ -103,7 +103,7 @@ internal sealed partial class WorkQueue : IPrimitive
     private void Wait(ref QueueHead head, ReadOnlySpan<byte> key, scoped in TakenItem waits, in FenceMark fence, Rows rows)
     {
         Span<byte> place = stackalloc byte[QueueKeys.NumberedBytes];
-        QueueKeys.Write(place, QueueRow.Place, waits.Terms.Part, rows.Version);
+        QueueKeys.Write(place, QueueRow.Position, waits.Terms.Part, rows.Version);
         if (head.Waiting++ == 0) head.FirstWaiting = rows.Version;
         Encode(waits);
         rows.Put(key, _taken.Written, rows.Session, tellsEnd: true);
@@ -136,7 +136,7 @@ internal sealed partial class WorkQueue : IPrimitive
     private void StopWaiting(QueuePart part, long came, Rows rows)
     {
         Span<byte> place = stackalloc byte[QueueKeys.NumberedBytes];
-        QueueKeys.Write(place, QueueRow.Place, part, came);
+        QueueKeys.Write(place, QueueRow.Position, part, came);
         rows.Delete(place);
         var head = HeadOf(part, rows);
         head.Waiting--;

@@ -129,7 +129,7 @@ internal sealed class FenceClient : ClientTurns, IEventLog
         code is AnswerCode.Invalid or AnswerCode.Locked ? rest.Text() : "";
 
     /// <summary>A request for a lock, and the grant once it is held.</summary>
-    internal sealed class Grant(FenceClient client, SimLock wanted, int partition) : Place(wanted.Kind, Encoding.UTF8.GetBytes(wanted.Name))
+    internal sealed class Grant(FenceClient client, SimLock wanted, int partition) : Waiter(wanted.Kind, Encoding.UTF8.GetBytes(wanted.Name))
     {
         public SimLock Lock => wanted;
 
@@ -137,7 +137,7 @@ internal sealed class FenceClient : ClientTurns, IEventLog
         public bool IsOver { get; private set; }
 
         /// <summary>Gets a value indicating whether the client may consider the lock held now, by its own clock.</summary>
-        public bool IsHeld => !IsOver && State == PlaceState.Held && client.Now.Micros < client.CoreOf(partition).LostAt;
+        public bool IsHeld => !IsOver && State == WaiterState.Held && client.Now.Micros < client.CoreOf(partition).LostAt;
 
         public void Release()
         {
@@ -147,7 +147,7 @@ internal sealed class FenceClient : ClientTurns, IEventLog
 
         protected internal override void OnGranted() => client.Log(LogEvent.ClientWork, 1, $"holds {wanted} with token 0x{Token:x}");
 
-        protected internal override void OnEnded(PlaceEnd end, string reason) => IsOver = true;
+        protected internal override void OnEnded(WaitFailure end, string reason) => IsOver = true;
 
         protected internal override void OnLost() => IsOver = true;
 

@@ -93,12 +93,12 @@ internal sealed class FleetingUsers
             _actsAt = now.Micros + _chance.Between(50_000, 400_000);
             if (_core is null or { IsOver: true } && _partition() is not 0 and var next && next != _at) Begin(next);
             if (_core is not { IsOver: false, IsClosed: false } core) return;
-            if (_wanted is null or { State: PlaceState.Out })
+            if (_wanted is null or { State: WaiterState.Out })
             {
-                _wanted = new Wanted(this, core, _at) { Until = Instant.Never, WaitsIndefinitely = true };
+                _wanted = new Wanted(this, core, _at) { WaitDeadline = Instant.Never, WaitsIndefinitely = true };
                 core.Waiters.Enter(_wanted);
             }
-            else if (_wanted.State == PlaceState.Held) _wanted.GiveBack();
+            else if (_wanted.State == WaiterState.Held) _wanted.GiveBack();
         }
 
         private void Begin(int partition)
@@ -126,11 +126,11 @@ internal sealed class FleetingUsers
         }
 
         /// <summary>A request for the lock.</summary>
-        private sealed class Wanted(User user, ClientCore core, int partition) : Place(PrimitiveKind.Lock, "night"u8.ToArray())
+        private sealed class Wanted(User user, ClientCore core, int partition) : Waiter(PrimitiveKind.Lock, "night"u8.ToArray())
         {
             private Holding? _holding;
 
-            public bool IsHeld => State == PlaceState.Held && user._turns.Now.Micros < core.LostAt;
+            public bool IsHeld => State == WaiterState.Held && user._turns.Now.Micros < core.LostAt;
 
             public void GiveBack()
             {
@@ -141,13 +141,13 @@ internal sealed class FleetingUsers
             protected internal override void OnGranted()
             {
                 // Sessions of two partitions may have one number.
-                var entry = new EntryName(core.Session, Number + ((long)partition << 32));
+                var entry = new SimWaiterId(core.Session, JoinNumber + ((long)partition << 32));
                 _holding = new Holding(user._number, entry, Token, () => IsHeld);
                 user.TraceLine($"holds the lock of partition {partition}: {_holding}");
                 user._all._holders.Granted(0, _holding);
             }
 
-            protected internal override void OnEnded(PlaceEnd end, string reason) => user.TraceLine($"is not given the lock: {end} {reason}");
+            protected internal override void OnEnded(WaitFailure end, string reason) => user.TraceLine($"is not given the lock: {end} {reason}");
 
             protected internal override void OnLost()
             {

@@ -5,7 +5,7 @@ namespace Quorate.Simulation.Typed;
 /// <param name="Entry">Its place in the line.</param>
 /// <param name="Token">Its fencing token.</param>
 /// <param name="IsHeld">What the client says when it is asked now, by its machine's clock; also while its process stands still.</param>
-internal sealed record Holding(int Client, EntryName Entry, long Token, Func<bool> IsHeld)
+internal sealed record Holding(int Client, SimWaiterId Entry, long Token, Func<bool> IsHeld)
 {
     /// <summary>A reader's, beside which others may read.</summary>
     public bool IsShared { get; init; }
@@ -14,9 +14,9 @@ internal sealed record Holding(int Client, EntryName Entry, long Token, Func<boo
 }
 
 /// <summary>Identifies a waiter by its session and the number of the Join that created it.</summary>
-internal readonly record struct EntryName(long Session, long Number) : IComparable<EntryName>
+internal readonly record struct SimWaiterId(long Session, long Number) : IComparable<SimWaiterId>
 {
-    public int CompareTo(EntryName other) => (Session, Number).CompareTo((other.Session, other.Number));
+    public int CompareTo(SimWaiterId other) => (Session, Number).CompareTo((other.Session, other.Number));
 
     public override string ToString() => $"session 0x{Session:x}, join {Number}";
 }

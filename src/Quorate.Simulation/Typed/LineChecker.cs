@@ -1,7 +1,7 @@
 namespace Quorate.Simulation.Typed;
 
 /// <summary>A waiter in the replicated state. Its token is 0 until it is granted.</summary>
-internal readonly record struct LineRow(int Line, EntryName Entry, long Token, long Version);
+internal readonly record struct SimWaiterRow(int Line, SimWaiterId Entry, long Token, long Version);
 
 /// <summary>
 /// Checks the wait queues of locks when a position is first applied on any member. OneHolder: at most one waiter is granted. FencingGrows:
@@ -11,19 +11,19 @@ internal readonly record struct LineRow(int Line, EntryName Entry, long Token, l
 internal sealed class LineChecker(HolderChecker holders)
 {
     private readonly SortedDictionary<int, Line> _lines = [];
-    private readonly HashSet<EntryName> _refused = [];
+    private readonly HashSet<SimWaiterId> _refused = [];
 
     /// <summary>The history of one wait queue.</summary>
     private sealed class Line
     {
-        public readonly SortedDictionary<EntryName, long> Present = [];
-        public readonly HashSet<EntryName> Left = [];
+        public readonly SortedDictionary<SimWaiterId, long> Present = [];
+        public readonly HashSet<SimWaiterId> Left = [];
         public readonly List<Span> Spans = [new Span(0, default, IsEmpty: true)];
         public long HighestToken;
     }
 
     /// <summary>The holder, if any, from this simulated time until the next interval.</summary>
-    private readonly record struct Span(long Micros, EntryName Holder, bool IsEmpty);
+    private readonly record struct Span(long Micros, SimWaiterId Holder, bool IsEmpty);
 
     /// <summary>The newest position that was looked at.</summary>
     public long Index { get; private set; }
@@ -32,11 +32,11 @@ internal sealed class LineChecker(HolderChecker holders)
     public long Grants { get; private set; }
 
     /// <summary>All entries of all lines at this position. Positions that somebody has applied before are passed over.</summary>
-    public void Applied(long index, long micros, List<LineRow> rows, List<int> busy)
+    public void Applied(long index, long micros, List<SimWaiterRow> rows, List<int> busy)
     {
         if (index <= Index) return;
         Index = index;
-        var seen = new SortedDictionary<int, List<LineRow>>();
+        var seen = new SortedDictionary<int, List<SimWaiterRow>>();
         foreach (var row in rows)
         {
             if (!seen.TryGetValue(row.Line, out var entries)) seen.Add(row.Line, entries = []);
@@ -60,7 +60,7 @@ internal sealed class LineChecker(HolderChecker holders)
     }
 
     /// <summary>A client was told that its join was refused and never takes effect.</summary>
-    public void Refused(EntryName entry)
+    public void Refused(SimWaiterId entry)
     {
         _refused.Add(entry);
         foreach (var (number, line) in _lines)
@@ -69,7 +69,7 @@ internal sealed class LineChecker(HolderChecker holders)
     }
 
     /// <summary>A client was told that this entry has left its line.</summary>
-    public void ToldLeft(int line, EntryName entry)
+    public void ToldLeft(int line, SimWaiterId entry)
     {
         if (LineOf(line).Present.ContainsKey(entry))
             throw new BreachException("AnswersFit", $"the entry of {entry} has left line {line} by the answer, and is there");
@@ -84,7 +84,7 @@ internal sealed class LineChecker(HolderChecker holders)
     }
 
     /// <summary>A client was told that this entry holds the lock, or that nobody does.</summary>
-    public void ToldHolder(int line, EntryName? entry, long asked, long answered)
+    public void ToldHolder(int line, SimWaiterId? entry, long asked, long answered)
     {
         if (!Between(line, asked, answered).Exists(s => s.Holder == (entry ?? default)))
             throw new BreachException("AnswersFit", $"a client that asked at {asked} is told at {answered} that " +
@@ -108,9 +108,9 @@ internal sealed class LineChecker(HolderChecker holders)
                 throw new BreachException("SessionsEnd", $"the entry of {entry} is in line {number}, and no session lives");
     }
 
-    private void Compare(int number, Line line, long micros, List<LineRow> rows, bool isEmpty)
+    private void Compare(int number, Line line, long micros, List<SimWaiterRow> rows, bool isEmpty)
     {
-        EntryName holder = default;
+        SimWaiterId holder = default;
         foreach (var row in rows)
         {
             if (line.Left.Contains(row.Entry))
@@ -134,7 +134,7 @@ internal sealed class LineChecker(HolderChecker holders)
         if (line.Spans[^1] with { Micros = micros } != span) line.Spans.Add(span);
     }
 
-    private void LetIn(int number, Line line, in LineRow row)
+    private void LetIn(int number, Line line, in SimWaiterRow row)
     {
         if (row.Token != row.Version)
             throw new BreachException("FencingGrows",

@@ -22,9 +22,9 @@ internal static class LineRows
     /// <param name="names">Of the lines.</param>
     /// <param name="busy">Gets the lines that count somebody: an entry of an ended session counts until the line was told of its
     /// end.</param>
-    public static List<LineRow> Of(SimMember member, IReadOnlyList<string> names, List<int> busy)
+    public static List<SimWaiterRow> Of(SimMember member, IReadOnlyList<string> names, List<int> busy)
     {
-        var found = new List<LineRow>();
+        var found = new List<SimWaiterRow>();
         if (member.Space is not { } space) return found;
         for (int line = 0; line < names.Count; line++)
         {
@@ -34,8 +34,8 @@ internal static class LineRows
                 if (row.Key.Length == 0) busy.Add(line);
                 if (row.Key.Length != LineKeys.EntryBytes) continue;
                 var r = new ByteReader(row.Value);
-                var entry = LineEntry.Read(ref r);
-                found.Add(new LineRow(line, new EntryName(entry.Session, entry.Number), entry.Token, row.Version));
+                var entry = WaiterEntry.Read(ref r);
+                found.Add(new SimWaiterRow(line, new SimWaiterId(entry.Session, entry.Number), entry.Token, row.Version));
             }
         }
         return found;
@@ -59,7 +59,7 @@ internal static class LineRows
                 }
                 if (row.Key.Length != LineKeys.EntryBytes) continue;
                 var r = new ByteReader(row.Value);
-                var entry = LineEntry.Read(ref r);
+                var entry = WaiterEntry.Read(ref r);
                 w.Append(Plain, $" [0x{entry.Session:x} join {entry.Number} came 0x{row.Created:x} token 0x{entry.Token:x}]");
             }
         }

@@ -120,7 +120,7 @@ internal sealed class LockUser : ITypedUser
         ActsAt = Instant.Never;
         _wanted = new WantedLock(_world, _client, this, line)
         {
-            Until = until, HoldMicros = hold, WaitsIndefinitely = _nextFinal >= 0 || _prng.Chance(0.5),
+            WaitDeadline = until, HoldMicros = hold, WaitsIndefinitely = _nextFinal >= 0 || _prng.Chance(0.5),
         };
         _client.Enter(_wanted);
     }

@@ -5,12 +5,12 @@ namespace Quorate.Simulation.Typed;
 
 /// <summary>A lock request made by a script.</summary>
 internal sealed class ScriptedLock(ScriptedTypedClient client, string name)
-    : Place(PrimitiveKind.Lock, System.Text.Encoding.UTF8.GetBytes(name))
+    : Waiter(PrimitiveKind.Lock, System.Text.Encoding.UTF8.GetBytes(name))
 {
     private Holding? _holding;
 
     public string Line => name;
-    public bool IsHeld => State == PlaceState.Held && client.OwnMicros < client.Core.LostAt;
+    public bool IsHeld => State == WaiterState.Held && client.OwnMicros < client.Core.LostAt;
 
     public void GiveBack()
     {
@@ -26,12 +26,12 @@ internal sealed class ScriptedLock(ScriptedTypedClient client, string name)
 
     protected internal override void OnGranted()
     {
-        _holding = new Holding(client.Machine, new EntryName(client.Core.Session, Number), Token, () => IsHeld);
+        _holding = new Holding(client.Machine, new SimWaiterId(client.Core.Session, JoinNumber), Token, () => IsHeld);
         client.Tell($"holds {name}");
         client.World.Holders.Granted(client.World.NumberOfLine(name), _holding);
     }
 
-    protected internal override void OnEnded(PlaceEnd end, string reason) =>
+    protected internal override void OnEnded(WaitFailure end, string reason) =>
         client.Tell($"lock {name}: {end.ToString().ToLowerInvariant()}{(reason.Length > 0 ? ", " + reason : "")}");
 
     protected internal override void OnLost()
@@ -53,7 +53,7 @@ internal sealed class ScriptedQuery(ScriptedTypedClient client, string name)
     protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
     {
         int count = rest.Int32();
-        string holder = count == 0 ? "nobody" : client.World.OwnerOf(LineEntry.Read(ref rest).Session);
+        string holder = count == 0 ? "nobody" : client.World.OwnerOf(WaiterEntry.Read(ref rest).Session);
         client.Answered($"who {name}: {holder}");
     }
 

@@ -33,7 +33,7 @@ internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
     public ClientCore Core { get; }
     public int Machine => _turns.Network.Number;
     public bool Waits => !_gone
-        && (_asking > 0 || _locks.Values.Any(static l => l.State is PlaceState.Joining or PlaceState.Waiting or PlaceState.Leaving));
+        && (_asking > 0 || _locks.Values.Any(static l => l.State is WaiterState.Joining or WaiterState.Waiting or WaiterState.Leaving));
     public bool IsConnected => Core.IsServed;
     public List<long> Sessions { get; } = [];
 
@@ -62,13 +62,13 @@ internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
                 string name = words.Next("a lock");
                 long until = verb == "try" ? 0 : words.Take("within") ? OwnMicros + words.Micros() : Instant.Never;
                 Enter(name, until);
-                if (waits) Await(() => _locks[name].State is PlaceState.Joining or PlaceState.Waiting, $"waits for {name}");
+                if (waits) Await(() => _locks[name].State is WaiterState.Joining or WaiterState.Waiting, $"waits for {name}");
                 break;
             case "unlock":
                 var held = LockOf(words.Next("a lock"));
                 held.GiveBack();
                 _turns.WakeAt(Now + 1);
-                if (waits) Await(() => held.State == PlaceState.Leaving, $"waits for an answer: unlock {held.Line}");
+                if (waits) Await(() => held.State == WaiterState.Leaving, $"waits for an answer: unlock {held.Line}");
                 break;
             case "who":
                 _asking++;
@@ -106,7 +106,7 @@ internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
                 return () => _locks.TryGetValue(held, out var l) && l.IsHeld ? null : $"{Name} does not hold {held}";
             case "waits":
                 string wanted = words.Next("a lock");
-                return () => _locks.TryGetValue(wanted, out var l) && l.State == PlaceState.Waiting
+                return () => _locks.TryGetValue(wanted, out var l) && l.State == WaiterState.Waiting
             ? null : $"{Name} does not wait for {wanted}";
             case "answered":
                 return () => Waits ? $"{Name} waits for an answer" : null;
@@ -148,10 +148,10 @@ internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
 
     private void Enter(string name, long until)
     {
-        if (_locks.TryGetValue(name, out var old) && old.State != PlaceState.Out)
+        if (_locks.TryGetValue(name, out var old) && old.State != WaiterState.Out)
             throw new ScenarioException($"{Name} is in the line of {name}");
         _ = _world.NumberOfLine(name);
-        var wanted = _locks[name] = new ScriptedLock(this, name) { Until = until, WaitsIndefinitely = true };
+        var wanted = _locks[name] = new ScriptedLock(this, name) { WaitDeadline = until, WaitsIndefinitely = true };
         Core.Waiters.Enter(wanted);
         _turns.WakeAt(Now + 1);
     }

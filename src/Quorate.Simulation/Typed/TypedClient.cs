@@ -19,7 +19,7 @@ internal sealed class TypedClient : IServedClient, IEventLog
     private readonly Turns _turns;
     private readonly List<ITypedUser> _users = [];
     private readonly MapFollower? _follower;
-    private readonly List<Place> _places = [];
+    private readonly List<Waiter> _places = [];
     private Prng _draws;
     private int _turn;
     private bool _gone, _finishing, _closed;
@@ -120,7 +120,7 @@ internal sealed class TypedClient : IServedClient, IEventLog
         return () => !_gone && !_closed && Core.Session == session && Core.LostAt != Instant.Never && Now.Micros < Core.LostAt;
     }
 
-    public void Enter(Place wanted)
+    public void Enter(Waiter wanted)
     {
         _places.Add(wanted);
         _world.Stats.Joins++;
@@ -128,7 +128,7 @@ internal sealed class TypedClient : IServedClient, IEventLog
     }
 
     /// <summary>A writer becomes a reader.</summary>
-    public void Share(Place writer, Place reader)
+    public void Share(Waiter writer, Waiter reader)
     {
         _places.Add(reader);
         Core.Waiters.Share(writer, reader);
@@ -174,7 +174,7 @@ internal sealed class TypedClient : IServedClient, IEventLog
     {
         get
         {
-            _places.RemoveAll(static p => p.State == PlaceState.Out);
+            _places.RemoveAll(static p => p.State == WaiterState.Out);
             return _places.Count == 0;
         }
     }

@@ -6,7 +6,7 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Typed;
 
 /// <summary>A caller's waiter for one lock, from request to release. It reports its results to the checkers.</summary>
-internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser user, int line) : Place(PrimitiveKind.Lock, BytesOf(line))
+internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser user, int line) : Waiter(PrimitiveKind.Lock, BytesOf(line))
 {
     private readonly long _asked = world.Schedule.NowMicros;
     private Holding? _holding;
@@ -15,7 +15,7 @@ internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser
     public long HoldMicros { get; init; }
 
     /// <summary>What the client says, by its machine's clock.</summary>
-    public bool IsHeld => State == PlaceState.Held && client.Now.Micros < client.Core.LostAt;
+    public bool IsHeld => State == WaiterState.Held && client.Now.Micros < client.Core.LostAt;
 
     public static byte[] BytesOf(int line) => Encoding.UTF8.GetBytes(ServedPlan.LockNames[line]);
 
@@ -38,12 +38,12 @@ internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser
         user.Granted(this);
     }
 
-    protected internal override void OnEnded(PlaceEnd end, string reason)
+    protected internal override void OnEnded(WaitFailure end, string reason)
     {
         client.TraceLine($"is not given lock {line}: {end} {reason}");
-        if (end == PlaceEnd.Invalid) throw new BreachException("AnswersFit", $"client {client.Number} may not join line {line}: {reason}");
-        if (end == PlaceEnd.Taken && Until == 0) world.Lines.ToldTaken(line, _asked, world.Schedule.NowMicros);
-        if (State == PlaceState.Out && Number != 0 && end != PlaceEnd.Closed) world.Lines.Refused(Entry);
+        if (end == WaitFailure.Invalid) throw new BreachException("AnswersFit", $"client {client.Number} may not join line {line}: {reason}");
+        if (end == WaitFailure.Taken && WaitDeadline == 0) world.Lines.ToldTaken(line, _asked, world.Schedule.NowMicros);
+        if (State == WaiterState.Out && JoinNumber != 0 && end != WaitFailure.Closed) world.Lines.Refused(Entry);
         user.Over(this);
     }
 
@@ -68,7 +68,7 @@ internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser
         if (client.Core.LostAt != Instant.Never) world.Lines.ToldLeft(line, Entry);
     }
 
-    private EntryName Entry => new(client.Core.Session, Number);
+    private SimWaiterId Entry => new(client.Core.Session, JoinNumber);
 
     private void Forget()
     {
@@ -87,10 +87,10 @@ internal sealed class HolderQuery(ServedWorld world, int line)
     {
         if (code != AnswerCode.Done) throw new BreachException("AnswersFit", $"who holds lock {line} is answered {code}: {rest.Text()}");
         int count = rest.Int32();
-        var entry = count == 0 ? default : LineEntry.Read(ref rest);
+        var entry = count == 0 ? default : WaiterEntry.Read(ref rest);
         if (!rest.Ok || count > 1) throw new BreachException("AnswersFit", $"{count} holders of lock {line}");
         world.Stats.Looks++;
-        world.Lines.ToldHolder(line, count == 0 ? null : new EntryName(entry.Session, entry.Number), _asked, world.Schedule.NowMicros);
+        world.Lines.ToldHolder(line, count == 0 ? null : new SimWaiterId(entry.Session, entry.Number), _asked, world.Schedule.NowMicros);
     }
 
     protected internal override void OnUnavailable(string reason) => world.Stats.Unavailable++;

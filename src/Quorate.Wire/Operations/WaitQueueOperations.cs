@@ -18,7 +18,7 @@ internal enum LineOperation : byte
     /// <summary>Atomically downgrades a write lock to a read lock. Int64 number of the Join. Answer: Done, or NotHeld.</summary>
     Share = 3,
 
-    /// <summary>Reads the holders, oldest first. Answer: Done, Int32 count; each <see cref="LineEntry"/>.</summary>
+    /// <summary>Reads the holders, oldest first. Answer: Done, Int32 count; each <see cref="WaiterEntry"/>.</summary>
     Holders = 4,
 
     /// <summary>
@@ -35,7 +35,7 @@ internal enum LineOperation : byte
 }
 
 /// <summary>The value of a waiter's row, which its client watches and other clients can read.</summary>
-internal readonly ref struct LineEntry
+internal readonly ref struct WaiterEntry
 {
     /// <summary>Gets the version at which it was granted, or 0 while it waits. Tokens increase from holder to holder.</summary>
     public long Token { get; init; }
@@ -51,7 +51,7 @@ internal readonly ref struct LineEntry
     public long SinceMillis { get; init; }
 
     /// <summary>Gets a human-readable description of the requester, in UTF-8.</summary>
-    public ReadOnlySpan<byte> Who { get; init; }
+    public ReadOnlySpan<byte> Description { get; init; }
 
     public void Write(ByteWriter into)
     {
@@ -61,12 +61,12 @@ internal readonly ref struct LineEntry
         into.Int64(Session);
         into.Int64(Number);
         into.Int64(SinceMillis);
-        into.Sized(Who);
+        into.Sized(Description);
     }
 
-    public static LineEntry Read(scoped ref ByteReader r) => new()
+    public static WaiterEntry Read(scoped ref ByteReader r) => new()
     {
         Token = r.Int64(), Permits = r.Int32(), Shared = r.Bool(), Session = r.Int64(), Number = r.Int64(), SinceMillis = r.Int64(),
-        Who = r.Sized(),
+        Description = r.Sized(),
     };
 }

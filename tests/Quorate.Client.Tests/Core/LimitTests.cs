@@ -8,7 +8,7 @@ namespace Quorate.Client.Tests.Core;
 /// </summary>
 public class LimitTests
 {
-    private static HeardPlace Place() => new() { HeldFor = 10 * Stage.Second, TakenAfter = 12 * Stage.Second };
+    private static HeardPlace Place() => new() { MaxHoldMicros = 10 * Stage.Second, ReassignAfterMicros = 12 * Stage.Second };
 
     /// <summary>The session lives on: its pings are answered.</summary>
     private static void Live(Stage stage, long micros)
@@ -34,7 +34,7 @@ public class LimitTests
         Assert.Equal(["granted 5"], place.Heard);
         Live(stage, 1);
         Assert.Equal(["granted 5", "lost"], place.Heard);
-        Assert.Equal(PlaceState.Out, place.State);
+        Assert.Equal(WaiterState.Out, place.State);
     }
 
     [Fact]

@@ -16,7 +16,7 @@ public class LineTests
         return (place, join);
     }
 
-    private static Sent Leave(Stage stage, Place place)
+    private static Sent Leave(Stage stage, Waiter place)
     {
         stage.Core.Waiters.Leave(place);
         stage.Pump();
@@ -68,7 +68,7 @@ public class LineTests
         stage.Core.Waiters.Leave(place);
         stage.Serve();
         stage.ExpectNothing();
-        Assert.Equal(PlaceState.Out, place.State);
+        Assert.Equal(WaiterState.Out, place.State);
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public class LineTests
     {
         var stage = new Stage();
         stage.Serve();
-        var (place, join) = Enter(stage, new HeardPlace { Until = stage.Now + Stage.Second });
+        var (place, join) = Enter(stage, new HeardPlace { WaitDeadline = stage.Now + Stage.Second });
         stage.Answer(join.Id, Stage.Joined(0));
         long watch = stage.Expect(ClientFrame.Watch).Id;
         stage.Run(Stage.Second);
@@ -92,7 +92,7 @@ public class LineTests
     {
         var stage = new Stage();
         stage.Serve();
-        var (place, join) = Enter(stage, new HeardPlace { Until = 0 });
+        var (place, join) = Enter(stage, new HeardPlace { WaitDeadline = 0 });
         var arguments = join.Arguments();
         Assert.Equal((1, 1), (arguments.Int32(), arguments.Int32()));
         Assert.Equal((false, false), (arguments.Bool(), arguments.Bool()));

@@ -139,7 +139,7 @@ internal sealed class Stage : IEventLog
         w.Bool(token >= 0);
         w.Int64(102);
         var row = new ByteWriter();
-        if (token >= 0) new LineEntry { Token = token, Permits = 1, Session = Session, Number = 1 }.Write(row);
+        if (token >= 0) new WaiterEntry { Token = token, Permits = 1, Session = Session, Number = 1 }.Write(row);
         w.Sized(row.Written);
     });
 
@@ -229,12 +229,12 @@ internal sealed record Sent(ClientFrame Kind, byte[] Body)
 }
 
 /// <summary>A place that writes down what it hears.</summary>
-internal sealed class HeardPlace(string name = "build") : Place(PrimitiveKind.Lock, System.Text.Encoding.UTF8.GetBytes(name))
+internal sealed class HeardPlace(string name = "build") : Waiter(PrimitiveKind.Lock, System.Text.Encoding.UTF8.GetBytes(name))
 {
     public List<string> Heard { get; } = [];
 
     protected internal override void OnGranted() => Heard.Add($"granted {Token}");
-    protected internal override void OnEnded(PlaceEnd end, string reason) => Heard.Add($"{end}{(reason.Length > 0 ? ": " + reason : "")}");
+    protected internal override void OnEnded(WaitFailure end, string reason) => Heard.Add($"{end}{(reason.Length > 0 ? ": " + reason : "")}");
     protected internal override void OnLost() => Heard.Add("lost");
     protected internal override void OnLeft() => Heard.Add("left");
     protected internal override void OnUnavailable(string reason) => Heard.Add("unavailable: " + reason);

@@ -43,7 +43,7 @@ public class BarrierTests(OneMember member) : IClassFixture<OneMember>
     {
         var stage = new Stage();
         stage.Serve();
-        var place = new HeardPlace { IsOnce = true, WaitsIndefinitely = true };
+        var place = new HeardPlace { IsUnrepeatable = true, WaitsIndefinitely = true };
         stage.Core.Waiters.Enter(place);
         stage.Pump();
         stage.Answer(stage.Expect(ClientFrame.Command).Id, Stage.Joined(0));
@@ -54,6 +54,6 @@ public class BarrierTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal(["Lost"], place.Heard);
         stage.Serve();
         stage.ExpectNothing();
-        Assert.Equal(PlaceState.Out, place.State);
+        Assert.Equal(WaiterState.Out, place.State);
     }
 }

@@ -154,7 +154,7 @@ public sealed class LineModelTests
             long newest = 0;
             for (int count = r.Int32(); count > 0; count--)
             {
-                var entry = LineEntry.Read(ref r);
+                var entry = WaiterEntry.Read(ref r);
                 holders.Add((entry.Session, entry.Number, entry.Token));
                 newest = Math.Max(newest, entry.Token);
             }

@@ -24,7 +24,7 @@ public sealed class LineTests
         var holders = new List<(long, long)>();
         for (int count = r.Int32(); count > 0; count--)
         {
-            var entry = LineEntry.Read(ref r);
+            var entry = WaiterEntry.Read(ref r);
             holders.Add((entry.Session, entry.Token));
         }
         return holders;

@@ -5,7 +5,7 @@ namespace Quorate.Simulation.Tests.Typed;
 /// <summary>Each promise of a lock is seen to break.</summary>
 public class LineCheckersTests
 {
-    private static readonly EntryName s_x = new(0x11, 1), s_y = new(0x22, 1), s_z = new(0x33, 7);
+    private static readonly SimWaiterId s_x = new(0x11, 1), s_y = new(0x22, 1), s_z = new(0x33, 7);
     private readonly HolderChecker _holders = new();
     private readonly LineChecker _lines;
     private long _index;
@@ -52,7 +52,7 @@ public class LineCheckersTests
 
     [Fact]
     public void A_token_is_the_version_of_the_grant() =>
-        Breaks("FencingGrows", () => _lines.Applied(1, 10, [new LineRow(0, s_x, 5, 6)], [0]));
+        Breaks("FencingGrows", () => _lines.Applied(1, 10, [new SimWaiterRow(0, s_x, 5, 6)], [0]));
 
     [Fact]
     public void A_lock_is_granted_to_one() => Breaks("OneHolder", () => State(10, (s_x, 5), (s_y, 6)));
@@ -115,13 +115,13 @@ public class LineCheckersTests
     {
         State(10, (s_x, 5));
         _lines.Applied(1, 20, [], []);
-        _lines.Applied(1, 30, [new LineRow(0, s_x, 5, 5)], [0]);
+        _lines.Applied(1, 30, [new SimWaiterRow(0, s_x, 5, 5)], [0]);
         Assert.Equal(1, _lines.Grants);
     }
 
-    private void State(long micros, params (EntryName Entry, long Token)[] entries) =>
+    private void State(long micros, params (SimWaiterId Entry, long Token)[] entries) =>
         _lines.Applied(++_index, micros,
-            [.. entries.Select(e => new LineRow(0, e.Entry, e.Token, e.Token))], entries.Length > 0 ? [0] : []);
+            [.. entries.Select(e => new SimWaiterRow(0, e.Entry, e.Token, e.Token))], entries.Length > 0 ? [0] : []);
 
     private static void Breaks(string promise, Action act) => Assert.Equal(promise, Assert.Throws<BreachException>(act).Promise);
 }

@@ -9,7 +9,7 @@ namespace Quorate.Simulation.Tests.Typed;
 /// <summary>Each promise of a read-write lock is seen to break.</summary>
 public class SharedLockCheckerTests
 {
-    private static readonly EntryName s_x = new(0x11, 1), s_y = new(0x22, 1), s_z = new(0x33, 7);
+    private static readonly SimWaiterId s_x = new(0x11, 1), s_y = new(0x22, 1), s_z = new(0x33, 7);
     private readonly LockStats _sights = new();
     private readonly SharedLockChecker _lock;
 
@@ -81,10 +81,10 @@ public class SharedLockCheckerTests
         Breaks("FencingGrows", () => Join(9, s_y, token: 3, isShared: true));
     }
 
-    private void Join(long version, EntryName name, long token, bool isShared = false)
+    private void Join(long version, SimWaiterId name, long token, bool isShared = false)
     {
-        byte[] place = new byte[LineKeys.PlaceBytes];
-        LineKeys.WritePlace(place, version);
+        byte[] place = new byte[LineKeys.PositionBytes];
+        LineKeys.WritePosition(place, version);
         _lock.Applied(new RowChange
         {
             Kind = PrimitiveKind.ReaderWriterLock, Key = place, Version = version, IsThere = true, Value = KeyOf(name),
@@ -92,17 +92,17 @@ public class SharedLockCheckerTests
         Put(version, name, token, isShared);
     }
 
-    private void Put(long version, EntryName name, long token, bool isShared = false)
+    private void Put(long version, SimWaiterId name, long token, bool isShared = false)
     {
         var value = new ByteWriter();
-        new LineEntry { Token = token, Permits = 1, Shared = isShared, Session = name.Session, Number = name.Number }.Write(value);
+        new WaiterEntry { Token = token, Permits = 1, Shared = isShared, Session = name.Session, Number = name.Number }.Write(value);
         _lock.Applied(new RowChange
         {
             Kind = PrimitiveKind.ReaderWriterLock, Key = KeyOf(name), Version = version, IsThere = true, Value = value.Written,
         });
     }
 
-    private static byte[] KeyOf(EntryName name)
+    private static byte[] KeyOf(SimWaiterId name)
     {
         byte[] key = new byte[LineKeys.EntryBytes];
         LineKeys.WriteEntry(key, name.Session, name.Number);

@@ -284,7 +284,7 @@ internal sealed class RawClient : IConnectionOwner
         bool isThere = r.Bool();
         r.Int64();
         var value = new ByteReader(r.Sized());
-        return isThere ? LineEntry.Read(ref value).Token : -1;
+        return isThere ? WaiterEntry.Read(ref value).Token : -1;
     }
 
     /// <summary>The network breaks it, and the member is told.</summary>

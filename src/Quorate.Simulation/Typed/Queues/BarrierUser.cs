@@ -16,7 +16,7 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
 
     protected override void Ask()
     {
-        _arrival = new Arrival(this, World.NextOrder()) { IsOnce = true, WaitsIndefinitely = IsPatient };
+        _arrival = new Arrival(this, World.NextOrder()) { IsUnrepeatable = true, WaitsIndefinitely = IsPatient };
         Wait(Chance.Chance(0.3) ? Chance.Below(5_000) : Chance.Below(3_000_000));
         Client.Enter(_arrival);
     }
@@ -43,9 +43,9 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
     }
 
     /// <summary>One arrival at the barrier.</summary>
-    private sealed class Arrival(BarrierUser user, long called) : Place(PrimitiveKind.Barrier, Gate)
+    private sealed class Arrival(BarrierUser user, long called) : Waiter(PrimitiveKind.Barrier, Gate)
     {
-        protected internal override void WriteJoining(ByteWriter into, string client) => into.Int32(Participants);
+        protected internal override void WriteJoin(ByteWriter into, string client) => into.Int32(Participants);
 
         protected internal override void OnGranted()
         {
@@ -57,9 +57,9 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
             user.Over();
         }
 
-        protected internal override void OnEnded(PlaceEnd end, string reason)
+        protected internal override void OnEnded(WaitFailure end, string reason)
         {
-            if (end == PlaceEnd.Invalid) throw new BreachException("AnswersFit", $"a client may not arrive at the barrier: {reason}");
+            if (end == WaitFailure.Invalid) throw new BreachException("AnswersFit", $"a client may not arrive at the barrier: {reason}");
             user.End(this);
         }
 

@@ -91,7 +91,7 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
         }
         if (_item is not { } item) return;
         _item = null;
-        if (item.State == PlaceState.Held && !item.IsLate && (IsFinishing || Chance.Chance(0.7)))
+        if (item.State == WaiterState.Held && !item.IsLate && (IsFinishing || Chance.Chance(0.7)))
         {
             Complete(item);
             return;
@@ -103,11 +103,11 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
     private void Take(PrimitiveKind kind, long until)
     {
         int millis = Chance.Chance(0.3) ? (int)Chance.Between(200, 2_000) : 0;
-        long life = millis == 0 ? 0 : ItemPlace.ReservationMillis(TimeSpan.FromMilliseconds(millis));
+        long life = millis == 0 ? 0 : ItemWaiter.ReservationMillis(TimeSpan.FromMilliseconds(millis));
         _item = new WantedItem(World, Client, this, kind, Name, new TakeTerms(QueuePart.Items, life, int.MaxValue, Chance.Below(2)))
         {
-            Until = until, HeldFor = millis == 0 ? Instant.Never : millis * Instant.MicrosPerMilli,
-            TakenAfter = life * Instant.MicrosPerMilli, WaitsIndefinitely = IsPatient,
+            WaitDeadline = until, MaxHoldMicros = millis == 0 ? Instant.Never : millis * Instant.MicrosPerMilli,
+            ReassignAfterMicros = life * Instant.MicrosPerMilli, WaitsIndefinitely = IsPatient,
         };
         Wait(IsFinishing ? Instant.Never : Chance.Below(2_000_000));
         Client.Enter(_item);
@@ -161,7 +161,7 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
     {
         long value = World.NextValue();
         Work.Items.Asked(value);
-        _room = new SimCapacityRequest(World, Client, this, Name, Capacity, value) { IsOnce = true, WaitsIndefinitely = IsPatient };
+        _room = new SimCapacityRequest(World, Client, this, Name, Capacity, value) { IsUnrepeatable = true, WaitsIndefinitely = IsPatient };
         Wait(Chance.Below(2_000_000));
         Client.Enter(_room);
     }

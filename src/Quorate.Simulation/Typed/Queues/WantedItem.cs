@@ -6,7 +6,7 @@ namespace Quorate.Simulation.Typed.Queues;
 
 /// <summary>A consumer's waiter in a queue, and the item that it received.</summary>
 internal sealed class WantedItem(ServedWorld world, TypedClient client, QueueUser user, PrimitiveKind kind, byte[] name, TakeTerms terms)
-    : Place(kind, name)
+    : Waiter(kind, name)
 {
     private bool _hasFailed, _isOver;
 
@@ -27,13 +27,13 @@ internal sealed class WantedItem(ServedWorld world, TypedClient client, QueueUse
         if (Holding is not null) world.Work.Items.Over(Value, Holding);
     }
 
-    protected internal override void WriteJoining(ByteWriter into, string client)
+    protected internal override void WriteJoin(ByteWriter into, string client)
     {
         default(FenceMark).Write(into);
         terms.Write(into);
     }
 
-    protected internal override void WriteLeaving(ByteWriter into, long number)
+    protected internal override void WriteLeave(ByteWriter into, long number)
     {
         into.Int64(number);
         into.Bool(_hasFailed);
@@ -47,16 +47,16 @@ internal sealed class WantedItem(ServedWorld world, TypedClient client, QueueUse
 
     protected internal override void OnGranted()
     {
-        Holding = new Holding(client.Number, new EntryName(client.Core.Session, Number), Token,
-            () => !_isOver && State == PlaceState.Held && client.Now.Micros < Math.Min(client.Core.LostAt, HeldUntil));
+        Holding = new Holding(client.Number, new SimWaiterId(client.Core.Session, JoinNumber), Token,
+            () => !_isOver && State == WaiterState.Held && client.Now.Micros < Math.Min(client.Core.LostAt, HeldUntil));
         client.TraceLine($"has item {Value}: {Holding}");
         world.Work.Items.Given(Value, Holding);
         user.Granted(this);
     }
 
-    protected internal override void OnEnded(PlaceEnd end, string reason)
+    protected internal override void OnEnded(WaitFailure end, string reason)
     {
-        if (end == PlaceEnd.Invalid) throw new BreachException("AnswersFit", $"client {client.Number} may not take an item: {reason}");
+        if (end == WaitFailure.Invalid) throw new BreachException("AnswersFit", $"client {client.Number} may not take an item: {reason}");
         user.Over(this);
     }
 
@@ -73,20 +73,20 @@ internal sealed class WantedItem(ServedWorld world, TypedClient client, QueueUse
 
 /// <summary>A producer that waits with its item for capacity in a queue.</summary>
 internal sealed class SimCapacityRequest(ServedWorld world, TypedClient client, QueueUser user, byte[] name, int capacity, long value)
-    : Place(PrimitiveKind.Queue, name)
+    : Waiter(PrimitiveKind.Queue, name)
 {
     private bool _hasWaited;
 
-    protected internal override byte Joining => (byte)QueueOperation.Put;
+    protected internal override byte JoinOperation => (byte)QueueOperation.Put;
 
-    protected internal override void WriteJoining(ByteWriter into, string client)
+    protected internal override void WriteJoin(ByteWriter into, string client)
     {
         default(FenceMark).Write(into);
         into.Int32(capacity);
         into.Sized(DataRows.Bytes(value));
     }
 
-    protected internal override void WriteLeaving(ByteWriter into, long number)
+    protected internal override void WriteLeave(ByteWriter into, long number)
     {
         into.Int64(number);
         into.Bool(false);
@@ -102,10 +102,10 @@ internal sealed class SimCapacityRequest(ServedWorld world, TypedClient client, 
         user.Over(this);
     }
 
-    protected internal override void OnEnded(PlaceEnd end, string reason)
+    protected internal override void OnEnded(WaitFailure end, string reason)
     {
-        if (end == PlaceEnd.Invalid) throw new BreachException("AnswersFit", $"client {client.Number} may not add an item: {reason}");
-        if (end == PlaceEnd.NoRoom) world.Work.Items.Never(value);
+        if (end == WaitFailure.Invalid) throw new BreachException("AnswersFit", $"client {client.Number} may not add an item: {reason}");
+        if (end == WaitFailure.NoRoom) world.Work.Items.Never(value);
         user.Over(this);
     }
 

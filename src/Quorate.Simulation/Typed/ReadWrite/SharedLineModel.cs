@@ -12,16 +12,16 @@ internal readonly record struct SharedEntry(long Token, bool IsShared);
 /// writer or any number of readers. InTurn: waiters are granted in order and as soon as possible, so a downgrade admits readers in the same
 /// transaction. FencingGrows: a token is the version of its grant and does not change on a downgrade.
 /// </summary>
-internal sealed class SharedLineModel(Action<EntryName, bool> letIn)
+internal sealed class SharedLineModel(Action<SimWaiterId, bool> letIn)
 {
     // By the versions at which they came. An entry whose session ended counts until the line was told, and keeps its place so long.
-    private readonly SortedDictionary<long, EntryName> _places = [];
-    private readonly SortedDictionary<EntryName, SharedEntry> _known = [];
-    private readonly HashSet<EntryName> _gone = [];
+    private readonly SortedDictionary<long, SimWaiterId> _places = [];
+    private readonly SortedDictionary<SimWaiterId, SharedEntry> _known = [];
+    private readonly HashSet<SimWaiterId> _gone = [];
     private long _version;
 
     /// <summary>What the entry was last; null: nobody has seen it.</summary>
-    public SharedEntry? Find(EntryName entry) => _known.TryGetValue(entry, out var found) ? found : null;
+    public SharedEntry? Find(SimWaiterId entry) => _known.TryGetValue(entry, out var found) ? found : null;
 
     /// <summary>Changes that another member applied before are passed over.</summary>
     public void Applied(in RowChange change)
@@ -29,9 +29,9 @@ internal sealed class SharedLineModel(Action<EntryName, bool> letIn)
         if (change.Version < _version) return;
         if (change.Version > _version) Check();
         _version = change.Version;
-        if (change.Key.Length == LineKeys.PlaceBytes)
+        if (change.Key.Length == LineKeys.PositionBytes)
         {
-            long came = LineKeys.PlaceOf(change.Key);
+            long came = LineKeys.PositionOf(change.Key);
             if (change.IsThere) _places[came] = NameOf(change.Value);
             else _places.Remove(came);
         }
@@ -49,10 +49,10 @@ internal sealed class SharedLineModel(Action<EntryName, bool> letIn)
             throw new BreachException("SessionsEnd", $"{name} stands in the read-write lock's line, and no session lives");
     }
 
-    private void Change(EntryName name, in RowChange change)
+    private void Change(SimWaiterId name, in RowChange change)
     {
         var r = new ByteReader(change.Value);
-        var row = LineEntry.Read(ref r);
+        var row = WaiterEntry.Read(ref r);
         var entry = new SharedEntry(row.Token, row.Shared);
         var before = _known.GetValueOrDefault(name, entry with { Token = 0 });
         if (before.Token != 0 && entry.Token != before.Token)
@@ -68,7 +68,7 @@ internal sealed class SharedLineModel(Action<EntryName, bool> letIn)
     /// <summary>The transaction is whole.</summary>
     private void Check()
     {
-        EntryName? writer = null, reader = null, next = null;
+        SimWaiterId? writer = null, reader = null, next = null;
         foreach (var name in _places.Values)
         {
             var entry = _known[name];
@@ -84,9 +84,9 @@ internal sealed class SharedLineModel(Action<EntryName, bool> letIn)
             throw new BreachException("InTurn", $"at 0x{_version:x} {first} waits, is next and fits");
     }
 
-    private static EntryName NameOf(ReadOnlySpan<byte> key)
+    private static SimWaiterId NameOf(ReadOnlySpan<byte> key)
     {
         var (session, number) = LineKeys.NameOf(key);
-        return new EntryName(session, number);
+        return new SimWaiterId(session, number);
     }
 }

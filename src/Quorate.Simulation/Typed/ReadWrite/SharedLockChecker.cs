@@ -62,7 +62,7 @@ internal sealed class SharedLockChecker
             throw new BreachException("AnswersFit", $"{told} {(told.IsShared ? "reads" : "writes")} as it is told; its entry is {entry}");
     }
 
-    private void LetIn(EntryName entry, bool isShared)
+    private void LetIn(SimWaiterId entry, bool isShared)
     {
         _holdings.RemoveAll(static h => !h.IsHeld());
         foreach (var other in _holdings)

@@ -12,7 +12,7 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
 {
     private static readonly byte[] s_name = "shared"u8.ToArray();
 
-    private SharedPlace? _place;
+    private SharedWaiter? _place;
     private bool _hasShared;
 
     protected override bool HasFinished => _hasShared;
@@ -29,7 +29,7 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
         if (_place is not { } place) return;
         if (place is { IsHeld: true, IsShared: false } && (IsFinishing || Chance.Chance(0.7)))
         {
-            _place = new SharedPlace(this, isShared: true) { IsOnce = true, WaitsIndefinitely = true };
+            _place = new SharedWaiter(this, isShared: true) { IsUnrepeatable = true, WaitsIndefinitely = true };
             // Its caller may give it back before a member has answered.
             Wait(IsFinishing ? Instant.Never : Chance.Chance(0.3) ? Chance.Below(3_000) : HoldMicros());
             place.Become(_place);
@@ -43,19 +43,19 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
     private void Enter(bool isShared)
     {
         bool tries = !IsFinishing && Chance.Chance(0.2);
-        _place = new SharedPlace(this, isShared) { Until = tries ? 0 : Instant.Never, WaitsIndefinitely = IsPatient };
+        _place = new SharedWaiter(this, isShared) { WaitDeadline = tries ? 0 : Instant.Never, WaitsIndefinitely = IsPatient };
         Wait(IsFinishing ? Instant.Never : Chance.Chance(0.2) ? Chance.Below(3_000) : Chance.Below(3_000_000));
         Client.Enter(_place);
     }
 
-    private void Granted(SharedPlace place)
+    private void Granted(SharedWaiter place)
     {
         if (place != _place) return;
         _hasShared |= IsFinishing && place.WasWriter;
         Wait(HoldMicros());
     }
 
-    private void End(SharedPlace place)
+    private void End(SharedWaiter place)
     {
         if (place != _place) return;
         _place = null;
@@ -66,12 +66,12 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
         : Chance.Chance(0.03) ? Chance.Below(World.Plan.LongestRest) : Chance.Below(20_000);
 
     /// <summary>The caller's waiter, from request to release. It remains the same across a downgrade.</summary>
-    private sealed class SharedPlace : Place
+    private sealed class SharedWaiter : Waiter
     {
         private readonly SharedLockUser _user;
         private Holding? _holding;
 
-        public SharedPlace(SharedLockUser user, bool isShared) : base(PrimitiveKind.ReaderWriterLock, s_name)
+        public SharedWaiter(SharedLockUser user, bool isShared) : base(PrimitiveKind.ReaderWriterLock, s_name)
         {
             _user = user;
             IsShared = isShared;
@@ -81,12 +81,12 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
         public bool WasWriter { get; private set; }
 
         /// <summary>What the client says, by its machine's clock.</summary>
-        public bool IsHeld => State == PlaceState.Held && _user.Client.Now.Micros < _user.Client.Core.LostAt;
+        public bool IsHeld => State == WaiterState.Held && _user.Client.Now.Micros < _user.Client.Core.LostAt;
 
-        private EntryName Entry => new(_user.Client.Core.Session, Number);
+        private SimWaiterId Entry => new(_user.Client.Core.Session, JoinNumber);
 
         /// <summary>From now on the reader holds it, though no member has said so: no writer may come in between.</summary>
-        public void Become(SharedPlace reader)
+        public void Become(SharedWaiter reader)
         {
             reader.WasWriter = true;
             _user.Client.Share(this, reader);
@@ -113,10 +113,10 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
             _user.Granted(this);
         }
 
-        protected internal override void OnEnded(PlaceEnd end, string reason)
+        protected internal override void OnEnded(WaitFailure end, string reason)
         {
             _user.Client.TraceLine($"is not given the {(IsShared ? "read" : "write")} lock: {end} {reason}");
-            if (end == PlaceEnd.Invalid || (WasWriter && end == PlaceEnd.Lost))
+            if (end == WaitFailure.Invalid || (WasWriter && end == WaitFailure.Lost))
                 throw new BreachException("AnswersFit", $"client {_user.Client.Number} is refused the shared lock: {end} {reason}");
             Forget();
             _user.End(this);

@@ -2,8 +2,8 @@ using Quorate.Wire;
 
 namespace Quorate.Client.Core;
 
-/// <summary>The states of a <see cref="Place"/>.</summary>
-internal enum PlaceState : byte
+/// <summary>The states of a <see cref="Waiter"/>.</summary>
+internal enum WaiterState : byte
 {
     /// <summary>Not in the queue yet, or no longer.</summary>
     Out,
@@ -20,7 +20,7 @@ internal enum PlaceState : byte
 }
 
 /// <summary>The reasons why a wait ends without a grant.</summary>
-internal enum PlaceEnd : byte
+internal enum WaitFailure : byte
 {
     /// <summary>Another client holds the primitive, and the wait has timed out.</summary>
     Taken,
@@ -52,7 +52,7 @@ internal enum PlaceEnd : byte
 /// can leave before the Join is answered. That also releases a grant that was made in the meantime. If the session is lost during the wait,
 /// it joins again.
 /// </summary>
-internal abstract class Place(PrimitiveKind kind, byte[] name) : Call
+internal abstract class Waiter(PrimitiveKind kind, byte[] name) : Call
 {
     public PrimitiveKind Kind { get; } = kind;
     public byte[] Name { get; } = name;
@@ -61,21 +61,21 @@ internal abstract class Place(PrimitiveKind kind, byte[] name) : Call
     public bool IsShared { get; init; }
 
     /// <summary>Gets the holder's description that other clients see, or null for the client's name.</summary>
-    public string? Who { get; init; }
+    public string? Description { get; init; }
 
     /// <summary>Gets the deadline of the wait, in monotonic microseconds. With 0 it does not wait.</summary>
-    public long Until { get; init; } = Instant.Never;
+    public long WaitDeadline { get; init; } = Instant.Never;
 
     /// <summary>
     /// Gets whether the waiter must not join again after a lost session, because it may already have been counted, as at a barrier.
     /// </summary>
-    public bool IsOnce { get; init; }
+    public bool IsUnrepeatable { get; init; }
 
     /// <summary>Gets how many microseconds the grant may be held, or <see cref="Instant.Never"/> for the whole session.</summary>
-    public long HeldFor { get; init; } = Instant.Never;
+    public long MaxHoldMicros { get; init; } = Instant.Never;
 
-    /// <summary>Gets how many microseconds after the grant the members reassign it. It exceeds <see cref="HeldFor"/>.</summary>
-    public long TakenAfter { get; init; }
+    /// <summary>Gets how many microseconds after the grant the members reassign it. It exceeds <see cref="MaxHoldMicros"/>.</summary>
+    public long ReassignAfterMicros { get; init; }
 
     /// <summary>
     /// Gets whether the grant arrived so late that its time must be renewed first. The caller reports the renewal with
@@ -83,16 +83,16 @@ internal abstract class Place(PrimitiveKind kind, byte[] name) : Call
     /// </summary>
     public bool IsLate { get; internal set; }
 
-    public PlaceState State { get; internal set; }
+    public WaiterState State { get; internal set; }
 
     /// <summary>Gets the fencing token: the version of the grant, which is higher than any earlier holder's.</summary>
     public long Token { get; internal set; }
 
     /// <summary>Gets or sets the latest command. Answers to other commands belong to earlier attempts.</summary>
-    internal Command? Current { get; set; }
+    internal Command? CurrentCommand { get; set; }
 
     /// <summary>Gets or sets the number of the Join, which identifies the entry when it leaves.</summary>
-    internal long Number { get; set; }
+    internal long JoinNumber { get; set; }
 
     /// <summary>Gets or sets when the Join was sent, in monotonic microseconds. The grant cannot be older.</summary>
     internal long SentAt { get; set; }
@@ -100,37 +100,37 @@ internal abstract class Place(PrimitiveKind kind, byte[] name) : Call
     /// <summary>Gets or sets when the grant expires even if the session continues.</summary>
     internal long HeldUntil { get; set; } = Instant.Never;
 
-    internal long Watch { get; set; }
+    internal long WatchId { get; set; }
     internal byte[] Key { get; set; } = [];
     internal long Order { get; set; }
 
     /// <summary>Gets the operation code of the Join.</summary>
-    protected internal virtual byte Joining => (byte)LineOperation.Join;
+    protected internal virtual byte JoinOperation => (byte)LineOperation.Join;
 
     /// <summary>Writes the arguments of the Join. <paramref name="client"/> is the client's name.</summary>
-    protected internal virtual void WriteJoining(ByteWriter into, string client)
+    protected internal virtual void WriteJoin(ByteWriter into, string client)
     {
         into.Int32(Permits);
         into.Int32(Capacity);
         into.Bool(IsShared);
-        into.Bool(Until > 0);
-        into.Text(Who ?? client);
+        into.Bool(WaitDeadline > 0);
+        into.Text(Description ?? client);
     }
 
     /// <summary>Writes the arguments of the Leave.</summary>
-    protected internal virtual void WriteLeaving(ByteWriter into, long number) => into.Int64(number);
+    protected internal virtual void WriteLeave(ByteWriter into, long number) => into.Int64(number);
 
     /// <summary>Reads the fields that follow the token in a granted entry, before <see cref="OnGranted"/>.</summary>
     protected internal virtual void ReadEntry(long token, ref ByteReader rest) { }
 
     /// <summary>Reads the answer to its Leave, before <see cref="OnLeft"/>.</summary>
-    protected internal virtual void ReadLeft(AnswerCode code, ref ByteReader rest) { }
+    protected internal virtual void ReadLeaveAnswer(AnswerCode code, ref ByteReader rest) { }
 
     /// <summary>Reports that the request was granted.</summary>
     protected internal abstract void OnGranted();
 
     /// <summary>Reports that the wait has ended without a grant.</summary>
-    protected internal abstract void OnEnded(PlaceEnd end, string reason);
+    protected internal abstract void OnEnded(WaitFailure end, string reason);
 
     /// <summary>Reports that the grant is lost, so other clients may acquire it.</summary>
     protected internal abstract void OnLost();

@@ -10,7 +10,7 @@ namespace Quorate.Client;
 /// collector can find a grant that was never disposed.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "Lost may be read at any time, and its source has no timer and no wait handle.")]
-internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name) : Place(kind, Encoding.UTF8.GetBytes(name))
+internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string name) : Waiter(kind, Encoding.UTF8.GetBytes(name))
 {
     private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _lost = new();
@@ -33,7 +33,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     public string Group { get; private set; } = client.GroupName;
 
     /// <summary>Gets the factory for the caller's grant.</summary>
-    public required Func<HeldPlace, Grant> Hand { get; init; }
+    public required Func<GrantWaiter, Grant> Hand { get; init; }
 
     /// <summary>Gets the <see cref="ClusterIdentity.Generation"/> in which it was granted.</summary>
     public int GrantedIn { get; private set; }
@@ -72,8 +72,8 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         try
         {
             using var cancelling = cancellationToken.UnsafeRegister(
-                static (entered, cancelled) => ((HeldPlace)entered!).Cancel(cancelled), this);
-            using var fenced = (View?.FenceEnded ?? default).UnsafeRegister(static entered => ((HeldPlace)entered!).OnFenceEnded(), this);
+                static (entered, cancelled) => ((GrantWaiter)entered!).Cancel(cancelled), this);
+            using var fenced = (View?.FenceEnded ?? default).UnsafeRegister(static entered => ((GrantWaiter)entered!).OnFenceEnded(), this);
             Blocking.Wait(granted);
             var grant = await granted.ConfigureAwait(false);
             if (grant is not null) measurement.Granted(Token);
@@ -98,7 +98,7 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
     private bool TryBeginAgain()
     {
         if (!MayBeginAgain || !client.TryRepost(_at, this, BeginAt)) return false;
-        (_at, Watch) = (null, 0);
+        (_at, WatchId) = (null, 0);
         return true;
     }
 
@@ -186,18 +186,18 @@ internal class HeldPlace(PartitionClient client, PrimitiveKind kind, string name
         _at.Core.Waiters.Leave(this);
     }
 
-    protected internal override void OnEnded(PlaceEnd end, string reason)
+    protected internal override void OnEnded(WaitFailure end, string reason)
     {
-        if (end == PlaceEnd.Closed && TryBeginAgain()) return;
-        if (end == PlaceEnd.Taken) EndWait(null);
-        else if (end == PlaceEnd.Lost) EndWait(LostWaiting(reason));
+        if (end == WaitFailure.Closed && TryBeginAgain()) return;
+        if (end == WaitFailure.Taken) EndWait(null);
+        else if (end == WaitFailure.Lost) EndWait(LostWaiting(reason));
         else OnRefused(end switch
         {
-            PlaceEnd.Closed => client.Closed(),
-            PlaceEnd.Fenced => View!.FenceLost(),
-            PlaceEnd.NotAllowed => new QuorateNotAllowedException(reason),
-            PlaceEnd.Unavailable => new QuorateUnavailableException($"The {Kind} \"{Text}\" is unavailable: {reason}"),
-            PlaceEnd.NoRoom => CapacityErrors.Of(reason),
+            WaitFailure.Closed => client.Closed(),
+            WaitFailure.Fenced => View!.FenceLost(),
+            WaitFailure.NotAllowed => new QuorateNotAllowedException(reason),
+            WaitFailure.Unavailable => new QuorateUnavailableException($"The {Kind} \"{Text}\" is unavailable: {reason}"),
+            WaitFailure.NoRoom => CapacityErrors.Of(reason),
             _ => new InvalidOperationException(
                 $"The cluster rejected the request for the {Kind} \"{Text}\": {RefusalTexts.Reword(reason)}"),
         });

@@ -3,8 +3,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>A worker that waits at a work queue, and the item that it was granted.</summary>
-internal sealed class ItemPlace(PartitionClient client, DataRows rows, TakeTerms terms)
-    : HeldPlace(client, rows.Kind, rows.Name)
+internal sealed class ItemWaiter(PartitionClient client, DataRows rows, TakeTerms terms)
+    : GrantWaiter(client, rows.Kind, rows.Name)
 {
     private volatile bool _hasFailed;
 
@@ -37,13 +37,13 @@ internal sealed class ItemPlace(PartitionClient client, DataRows rows, TakeTerms
         GiveBackForgotten();
     }
 
-    protected internal override void WriteJoining(ByteWriter into, string client)
+    protected internal override void WriteJoin(ByteWriter into, string client)
     {
         rows.WriteFence(into);
         terms.Write(into);
     }
 
-    protected internal override void WriteLeaving(ByteWriter into, long number)
+    protected internal override void WriteLeave(ByteWriter into, long number)
     {
         into.Int64(number);
         into.Bool(_hasFailed);
