@@ -137,7 +137,7 @@ internal sealed record GroupProtocol(string Name, Func<IProtocolCore> MakeCore, 
         }), () => new PrimaryBackupCodec());
 
     public static GroupProtocol Raft(RaftOptions options) =>
-        new(Bootstrap.FormedList.Raft, () => new RaftCore(options), () => new RaftCodec());
+        new(Bootstrap.BootstrapRecord.Raft, () => new RaftCore(options), () => new RaftCodec());
 
     public static GroupProtocol MultiPaxos(MultiPaxosOptions options) =>
         new("multi-paxos", () => new MultiPaxosCore(options), () => new MultiPaxosCodec(), CountsByRule: true, EntriesAreVotes: true);

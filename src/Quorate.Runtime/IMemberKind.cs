@@ -38,7 +38,7 @@ internal interface IMemberKind
     string? Validate(MemberOptions options) => null;
 
     /// <summary>The newest configuration that the data directory of a formed member knows.</summary>
-    ClusterConfiguration? Recorded(MemberStore store, FormedList? stored) => stored?.Configuration;
+    ClusterConfiguration? Recorded(MemberStore store, BootstrapRecord? stored) => stored?.Configuration;
 
     /// <summary>
     /// Initializes the kind after the store and mesh are open and before any peer is dialed. Throws <see cref="StorageRefusal"/> if the
@@ -48,7 +48,7 @@ internal interface IMemberKind
     /// <param name="member">The member that owns this root.</param>
     /// <param name="stored">The directory's bootstrap record, or <see langword="null"/> before bootstrap.</param>
     /// <param name="ownAddress">The address at which peers dial this member.</param>
-    void Open(Instant now, Member member, FormedList? stored, string ownAddress);
+    void Open(Instant now, Member member, BootstrapRecord? stored, string ownAddress);
 
     /// <summary>Starts the replica once the members are known.</summary>
     /// <param name="now">The current time.</param>

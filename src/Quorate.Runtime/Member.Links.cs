@@ -14,13 +14,13 @@ internal sealed partial class Member : IMeshHandler
     {
         _linked!.Set(peer, directory, run);
         _facts?.OnLinkUp(peer); // first, because its directory facts decide whether the rest is trusted
-        _formation?.OnLinkUp(peer, directory);
+        _bootstrap?.OnLinkUp(peer, directory);
         _kind.OnLinkUp(_now, peer, directory, run);
     }
 
     public void OnLinkDown(ReplicaId peer)
     {
-        _formation?.OnLinkDown(peer);
+        _bootstrap?.OnLinkDown(peer);
         _memory?.OnReport(peer, Runtime.Memory.MemoryLevel.Normal);
         _kind.OnLinkDown(_now, peer);
     }
@@ -30,8 +30,8 @@ internal sealed partial class Member : IMeshHandler
         if (_closing || _unsaved is not null) return true;
         switch (kind)
         {
-            case FrameKind.Formation when _formation is not null && !IsRemovalNotice(body):
-                return _formation.OnFrame(from, body, _kind.Configuration);
+            case FrameKind.Formation when _bootstrap is not null && !IsRemovalNotice(body):
+                return _bootstrap.OnFrame(from, body, _kind.Configuration);
             case FrameKind.Facts when _facts is not null:
                 if (!_facts.OnFrame(from, body)) return false;
                 _copies!.OnFacts(from, _now);
@@ -44,7 +44,7 @@ internal sealed partial class Member : IMeshHandler
         }
     }
 
-    private static bool IsRemovalNotice(ReadOnlySpan<byte> body) => !body.IsEmpty && (FormationFrame)body[0] == FormationFrame.Removed;
+    private static bool IsRemovalNotice(ReadOnlySpan<byte> body) => !body.IsEmpty && (BootstrapFrame)body[0] == BootstrapFrame.Removed;
 
     public void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length)
     {

@@ -14,7 +14,7 @@ namespace Quorate.Runtime;
 /// partition. A member has no thread and reaches the outside only through I/O interfaces: the event loop polls it in production, and a
 /// seeded scheduler polls the same object in simulation.
 /// </summary>
-internal sealed partial class Member : IFormationStore, IDisposable
+internal sealed partial class Member : IBootstrapStore, IDisposable
 {
     /// <summary>The bytes of log that stay cached when the flight recorder captures the member.</summary>
     private const long LightBytes = 4 * 1024 * 1024;
@@ -26,13 +26,13 @@ internal sealed partial class Member : IFormationStore, IDisposable
     private PeerRuns? _linked;
 
     // These are null in a member that needs no bootstrap, because it keeps no history either.
-    private Bootstrap.Formation? _formation;
+    private Bootstrap.ClusterBootstrap? _bootstrap;
     private PeerFacts? _facts;
     private CopyWatch? _copies;
     private Instant _now;
     private long _wakeAsked;
     private DiskException? _unsaved;
-    private bool _stopping, _closing, _remembers;
+    private bool _stopping, _closing, _wasFormed;
 
     public Member(MemberOptions options, IDisk disk, INetwork network, ISeed seed, IEventLog eventLog, IMemberKind kind)
     {
@@ -67,7 +67,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
 
     public ReplicaStatus Status => Host?.Status ?? default;
     public ulong ClusterId => Formed ? Store.Identity.ClusterId : 0;
-    public bool Formed => _formation is null ? _kind.UnformedCluster != 0 : _formation.Formed is not null;
+    public bool Formed => _bootstrap is null ? _kind.UnformedCluster != 0 : _bootstrap.Formed is not null;
 
     /// <summary>Gets a value indicating whether the member is serving clients.</summary>
     public bool Serving => !_closing && Formed && _kind.Serving;
@@ -94,32 +94,32 @@ internal sealed partial class Member : IFormationStore, IDisposable
         var storage = PartitionLimits.Fit(_options.Storage) with { EntriesAreVotes = _options.Protocol.EntriesAreVotes };
         _store = MemberStore.Open(Disk, storage, Seed, Notes);
         var identity = _store.Identity;
-        var stored = FormedList.Decode(identity.Formation.Span);
-        _remembers = identity.Formed;
-        if (_remembers && stored?.Refusal(_options.Protocol.Name) is { } other) throw new StorageRefusal(other);
-        var recorded = _remembers ? _kind.Recorded(_store, stored) : null;
+        var stored = BootstrapRecord.Decode(identity.BootstrapState.Span);
+        _wasFormed = identity.Formed;
+        if (_wasFormed && stored?.ValidateProtocol(_options.Protocol.Name) is { } other) throw new StorageRefusal(other);
+        var recorded = _wasFormed ? _kind.Recorded(_store, stored) : null;
         var place = OwnPlace.Of(_options.Storage, _options.ListedAddress, _options.PeerAddress, recorded);
-        ulong cluster = _remembers ? identity.ClusterId : _kind.UnformedCluster;
+        ulong cluster = _wasFormed ? identity.ClusterId : _kind.UnformedCluster;
         _mesh = new Mesh(_options.Peers ?? Network, Notes,
             new MeshIdentity(_options.Self, identity.Directory, identity.Run, cluster, 1, place.Address, _options.HttpAddress), this,
             _options.Links);
         _linked = new PeerRuns(_mesh);
-        _kind.Open(now, this, _remembers ? stored : null, place.Address);
+        _kind.Open(now, this, _wasFormed ? stored : null, place.Address);
         PeerAddress = place.Open(_mesh, alone: recorded is { Members.Length: 1 }, Notes);
         _mesh.SetPeers([.. _options.Members.Where(m => m.Id != _options.Self)]);
-        if (_kind.UnformedCluster == 0) StartFormation(stored);
+        if (_kind.UnformedCluster == 0) StartBootstrap(stored);
         BeginWhenFormed();
         var fact = _kind.Listen(PeerFacts.NonceOf(now));
-        if (_formation is not null) StartFacts(fact);
+        if (_bootstrap is not null) StartFacts(fact);
         _kind.Start(now);
         StartMemory();
     }
 
-    private void StartFormation(FormedList? stored)
+    private void StartBootstrap(BootstrapRecord? stored)
     {
-        _formation = new Bootstrap.Formation(_options.Self, _store!.Identity.Directory, _options.ClusterName, _options.Members,
+        _bootstrap = new Bootstrap.ClusterBootstrap(_options.Self, _store!.Identity.Directory, _options.ClusterName, _options.Members,
             _options.FormWithQuorum, _mesh!, this, Notes, _options.Protocol.Name, _options.Quorums);
-        _formation.Start(stored, _remembers, _options.Group?.Formed);
+        _bootstrap.Start(stored, _wasFormed, _options.Group?.Formed);
         if (_unsaved is { } unsaved) throw unsaved;
     }
 
@@ -130,7 +130,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
         {
             KnownByDirectory = _options.Storage.Prepared,
         };
-        if (!_remembers) _copies.BeginAtOnce();
+        if (!_wasFormed) _copies.BeginAtOnce();
         if (Host?.Recorded is { } present) _copies.Know(present.Configuration);
     }
 
@@ -156,7 +156,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
             _store!.Poll(now);
             return _store.NextWake;
         }
-        if (_unsaved is null) _formation?.Poll(now);
+        if (_unsaved is null) _bootstrap?.Poll(now);
         if (_unsaved is not null) return Instant.Never; // the caller checks Failed
         BeginWhenFormed();
         if (Host is not { } host) _store!.Poll(now);
@@ -178,7 +178,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
         get
         {
             long wake = Math.Min(_mesh!.NextWake, _kind.NextWake);
-            if (_formation is not null) wake = Math.Min(wake, _formation.NextWake);
+            if (_bootstrap is not null) wake = Math.Min(wake, _bootstrap.NextWake);
             if (Host is not null && _copies is not null) wake = Math.Min(wake, _copies.NextWake);
             if (_memory is not null) wake = Math.Min(wake, _memory.NextWake);
             return Math.Min(wake, _store!.NextWake);
@@ -223,7 +223,7 @@ internal sealed partial class Member : IFormationStore, IDisposable
     /// </summary>
     internal void Lighten() => _store?.Journal.Lighten(LightBytes);
 
-    bool IFormationStore.Save(ulong clusterId, ReadOnlySpan<byte> list, bool formed)
+    bool IBootstrapStore.Save(ulong clusterId, ReadOnlySpan<byte> list, bool formed)
     {
         try
         {
@@ -244,8 +244,8 @@ internal sealed partial class Member : IFormationStore, IDisposable
         var seed = new byte[8];
         Seed.Fill(seed);
         var host = MakeHost();
-        host.Held = _remembers;
-        _kind.Begin(_now, host, BitConverter.ToUInt64(seed), _formation?.Formed!.Configuration ?? Listed);
+        host.Held = _wasFormed;
+        _kind.Begin(_now, host, BitConverter.ToUInt64(seed), _bootstrap?.Formed!.Configuration ?? Listed);
     }
 
     private ReplicaHost MakeHost()

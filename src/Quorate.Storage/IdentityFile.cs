@@ -8,7 +8,7 @@ namespace Quorate.Storage;
 /// </summary>
 internal sealed class IdentityFile : IDisposable
 {
-    public const int MaxFormationBytes = 2048;
+    public const int MaxBootstrapBytes = 2048;
     private const int SlotBytes = Limits.BlockBytes;
 
     /// <summary>
@@ -21,7 +21,7 @@ internal sealed class IdentityFile : IDisposable
     private readonly IDiskFile _file;
     private readonly byte[] _key = new byte[16];
     private readonly byte[] _slot = new byte[SlotBytes];
-    private byte[] _formation = [];
+    private byte[] _bootstrapState = [];
     private ulong _sequence;
     private ushort _format = FirstFormat;
 
@@ -49,7 +49,7 @@ internal sealed class IdentityFile : IDisposable
     public bool Begun { get; private set; }
 
     /// <summary>Gets the bootstrap offer or the initial member list, which this class does not interpret.</summary>
-    public ReadOnlyMemory<byte> Formation => _formation;
+    public ReadOnlyMemory<byte> BootstrapState => _bootstrapState;
     public bool Formed { get; private set; }
 
     /// <summary>Gets whether the cluster has ever had partition groups. Releases without groups then refuse this directory.</summary>
@@ -65,11 +65,11 @@ internal sealed class IdentityFile : IDisposable
     internal ReadOnlySpan<byte> Key => _key;
 
     /// <summary>Replaces the bootstrap state. It is durable in both slots on return.</summary>
-    public void Save(ulong clusterId, ReadOnlySpan<byte> formation, bool formed)
+    public void Save(ulong clusterId, ReadOnlySpan<byte> bootstrap, bool formed)
     {
-        if (formation.Length > MaxFormationBytes) throw new StorageRefusal($"the list of members is longer than {MaxFormationBytes} bytes");
+        if (bootstrap.Length > MaxBootstrapBytes) throw new StorageRefusal($"the list of members is longer than {MaxBootstrapBytes} bytes");
         ClusterId = clusterId;
-        _formation = formation.ToArray();
+        _bootstrapState = bootstrap.ToArray();
         Formed = formed;
         SaveBoth();
     }
@@ -252,7 +252,7 @@ internal sealed class IdentityFile : IDisposable
         w.Bool(Formed);
         w.Bool(Begun);
         w.Text(BootId);
-        w.Sized(_formation);
+        w.Sized(_bootstrapState);
         Seen.Write(w);
         _slot.AsSpan().Clear();
         w.Written.CopyTo(_slot);
@@ -308,7 +308,7 @@ internal sealed class IdentityFile : IDisposable
         Formed = r.Bool();
         Begun = r.Bool();
         BootId = r.Text();
-        _formation = r.Sized().ToArray();
+        _bootstrapState = r.Sized().ToArray();
         Seen.Read(ref r); // zeros, where the first release wrote it
         return r.Failed ? "the identity cannot be parsed" : null;
     }

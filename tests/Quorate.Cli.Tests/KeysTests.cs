@@ -68,7 +68,7 @@ public class KeysTests
         string text = File.ReadAllText(Cluster().KeysFile);
         var group = KeysFile.Parse(text, "pbft", out _)!;
         Assert.Equal((1000, true, text), (group.Rules.RotateEvery, group.Rules.FastReads, KeysFile.Write(group)));
-        Assert.Equal(group.Formed.Rules, Runtime.Bootstrap.FormedList.Decode(group.Formed.Encode())!.Rules);
+        Assert.Equal(group.Formed.Rules, Runtime.Bootstrap.BootstrapRecord.Decode(group.Formed.Encode())!.Rules);
 
         // Nobody of a group without it believes a word of this one, and no directory changes sides.
         var without = KeysFile.Parse(text.Replace("rotateEvery=1000\n", ""), "pbft", out _)!;

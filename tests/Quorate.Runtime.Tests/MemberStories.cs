@@ -49,7 +49,7 @@ public class MemberStories
     {
         var stage = Listed(3);
         stage.StartAll(1, 2, 3);
-        stage.Street.Until(() => stage.Residents[0].Member.Store.Identity.Formation.Length > 0);
+        stage.Street.Until(() => stage.Residents[0].Member.Store.Identity.BootstrapState.Length > 0);
         Assert.False(stage.Residents[0].Member.Formed);
         stage.Residents[2].Door.Die();
         stage.Street.Run(500);

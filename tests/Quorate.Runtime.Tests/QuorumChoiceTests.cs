@@ -30,8 +30,8 @@ public class QuorumChoiceTests
     public void It_becomes_part_of_the_list_that_is_formed()
     {
         var choice = QuorumChoice.Parse("zones:1=a,2=a,3=b*2", s_three, out _)!;
-        var list = new FormedList(1, choice.Over([.. s_three.Select(id => new ConfiguredMember(new ReplicaId(id), id, true, "h:" + id))]), "multi-paxos");
-        var back = FormedList.Decode(list.Encode())!;
+        var list = new BootstrapRecord(1, choice.ApplyTo([.. s_three.Select(id => new ConfiguredMember(new ReplicaId(id), id, true, "h:" + id))]), "multi-paxos");
+        var back = BootstrapRecord.Decode(list.Encode())!;
         Assert.Equal(QuorumKind.Zones, back.Configuration.Rule.Kind);
         Assert.Equal([(1, 0), (1, 0), (2, 1)], back.Members.Select(m => ((int)m.Weight, (int)m.Zone)));
         Assert.Equal(list.ClusterId, back.ClusterId);

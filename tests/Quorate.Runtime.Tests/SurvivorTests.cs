@@ -26,7 +26,7 @@ public class SurvivorTests : IEventLog
         using var held = MemberStore.Hold(disk, s_options);
         using var survivor = Survivor.Read(disk, Survivor.Find(disk, "/data", null), machine, this);
         Assert.Equal(["one"], machine.Written);
-        Assert.Equal((3, 1), (survivor.Position, survivor.LeftOut));
+        Assert.Equal((3, 1), (survivor.Position, survivor.DiscardedEntries));
     }
 
     [Fact]
@@ -106,7 +106,7 @@ public class SurvivorTests : IEventLog
         using var store = MemberStore.Open(disk, s_options with { Level = level }, new SimSeed(1), this);
         var members = Enumerable.Range(1, 3).Select(i =>
             new ConfiguredMember(new ReplicaId((byte)i), i == 1 ? store.Identity.Directory : (ulong)i, true, $"m{i}:1"));
-        var formed = new FormedList(1, new ClusterConfiguration(members), "multi-paxos");
+        var formed = new BootstrapRecord(1, new ClusterConfiguration(members), "multi-paxos");
         store.Identity.Save(formed.ClusterId, formed.Encode(), formed: true);
         var box = new Outbox();
         box.PersistAppend(1, 2, entries);

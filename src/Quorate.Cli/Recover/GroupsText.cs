@@ -21,7 +21,7 @@ internal static class GroupsText
     {
         if (group[0].IsInMemory) return "stored in memory, restarts empty";
         var missing = group.Where(static p => p.Copy is null).ToList();
-        var behind = group.Where(p => p.Copy is not null && groups.MayLack(p)).ToList();
+        var behind = group.Where(p => p.Copy is not null && groups.MayBeIncomplete(p)).ToList();
         long written = group.Max(static p => p.Copy?.Sessions.Table.LogTimeMillis ?? 0);
         string text = string.Create(CultureInfo.InvariantCulture, $"{group.Count - missing.Count} of {group.Count} partitions, last write ")
             + RecoverText.Time(written);

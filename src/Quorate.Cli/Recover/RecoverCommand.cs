@@ -115,7 +115,7 @@ internal static class RecoverCommand
         if (groups.Length > 0) Console.WriteLine(groups);
         if (survivor.Damage.Count > 0 && !wanted.AcceptsDamage)
             throw new CommandException($"{survivor.Damage[0]}. Try the directory of another member, if there is one; or continue without " +
-                $"the {survivor.LeftOut.ToString("#,0", CultureInfo.InvariantCulture)} entries from there on: --accept-damage. Nothing " +
+                $"the {survivor.DiscardedEntries.ToString("#,0", CultureInfo.InvariantCulture)} entries from there on: --accept-damage. Nothing " +
                 "was changed");
         if (wanted.Group is not null) return RecoverPartitions(wanted, survivor, disk, bell);
         if (!wanted.BeginsEmpty && GroupsText.Missing(survivor.Groups!) is { Length: > 0 } missing) throw new CommandException(missing);

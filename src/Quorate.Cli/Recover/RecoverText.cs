@@ -79,7 +79,7 @@ internal static class RecoverText
 
     private static string Serve(Survivor survivor) =>
         string.Create(CultureInfo.InvariantCulture, $"quorate serve --id {survivor.Self.Value} --data {survivor.Storage.DataDirectory}")
-        + (survivor.Protocol == FormedList.Raft ? "" : " --protocol " + survivor.Protocol)
+        + (survivor.Protocol == BootstrapRecord.Raft ? "" : " --protocol " + survivor.Protocol)
         + (survivor.Storage.Level == StorageLevel.Disk ? "" : " --storage mapped");
 
     private static string Others(Survivor survivor) =>

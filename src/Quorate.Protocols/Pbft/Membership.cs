@@ -83,7 +83,7 @@ internal sealed class Membership
         Digest = Digest.Of(w.Written);
     }
 
-    public static Membership Formed(ClusterConfiguration configuration) => new([new Electorate(0, 0, configuration)]);
+    public static Membership Initial(ClusterConfiguration configuration) => new([new Electorate(0, 0, configuration)]);
 
     /// <summary>By number, which rises by one.</summary>
     public Electorate[] Electorates { get; }

@@ -124,7 +124,7 @@ internal sealed partial class PrimaryBackupCore
 
     private ClusterConfiguration Shown(View row) =>
         new(row.InSync.Concat(row.Eligible).Concat(row.Learners).Select(s =>
-            new ConfiguredMember(s.Id, s.Directory, row.IsInSync(s), _formed.Find(s.Id)?.Address ?? "")));
+            new ConfiguredMember(s.Id, s.Directory, row.IsInSync(s), _initialConfiguration.Find(s.Id)?.Address ?? "")));
 
     /// <summary>Nothing that was appended is refused: the successor may yet commit it. Reads go elsewhere (§3.6).</summary>
     private void StepDown(string reason)

@@ -11,7 +11,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
     private readonly PrimaryBackupOptions _options;
     private PrimaryBackupState S = new();
     private readonly PrimaryBackupShadow _shadow = new();
-    private ClusterConfiguration _formed = ClusterConfiguration.None; // supplies addresses; the view defines membership
+    private ClusterConfiguration _initialConfiguration = ClusterConfiguration.None; // supplies addresses; the view defines membership
     private Outbox _out = null!; // the current step's outbox
     private readonly EntryBatch _batch = new();
 
@@ -22,7 +22,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
         _options = other._options;
         S = other.S.Copy();
         _shadow = other._shadow.Copy();
-        _formed = other._formed;
+        _initialConfiguration = other._initialConfiguration;
         Configuration = other.Configuration;
     }
 
@@ -47,7 +47,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
         S.Self = new ReplicaIncarnation(recovered.Self, recovered.Directory, recovered.Run);
         S.Snapshot = recovered.Snapshot;
         S.Log = recovered.Log.Copy();
-        if (recovered.Configurations.Count > 0) _formed = recovered.Configurations[^1].Configuration;
+        if (recovered.Configurations.Count > 0) _initialConfiguration = recovered.Configurations[^1].Configuration;
         S.DamagedFrom = recovered.Mark.Count > 0 ? recovered.Mark[0].Index : 0;
         RecoverLog();
         S.Well = _options.Keeps && S.DamagedFrom == 0 && !S.NeedsState;

@@ -14,7 +14,7 @@ internal static class LostQuorum
     public static string? Validate(Survivor survivor, SurvivingPartition partition)
     {
         if (partition.Copy is not { } copy) return "this member has no copy of it";
-        if (survivor.Groups!.MayLack(partition) || partition.Row.Present.Find(survivor.Self) is null)
+        if (survivor.Groups!.MayBeIncomplete(partition) || partition.Row.Present.Find(survivor.Self) is null)
             return "this member has no vote in it, so its copy may be incomplete";
         // Either may be the newer one: the catalog learns of changes late, and this copy may have fallen behind.
         var excluded = IsInForce(copy, partition) ? ReplicaId.None : survivor.Self;

@@ -36,10 +36,10 @@ internal sealed class NewCluster : IDisposable
         _disk = disk;
         _store = MemberStore.BeginSuccessor(disk, survivor.Storage, seed, eventLog);
         Configuration = WithOnlyVoter(survivor.Configuration, survivor.Self, _store.Identity.Directory);
-        Take(survivor.Root, _store, Configuration, new EpochJump(_usedEpoch, RecoveryEpochs.RootJump + (uint)Drawn));
+        Recover(survivor.Root, _store, Configuration, new EpochJump(_usedEpoch, RecoveryEpochs.RootJump + (uint)RandomOffset));
         // An empty catalog needs the new epochs too: the first group may have been created after this copy was taken.
-        if (survivor.Groups is { } groups) TakeGroups(groups);
-        var formed = new FormedList(1, Configuration, survivor.Protocol);
+        if (survivor.Groups is { } groups) RecoverGroups(groups);
+        var formed = new BootstrapRecord(1, Configuration, survivor.Protocol);
         _store.Identity.Save(formed.ClusterId, formed.Encode(), formed: true);
         ClusterId = formed.ClusterId;
     }
@@ -48,7 +48,7 @@ internal sealed class NewCluster : IDisposable
     /// Gets a random addition to the jumps, so that two clusters recovered from the same state issue different versions, tokens and ids. It
     /// is a multiple of 256, because the low byte of a ballot identifies its owner.
     /// </summary>
-    private int Drawn
+    private int RandomOffset
     {
         get
         {
@@ -90,9 +90,9 @@ internal sealed class NewCluster : IDisposable
     private static bool IsSaved(MemberStore store) => store.Assignments.Saved == store.Assignments.Version;
 
     /// <summary>Moves a replica into the new cluster. Returns the lowest term in which votes are allowed.</summary>
-    private ulong Take(SurvivingReplica replica, MemberStore into, ClusterConfiguration configuration, EpochJump jump)
+    private ulong Recover(SurvivingReplica replica, MemberStore into, ClusterConfiguration configuration, EpochJump jump)
     {
-        ulong term = replica.BeginAnew(configuration, jump, Drawn);
+        ulong term = replica.Recover(configuration, jump, RandomOffset);
         _snapshots.Add(replica, into, term);
         return term;
     }
@@ -101,7 +101,7 @@ internal sealed class NewCluster : IDisposable
     /// Recovers the partitions of groups under their old numbers (partitions.md §4.7). The catalog is updated before the root's state is
     /// written.
     /// </summary>
-    private void TakeGroups(SurvivingGroups groups)
+    private void RecoverGroups(SurvivingGroups groups)
     {
         _store.UsesGroups = true;
         var catalog = new OfflineCatalog(_survivor.Sessions);
@@ -109,27 +109,27 @@ internal sealed class NewCluster : IDisposable
         uint highest = _usedEpoch;
         foreach (var p in all) highest = Math.Max(highest, p.Copy?.Sessions.Table.Epoch ?? 0);
         // Every partition continues above the epochs of all groups: its own may have been deleted and created again up there.
-        uint skipped = RecoveryEpochs.GroupJump + (uint)Drawn;
-        var jump = new EpochJump(catalog.BeginNumbers(1_000 + Drawn / 256, highest, skipped), skipped);
+        uint skipped = RecoveryEpochs.GroupJump + (uint)RandomOffset;
+        var jump = new EpochJump(catalog.SkipNumbers(1_000 + RandomOffset / 256, highest, skipped), skipped);
         foreach (var group in groups.Catalog.Groups.ToArray())
         {
             var kept = new List<(int, ClusterConfiguration, ulong)>();
             foreach (var (_, row, copy) in all.Where(p => p.Group.Name == group.Name && p.Copy is not null))
             {
                 var into = group.Storage == GroupRow.Mapped ? _store.OpenMapped() : _store;
-                var formed = WithOnlyVoter(Among(row.Present), _survivor.Self, into.Identity.Directory);
-                kept.Add((row.Number, formed, Take(copy!, into, formed, jump)));
+                var formed = WithOnlyVoter(IncludeSurvivor(row.Present), _survivor.Self, into.Identity.Directory);
+                kept.Add((row.Number, formed, Recover(copy!, into, formed, jump)));
                 into.Assignments.Set(new ReplicaAssignment(row.Number, AssignmentState.Begun, group.Name, group.Protocol, group.EpochOf(row), formed)
                 {
                     EntriesAreVotes = GroupProtocol.Find(group.Protocol, new AgreementOptions()) is { EntriesAreVotes: true },
                 });
             }
-            catalog.BeginAnew(group.Name, kept);
+            catalog.RecoverGroup(group.Name, kept);
         }
     }
 
     /// <summary>Puts the survivor into a partition's configuration, replacing another member if it held no replica.</summary>
-    private ClusterConfiguration Among(ClusterConfiguration present) =>
+    private ClusterConfiguration IncludeSurvivor(ClusterConfiguration present) =>
         present.Find(_survivor.Self) is not null || present.Members.Length == 0 ? present
         : present.Without(present.Members[^1].Id).With(new ConfiguredMember(_survivor.Self, 0, true,
             _survivor.Configuration.Find(_survivor.Self)?.Address ?? ""));

@@ -10,12 +10,12 @@ namespace Quorate.Runtime.Bootstrap;
 internal sealed class OfflineCatalog(SessionHost root)
 {
     /// <summary>A session id that belongs to no client, so no response is kept for it.</summary>
-    private const long Nobodys = long.MaxValue;
+    private const long NoSession = long.MaxValue;
 
-    private long _said;
+    private long _requestNumber;
 
     /// <summary>Skips partition numbers and epochs. Returns the highest epoch that was known before, in any group.</summary>
-    public uint BeginNumbers(int leftOut, uint highestEpoch, uint epochsLeftOut) => Say(w =>
+    public uint SkipNumbers(int leftOut, uint highestEpoch, uint epochsLeftOut) => Execute(w =>
     {
         w.Text("");
         w.Int32(leftOut);
@@ -26,7 +26,7 @@ internal sealed class OfflineCatalog(SessionHost root)
     /// <summary>Records the recovery of a group.</summary>
     /// <param name="group">The name of the group.</param>
     /// <param name="kept">The partitions that continue with their state.</param>
-    public void BeginAnew(string group, IReadOnlyCollection<(int Partition, ClusterConfiguration Formed, ulong Term)> kept) => Say(w =>
+    public void RecoverGroup(string group, IReadOnlyCollection<(int Partition, ClusterConfiguration Formed, ulong Term)> kept) => Execute(w =>
     {
         w.Text(group);
         w.Int32(kept.Count);
@@ -39,20 +39,20 @@ internal sealed class OfflineCatalog(SessionHost root)
     });
 
     /// <summary>Runs the operation, and returns the fields of its answer.</summary>
-    private ByteReader Say(Action<ByteWriter> arguments)
+    private ByteReader Execute(Action<ByteWriter> arguments)
     {
         var (request, transaction, result) = (new ByteWriter(256), new ByteWriter(256), new ByteWriter(64));
         request.Int32(SpaceRequest.Marker);
-        request.Int64(++_said);
-        request.Int64(_said - 1);
+        request.Int64(++_requestNumber);
+        request.Int64(_requestNumber - 1);
         request.Byte((byte)PrimitiveKind.Groups);
         request.Text(GroupRow.CatalogName);
         request.Byte((byte)GroupOperation.BeginAnew);
         arguments(request);
         long zxid = root.Table.NextZxid(), time = root.Table.LogTimeMillis;
-        root.Machine.Prepare(new PrepareContext(_said, Nobodys, time, Limits.MaxEntryBytes, Zxid: zxid, ClockMillis: 1), request.Written,
+        root.Machine.Prepare(new PrepareContext(_requestNumber, NoSession, time, Limits.MaxEntryBytes, Zxid: zxid, ClockMillis: 1), request.Written,
             transaction);
-        root.Machine.Apply(new ApplyContext(root.AppliedIndex, zxid, time, 0, WantsResult: true), transaction.Written, Nobody.Instance,
+        root.Machine.Apply(new ApplyContext(root.AppliedIndex, zxid, time, 0, WantsResult: true), transaction.Written, OfflineEnvironment.Instance,
             result);
         root.Machine.ResetPending();
         var answer = new ByteReader(result.Written);

@@ -41,13 +41,13 @@ internal sealed class QuorumChoice
             if (reason.Length == 0) reason = "it must be majority, weights:ID=N,..., zones:ID=NAME,... or flexible:ELECT/DECIDE";
             return null;
         }
-        if (QuorumSystem.Validate(choice.Over([.. ids.Select(id => new ConfiguredMember(new ReplicaId(id), 0, true, ""))])) is not { } refusal) return choice;
+        if (QuorumSystem.Validate(choice.ApplyTo([.. ids.Select(id => new ConfiguredMember(new ReplicaId(id), 0, true, ""))])) is not { } refusal) return choice;
         reason = refusal;
         return null;
     }
 
     /// <summary>Creates the configuration of these members with this rule and their weights and zones.</summary>
-    public ClusterConfiguration Over(IReadOnlyList<ConfiguredMember> members) =>
+    public ClusterConfiguration ApplyTo(IReadOnlyList<ConfiguredMember> members) =>
         new(members.Select(m => _members.TryGetValue(m.Id.Value, out var own) ? m with { Weight = own.Weight, Zone = own.Zone } : m), rule: Rule);
 
     private static QuorumChoice? ParseSizes(string text, string rest, out string reason)

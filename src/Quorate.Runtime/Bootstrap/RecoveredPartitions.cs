@@ -31,7 +31,7 @@ internal sealed class RecoveredPartitions : IDisposable
         foreach (var (group, row, copy) in partitions)
         {
             var configuration = NewCluster.WithOnlyVoter(copy!.Latest, survivor.Self, copy.Owner.Directory);
-            ulong term = copy.BeginAnew(configuration, RecoveryEpochs.OfPartition(group, row, above), drawn: 0);
+            ulong term = copy.Recover(configuration, RecoveryEpochs.OfPartition(group, row, above), drawn: 0);
             long index = copy.Sessions.AppliedIndex + IndexJump;
             copy.Sessions.EndInstall(new SnapshotIdentity(index, copy.Sessions.AppliedTerm, 0), new ConfigurationAt(index, configuration));
             _promises.Add((row.Number, _snapshots.Add(copy, _store, term)));

@@ -62,11 +62,11 @@ internal sealed class SurvivingGroups
     public void Add(SurvivingGroups other)
     {
         foreach (var (number, copy) in other._copies)
-            if (!_copies.TryGetValue(number, out var known) || IsFurther(copy, known)) _copies[number] = copy;
+            if (!_copies.TryGetValue(number, out var known) || IsNewer(copy, known)) _copies[number] = copy;
     }
 
     /// <summary>Determines whether the copy may lack committed data, because it was still joining or had fallen out of sync.</summary>
-    public bool MayLack(SurvivingPartition partition)
+    public bool MayBeIncomplete(SurvivingPartition partition)
     {
         if (partition.Copy is not { } copy) return true;
         var (id, directory) = copy.Owner;
@@ -75,6 +75,6 @@ internal sealed class SurvivingGroups
             && !view.InSync.Concat(view.Eligible).Any(s => (s.Id, s.Directory) == (id, directory));
     }
 
-    private static bool IsFurther(SurvivingReplica copy, SurvivingReplica known) =>
+    private static bool IsNewer(SurvivingReplica copy, SurvivingReplica known) =>
         (copy.Sessions.AppliedTerm, copy.Sessions.AppliedIndex).CompareTo((known.Sessions.AppliedTerm, known.Sessions.AppliedIndex)) > 0;
 }

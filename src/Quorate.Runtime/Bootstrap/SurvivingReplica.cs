@@ -12,7 +12,7 @@ internal sealed class SurvivingReplica
 {
     private readonly MemberStore _store;
     private readonly PartitionLog _log;
-    private readonly uint _begun;
+    private readonly uint _firstEpoch;
     private bool _skipped;
 
     /// <summary>Loads the replica. Throws <see cref="StorageRefusal"/> if its data is unusable.</summary>
@@ -24,11 +24,11 @@ internal sealed class SurvivingReplica
     /// <param name="eventLog">The event log.</param>
     public SurvivingReplica(MemberStore store, int number, IStateMachine machine, ClusterConfiguration formed, uint begun, IEventLog eventLog)
     {
-        (_store, Number, _begun) = (store, number, begun);
+        (_store, Number, _firstEpoch) = (store, number, begun);
         _log = store.Journal.Partition(number);
-        var mesh = Nobody.MeshOf(store.Identity);
+        var mesh = OfflineEnvironment.MeshOf(store.Identity);
         Sessions = new SessionHost(store.Identity.Self, 0, 0, new SessionOptions(), machine, new PeerFrames(mesh, number),
-            Nobody.Instance, eventLog);
+            OfflineEnvironment.Instance, eventLog);
         if (number != 0) Sessions.Table.BeginAbove(begun);
         Restore(formed);
     }
@@ -43,10 +43,10 @@ internal sealed class SurvivingReplica
     public ClusterConfiguration Latest => _store.LatestConfiguration(Number) ?? Sessions.Configuration;
 
     /// <summary>Gets the number of entries that are discarded because they are damaged or depend on a damaged entry.</summary>
-    public long LeftOut => _log.Map.Last - Sessions.AppliedIndex;
+    public long DiscardedEntries => _log.Map.Last - Sessions.AppliedIndex;
 
     /// <summary>Gets the highest epoch, ballot or ring number that this member has promised or seen.</summary>
-    public ulong HighestTerm => Math.Max(_log.Promise.Term, Math.Max(_log.Map.LastTerm, Sessions.Table.Epoch - _begun));
+    public ulong HighestTerm => Math.Max(_log.Promise.Term, Math.Max(_log.Map.LastTerm, Sessions.Table.Epoch - _firstEpoch));
 
     /// <summary>
     /// Adopts the configuration of the recovered cluster, and moves all counters above anything that the lost members may have issued, plus
@@ -55,15 +55,15 @@ internal sealed class SurvivingReplica
     /// <param name="configuration">The first configuration in the new cluster.</param>
     /// <param name="jump">Where its epochs continue.</param>
     /// <param name="drawn">A random number.</param>
-    public ulong BeginAnew(ClusterConfiguration configuration, EpochJump jump, int drawn)
+    public ulong Recover(ClusterConfiguration configuration, EpochJump jump, int drawn)
     {
-        ulong term = jump.TermAfter(_begun, HighestTerm);
+        ulong term = jump.TermAfter(_firstEpoch, HighestTerm);
         Sessions.BeginEntry(Sessions.AppliedIndex + 1, Sessions.AppliedTerm); // the position of the new configuration
         Sessions.Adopt(configuration);
 #if MUTANTS
         if (Mutants.On(Mutant.NewClusterCountsOn)) return term;
 #endif
-        Sessions.Table.BeginAnew(_begun + (uint)term, NewCluster.Jump + drawn);
+        Sessions.Table.BeginAnew(_firstEpoch + (uint)term, NewCluster.Jump + drawn);
         (Sessions.Machine as INumberingMachine)?.SkipNumbers(NewCluster.Jump + drawn);
         (Sessions.Machine as IIdIssuingMachine)?.RecordRecovery(Sessions.Table.Epoch);
         if (Number != 0) Sessions.Table.CloseTerm(); // shows that this state has had no leader yet (RecoveryHoldBack)

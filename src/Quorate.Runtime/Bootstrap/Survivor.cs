@@ -12,7 +12,7 @@ internal sealed class Survivor : IDisposable
     private readonly UntouchedDisk _disk;
     private readonly MemberStore _store;
 
-    private Survivor(UntouchedDisk disk, MemberStore store, FormedList formed, IStateMachine machine, IEventLog eventLog)
+    private Survivor(UntouchedDisk disk, MemberStore store, BootstrapRecord formed, IStateMachine machine, IEventLog eventLog)
     {
         _disk = disk;
         _store = store;
@@ -42,12 +42,12 @@ internal sealed class Survivor : IDisposable
     public bool IsOnlyVoter => Configuration.VoterCount == 1 && Configuration.IsVoter(Self, _store.Identity.Directory);
 
     /// <summary>Gets the number of entries after <see cref="Position"/> that are discarded because of damage.</summary>
-    public long LeftOut => Root.LeftOut;
+    public long DiscardedEntries => Root.DiscardedEntries;
 
     /// <summary>What is damaged, by file and offset.</summary>
     public IReadOnlyList<StorageDamage> Damage => _store.Damage;
 
-    internal FormedList Formed { get; }
+    internal BootstrapRecord Formed { get; }
     internal SurvivingReplica Root { get; }
     internal SessionHost Sessions => Root.Sessions;
 
@@ -65,8 +65,8 @@ internal sealed class Survivor : IDisposable
         MemberStore? store = null;
         try
         {
-            store = MemberStore.OpenHeld(untouched, options with { MayBeginAnew = Refuse }, Nobody.Instance, eventLog);
-            var formed = FormedList.Decode(store.Identity.Formation.Span)!;
+            store = MemberStore.OpenHeld(untouched, options with { MayBeginAnew = Refuse }, OfflineEnvironment.Instance, eventLog);
+            var formed = BootstrapRecord.Decode(store.Identity.BootstrapState.Span)!;
             var configuration = store.LatestConfiguration(0) ?? formed.Configuration;
             return new Survivor(untouched, store, formed, machine, eventLog)
             {
@@ -98,7 +98,7 @@ internal sealed class Survivor : IDisposable
                 $"{dataDirectory} holds data of both storage levels, disk and mapped: specify --storage disk or --storage mapped");
         if ((disked ?? mapped) is not { } identity)
             throw new StorageRefusal($"{dataDirectory} contains no member data (storage level memory does not write any)");
-        if (FormedList.Decode(identity.Formation.Span) is not { } list || !identity.Formed)
+        if (BootstrapRecord.Decode(identity.BootstrapState.Span) is not { } list || !identity.Formed)
             throw new StorageRefusal(
                 $"member {identity.Self.Value} in {dataDirectory} never belonged to a cluster: there is nothing to recover");
         if (mapped is not null && identity.BootId != disk.BootId)

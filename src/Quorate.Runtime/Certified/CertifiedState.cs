@@ -18,7 +18,7 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
     private readonly StateTree _tree = new(sessions.Machine as IBucketedMachine ?? throw new InvariantException("StateCanBeCertified", "the machine has no buckets"));
     private readonly ByteWriter _part = new(4096);
     private readonly byte[]?[] _frozenOwn = new byte[OwnParts][];
-    private MembershipTable _table = new(Voters.Formed(ClusterConfiguration.None), options.CheckpointEvery, options.Window);
+    private MembershipTable _table = new(Voters.Initial(ClusterConfiguration.None), options.CheckpointEvery, options.Window);
     private long _bytes; // of batches since a snapshot was to begin
     private int _frozenPart = PartCount;
 
@@ -42,7 +42,7 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
     /// <summary>Gets the callback that receives a direct client's id, sequence number and reply.</summary>
     public required Action<ulong, long, byte[]> Answered { get; init; }
 
-    public void Begin(ClusterConfiguration formed) => _table = new MembershipTable(Voters.Formed(formed), options.CheckpointEvery, options.Window);
+    public void Begin(ClusterConfiguration formed) => _table = new MembershipTable(Voters.Initial(formed), options.CheckpointEvery, options.Window);
 
     public void Apply(in EntryView entry)
     {

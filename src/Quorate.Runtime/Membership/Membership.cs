@@ -64,7 +64,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
         var known = new List<ClusterConfiguration>();
         foreach (var (_, configuration) in lost.Configurations) known.Add(configuration);
         if (!lost.Configurations.Any(static c => c.Partition == 0) && lost.Identity.Formed
-            && Bootstrap.FormedList.Decode(lost.Identity.Formation.Span) is { } formed) known.Add(formed.Configuration);
+            && Bootstrap.BootstrapRecord.Decode(lost.Identity.BootstrapState.Span) is { } formed) known.Add(formed.Configuration);
         return known;
     }
 

@@ -73,7 +73,7 @@ internal sealed class RemovalNotifier(SessionHost sessions, Mesh mesh, IEventLog
         if (!sessions.Serving || sessions.ConfigurationIndex == 0 || sessions.Configuration.Find(peer) is not null) return;
         var w = mesh.Begin(peer, FrameKind.Formation);
         if (w is null) return;
-        w.Byte((byte)Bootstrap.FormationFrame.Removed);
+        w.Byte((byte)Bootstrap.BootstrapFrame.Removed);
         w.Int64(sessions.ConfigurationIndex);
         mesh.End(peer);
     }

@@ -66,11 +66,11 @@ public sealed class RegisterMember : IMemberKind
     }
 
     /// <summary>One that joined later is not in the formed list: its records know where it is, and are read when it runs.</summary>
-    ClusterConfiguration? IMemberKind.Recorded(MemberStore store, FormedList? stored) =>
+    ClusterConfiguration? IMemberKind.Recorded(MemberStore store, BootstrapRecord? stored) =>
         stored?.Configuration is { } formed && formed.Find(store.Identity.Self) is null
             ? formed.With(new ConfiguredMember(store.Identity.Self, store.Identity.Directory, false, "")) : stored?.Configuration;
 
-    void IMemberKind.Open(Instant now, Member member, FormedList? stored, string ownAddress) => _member = member;
+    void IMemberKind.Open(Instant now, Member member, BootstrapRecord? stored, string ownAddress) => _member = member;
 
     void IMemberKind.Begin(Instant now, ReplicaHost host, ulong seed, ClusterConfiguration formed)
     {

@@ -30,7 +30,7 @@ public sealed class RingMember : IMemberKind
     /// <summary>Gets a value indicating whether the member is on an operational ring, even alone.</summary>
     bool IMemberKind.Serving => _host is { Core: AgreedCore { Ring.State.Phase: RingPhase.Operational } };
 
-    void IMemberKind.Open(Instant now, Member member, FormedList? stored, string ownAddress) =>
+    void IMemberKind.Open(Instant now, Member member, BootstrapRecord? stored, string ownAddress) =>
         (_member, _deliveries) = (member, new Deliveries(member.Options.Self));
 
     void IMemberKind.Begin(Instant now, ReplicaHost host, ulong seed, ClusterConfiguration formed)

@@ -62,9 +62,9 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     private static WindowCapacity WindowCapacityOf(MemberOptions options) =>
         new(options.Sessions.StreamWindowBytes, options.Sessions.MaxEntryBytes, options.Storage.SegmentBytes);
 
-    public ClusterConfiguration? Recorded(MemberStore store, FormedList? stored) => store.LatestConfiguration(0) ?? stored?.Configuration;
+    public ClusterConfiguration? Recorded(MemberStore store, BootstrapRecord? stored) => store.LatestConfiguration(0) ?? stored?.Configuration;
 
-    public void Open(Instant now, Member member, FormedList? stored, string ownAddress)
+    public void Open(Instant now, Member member, BootstrapRecord? stored, string ownAddress)
     {
         _member = member;
         if (Options.Group is { } group)
@@ -94,7 +94,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     }
 
     /// <summary>Returns why this data directory cannot be part of the group in the keys file, or null if it can.</summary>
-    private string? ValidateDirectory(Signatures.KeyedGroup group, FormedList? stored)
+    private string? ValidateDirectory(Signatures.KeyedGroup group, BootstrapRecord? stored)
     {
         if (stored is not null) return stored.ClusterId == group.Formed.ClusterId ? null
             : "this data directory belongs to another group than the one that the keys file describes";

@@ -25,7 +25,7 @@ public sealed class KeyedGroup
     {
         Later = later ?? [];
         Rules = rules ?? new GroupRules();
-        Formed = new FormedList(1, new ClusterConfiguration(members, rule: new QuorumRule(QuorumKind.Byzantine)), protocol, string.Join('\n', Rules.Lines()));
+        Formed = new BootstrapRecord(1, new ClusterConfiguration(members, rule: new QuorumRule(QuorumKind.Byzantine)), protocol, string.Join('\n', Rules.Lines()));
         Invariant.That(Array.TrueForAll(Formed.Members, m => m is { Voter: true, Key.IsNone: false } && m.Directory != 0), "GroupHasKeys");
         _incarnation = Digest.Of(Formed.Encode());
     }
@@ -37,7 +37,7 @@ public sealed class KeyedGroup
         : string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{members} members are listed; it takes {LeastMembers} to bear one that lies, and {Limits.MaxVoters} may vote");
 
     /// <summary>What a directory of this group records as formed.</summary>
-    internal FormedList Formed { get; }
+    internal BootstrapRecord Formed { get; }
 
     internal GroupRules Rules { get; }
 

@@ -107,7 +107,7 @@ internal sealed partial class CoreNode : SimMachine
         Machine = new RegisterMachine(_world.Plan.Keys);
         Applied = _deliverTo = _appliedTold = 0;
         if (!recovered.Snapshot.IsNone) Restore(_store.Snapshots.Newest(0), recovered.Snapshot);
-        recovered = WithFormation(recovered);
+        recovered = WithBootstrap(recovered);
         if (ShadowOf != Directory) Shadow = new CoreShadow { EntriesAreVotes = _world.Protocol.EntriesAreVotes };
         ShadowOf = Directory;
         Shadow.OnRecovered(Number, recovered.Log, recovered.Promise, recovered.Snapshot);
@@ -351,11 +351,11 @@ internal sealed partial class CoreNode : SimMachine
         if (_world.Trace.Verbose) _world.Log(this, $"is {role} of term {Status.Term}");
     }
 
-    private Recovered WithFormation(Recovered recovered)
+    private Recovered WithBootstrap(Recovered recovered)
     {
         // The formed list, then what the snapshot says, then the log's: as the member's own host does it.
         var configurations = new List<ConfigurationAt>();
-        if (ClusterConfiguration.Decode(_store!.Identity.Formation.Span) is { Members.Length: > 0 } formed) configurations.Add(new ConfigurationAt(0, formed));
+        if (ClusterConfiguration.Decode(_store!.Identity.BootstrapState.Span) is { Members.Length: > 0 } formed) configurations.Add(new ConfigurationAt(0, formed));
         if (Machine.Configuration is { } snapshots) configurations.Add(snapshots);
         foreach (var c in recovered.Configurations)
             if (configurations.Count == 0 || c.Index > configurations[^1].Index) configurations.Add(c);

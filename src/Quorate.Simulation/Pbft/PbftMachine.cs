@@ -102,7 +102,7 @@ internal sealed class PbftMachine
         long slot = r.Int64();
         ulong term = r.UInt64();
         long count = r.Int64(), time = r.Int64();
-        var machine = new PbftMachine(Membership.Formed(ClusterConfiguration.None), options, snapshotBytes) { Slot = slot, TimeMillis = time };
+        var machine = new PbftMachine(Membership.Initial(ClusterConfiguration.None), options, snapshotBytes) { Slot = slot, TimeMillis = time };
         (machine._term, machine._count, machine._table) = (term, count, MembershipTable.Read(ref r, options.CheckpointEvery, options.Window)!);
         for (int b = 0; b < Buckets; b++)
             for (var row = new ByteReader(parts[b]); !row.AtEnd;) machine._origins.Add(row.UInt64(), (row.Int64(), row.Int64()));

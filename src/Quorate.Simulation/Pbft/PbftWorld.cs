@@ -65,7 +65,7 @@ internal sealed partial class PbftWorld : IPbftWitness
     public FaultTally Faults { get; } = new();
 
     /// <summary>Who votes at first.</summary>
-    public Membership Founders { get; private set; } = Membership.Formed(ClusterConfiguration.None);
+    public Membership Founders { get; private set; } = Membership.Initial(ClusterConfiguration.None);
 
     /// <summary>Operations that clients believe were done.</summary>
     public int Answers { get; private set; }
@@ -94,7 +94,7 @@ internal sealed partial class PbftWorld : IPbftWitness
             var node = Add(new ReplicaId((byte)i), NextSeed());
             members.Add(new ConfiguredMember(node.Id, node.Directory, true, $"n{i}"));
         }
-        Founders = Membership.Formed(new ClusterConfiguration(members));
+        Founders = Membership.Initial(new ClusterConfiguration(members));
         for (int n = 0; n < Plan.Liars; n++)
         {
             var id = new ReplicaId((byte)(1 + (n == 0 ? 0 : _chance.Below(Plan.Members)))); // the first primary, more often than not

@@ -9,7 +9,7 @@ public class MembershipTests
 
     private static readonly ClusterConfiguration s_four = new([Member(1), Member(2), Member(3), Member(4)]);
 
-    private static MembershipTable Table => new(Membership.Formed(s_four), 4, 8);
+    private static MembershipTable Table => new(Membership.Initial(s_four), 4, 8);
 
     [Theory]
     [InlineData(1, 0, 1, 1), InlineData(3, 0, 2, 1), InlineData(4, 1, 3, 2), InlineData(5, 1, 4, 2), InlineData(6, 1, 4, 2), InlineData(7, 2, 5, 3), InlineData(8, 2, 6, 3), InlineData(9, 2, 6, 3)]

@@ -20,7 +20,7 @@ public class PbftCodecTests
     {
         get
         {
-            var membership = Membership.Formed(new ClusterConfiguration([new ConfiguredMember(new ReplicaId(1), 1000, true, "a:1")])).With(new Electorate(1, 16, ClusterConfiguration.None));
+            var membership = Membership.Initial(new ClusterConfiguration([new ConfiguredMember(new ReplicaId(1), 1000, true, "a:1")])).With(new Electorate(1, 16, ClusterConfiguration.None));
             return new StableCheckpoint(new StateAt(8, D, 4, D, membership.Digest), [By(1), By(2)], membership);
         }
     }

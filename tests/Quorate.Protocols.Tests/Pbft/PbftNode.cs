@@ -40,7 +40,7 @@ internal sealed class PbftNode(ReplicaId id, ulong directory, PbftOptions option
     public PbftCore Core => _core!;
     public PbftMachine Machine => _machine!;
     public Signer Self => new(Id, Directory);
-    public Membership Founders { get; set; } = Membership.Formed(ClusterConfiguration.None);
+    public Membership Founders { get; set; } = Membership.Initial(ClusterConfiguration.None);
 
     /// <summary>Its state was harmed by a test: until it is replaced nothing that it says of it is held against it.</summary>
     public bool Harmed { get; set; }

@@ -53,7 +53,7 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
     {
         var configuration = new ClusterConfiguration(members);
         foreach (var n in Nodes)
-            if (n.Founders.Latest.Voters.Length == 0) n.Founders = Membership.Formed(configuration); // and not what is wanted later
+            if (n.Founders.Latest.Voters.Length == 0) n.Founders = Membership.Initial(configuration); // and not what is wanted later
         return configuration;
     }
 

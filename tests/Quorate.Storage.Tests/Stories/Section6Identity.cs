@@ -102,7 +102,7 @@ public class Section6Identity
             }
             g.Sim.Crash();
             g.Open();
-            string text = System.Text.Encoding.UTF8.GetString(g.Store.Identity.Formation.Span);
+            string text = System.Text.Encoding.UTF8.GetString(g.Store.Identity.BootstrapState.Span);
             Assert.True(text == "second" || (!saved && text == "first"), text);
             Assert.Equal(text == "second", g.Store.Identity.Formed);
         }

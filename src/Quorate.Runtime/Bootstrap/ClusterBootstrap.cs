@@ -10,19 +10,19 @@ namespace Quorate.Runtime.Bootstrap;
 /// <param name="Configuration">The members and their quorum rule.</param>
 /// <param name="Protocol">The consensus protocol.</param>
 /// <param name="Rules">The <see cref="Signatures.GroupRules"/>, one per line; usually empty.</param>
-internal sealed record FormedList(long Number, ClusterConfiguration Configuration, string Protocol = FormedList.Raft, string Rules = "")
+internal sealed record BootstrapRecord(long Number, ClusterConfiguration Configuration, string Protocol = BootstrapRecord.Raft, string Rules = "")
 {
     public ConfiguredMember[] Members => Configuration.Members;
 
     /// <summary>The default protocol. Its records use format 1, which predates the other protocols and names none.</summary>
     public const string Raft = "raft";
 
-    private const byte Unnamed = 1, Named = 2, Ruled = 3;
+    private const byte FormatRaft = 1, FormatWithProtocol = 2, FormatWithRules = 3;
 
     public byte[] Encode()
     {
         var w = new ByteWriter(256);
-        w.Byte(Rules.Length > 0 ? Ruled : Protocol == Raft ? Unnamed : Named);
+        w.Byte(Rules.Length > 0 ? FormatWithRules : Protocol == Raft ? FormatRaft : FormatWithProtocol);
         w.Int64(Number);
         w.Sized(Configuration.Encode());
         if (Protocol != Raft || Rules.Length > 0) w.Text(Protocol);
@@ -31,15 +31,15 @@ internal sealed record FormedList(long Number, ClusterConfiguration Configuratio
     }
 
     /// <summary>Decodes a record, or returns <see langword="null"/> if the bytes are malformed.</summary>
-    public static FormedList? Decode(ReadOnlySpan<byte> bytes)
+    public static BootstrapRecord? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
         byte format = r.Byte();
-        if (format is not (Unnamed or Named or Ruled)) return null;
+        if (format is not (FormatRaft or FormatWithProtocol or FormatWithRules)) return null;
         long number = r.Int64();
         var configuration = ClusterConfiguration.Decode(r.Sized());
-        string protocol = format == Unnamed ? Raft : r.Text(), rules = format == Ruled ? r.Text() : "";
-        return r.Ok && configuration is not null ? new FormedList(number, configuration, protocol, rules) : null;
+        string protocol = format == FormatRaft ? Raft : r.Text(), rules = format == FormatWithRules ? r.Text() : "";
+        return r.Ok && configuration is not null ? new BootstrapRecord(number, configuration, protocol, rules) : null;
     }
 
     /// <summary>
@@ -57,15 +57,15 @@ internal sealed record FormedList(long Number, ClusterConfiguration Configuratio
     }
 
     /// <summary>Returns an error message if the record belongs to another protocol, or <see langword="null"/>.</summary>
-    public string? Refusal(string protocol) => Protocol == protocol ? null : "this data directory belongs to a cluster that was formed "
+    public string? ValidateProtocol(string protocol) => Protocol == protocol ? null : "this data directory belongs to a cluster that was formed "
         + $"with the protocol {Protocol}, so it cannot be served with {protocol}. Start the member with --protocol {Protocol}, or use a "
         + "different --data directory";
 
-    public bool Names(ReplicaId id, ulong directory) => Members.Any(m => m.Id == id && m.Directory == directory);
+    public bool Contains(ReplicaId id, ulong directory) => Members.Any(m => m.Id == id && m.Directory == directory);
 }
 
 /// <summary>Stores the bootstrap record. A save is synced before it returns, except at storage level memory.</summary>
-internal interface IFormationStore
+internal interface IBootstrapStore
 {
     /// <summary>
     /// Saves the record. Returns false if the write failed; the member then stops, and the caller must not act on the record (storage.md
@@ -79,7 +79,7 @@ internal interface IFormationStore
 /// all directory ids, and every listed member syncs it. A member is permanently formed once it knows that all have done so. Until then, no
 /// member votes, and a later offer may replace the list. An unformed member adopts the record of a formed one.
 /// </summary>
-internal sealed class Formation
+internal sealed class ClusterBootstrap
 {
     private readonly ReplicaId _self;
     private readonly ulong _directory;
@@ -89,23 +89,23 @@ internal sealed class Formation
     private readonly string _protocol;
     private readonly QuorumChoice _quorums;
     private readonly Mesh _mesh;
-    private readonly IFormationStore _store;
+    private readonly IBootstrapStore _store;
     private readonly IEventLog _eventLog;
-    private readonly Heard[] _heard = new Heard[256];
-    private FormedList? _offer;
+    private readonly PeerState[] _peers = new PeerState[256];
+    private BootstrapRecord? _offer;
     private long _next;
     private readonly string[] _settings;
     private string _missing = "";
-    private bool _differenceNoted;
-    private int _pumps;
+    private bool _mismatchLogged;
+    private int _polls;
 
-    private struct Heard
+    private struct PeerState
     {
         public bool Up, SameList, Accepted;
         public ulong Directory;
     }
 
-    public Formation(ReplicaId self, ulong directory, string name, IReadOnlyList<(ReplicaId Id, string Address)> listed, bool withQuorum, Mesh mesh, IFormationStore store, IEventLog eventLog, string protocol = FormedList.Raft, QuorumChoice? quorums = null)
+    public ClusterBootstrap(ReplicaId self, ulong directory, string name, IReadOnlyList<(ReplicaId Id, string Address)> listed, bool withQuorum, Mesh mesh, IBootstrapStore store, IEventLog eventLog, string protocol = BootstrapRecord.Raft, QuorumChoice? quorums = null)
     {
         _quorums = quorums ?? QuorumChoice.Majority;
         _protocol = protocol;
@@ -117,7 +117,7 @@ internal sealed class Formation
         _store = store;
         _eventLog = eventLog;
         var print = new Fingerprint();
-        print.Add(System.Text.Encoding.UTF8.GetBytes(protocol == FormedList.Raft ? name : name + "/" + protocol));
+        print.Add(System.Text.Encoding.UTF8.GetBytes(protocol == BootstrapRecord.Raft ? name : name + "/" + protocol));
         foreach (var (id, address) in _listed)
         {
             print.Add((ulong)id.Value);
@@ -131,7 +131,7 @@ internal sealed class Formation
     }
 
     /// <summary>Gets the final record, or <see langword="null"/> until this member knows that all members have synced it.</summary>
-    public FormedList? Formed { get; private set; }
+    public BootstrapRecord? Formed { get; private set; }
 
     public long NextWake => Formed is null ? _next : Instant.Never;
 
@@ -139,24 +139,24 @@ internal sealed class Formation
     /// Starts from the content of the identity file. A single member forms immediately, and so does a group whose record is
     /// <paramref name="given"/> by a keys file (pbft.md §17 H6).
     /// </summary>
-    public void Start(FormedList? stored, bool formed, FormedList? given = null)
+    public void Start(BootstrapRecord? stored, bool formed, BootstrapRecord? given = null)
     {
         if (formed) Formed = stored;
-        else if (given is not null) Form(given);
+        else if (given is not null) Complete(given);
         else if (stored?.Protocol == _protocol) _offer = stored;
-        if (Formed is null && _listed.Length == 1 && _listed[0].Id == _self) Form(new FormedList((_offer?.Number ?? 0) + 1, _quorums.Over([new ConfiguredMember(_self, _directory, true, _listed[0].Address)]), _protocol));
+        if (Formed is null && _listed.Length == 1 && _listed[0].Id == _self) Complete(new BootstrapRecord((_offer?.Number ?? 0) + 1, _quorums.ApplyTo([new ConfiguredMember(_self, _directory, true, _listed[0].Address)]), _protocol));
     }
 
     public void OnLinkUp(ReplicaId peer, ulong directory)
     {
-        ref var h = ref _heard[peer.Value];
+        ref var h = ref _peers[peer.Value];
         if (h.Directory != directory) h = default;
         h.Up = true;
         h.Directory = directory;
         if (Formed is null) Announce(peer);
     }
 
-    public void OnLinkDown(ReplicaId peer) => _heard[peer.Value] = default;
+    public void OnLinkDown(ReplicaId peer) => _peers[peer.Value] = default;
 
     /// <summary>Repeats this member's announcement and, at the lowest id, the offer.</summary>
     public void Poll(Instant now)
@@ -166,15 +166,15 @@ internal sealed class Formation
         foreach (var (id, _) in _listed)
             if (id != _self) Announce(id);
         if (_listed.Length > 0 && _listed[0].Id == _self) Propose();
-        if (Formed is null && ++_pumps % 10 == 0) NoteWhoIsMissing();
+        if (Formed is null && ++_polls % 10 == 0) LogMissingMembers();
     }
 
     /// <summary>
     /// Logs the missing members one second after the start and whenever they change, so that the operator sees why nothing happens.
     /// </summary>
-    private void NoteWhoIsMissing()
+    private void LogMissingMembers()
     {
-        string[] missing = [.. _listed.Where(m => m.Id != _self && !_heard[m.Id.Value].Up).Select(m => _mesh.Describe(m.Id))];
+        string[] missing = [.. _listed.Where(m => m.Id != _self && !_peers[m.Id.Value].Up).Select(m => _mesh.Describe(m.Id))];
         string text = missing.Length < 2 ? string.Concat(missing) : $"{string.Join(", ", missing[..^1])} and {missing[^1]}";
         if (text == _missing) return;
         _missing = text;
@@ -186,16 +186,16 @@ internal sealed class Formation
     public bool OnFrame(in Sender from, ReadOnlySpan<byte> body, ClusterConfiguration present)
     {
         var r = new ByteReader(body);
-        switch ((FormationFrame)r.Byte())
+        switch ((BootstrapFrame)r.Byte())
         {
-            case FormationFrame.Announce:
+            case BootstrapFrame.Announce:
                 ulong hash = r.UInt64();
                 string[] settings = r.AtEnd ? [] : [r.Text(), r.Text(), r.Text()]; // members of the first release send the hash alone
                 if (!r.Failed) OnAnnounce(from, hash, settings, present);
                 break;
-            case FormationFrame.Offer: OnOffer(from, r.Sized(), present); break;
-            case FormationFrame.Accept: OnAccept(from, r.Int64()); break;
-            case FormationFrame.Formed: OnFormed(from, r.Sized()); break;
+            case BootstrapFrame.Offer: OnOffer(from, r.Sized(), present); break;
+            case BootstrapFrame.Accept: OnAccept(from, r.Int64()); break;
+            case BootstrapFrame.Formed: OnFormed(from, r.Sized()); break;
             default: r.Fail(); break;
         }
         return !r.Failed;
@@ -205,20 +205,20 @@ internal sealed class Formation
     {
         if (Formed is not null)
         {
-            Answer(from, Formed, present);
+            SendFormedList(from, Formed, present);
             return;
         }
-        ref var h = ref _heard[from.Id.Value];
+        ref var h = ref _peers[from.Id.Value];
         h.Up = true;
         h.Directory = from.Directory;
         h.SameList = listHash == _listHash;
-        if (h.SameList || _differenceNoted) return;
-        _differenceNoted = true;
+        if (h.SameList || _mismatchLogged) return;
+        _mismatchLogged = true;
         _eventLog.Log(LogEvent.Waiting, 2,
-            $"member {from.Id.Value} was started with {Difference(settings)}. The cluster cannot form until these settings match");
+            $"member {from.Id.Value} was started with {DescribeMismatch(settings)}. The cluster cannot form until these settings match");
     }
 
-    private string Difference(string[] theirs)
+    private string DescribeMismatch(string[] theirs)
     {
         if (theirs.Length == 0) return $"different settings from this member, which has {string.Join("; ", _settings)}";
         var (there, here) = (theirs.Except(_settings), _settings.Except(theirs));
@@ -241,41 +241,41 @@ internal sealed class Formation
         for (int i = 0; i < members.Length; i++)
         {
             var (id, address) = _listed[i];
-            ref var h = ref _heard[id.Value];
+            ref var h = ref _peers[id.Value];
             bool here = id == _self || (h.Up && h.SameList);
             if (id != _self && here) present++;
             members[i] = new ConfiguredMember(id, id == _self ? _directory : here ? h.Directory : 0, true, address);
         }
         if (present < (WithQuorum ? _listed.Length / 2 + 1 : _listed.Length)) return;
-        var configuration = _quorums.Over(members);
-        if ((_offer is null || !_offer.Members.SequenceEqual(configuration.Members)) && !Offer(new FormedList((_offer?.Number ?? 0) + 1, configuration, _protocol))) return;
+        var configuration = _quorums.ApplyTo(members);
+        if ((_offer is null || !_offer.Members.SequenceEqual(configuration.Members)) && !Offer(new BootstrapRecord((_offer?.Number ?? 0) + 1, configuration, _protocol))) return;
         foreach (var (id, _) in _listed)
-            if (id != _self && !_heard[id.Value].Accepted) SendList(id, FormationFrame.Offer, _offer!);
+            if (id != _self && !_peers[id.Value].Accepted) SendList(id, BootstrapFrame.Offer, _offer!);
     }
 
-    private bool Offer(FormedList offer)
+    private bool Offer(BootstrapRecord offer)
     {
         if (!_store.Save(0, offer.Encode(), false)) return false;
         _offer = offer;
-        for (int i = 0; i < _heard.Length; i++) _heard[i].Accepted = false;
+        for (int i = 0; i < _peers.Length; i++) _peers[i].Accepted = false;
         return true;
     }
 
     /// <summary>Sends the record to a peer, but only if the record or the configuration lists it (storage.md §6.4).</summary>
-    private void Answer(in Sender from, FormedList formed, ClusterConfiguration present)
+    private void SendFormedList(in Sender from, BootstrapRecord formed, ClusterConfiguration present)
     {
-        if (formed.Members.Any(IsSender(from)) || present.Find(from.Id) is not null) SendList(from.Id, FormationFrame.Formed, formed);
+        if (formed.Members.Any(IsSender(from)) || present.Find(from.Id) is not null) SendList(from.Id, BootstrapFrame.Formed, formed);
     }
 
     private void OnOffer(in Sender from, ReadOnlySpan<byte> bytes, ClusterConfiguration present)
     {
-        if (FormedList.Decode(bytes) is not { } offer || offer.Protocol != _protocol) return;
+        if (BootstrapRecord.Decode(bytes) is not { } offer || offer.Protocol != _protocol) return;
         if (Formed is not null)
         {
-            Answer(from, Formed, present);
+            SendFormedList(from, Formed, present);
             return;
         }
-        if (_listed.Length == 0 || from.Id != _listed[0].Id || from.Id == _self || !offer.Names(_self, _directory) || !offer.Names(from.Id, from.Directory)) return;
+        if (_listed.Length == 0 || from.Id != _listed[0].Id || from.Id == _self || !offer.Contains(_self, _directory) || !offer.Contains(from.Id, from.Directory)) return;
         if (_offer is null || offer.Number != _offer.Number || !offer.Members.SequenceEqual(_offer.Members))
         {
             if (!_store.Save(0, offer.Encode(), false)) return;
@@ -283,38 +283,38 @@ internal sealed class Formation
         }
         var w = _mesh.Begin(from.Id, FrameKind.Formation);
         if (w is null) return;
-        w.Byte((byte)FormationFrame.Accept);
+        w.Byte((byte)BootstrapFrame.Accept);
         w.Int64(offer.Number);
         _mesh.End(from.Id);
     }
 
     private void OnAccept(in Sender from, long number)
     {
-        if (Formed is not null || _offer is null || number != _offer.Number || !_offer.Names(from.Id, from.Directory)) return;
-        _heard[from.Id.Value].Accepted = true;
+        if (Formed is not null || _offer is null || number != _offer.Number || !_offer.Contains(from.Id, from.Directory)) return;
+        _peers[from.Id.Value].Accepted = true;
         int accepted = 1;
         foreach (var m in _offer.Members)
-            if (m.Id != _self && m.Directory != 0 && _heard[m.Id.Value] is { Accepted: true, Up: true } h && h.Directory == m.Directory) accepted++;
+            if (m.Id != _self && m.Directory != 0 && _peers[m.Id.Value] is { Accepted: true, Up: true } h && h.Directory == m.Directory) accepted++;
         if (accepted < _offer.Members.Count(m => m.Directory != 0)) return;
-        if (!Form(_offer)) return;
+        if (!Complete(_offer)) return;
         foreach (var m in _offer.Members)
-            if (m.Id != _self) SendList(m.Id, FormationFrame.Formed, _offer);
+            if (m.Id != _self) SendList(m.Id, BootstrapFrame.Formed, _offer);
     }
 
     private void OnFormed(in Sender from, ReadOnlySpan<byte> bytes)
     {
-        if (Formed is not null || FormedList.Decode(bytes) is not { } list) return;
-        if (list.Refusal(_protocol) is not null)
+        if (Formed is not null || BootstrapRecord.Decode(bytes) is not { } list) return;
+        if (list.ValidateProtocol(_protocol) is not null)
         {
-            if (!_differenceNoted) _eventLog.Log(LogEvent.Setting, 2, $"member {from.Id.Value} belongs to a cluster that was formed with the protocol {list.Protocol}; this member was started with {_protocol}");
-            _differenceNoted = true;
+            if (!_mismatchLogged) _eventLog.Log(LogEvent.Setting, 2, $"member {from.Id.Value} belongs to a cluster that was formed with the protocol {list.Protocol}; this member was started with {_protocol}");
+            _mismatchLogged = true;
             return;
         }
         _eventLog.Log(LogEvent.Formed, 1, $"member {from.Id.Value} belongs to a formed cluster: joining it");
-        Form(list);
+        Complete(list);
     }
 
-    private bool Form(FormedList list)
+    private bool Complete(BootstrapRecord list)
     {
         if (!_store.Save(list.ClusterId, list.Encode(), true)) return false;
         Formed = list;
@@ -327,13 +327,13 @@ internal sealed class Formation
     {
         var w = _mesh.Begin(to, FrameKind.Formation);
         if (w is null) return;
-        w.Byte((byte)FormationFrame.Announce);
+        w.Byte((byte)BootstrapFrame.Announce);
         w.UInt64(_listHash);
         foreach (string setting in _settings) w.Text(setting);
         _mesh.End(to);
     }
 
-    private void SendList(ReplicaId to, FormationFrame frame, FormedList list)
+    private void SendList(ReplicaId to, BootstrapFrame frame, BootstrapRecord list)
     {
         var w = _mesh.Begin(to, FrameKind.Formation);
         if (w is null) return;

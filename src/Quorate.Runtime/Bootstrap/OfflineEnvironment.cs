@@ -4,12 +4,12 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Bootstrap;
 
 /// <summary>Stub I/O for working on a state while no member is running. It has no peers, no network and no randomness.</summary>
-internal sealed class Nobody : INetwork, IMeshHandler, ISeed, IApplySink
+internal sealed class OfflineEnvironment : INetwork, IMeshHandler, ISeed, IApplySink
 {
-    public static Nobody Instance { get; } = new();
+    public static OfflineEnvironment Instance { get; } = new();
 
     public static Mesh MeshOf(IdentityFile identity) =>
-        new(Instance, NoNotes.Instance, new MeshIdentity(identity.Self, identity.Directory, identity.Run, identity.ClusterId), Instance);
+        new(Instance, NullEventLog.Instance, new MeshIdentity(identity.Self, identity.Directory, identity.Run, identity.ClusterId), Instance);
 
     public Connection Connect(string address, IConnectionOwner owner) => throw new NetworkException(
         "the network is not available during offline recovery");
@@ -24,9 +24,9 @@ internal sealed class Nobody : INetwork, IMeshHandler, ISeed, IApplySink
     public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
     public void Fill(Span<byte> bytes) => bytes.Fill(1);
 
-    private sealed class NoNotes : IEventLog
+    private sealed class NullEventLog : IEventLog
     {
-        public static readonly NoNotes Instance = new();
+        public static readonly NullEventLog Instance = new();
 
         public void Log(LogEvent kind, int level, string text) { }
     }

@@ -3,7 +3,7 @@ namespace Quorate.Runtime.Bootstrap;
 /// <summary>
 /// The first byte of a <see cref="Transport.FrameKind.Formation"/> frame. All values are defined here so that they stay unique.
 /// </summary>
-internal enum FormationFrame : byte
+internal enum BootstrapFrame : byte
 {
     /// <summary>An unformed member announces the member list that it was started with.</summary>
     Announce = 1,
