@@ -58,10 +58,10 @@ internal enum FrameKind : byte
 }
 
 /// <summary>The result of parsing a frame.</summary>
-internal enum FrameVerdict
+internal enum FrameReadResult
 {
-    Whole,
-    Unfinished,
+    Complete,
+    Incomplete,
     BadLength,
     BadChecksum,
 }
@@ -76,21 +76,21 @@ internal static class Frame
     public const int HeaderBytes = 8;
 
     /// <summary>Reads the frame at the front; <paramref name="limit"/> bounds it whole, header included.</summary>
-    public static FrameVerdict Read(ReadOnlySpan<byte> bytes, int limit, out FrameKind kind, out ReadOnlySpan<byte> body, out int size)
+    public static FrameReadResult Read(ReadOnlySpan<byte> bytes, int limit, out FrameKind kind, out ReadOnlySpan<byte> body, out int size)
     {
         kind = default;
         body = default;
         size = 0;
-        if (bytes.Length < 4) return FrameVerdict.Unfinished;
+        if (bytes.Length < 4) return FrameReadResult.Incomplete;
         uint length = BinaryPrimitives.ReadUInt32LittleEndian(bytes);
-        if (length == 0 || length > (uint)(limit - HeaderBytes)) return FrameVerdict.BadLength;
+        if (length == 0 || length > (uint)(limit - HeaderBytes)) return FrameReadResult.BadLength;
         size = HeaderBytes + (int)length;
-        if (bytes.Length < size) return FrameVerdict.Unfinished;
+        if (bytes.Length < size) return FrameReadResult.Incomplete;
         var content = bytes[HeaderBytes..size];
-        if (Crc32C.Of(content) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[4..])) return FrameVerdict.BadChecksum;
+        if (Crc32C.Of(content) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[4..])) return FrameReadResult.BadChecksum;
         kind = (FrameKind)content[0];
         body = content[1..];
-        return FrameVerdict.Whole;
+        return FrameReadResult.Complete;
     }
 
     /// <summary>Reserves the header and writes the kind. Returns the offset of the frame.</summary>

@@ -33,11 +33,11 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
         while (Stage != LinkStage.Closed)
         {
             bool status = Stage == LinkStage.Established;
-            var verdict = Frame.Read(bytes[consumed..], status ? Limits.MaxFrameBytes : LinkLimits.MaxGreetingBytes, out var kind, out var body, out int size);
-            if (verdict == FrameVerdict.Unfinished) return consumed;
-            if (verdict != FrameVerdict.Whole)
+            var result = Frame.Read(bytes[consumed..], status ? Limits.MaxFrameBytes : LinkLimits.MaxGreetingBytes, out var kind, out var body, out int size);
+            if (result == FrameReadResult.Incomplete) return consumed;
+            if (result != FrameReadResult.Complete)
             {
-                mesh.Reject(this, DescribeError(verdict, status));
+                mesh.Reject(this, DescribeError(result, status));
                 break;
             }
             consumed += size;
@@ -53,9 +53,9 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
         if (Stage != LinkStage.Closed) mesh.IncomingClosed(this);
     }
 
-    private static string DescribeError(FrameVerdict verdict, bool status) => (verdict, status) switch
+    private static string DescribeError(FrameReadResult result, bool status) => (result, status) switch
     {
-        (FrameVerdict.BadLength, true) => "sent a frame with an invalid length; the link is closed",
+        (FrameReadResult.BadLength, true) => "sent a frame with an invalid length; the link is closed",
         (_, true) => "sent a frame with a bad checksum; the link is closed",
         _ => "sent unrecognized data to the member port; connection closed",
     };

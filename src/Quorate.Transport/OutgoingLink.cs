@@ -55,15 +55,15 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
         }
         switch (Frame.Read(bytes, LinkLimits.MaxGreetingBytes, out var kind, out var body, out int size))
         {
-            case FrameVerdict.Unfinished:
+            case FrameReadResult.Incomplete:
                 return 0;
-            case FrameVerdict.Whole when kind == FrameKind.Welcome:
+            case FrameReadResult.Complete when kind == FrameKind.Welcome:
                 mesh.Welcomed(this, body);
                 return size;
-            case FrameVerdict.Whole when kind == FrameKind.SealedWelcome && Answer is null:
+            case FrameReadResult.Complete when kind == FrameKind.SealedWelcome && Answer is null:
                 mesh.WelcomedSealed(this, body);
                 return size;
-            case FrameVerdict.Whole when kind == FrameKind.Refusal:
+            case FrameReadResult.Complete when kind == FrameKind.Refusal:
                 mesh.RefusedByPeer(this, body);
                 return size;
             default:

@@ -52,11 +52,11 @@ public class HandshakeStories
         stage.Street.Until(() => stage[2].Machine.Written.Count == 1);
         var moved = client.MoveTo(stage[3].Sessions);
         stage.Street.Until(() => moved.Verdict is not null);
-        Assert.Equal(HandshakeVerdict.Attached, moved.Verdict);
+        Assert.Equal(AttachStatus.Attached, moved.Verdict);
         var wrong = new SessionClient(stage[3].Sessions);
         stage[3].Sessions.Attach(wrong, client.Session, new byte[16], 4000);
         stage.Street.Until(() => wrong.Verdict is not null);
-        Assert.Equal(HandshakeVerdict.WrongPassword, wrong.Verdict);
+        Assert.Equal(AttachStatus.WrongPassword, wrong.Verdict);
         moved.Write("second");
         stage.Street.Until(() => stage[3].Machine.Written.Count == 2);
         moved.Close();
@@ -75,7 +75,7 @@ public class HandshakeStories
         var stranger = new SessionClient(stage[2].Sessions);
         stage[2].Sessions.Attach(stranger, 12345, new byte[16], 4000);
         Assert.Null(stranger.Verdict);
-        stage.Street.Until(() => stranger.Verdict == HandshakeVerdict.UnknownSession);
+        stage.Street.Until(() => stranger.Verdict == AttachStatus.UnknownSession);
         Assert.Equal(0, stranger.Unapplied);
         Assert.False(stranger.Handshaking);
     }
@@ -118,7 +118,7 @@ public class HandshakeStories
         Assert.Null(moved.Verdict);
         stage[3].HeldAt = long.MaxValue;
         stage.Street.Until(() => moved.Verdict is not null);
-        Assert.Equal(HandshakeVerdict.Attached, moved.Verdict);
+        Assert.Equal(AttachStatus.Attached, moved.Verdict);
     }
 
     /// <summary>1 S expired, and C has not applied that. 2 S comes to C: it is not welcomed to its old lock, its verdict stands in the log behind the Expire (sessions.md §5.2).</summary>
@@ -137,7 +137,7 @@ public class HandshakeStories
         Assert.Null(moved.Verdict);
         stage[3].HeldAt = long.MaxValue;
         stage.Street.Until(() => moved.Verdict is not null);
-        Assert.Equal(HandshakeVerdict.UnknownSession, moved.Verdict);
+        Assert.Equal(AttachStatus.UnknownSession, moved.Verdict);
     }
 
     /// <summary>1 A full disk lasts longer than a session's span. 2 An Attach stands in the queue from before. 3 Room comes: it is taken before any Expire (sessions.md §4.4).</summary>
@@ -155,7 +155,7 @@ public class HandshakeStories
         Assert.Null(moved.Verdict);
         stage.MayPropose = 64 * 1024 * 1024;
         stage.Street.Until(() => moved.Verdict is not null);
-        Assert.Equal(HandshakeVerdict.Attached, moved.Verdict);
+        Assert.Equal(AttachStatus.Attached, moved.Verdict);
         Assert.Equal(0, stage.Count(CommandKind.Expire));
     }
 
@@ -179,7 +179,7 @@ public class HandshakeStories
         Assert.Equal(0, stage.Count(CommandKind.Expire));
         stage[1].Loses = null;
         stage.Street.Until(() => moved.Verdict is not null);
-        Assert.Equal(HandshakeVerdict.Attached, moved.Verdict);
+        Assert.Equal(AttachStatus.Attached, moved.Verdict);
     }
 
     /// <summary>1 A sync was asked at A and A is gone. 2 At C the question is asked with a fresh number (sessions.md §7.3).</summary>

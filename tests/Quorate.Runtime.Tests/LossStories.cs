@@ -34,7 +34,7 @@ public class LossStories
         _stage.Lead(_stage[3], HistoryLoss.Possible);
         var back = _client.MoveTo(_stage[1].Sessions);
         _stage.Street.Until(() => back.Verdict is not null);
-        Assert.Equal(HandshakeVerdict.UnknownSession, back.Verdict);
+        Assert.Equal(AttachStatus.UnknownSession, back.Verdict);
     }
 
     [Fact]

@@ -10,7 +10,7 @@ public class ReportStories
     /// <summary>A connection that only touches.</summary>
     private sealed class Bare : SessionConnection
     {
-        public override void OnHandshake(in HandshakeResult result) { }
+        public override void OnHandshake(in AttachResult result) { }
         public override void BeforeApply() { }
         public override void OnApplied(long zxid, ReadOnlySpan<byte> result) { }
         public override void OnSynced(long token) { }

@@ -60,7 +60,7 @@ public class SessionPrepareTests
         Assert.Equal(CommandKind.Close, Take(CommandKind.Close, 1, session.Id, 10));
         Assert.Equal([session.Id], _machine.Ended);
         Assert.Equal(CommandKind.Stale, Take(CommandKind.Write, 2, session.Id, 10));
-        Assert.Equal(HandshakeVerdict.UnknownSession, TakeAttach(3, session.Id, 9));
+        Assert.Equal(AttachStatus.UnknownSession, TakeAttach(3, session.Id, 9));
         Assert.False(_prepare.PrepareExpire(session, 0, new ByteWriter()));
     }
 
@@ -79,9 +79,9 @@ public class SessionPrepareTests
     public void A_handshake_with_a_wrong_password_or_of_nobody_is_a_verdict_in_the_log()
     {
         var session = _table.Add(1, 4000, 9, new Attachment(1, Run, 10));
-        Assert.Equal(HandshakeVerdict.WrongPassword, TakeAttach(1, session.Id, 8));
-        Assert.Equal(HandshakeVerdict.UnknownSession, TakeAttach(2, 123, 9));
-        Assert.Equal(HandshakeVerdict.Attached, TakeAttach(3, session.Id, 9));
+        Assert.Equal(AttachStatus.WrongPassword, TakeAttach(1, session.Id, 8));
+        Assert.Equal(AttachStatus.UnknownSession, TakeAttach(2, 123, 9));
+        Assert.Equal(AttachStatus.Attached, TakeAttach(3, session.Id, 9));
     }
 
     [Fact]
@@ -169,7 +169,7 @@ public class SessionPrepareTests
 
     private CommandKind Take(CommandKind kind, long n, long session, long connection, byte[]? body = null) => Entry(kind, n, session, connection, body).Kind;
 
-    private HandshakeVerdict TakeAttach(long n, long session, ulong password) => (HandshakeVerdict)Entry(CommandKind.Attach, n, session, 50 + n, Handshake(password)).Body[0];
+    private AttachStatus TakeAttach(long n, long session, ulong password) => (AttachStatus)Entry(CommandKind.Attach, n, session, 50 + n, Handshake(password)).Body[0];
 
     private Command Entry(CommandKind kind, long n, long session, long connection, byte[]? body)
     {

@@ -17,8 +17,8 @@ public sealed class FrameTests
     public void A_frame_reads_back_and_waits_for_its_last_byte()
     {
         var bytes = Whole("hello").Written;
-        for (int n = 0; n < bytes.Length; n++) Assert.Equal(FrameVerdict.Unfinished, Frame.Read(bytes[..n], 100, out _, out _, out _));
-        Assert.Equal(FrameVerdict.Whole, Frame.Read(bytes, 100, out var kind, out var body, out int size));
+        for (int n = 0; n < bytes.Length; n++) Assert.Equal(FrameReadResult.Incomplete, Frame.Read(bytes[..n], 100, out _, out _, out _));
+        Assert.Equal(FrameReadResult.Complete, Frame.Read(bytes, 100, out var kind, out var body, out int size));
         Assert.Equal(FrameKind.Session, kind);
         Assert.True(body.SequenceEqual("hello"u8));
         Assert.Equal(bytes.Length, size);
@@ -31,7 +31,7 @@ public sealed class FrameTests
         for (int bit = 0; bit < bytes.Length * 8; bit++)
         {
             bytes[bit / 8] ^= (byte)(1 << (bit % 8));
-            Assert.NotEqual(FrameVerdict.Whole, Frame.Read(bytes, Limits.MaxFrameBytes, out _, out _, out _));
+            Assert.NotEqual(FrameReadResult.Complete, Frame.Read(bytes, Limits.MaxFrameBytes, out _, out _, out _));
             bytes[bit / 8] ^= (byte)(1 << (bit % 8));
         }
     }
@@ -46,7 +46,7 @@ public sealed class FrameTests
     {
         var bytes = new byte[4];
         BinaryPrimitives.WriteUInt32LittleEndian(bytes, length);
-        Assert.Equal(FrameVerdict.BadLength, Frame.Read(bytes, 100, out _, out _, out _));
+        Assert.Equal(FrameReadResult.BadLength, Frame.Read(bytes, 100, out _, out _, out _));
     }
 
     [Fact]

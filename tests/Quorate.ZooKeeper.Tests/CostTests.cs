@@ -68,7 +68,7 @@ public sealed class CostTests
         var connection = new FakeConnection(1, "127.0.0.1:1");
         var owner = (ZooKeeperConnection)face.Accept(connection)!;
         owner.OnBytes(connection, RawClient.ConnectFrame());
-        owner.OnHandshake(new HandshakeResult { Verdict = HandshakeVerdict.Attached, Session = 5, Password = new byte[16], TimeoutMillis = 10_000 });
+        owner.OnHandshake(new AttachResult { Status = AttachStatus.Attached, Session = 5, Password = new byte[16], TimeoutMillis = 10_000 });
         byte[] set = Request(OpCode.SetData, RawClient.Set("/k", new string('x', 100)));
         byte[] requests = [.. set, .. Request(OpCode.GetData, RawClient.PathFlag("/")), .. set, .. Request(OpCode.Sync, RawClient.Path("/"))];
         byte[] result = SetResult();
@@ -121,7 +121,7 @@ public sealed class CostTests
         {
             owners[i] = (ZooKeeperConnection)face.Accept(doors[i])!;
             owners[i].OnBytes(doors[i], connect);
-            owners[i].OnHandshake(new HandshakeResult { Verdict = HandshakeVerdict.Attached, Session = i + 1, Password = new byte[16], TimeoutMillis = 10_000 });
+            owners[i].OnHandshake(new AttachResult { Status = AttachStatus.Attached, Session = i + 1, Password = new byte[16], TimeoutMillis = 10_000 });
             doors[i].Output.Release();
         }
         sessions.NowIs = new Instant(60_000_000, 0);

@@ -170,18 +170,18 @@ internal sealed class PartitionClient
                 + "\"quorate groups\" lists their members.");
     }
 
-    private Exception Unrouted(GroupRoute route, string reason) => route.End switch
+    private Exception Unrouted(GroupRoute route, string reason) => route.LastFailure switch
     {
-        RouteEnd.Missing => new NoGroupException(
+        RouteFailure.Missing => new NoGroupException(
             $"The group \"{Group.Name}\" does not exist. Create it with \"quorate groups create {Group.Name}\"."),
-        RouteEnd.Leaving => new NoGroupException(
+        RouteFailure.Deleting => new NoGroupException(
             $"The group \"{Group.Name}\" was deleted. Its name can be reused when \"quorate groups\" no longer lists it."),
-        RouteEnd.Making => new QuorateUnavailableException($"The group \"{Group.Name}\" is still being created" +
+        RouteFailure.Creating => new QuorateUnavailableException($"The group \"{Group.Name}\" is still being created" +
             $"{(reason.Length > 0 ? ": " + reason : "")}. \"quorate groups\" shows its progress."),
-        RouteEnd.Gossip => new GossipGroupException(
+        RouteFailure.Gossip => new GossipGroupException(
             $"The group \"{Group.Name}\" uses the gossip protocol and has no partitions. Use GetGossip or \"quorate gossip\"."),
-        RouteEnd.NotAllowed => new QuorateNotAllowedException(reason),
-        RouteEnd.Refused => new QuorateException($"Cannot look up the group \"{Group.Name}\": {reason}."),
+        RouteFailure.NotAllowed => new QuorateNotAllowedException(reason),
+        RouteFailure.Refused => new QuorateException($"Cannot look up the group \"{Group.Name}\": {reason}."),
         _ => _client.Unavailable(reason),
     };
 

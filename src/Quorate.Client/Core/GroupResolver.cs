@@ -66,7 +66,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
     {
         var routes = _routes.ToArray();
         _routes.Clear();
-        foreach (var route in routes) route.EndAll(RouteEnd.Silent, reason);
+        foreach (var route in routes) route.EndAll(RouteFailure.Unavailable, reason);
     }
 
     private void OnRouteReply(GroupRoute route, AnswerCode code, ref ByteReader r)
@@ -79,15 +79,15 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         }
         if (code != AnswerCode.Done)
         {
-            Fail(route, code == AnswerCode.NotAllowed ? RouteEnd.NotAllowed : RouteEnd.Refused, r.Text());
+            Fail(route, code == AnswerCode.NotAllowed ? RouteFailure.NotAllowed : RouteFailure.Refused, r.Text());
             return;
         }
         int count = r.Count(1);
         var group = count > 0 ? GroupRow.Decode(r.Sized()) : null;
-        if (r.Failed || (count > 0 && group is null)) Fail(route, RouteEnd.Refused, "the response cannot be read");
-        else if (group is null) Fail(route, RouteEnd.Missing, "");
-        else if (group.Protocol == GroupRow.Gossip) Fail(route, RouteEnd.Gossip, "");
-        else if (group.State == GroupState.Leaving) Fail(route, RouteEnd.Leaving, group.Trouble);
+        if (r.Failed || (count > 0 && group is null)) Fail(route, RouteFailure.Refused, "the response cannot be read");
+        else if (group is null) Fail(route, RouteFailure.Missing, "");
+        else if (group.Protocol == GroupRow.Gossip) Fail(route, RouteFailure.Gossip, "");
+        else if (group.State == GroupState.Leaving) Fail(route, RouteFailure.Deleting, group.Trouble);
         else if (group.State == GroupState.Listed && group.Partitions.Count > 0 && route.GoOn(group)) _routes.Remove(route);
         else
         {
@@ -96,7 +96,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         }
     }
 
-    private void Fail(GroupRoute route, RouteEnd end, string reason)
+    private void Fail(GroupRoute route, RouteFailure end, string reason)
     {
         _routes.Remove(route);
         route.EndAll(end, reason);
@@ -112,7 +112,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
 
         protected internal override void OnUnavailable(string reason)
         {
-            if (resolver._routes.Contains(route)) resolver.Fail(route, RouteEnd.Silent, reason);
+            if (resolver._routes.Contains(route)) resolver.Fail(route, RouteFailure.Unavailable, reason);
         }
     }
 }

@@ -3,19 +3,19 @@ using Quorate.Wire;
 namespace Quorate.Client.Core;
 
 /// <summary>The reasons why a group could not be resolved.</summary>
-internal enum RouteEnd : byte
+internal enum RouteFailure : byte
 {
     /// <summary>The root partition does not respond.</summary>
-    Silent,
+    Unavailable,
 
     /// <summary>The group is still being created.</summary>
-    Making,
+    Creating,
 
     /// <summary>There is no such group.</summary>
     Missing,
 
     /// <summary>The group is being deleted, and its name is not yet available.</summary>
-    Leaving,
+    Deleting,
 
     /// <summary>The client's user lacks permission.</summary>
     NotAllowed,
@@ -61,7 +61,7 @@ internal sealed class GroupRoute(string name)
     public GroupRow? Group { get; set; }
 
     /// <summary>Gets why waiting calls last failed.</summary>
-    public RouteEnd End { get; private set; }
+    public RouteFailure LastFailure { get; private set; }
 
     public bool HasCalls => _waiting.Count > 0;
 
@@ -118,9 +118,9 @@ internal sealed class GroupRoute(string name)
         _waiting.AddLast(call);
     }
 
-    internal void EndAll(RouteEnd end, string reason)
+    internal void EndAll(RouteFailure end, string reason)
     {
-        End = end;
+        LastFailure = end;
         while (TryTake(out var call)) Fail(call, reason);
     }
 
@@ -134,8 +134,8 @@ internal sealed class GroupRoute(string name)
             var late = _byDeadline.Dequeue();
             late.IsOver = true;
             _waiting.Remove(late);
-            End = PendingReason is null || connectionError.Length > 0 ? RouteEnd.Silent : RouteEnd.Making;
-            Fail(late, End == RouteEnd.Making ? PendingReason! : connectionError);
+            LastFailure = PendingReason is null || connectionError.Length > 0 ? RouteFailure.Unavailable : RouteFailure.Creating;
+            Fail(late, LastFailure == RouteFailure.Creating ? PendingReason! : connectionError);
         }
     }
 

@@ -126,22 +126,22 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         return (ticket, r.Sized().ToArray());
     }
 
-    private async Task<(MessageEnd End, byte[] Reply)> ReplyToAsync<TRequest, TReply>(
+    private async Task<(MessageOutcome End, byte[] Reply)> ReplyToAsync<TRequest, TReply>(
         string topic, byte[] request, Func<TRequest, CancellationToken, Task<TReply>> handler, CancellationToken cancellationToken)
     {
         try
         {
             var reply = await handler(client.Values.Read<TRequest>(request, RowsOf(topic)).Value, cancellationToken).ConfigureAwait(false);
-            return (MessageEnd.Taken, ValueOf(topic, reply));
+            return (MessageOutcome.Taken, ValueOf(topic, reply));
         }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
         {
             byte[] reason = Encoding.UTF8.GetBytes(failure.Message); // the member refuses a longer reply, which would end the answering
-            return (MessageEnd.Failed, reason[..Math.Min(reason.Length, MessageLimits.MaxBytes)]);
+            return (MessageOutcome.Failed, reason[..Math.Min(reason.Length, MessageLimits.MaxBytes)]);
         }
     }
 
-    private async Task ReplyAsync(string topic, ulong ticket, MessageEnd end, byte[] reply, CancellationToken cancellationToken)
+    private async Task ReplyAsync(string topic, ulong ticket, MessageOutcome end, byte[] reply, CancellationToken cancellationToken)
     {
         var w = new ByteWriter(9 + reply.Length);
         w.UInt64(ticket);
@@ -193,18 +193,18 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     private static Exception? FailureOf(byte[] answer, string topic, string? to, string role, TimeSpan timeout)
     {
         string where = to is null ? "" : $" at {to}";
-        return (MessageEnd)answer[0] switch
+        return (MessageOutcome)answer[0] switch
         {
-            MessageEnd.Taken => null,
-            MessageEnd.Nobody => new QuorateUnavailableException(
+            MessageOutcome.Taken => null,
+            MessageOutcome.Nobody => new QuorateUnavailableException(
                 $"The topic \"{topic}\" has no {role}{where}. The message was not delivered."),
-            MessageEnd.Crowded => new QuorateUnavailableException(
+            MessageOutcome.Crowded => new QuorateUnavailableException(
                 $"The {role} of the topic \"{topic}\"{where} has a full buffer. The message was dropped."),
-            MessageEnd.Gone => new QuorateOutcomeUnknownException(
+            MessageOutcome.Gone => new QuorateOutcomeUnknownException(
                 $"The {role} of the topic \"{topic}\" disconnected. It may or may not have processed the message."),
-            MessageEnd.Late => new QuorateOutcomeUnknownException(string.Create(CultureInfo.InvariantCulture,
+            MessageOutcome.Late => new QuorateOutcomeUnknownException(string.Create(CultureInfo.InvariantCulture,
                 $"The topic \"{topic}\" did not answer{(timeout > TimeSpan.Zero ? $" for {timeout.TotalSeconds:0.###} s" : "")}.")),
-            MessageEnd.Failed => new QuorateException(
+            MessageOutcome.Failed => new QuorateException(
                 $"The handler of the topic \"{topic}\" failed: {Encoding.UTF8.GetString(answer.AsSpan(1))}"),
             _ => new QuorateException("Cannot parse the member's response. It may run a newer release."),
         };

@@ -103,7 +103,7 @@ internal sealed partial class ConnectedTransaction
         call.Generation = _generation;
         share.Write(call.Arguments, contention.Ticket);
         bool isDone = await call.Start((DataOperation)TransactionOperation.Run, "run", cancellationToken).ConfigureAwait(false);
-        var code = share.Judge(isDone, call.Bytes.Written);
+        var code = share.ReadResult(isDone, call.Bytes.Written);
         call.Recycle();
         return code;
     }

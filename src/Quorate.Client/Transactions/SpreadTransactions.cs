@@ -151,7 +151,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
         call.Arguments.Bool(waits);
         share.Write(call.Arguments, ticket);
         bool isDone = await StartUndecidedAsync(call, TransactionOperation.Prepare, "prepare", cancellationToken).ConfigureAwait(false);
-        var code = share.Judge(isDone, call.Bytes.Written);
+        var code = share.ReadResult(isDone, call.Bytes.Written);
         call.Recycle();
         return code;
     }
@@ -193,7 +193,7 @@ internal sealed class SpreadTransactions(ConnectedClient client)
         else inRoot.Write(call.Arguments, ticket);
         bool isDone = await call.Start((DataOperation)TransactionOperation.Decide, "decide", default).ConfigureAwait(false);
         bool isOver = !isDone && new ByteReader(call.Bytes.Written).Int32() < 0;
-        var code = isOver || inRoot is null ? isDone ? AnswerCode.Done : AnswerCode.Busy : inRoot.Judge(isDone, call.Bytes.Written);
+        var code = isOver || inRoot is null ? isDone ? AnswerCode.Done : AnswerCode.Busy : inRoot.ReadResult(isDone, call.Bytes.Written);
         RecordVersion(call);
         if (isOver)
             lock (_gate) _session = null; // the client may have a new session by now

@@ -78,7 +78,7 @@ internal sealed class TransactionShare(PartitionClient client)
     /// <summary>
     /// Returns Done, No if a row has changed since it was read, or Busy if another transaction has locked it. Other results throw.
     /// </summary>
-    public AnswerCode Judge(bool isDone, ReadOnlySpan<byte> answer)
+    public AnswerCode ReadResult(bool isDone, ReadOnlySpan<byte> answer)
     {
         if (isDone) return AnswerCode.Done;
         var r = new ByteReader(answer);

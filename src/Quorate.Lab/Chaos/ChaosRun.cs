@@ -186,9 +186,9 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
 
     private void JudgeOrder(ISequentialModel model, List<Operation> history, int keys, string what)
     {
-        var verdict = Linearizability.Check(model, history, out var broken);
-        if (verdict == Verdict.Broken) Tally.Broke(new BreachException("Linearizable", string.Join("\n  ", broken.OrderBy(o => o.Called).Prepend((object)$"no order explains key {broken[0].Key} of the {what}:"))));
-        Tally.Checked.Add(("Linearizable: " + what, string.Create(CultureInfo.InvariantCulture, $"{history.Count:#,0} operations on {keys:#,0} keys{(verdict == Verdict.Undecided ? ", not all decided" : "")}")));
+        var result = Linearizability.Check(model, history, out var broken);
+        if (result == Verdict.Broken) Tally.Broke(new BreachException("Linearizable", string.Join("\n  ", broken.OrderBy(o => o.Called).Prepend((object)$"no order explains key {broken[0].Key} of the {what}:"))));
+        Tally.Checked.Add(("Linearizable: " + what, string.Create(CultureInfo.InvariantCulture, $"{history.Count:#,0} operations on {keys:#,0} keys{(result == Verdict.Undecided ? ", not all decided" : "")}")));
     }
 
     private void Try(Action judge)

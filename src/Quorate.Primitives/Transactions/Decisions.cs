@@ -22,13 +22,13 @@ internal sealed class Decisions(TransactionParts parts)
     public const int IdBytes = 1 + 16;
 
     /// <summary>The outcome that a decision row records.</summary>
-    private enum Verdict : byte
+    private enum StoredOutcome : byte
     {
-        Never = 0,
-        Happens = 1,
+        Aborted = 0,
+        Committed = 1,
 
         /// <summary>The transaction committed, and its outcome may be queried even after its client has received it.</summary>
-        HappensAndIsAsked = 2,
+        CommittedAndQueried = 2,
 
         /// <summary>The transaction may have committed long ago. It can no longer be decided.</summary>
         Forgotten = 3,
@@ -51,7 +51,7 @@ internal sealed class Decisions(TransactionParts parts)
         var id = TransactionId.Read(ref r);
         bool isAsked = r.Bool();
         _value.Clear();
-        _value.Byte((byte)(isAsked ? Verdict.HappensAndIsAsked : Verdict.Happens));
+        _value.Byte((byte)(isAsked ? StoredOutcome.CommittedAndQueried : StoredOutcome.Committed));
         var partitions = r.Bytes(r.Count(sizeof(int)) * sizeof(int));
         bool checks = rows.IsLed || rows.Level >= RulesLevel.V1;
         Mutants.Swap(Mutant.DecisionNamesAnyPartition, ref checks, false);
@@ -120,7 +120,7 @@ internal sealed class Decisions(TransactionParts parts)
             var id = TransactionId.Read(ref r);
             WriteKey(key, id);
             if (id.Session != decider || !rows.TryGet(key, out var row)) continue;
-            bool isAsked = row.Value[0] == (byte)Verdict.HappensAndIsAsked;
+            bool isAsked = row.Value[0] == (byte)StoredOutcome.CommittedAndQueried;
             Mutants.Swap(Mutant.AskedOutcomeDropped, ref isAsked, false);
             if (isAsked) Keep(rows, key, row.Value[..1]);
             else rows.Delete(key);
@@ -159,9 +159,9 @@ internal sealed class Decisions(TransactionParts parts)
         WriteKey(key, id);
         if (rows.TryGet(key, out var row))
         {
-            if (Happens(row.Value)) return AnswerCode.Done;
+            if (IsCommitted(row.Value)) return AnswerCode.Done;
             bool wasForgotten = row.Value.Length > sizeof(long) && BinaryPrimitives.ReadInt64LittleEndian(row.Value[1..]) > since;
-            answer.Bool(wasForgotten || row.Value[0] == (byte)Verdict.Forgotten);
+            answer.Bool(wasForgotten || row.Value[0] == (byte)StoredOutcome.Forgotten);
             return AnswerCode.No;
         }
         long? lastForgotten = rows.TryGet([LastForgotten], out var last) ? BinaryPrimitives.ReadInt64LittleEndian(last.Value) : null;
@@ -181,9 +181,9 @@ internal sealed class Decisions(TransactionParts parts)
     /// </summary>
     private static byte[] AbortRecord(bool isForgotten, long? lastForgotten, RulesLevel level)
     {
-        if (isForgotten) return [(byte)Verdict.Forgotten];
-        if (lastForgotten is not { } version || level < RulesLevel.V1) return [(byte)Verdict.Never];
-        return [(byte)Verdict.Never, .. BitConverter.GetBytes(version)];
+        if (isForgotten) return [(byte)StoredOutcome.Forgotten];
+        if (lastForgotten is not { } version || level < RulesLevel.V1) return [(byte)StoredOutcome.Aborted];
+        return [(byte)StoredOutcome.Aborted, .. BitConverter.GetBytes(version)];
     }
 
     /// <summary>Ensures that an undecided transaction is never decided: by a record, or by retiring a decider that has too many.</summary>
@@ -218,7 +218,7 @@ internal sealed class Decisions(TransactionParts parts)
         rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
         Span<byte> key = stackalloc byte[IdBytes];
         WriteKey(key, id);
-        if (!rows.TryGet(key, out var row) || !Happens(row.Value)) return AnswerCode.Done;
+        if (!rows.TryGet(key, out var row) || !IsCommitted(row.Value)) return AnswerCode.Done;
         var existing = row.Value.Length > 1 + sizeof(int) ? ExistingUnlessListed(partition, rows) : null;
         var left = new ByteWriter(row.Value.Length);
         left.Byte(row.Value[0]);
@@ -251,10 +251,10 @@ internal sealed class Decisions(TransactionParts parts)
     }
 
     /// <summary>Gets the partitions that have not finished a decision, as Int32 values.</summary>
-    public static ReadOnlySpan<byte> UnfinishedIn(ReadOnlySpan<byte> value) => Happens(value) ? value[1..] : default;
+    public static ReadOnlySpan<byte> UnfinishedIn(ReadOnlySpan<byte> value) => IsCommitted(value) ? value[1..] : default;
 
-    private static bool Happens(ReadOnlySpan<byte> value) =>
-        value is [(byte)Verdict.Happens or (byte)Verdict.HappensAndIsAsked, ..];
+    private static bool IsCommitted(ReadOnlySpan<byte> value) =>
+        value is [(byte)StoredOutcome.Committed or (byte)StoredOutcome.CommittedAndQueried, ..];
 
     public static void WriteKey(Span<byte> key, in TransactionId id)
     {

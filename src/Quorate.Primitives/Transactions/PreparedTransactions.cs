@@ -51,7 +51,7 @@ internal sealed class PreparedTransactions(TransactionParts parts)
         var progress = rows.Locks.ProgressOf(rows, id) ?? new FinishProgress(happens, 0);
         var steps = new Steps(progress.Steps, maySplit: rows.Level >= RulesLevel.V1); // an older leader would repeat the first steps
         rows.BeginFinish();
-        if (progress.Happens) WriteAll(bytes, rows, ref steps);
+        if (progress.IsCommitted) WriteAll(bytes, rows, ref steps);
         UnlockAll(bytes, id, rows, ref steps);
         if (steps.IsEntryFull)
         {
@@ -190,4 +190,4 @@ internal sealed class PreparedTransactions(TransactionParts parts)
 }
 
 /// <summary>The progress of a transaction that needs several log entries to finish.</summary>
-internal readonly record struct FinishProgress(bool Happens, int Steps);
+internal readonly record struct FinishProgress(bool IsCommitted, int Steps);

@@ -161,7 +161,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     {
         own.BeginOwn(asker, SpaceKeys.Locks);
         _value.Clear();
-        _value.Bool(progress.Happens);
+        _value.Bool(progress.IsCommitted);
         _value.Int32(progress.Steps);
         own.Put(KeyOf(id, Progress), _value.Written);
     }

@@ -26,17 +26,17 @@ internal sealed class CatalogedViews : IViewRules
         bool hasCome = coming is null || IsInSync(row, coming);
         Mutants.Swap(Mutant.OldBackupLeavesFirst, ref hasCome, true);
         if (!hasCome) return null;
-        var verdict = ViewRules.Decide(now, new ViewRequest(ViewRequestKind.Dismiss, Of: incarnation) { Term = now.Term, Version = now.Version });
-        return verdict.Refusal is null ? verdict.View.Encode().Span.ToArray() : null;
+        var result = ViewRules.Decide(now, new ViewRequest(ViewRequestKind.Dismiss, Of: incarnation) { Term = now.Term, Version = now.Version });
+        return result.Refusal is null ? result.View.Encode().Span.ToArray() : null;
     }
 
     public byte[]? Promote(ReadOnlySpan<byte> row, ReplicaId member, out string refusal)
     {
         var now = Read(row);
         var named = new ViewRequest(ViewRequestKind.AcceptLoss, Of: now.IncarnationOf(member)) { Term = now.Term, Version = now.Version };
-        var verdict = ViewRules.Decide(now, named);
-        refusal = verdict.Refusal ?? "";
-        return verdict.Refusal is null ? verdict.View.Encode().Span.ToArray() : null;
+        var result = ViewRules.Decide(now, named);
+        refusal = result.Refusal ?? "";
+        return result.Refusal is null ? result.View.Encode().Span.ToArray() : null;
     }
 
     public byte[] BeginAnew(ReadOnlySpan<byte> row, ClusterConfiguration formed, ulong term)

@@ -102,7 +102,7 @@ internal sealed class PrimaryBackupCodec(int maxEntryBytes = Limits.MaxEntryByte
         w.Byte((byte)Kind.AppendReply);
         w.UInt64(m.Term);
         w.UInt64(m.Run);
-        w.Byte((byte)m.Verdict);
+        w.Byte((byte)m.Result);
         w.Int64(m.Match);
         w.Int64(m.RejectedPrev);
         w.Int64(m.HintIndex);
@@ -117,7 +117,7 @@ internal sealed class PrimaryBackupCodec(int maxEntryBytes = Limits.MaxEntryByte
         {
             Term = r.UInt64(),
             Run = r.UInt64(),
-            Verdict = (AppendVerdict)r.Byte(),
+            Result = (AppendResult)r.Byte(),
             Match = r.Int64(),
             RejectedPrev = r.Int64(),
             HintIndex = r.Int64(),
@@ -125,7 +125,7 @@ internal sealed class PrimaryBackupCodec(int maxEntryBytes = Limits.MaxEntryByte
             Round = r.Int64(),
             SentMicros = r.Int64(),
         };
-        return reply.Verdict is >= AppendVerdict.Holds and <= AppendVerdict.TooOld ? reply : null;
+        return reply.Result is >= AppendResult.Holds and <= AppendResult.TooOld ? reply : null;
     }
 
     /// <summary>The body's identity as the primary named it; the token and the length as the receiver's host holds them.</summary>

@@ -38,7 +38,7 @@ internal sealed partial class PrimaryBackupCore
         if (!present)
         {
             if (term < S.Term) SendView(from.Id);
-            else _out.Send(from.Id, NewReply(AppendVerdict.OtherTerm, 0));
+            else _out.Send(from.Id, NewReply(AppendResult.OtherTerm, 0));
             return false;
         }
         if (S.View.Primary.IsNone) return false; // that incarnation has ended, so it is no longer the primary
@@ -140,8 +140,8 @@ internal sealed partial class PrimaryBackupCore
 
     // ---- Replies
 
-    private AppendReply NewReply(AppendVerdict verdict, long round, long match = 0) =>
-        new() { Term = S.Term, Run = S.Self.Run, Verdict = verdict, Match = match, Round = round, SentMicros = S.ClaimedMicros };
+    private AppendReply NewReply(AppendResult result, long round, long match = 0) =>
+        new() { Term = S.Term, Run = S.Self.Run, Result = result, Match = match, Round = round, SentMicros = S.ClaimedMicros };
 
     /// <summary>Rejects an Append, hinting at the last index whose term is not above the primary's. Nothing is truncated (§6.2).</summary>
     private void Reject(ReplicaId primary, Append m)
@@ -154,7 +154,7 @@ internal sealed partial class PrimaryBackupCore
         {
             Term = S.Term,
             Run = S.Self.Run,
-            Verdict = S.NeedsState ? AppendVerdict.NeedsState : AppendVerdict.Differs,
+            Result = S.NeedsState ? AppendResult.NeedsState : AppendResult.Differs,
             RejectedPrev = m.PrevIndex,
             HintIndex = hint,
             HintTerm = hintTerm,
@@ -180,13 +180,13 @@ internal sealed partial class PrimaryBackupCore
         {
             if (!newRound && m.Count == 0 && match == S.AckedMatch) return; // a commit notification needs no reply
             S.AckedMatch = match;
-            _out.Send(from.Id, NewReply(AppendVerdict.Holds, m.Round, match));
+            _out.Send(from.Id, NewReply(AppendResult.Holds, m.Round, match));
             return;
         }
-        if (newRound) _out.Send(from.Id, NewReply(AppendVerdict.Holds, m.Round, S.PromisePending ? 0 : Math.Min(match, S.DurableIndex)));
+        if (newRound) _out.Send(from.Id, NewReply(AppendResult.Holds, m.Round, S.PromisePending ? 0 : Math.Min(match, S.DurableIndex)));
         if (m.Count == 0 && match <= S.AckedMatch && gate <= S.AckedGate) return; // an earlier reply waits for the same ticket
         S.AckedMatch = match;
         S.AckedGate = gate;
-        _out.Send(from.Id, NewReply(AppendVerdict.Holds, m.Round, match), gate);
+        _out.Send(from.Id, NewReply(AppendResult.Holds, m.Round, match), gate);
     }
 }

@@ -124,19 +124,19 @@ internal sealed partial class PrimaryBackupCore
     private void OnAppendReply(Sender from, AppendReply m)
     {
         if (!S.Leads || AcceptSender(from, m) is not { } p) return;
-        if (m.Verdict == AppendVerdict.OtherTerm && m.Term < S.Term) SendView(p.Id);
+        if (m.Result == AppendResult.OtherTerm && m.Term < S.Term) SendView(p.Id);
         if (m.Term != S.Term) return;
         if (!from.Old) TakeEcho(p, m.Round);
-        switch (m.Verdict)
+        switch (m.Result)
         {
-            case AppendVerdict.Holds: TakeMatch(p, m.Match); break;
-            case AppendVerdict.Differs: TakeRejection(p, m); break;
-            case AppendVerdict.NeedsState when p.State != ProgressState.Snapshot && m.RejectedPrev >= p.Match:
+            case AppendResult.Holds: TakeMatch(p, m.Match); break;
+            case AppendResult.Differs: TakeRejection(p, m); break;
+            case AppendResult.NeedsState when p.State != ProgressState.Snapshot && m.RejectedPrev >= p.Match:
                 p.NeedsSnapshot = true;
                 p.BecomeProbe(p.Next);
                 break;
-            case AppendVerdict.NotStored or AppendVerdict.TooOld when p.State == ProgressState.Snapshot:
-                if (m.Verdict == AppendVerdict.TooOld) p.RefusedSnapshot = p.SnapshotIndex;
+            case AppendResult.NotStored or AppendResult.TooOld when p.State == ProgressState.Snapshot:
+                if (m.Result == AppendResult.TooOld) p.RefusedSnapshot = p.SnapshotIndex;
                 p.BecomeProbe(p.Match + 1);
                 return; // the next heartbeat retries
             default: break;

@@ -83,7 +83,7 @@ internal sealed partial class PrimaryBackupCore
         var snapshot = m.Body.Snapshot;
         if (S.NeedsState && snapshot.Index < S.Log.BeginIndex)
         {
-            _out.Send(from.Id, NewReply(AppendVerdict.TooOld, 0)); // the begin of a log never falls
+            _out.Send(from.Id, NewReply(AppendResult.TooOld, 0)); // the begin of a log never falls
             return;
         }
         if (S.NeedsState || snapshot.Index > S.Commit) Install(m);
@@ -92,13 +92,13 @@ internal sealed partial class PrimaryBackupCore
         var gate = S.Spans.Covering(match);
         if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
         Mutants.Swap(Mutant.InstalledUngated, ref gate, Ticket.None);
-        _out.Send(from.Id, NewReply(AppendVerdict.Holds, 0, match), gate);
+        _out.Send(from.Id, NewReply(AppendResult.Holds, 0, match), gate);
     }
 
     private void OnReceiveFailed(ReceiveFailed m)
     {
         _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
-        if (S.Place is Place.Learner or Place.Backup && S.View.Primary.Id == m.From) _out.Send(m.From, NewReply(AppendVerdict.NotStored, 0));
+        if (S.Place is Place.Learner or Place.Backup && S.View.Primary.Id == m.From) _out.Send(m.From, NewReply(AppendResult.NotStored, 0));
     }
 
     /// <summary>

@@ -167,7 +167,7 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     /// <summary>PB13: what an acknowledgement claims survives a crash at this instant, and is the primary's.</summary>
     public void OnSend(ReplicaId from, ulong directory, ProtocolMessage message)
     {
-        if (message is not AppendReply { Verdict: AppendVerdict.Holds, Match: > 0 } m) return;
+        if (message is not AppendReply { Result: AppendResult.Holds, Match: > 0 } m) return;
         var log = witness.DurableLog(from, directory);
         Invariant.That(log is not null && log.Last >= m.Match, "AckIsDurable", $"{from} acknowledges {m.Match}, durable is {log?.Last}");
         if (witness.LogOfPrimary(m.Term) is not { } primarys || m.Match < log!.BeginIndex || m.Match < primarys.BeginIndex) return;

@@ -41,7 +41,7 @@ internal sealed class Append : PrimaryBackupMessage
 }
 
 /// <summary>The outcome that an <see cref="AppendReply"/> reports.</summary>
-internal enum AppendVerdict : byte
+internal enum AppendResult : byte
 {
     /// <summary>Up to Match everything is equal to the primary's log, and durable.</summary>
     Holds = 1,
@@ -67,7 +67,7 @@ internal sealed class AppendReply : PrimaryBackupMessage
 {
     public required ulong Term { get; init; }
     public required ulong Run { get; init; }
-    public required AppendVerdict Verdict { get; init; }
+    public required AppendResult Result { get; init; }
     public long Match { get; init; }
     public long RejectedPrev { get; init; }
 

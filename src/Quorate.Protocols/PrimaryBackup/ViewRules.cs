@@ -1,7 +1,7 @@
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>The outcome of a request: the resulting view, and the reason if the request was refused.</summary>
-internal readonly record struct ViewVerdict(View View, string? Refusal);
+internal readonly record struct ViewResult(View View, string? Refusal);
 
 /// <summary>
 /// Validates and applies changes to a partition's view. It is a pure function, called in the order of the management group's log
@@ -9,19 +9,19 @@ internal readonly record struct ViewVerdict(View View, string? Refusal);
 /// </summary>
 internal static class ViewRules
 {
-    public static ViewVerdict Decide(View now, ViewRequest r) => r.Kind switch
+    public static ViewResult Decide(View now, ViewRequest r) => r.Kind switch
     {
         ViewRequestKind.Register => Register(now, r),
         ViewRequestKind.Admit => Admit(now, r),
-        ViewRequestKind.Report => new ViewVerdict(now, null),
-        _ when !NamesThePresent(now, r) => new ViewVerdict(now, "another row was decided since"),
+        ViewRequestKind.Report => new ViewResult(now, null),
+        _ when !NamesThePresent(now, r) => new ViewResult(now, "another row was decided since"),
         ViewRequestKind.Add => Add(now, r),
         ViewRequestKind.Remove => Remove(now, r),
         ViewRequestKind.Elect => Elect(now, r),
         ViewRequestKind.Resign => Resign(now, r),
         ViewRequestKind.AcceptLoss => AcceptLoss(now, r),
         ViewRequestKind.Dismiss => Dismiss(now, r),
-        _ => new ViewVerdict(now, "unknown kind of request"),
+        _ => new ViewResult(now, "unknown kind of request"),
     };
 
     private static bool NamesThePresent(View now, ViewRequest r)
@@ -34,14 +34,14 @@ internal static class ViewRules
     }
 
     /// <summary>Whoever named the present row spent it: a late copy of the same request must not be granted (§12, race 26).</summary>
-    private static ViewVerdict Refuse(View now, string reason)
+    private static ViewResult Refuse(View now, string reason)
     {
         long version = now.Version + 1;
         Mutants.Swap(Mutant.RefusalKeepsVersion, ref version, now.Version);
-        return new ViewVerdict(now with { Version = version }, reason);
+        return new ViewResult(now with { Version = version }, reason);
     }
 
-    private static ViewVerdict NextView(View next) => new(next with { Version = next.Version + 1 }, null);
+    private static ViewResult NextView(View next) => new(next with { Version = next.Version + 1 }, null);
 
     // ---- Lives
 
@@ -49,17 +49,17 @@ internal static class ViewRules
     /// A new life keeps its place only with everything that the last one acknowledged (§6.3). Another directory is taken from who names the
     /// present row: a late copy of the former one's word must not drive out who is in sync by now.
     /// </summary>
-    private static ViewVerdict Register(View now, ViewRequest r)
+    private static ViewResult Register(View now, ViewRequest r)
     {
         var (incarnation, former) = (r.By, now.IncarnationOf(r.By.Id));
-        if (former.IsNone) return new ViewVerdict(now, "it has no seat here");
-        if (former == incarnation) return new ViewVerdict(now, null);
+        if (former.IsNone) return new ViewResult(now, "it has no seat here");
+        if (former == incarnation) return new ViewResult(now, null);
         bool sameLog = former.Directory == incarnation.Directory;
-        if (sameLog && former.Run > incarnation.Run) return new ViewVerdict(now, "a later life of it is registered");
+        if (sameLog && former.Run > incarnation.Run) return new ViewResult(now, "a later life of it is registered");
         bool versioned = r.Version == now.Version;
         Mutants.Swap(Mutant.DirectoryTakenUnversioned, ref versioned, true);
         if (!sameLog && now.Term > 0 && !versioned)
-            return new ViewVerdict(now, "it comes with another directory: it must know the present row");
+            return new ViewResult(now, "it comes with another directory: it must know the present row");
 
         bool keeps = now.Term == 0 || (sameLog && r.Well); // nobody has ever ordered anything: nothing can be missing
         Mutants.Swap(Mutant.UncleanStaysInSync, ref keeps, true);
@@ -88,13 +88,13 @@ internal static class ViewRules
         return next with { Primary = incarnation, Term = term, Released = false };
     }
 
-    private static ViewVerdict Admit(View now, ViewRequest r)
+    private static ViewResult Admit(View now, ViewRequest r)
     {
-        if (!now.IncarnationOf(r.Of.Id).IsNone) return new ViewVerdict(now, "it has a seat");
+        if (!now.IncarnationOf(r.Of.Id).IsNone) return new ViewResult(now, "it has a seat");
         return NextView(now with { Learners = With(now.Learners, r.Of with { Run = 0 }) });
     }
 
-    private static ViewVerdict Dismiss(View now, ViewRequest r)
+    private static ViewResult Dismiss(View now, ViewRequest r)
     {
         if (r.Of == now.Primary) return Refuse(now, "it is the primary: another one must take over first");
         if (now.Primary.IsNone && now.IsInSync(r.Of)) return Refuse(now, "there is no primary, and it may be the one that comes back");
@@ -105,7 +105,7 @@ internal static class ViewRules
 
     // ---- The in-sync set (§3.3)
 
-    private static ViewVerdict Add(View now, ViewRequest r)
+    private static ViewResult Add(View now, ViewRequest r)
     {
         if (r.By != now.Primary) return Refuse(now, "only the primary changes the in-sync set");
         var incarnation = r.Of;
@@ -122,7 +122,7 @@ internal static class ViewRules
         }));
     }
 
-    private static ViewVerdict Remove(View now, ViewRequest r)
+    private static ViewResult Remove(View now, ViewRequest r)
     {
         if (r.By != now.Primary) return Refuse(now, "only the primary changes the in-sync set");
         if (r.Of == now.Primary || !now.IsInSync(r.Of)) return Refuse(now, "it is not in sync, or orders itself");
@@ -150,7 +150,7 @@ internal static class ViewRules
     /// The in-sync set stays: a deposed primary that is soon back keeps its place, and one that is not is taken out by the new one while
     /// it waits for leases.
     /// </summary>
-    private static ViewVerdict Elect(View now, ViewRequest r)
+    private static ViewResult Elect(View now, ViewRequest r)
     {
         if (!now.Primary.IsNone && Array.IndexOf(r.Silent, now.Primary) < 0) return Refuse(now, "the primary speaks");
         if (r.Of.IsNone) return Vacate(now, r);
@@ -174,7 +174,7 @@ internal static class ViewRules
     /// Nobody who could take over speaks: the partition has no primary. Only then may an operator name somebody else (§6.4), and as soon as
     /// one of them is back that is refused.
     /// </summary>
-    private static ViewVerdict Vacate(View now, ViewRequest r)
+    private static ViewResult Vacate(View now, ViewRequest r)
     {
         if (now.Primary.IsNone) return Refuse(now, "there is no primary");
         return now.InSync.Concat(now.Eligible).All(s => r.Silent.Contains(s)) ? NextView(now with { Primary = default })
@@ -182,14 +182,14 @@ internal static class ViewRules
     }
 
     /// <summary>The old primary has everything and stays in sync; it answers nobody any more (§8).</summary>
-    private static ViewVerdict Resign(View now, ViewRequest r)
+    private static ViewResult Resign(View now, ViewRequest r)
     {
         if (r.By != now.Primary || r.Of == r.By || !now.IsInSync(r.Of)) return Refuse(now, "a primary hands over to another one in sync");
         return NextView(now with { Term = now.Term + 1, Primary = r.Of, Released = true });
     }
 
     /// <summary>Never by itself: an operator names who goes on, and what only others had is lost (§6.4).</summary>
-    private static ViewVerdict AcceptLoss(View now, ViewRequest r)
+    private static ViewResult AcceptLoss(View now, ViewRequest r)
     {
         bool isVacant = now.Primary.IsNone;
         Mutants.Swap(Mutant.LossAcceptedBesidePrimary, ref isVacant, true);

@@ -17,9 +17,9 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
         switch (message)
         {
             case PreVote m: WriteAsk(into, Kind.PreVote, m.NextTerm, m.LastIndex, m.LastTerm, false); return EntryRead.Here;
-            case PreVoteReply m: WriteVerdict(into, Kind.PreVoteReply, m.Term, m.Granted); return EntryRead.Here;
+            case PreVoteReply m: WriteResult(into, Kind.PreVoteReply, m.Term, m.Granted); return EntryRead.Here;
             case RequestVote m: WriteAsk(into, Kind.RequestVote, m.Term, m.LastIndex, m.LastTerm, m.Transfer); return EntryRead.Here;
-            case VoteReply m: WriteVerdict(into, Kind.VoteReply, m.Term, m.Granted); return EntryRead.Here;
+            case VoteReply m: WriteResult(into, Kind.VoteReply, m.Term, m.Granted); return EntryRead.Here;
             case Append m: return WriteAppend(into, m, entries);
             case AppendReply m: WriteAppendReply(into, m); return EntryRead.Here;
             case InstallSnapshot m: WriteInstall(into, m); return EntryRead.Here;
@@ -105,7 +105,7 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
         return lastTerm;
     }
 
-    private static void WriteVerdict(ByteWriter w, Kind kind, ulong term, bool granted)
+    private static void WriteResult(ByteWriter w, Kind kind, ulong term, bool granted)
     {
         w.Byte((byte)kind);
         w.UInt64(term);

@@ -21,29 +21,29 @@ internal sealed class BareNameSearch(FenceLookups lookups, FenceLookup wanted, s
 
     private void Ask(string? group, byte[] name) => lookups.Begin(new Step(this, name) { Deadline = wanted.Deadline, Group = group });
 
-    private void OnVerdict(Step step, FenceVerdict verdict)
+    private void OnResult(Step step, FenceResult result)
     {
-        bool isHeld = verdict == FenceVerdict.Admitted && step.Floor!.Value.IsHeldWith(wanted.Fence.Token);
+        bool isHeld = result == FenceResult.Admitted && step.Floor!.Value.IsHeldWith(wanted.Fence.Token);
         if (isHeld || step.Group is null) (wanted.Floor, wanted.Group) = (step.Floor, step.Group);
         if (isHeld)
         {
-            wanted.Complete(FenceVerdict.Admitted);
+            wanted.Complete(FenceResult.Admitted);
             return;
         }
-        _isAnyUnreachable |= verdict == FenceVerdict.Unreachable;
+        _isAnyUnreachable |= result == FenceResult.Unreachable;
 
         // The list is made after the root has answered, so it has every group that can have granted the token.
         _groups ??= new Queue<string>(lookups.GroupsWithLocks.OrderBy(group => group != ownGroup));
         if (_groups.TryDequeue(out string? next) && (!_isAnyUnreachable || next == ownGroup) && wanted.IsWanted)
             Ask(next, FenceName.In(next, wanted.Fence.Name));
-        else if (_isAnyUnreachable || next is not null) wanted.Complete(FenceVerdict.Unreachable);
-        else wanted.Complete(FenceVerdict.Admitted); // it has no holder: the data's partition tells an earlier token from a made-up one
+        else if (_isAnyUnreachable || next is not null) wanted.Complete(FenceResult.Unreachable);
+        else wanted.Complete(FenceResult.Admitted); // it has no holder: the data's partition tells an earlier token from a made-up one
     }
 
     private sealed class Step(BareNameSearch search, byte[] name) : FenceLookup(search.Wanted.Fence.Kind, name, search.Wanted.Fence.Token)
     {
         public override bool IsWanted => search.Wanted.IsWanted;
 
-        public override void Complete(FenceVerdict verdict) => search.OnVerdict(this, verdict);
+        public override void Complete(FenceResult result) => search.OnResult(this, result);
     }
 }

@@ -3,7 +3,7 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Fencing;
 
 /// <summary>The result of a <see cref="FenceLookup"/>.</summary>
-internal enum FenceVerdict : byte
+internal enum FenceResult : byte
 {
     /// <summary>The data's partition can judge the token with the floor.</summary>
     Admitted,
@@ -41,7 +41,7 @@ internal abstract class FenceLookup(PrimitiveKind kind, byte[] name, long token)
     internal CatalogState Catalog { get; set; }
 
     /// <summary>Receives the result. It is called at most once.</summary>
-    public abstract void Complete(FenceVerdict verdict);
+    public abstract void Complete(FenceResult result);
 }
 
 /// <summary>What a lookup knows about this member's copy of the catalog of groups.</summary>

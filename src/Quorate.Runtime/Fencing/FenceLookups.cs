@@ -71,7 +71,7 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
             _retries.Dequeue();
             if (!_asked.TryGetValue(retry.Id, out var lookup)) continue;
             if (lookup.IsWanted && now.Micros < lookup.Deadline) Ask(now, lookup, isRetry: true);
-            else if (_asked.Remove(retry.Id)) lookup.Complete(FenceVerdict.Unreachable);
+            else if (_asked.Remove(retry.Id)) lookup.Complete(FenceResult.Unreachable);
         }
     }
 
@@ -102,12 +102,12 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
     {
         var name = lookup.Fence.Name;
         bool isDefault = FenceName.GroupOf(name).IsEmpty;
-        FenceVerdict? verdict = lookup.Floor is { } floor
-            ? floor.Admits(lookup.Fence.Token) ? FenceVerdict.Admitted : FenceVerdict.NeverIssued
-            : isDefault || FindGroup(name) is not null ? null : FenceVerdict.NoGroup;
+        FenceResult? verdict = lookup.Floor is { } floor
+            ? floor.Admits(lookup.Fence.Token) ? FenceResult.Admitted : FenceResult.NeverIssued
+            : isDefault || FindGroup(name) is not null ? null : FenceResult.NoGroup;
 
         // An outdated catalog may lack the group, or name a partition of a deleted group that had the same name.
-        bool isFinal = verdict == FenceVerdict.Admitted || isDefault || lookup.Catalog == CatalogState.Current;
+        bool isFinal = verdict == FenceResult.Admitted || isDefault || lookup.Catalog == CatalogState.Current;
         if (verdict is { } result && isFinal)
         {
             lookup.Complete(result);

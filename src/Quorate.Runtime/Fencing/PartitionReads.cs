@@ -44,7 +44,7 @@ internal sealed class PartitionReads
 
         public override void HangUp(string reason) => IsGone = true;
 
-        public override void OnHandshake(in HandshakeResult result) => throw NoSession();
+        public override void OnHandshake(in AttachResult result) => throw NoSession();
 
         public override void BeforeApply() => throw NoSession();
 

@@ -69,11 +69,11 @@ internal sealed class PartitionPort(Member member) : IFrontend
             // The connection has no state yet.
         }
 
-        private void TurnAway(Connection connection, Verdict verdict, string reason)
+        private void TurnAway(Connection connection, Verdict result, string reason)
         {
             var w = connection.Output;
             int start = TypedFrames.Begin(w, (byte)MemberFrame.Welcome);
-            w.Byte((byte)verdict);
+            w.Byte((byte)result);
             w.Text(reason);
             ClusterIds.Write(w, member.ClusterId);
             TypedFrames.End(w, start);

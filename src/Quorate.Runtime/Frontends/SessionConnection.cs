@@ -1,7 +1,7 @@
 namespace Quorate.Runtime.Frontends;
 
 /// <summary>The outcome of opening or attaching a session.</summary>
-internal enum HandshakeVerdict : byte
+internal enum AttachStatus : byte
 {
     /// <summary>The session is attached to this connection.</summary>
     Attached,
@@ -15,9 +15,9 @@ internal enum HandshakeVerdict : byte
 }
 
 /// <summary>The result of a session handshake, as decided through the log (sessions.md §5.2).</summary>
-internal readonly ref struct HandshakeResult
+internal readonly ref struct AttachResult
 {
-    public HandshakeVerdict Verdict { get; init; }
+    public AttachStatus Status { get; init; }
     public long Session { get; init; }
     public ReadOnlySpan<byte> Password { get; init; }
     public int TimeoutMillis { get; init; }
@@ -73,7 +73,7 @@ internal abstract class SessionConnection
     internal int LiveSlot = -1;
 
     /// <summary>The answer to <see cref="ISessions.Open"/> or <see cref="ISessions.Attach"/>, from the log.</summary>
-    public abstract void OnHandshake(in HandshakeResult result);
+    public abstract void OnHandshake(in AttachResult result);
 
     /// <summary>
     /// Called before the connection's oldest pending write is applied. It must answer the reads and syncs that are parked ahead of that

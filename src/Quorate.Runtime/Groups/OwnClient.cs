@@ -153,9 +153,9 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
     {
         public bool IsAttached { get; private set; }
 
-        public override void OnHandshake(in HandshakeResult result)
+        public override void OnHandshake(in AttachResult result)
         {
-            IsAttached = result.Verdict == HandshakeVerdict.Attached;
+            IsAttached = result.Status == AttachStatus.Attached;
             if (!IsAttached) client.OnBroken(this);
         }
 

@@ -22,7 +22,7 @@ internal enum MessageFrame : byte
     /// </summary>
     One = 3,
 
-    /// <summary>The outcome of a message to one listener: UInt64 its number; Byte <see cref="MessageEnd"/>; then the reply.</summary>
+    /// <summary>The outcome of a message to one listener: UInt64 its number; Byte <see cref="MessageOutcome"/>; then the reply.</summary>
     End = 4,
 
     /// <summary>To all listeners, by broadcast trees (src/Quorate.Protocols/Broadcast).</summary>

@@ -48,7 +48,7 @@ internal sealed partial class Messenger
     public bool IsWanted(in QueuedMessage message) => message.Ticket == 0 || _pendingReplies.ContainsKey(message.Ticket);
 
     /// <summary>Accepts a client's reply. It is ignored unless the request was delivered to that client.</summary>
-    public void Reply(MessageClient client, long query, ulong ticket, MessageEnd end, ReadOnlySpan<byte> value)
+    public void Reply(MessageClient client, long query, ulong ticket, MessageOutcome end, ReadOnlySpan<byte> value)
     {
         if (value.Length > MessageLimits.MaxBytes)
         {
@@ -94,9 +94,9 @@ internal sealed partial class Messenger
         var before = request.At;
         request.At = MemberOf(request);
         bool isSame = request.To > byte.MaxValue && request.At == before; // this client was not there
-        if (request.At.IsNone || isSame || request.Tries++ == MaxTries) End(request, MessageEnd.Nobody, default);
+        if (request.At.IsNone || isSame || request.Tries++ == MaxTries) End(request, MessageOutcome.Nobody, default);
         else if (request.At == _self) TakeOne(_self, request.Number, request.To, request.Key, request.Until, _now.WallMillis, request.Value);
-        else if (!TryWrite(request)) End(request, MessageEnd.Crowded, default);
+        else if (!TryWrite(request)) End(request, MessageOutcome.Crowded, default);
     }
 
     private ReplicaId MemberOf(UnicastRequest request)
@@ -139,7 +139,7 @@ internal sealed partial class Messenger
     {
         if (_topics.Find(key)?.NextLocal(to) is not { } listener)
         {
-            SendResult(from, number, MessageEnd.Nobody, default);
+            SendResult(from, number, MessageOutcome.Nobody, default);
             return;
         }
         ulong ticket = 0;
@@ -150,11 +150,11 @@ internal sealed partial class Messenger
             _deadlines.Add((until, ticket));
         }
         Add(listener, new QueuedMessage(value, time, ticket));
-        if (ticket == 0) SendResult(from, number, MessageEnd.Taken, default);
+        if (ticket == 0) SendResult(from, number, MessageOutcome.Taken, default);
     }
 
     /// <summary>A question that was taken here is over.</summary>
-    private void CompleteReply(ulong ticket, MessageEnd end, ReadOnlySpan<byte> value)
+    private void CompleteReply(ulong ticket, MessageOutcome end, ReadOnlySpan<byte> value)
     {
         if (!_pendingReplies.Remove(ticket, out var reply)) return;
         _deadlines.Remove((reply.Until, ticket));
@@ -162,7 +162,7 @@ internal sealed partial class Messenger
         SendResult(reply.From, reply.Number, end, value);
     }
 
-    private void SendResult(ReplicaId to, ulong number, MessageEnd end, ReadOnlySpan<byte> value)
+    private void SendResult(ReplicaId to, ulong number, MessageOutcome end, ReadOnlySpan<byte> value)
     {
         if (to == _self) OnResult(number, end, value);
         else _reports.Enqueue(new Report(to, number, end, value.ToArray()));
@@ -187,20 +187,20 @@ internal sealed partial class Messenger
     private bool ReceiveEnd(ref ByteReader r)
     {
         ulong number = r.UInt64();
-        var end = (MessageEnd)r.Byte();
+        var end = (MessageOutcome)r.Byte();
         if (r.Failed) return false;
         OnResult(number, end, r.Bytes(r.Remaining));
         return true;
     }
 
-    private void OnResult(ulong number, MessageEnd end, ReadOnlySpan<byte> value)
+    private void OnResult(ulong number, MessageOutcome end, ReadOnlySpan<byte> value)
     {
         if (!_unicasts.TryGetValue(number, out var request)) return; // it was too late
-        if (end == MessageEnd.Nobody) Send(request);
+        if (end == MessageOutcome.Nobody) Send(request);
         else End(request, end, value);
     }
 
-    private void End(UnicastRequest request, MessageEnd end, ReadOnlySpan<byte> value)
+    private void End(UnicastRequest request, MessageOutcome end, ReadOnlySpan<byte> value)
     {
         var client = request.Client;
         _unicasts.Remove(request.Number);
@@ -219,7 +219,7 @@ internal sealed partial class Messenger
         while (_deadlines.Count > 0 && _deadlines.Min is var (until, number) && until <= _now.Micros)
         {
             _deadlines.Remove((until, number));
-            if (_unicasts.TryGetValue(number, out var request)) End(request, MessageEnd.Late, default);
+            if (_unicasts.TryGetValue(number, out var request)) End(request, MessageOutcome.Late, default);
             else if (_pendingReplies.Remove(number, out var reply)) reply.By.Tickets.Remove(number); // the sender has its own timeout
         }
     }
@@ -227,7 +227,7 @@ internal sealed partial class Messenger
     /// <summary>Fails the requests to and from a peer whose link is down.</summary>
     private void FailRequestsOf(ReplicaId peer)
     {
-        foreach (var request in _unicasts.Values.Where(e => e.At == peer).ToArray()) End(request, MessageEnd.Gone, default);
+        foreach (var request in _unicasts.Values.Where(e => e.At == peer).ToArray()) End(request, MessageOutcome.Gone, default);
         foreach (var (ticket, reply) in _pendingReplies.Where(a => a.Value.From == peer).ToArray())
         {
             _pendingReplies.Remove(ticket);
@@ -256,5 +256,5 @@ internal sealed partial class Messenger
     private readonly record struct PendingReply(ReplicaId From, ulong Number, Listener By, long Until);
 
     /// <summary>The outcome of a message, to be sent to the member that it came from.</summary>
-    private readonly record struct Report(ReplicaId To, ulong Number, MessageEnd End, byte[] Value);
+    private readonly record struct Report(ReplicaId To, ulong Number, MessageOutcome End, byte[] Value);
 }

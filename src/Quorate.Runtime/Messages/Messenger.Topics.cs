@@ -123,11 +123,11 @@ internal sealed partial class Messenger
         {
             var unread = listener.Take();
             _queued -= unread.Value.Length;
-            var end = MessageEnd.Nobody; // another listener may answer it
-            Mutants.Swap(Mutant.MessageUnseenLost, ref end, MessageEnd.Gone);
+            var end = MessageOutcome.Nobody; // another listener may answer it
+            Mutants.Swap(Mutant.MessageUnseenLost, ref end, MessageOutcome.Gone);
             if (unread.Ticket != 0) CompleteReply(unread.Ticket, end, default);
         }
-        foreach (ulong ticket in listener.Tickets.ToArray()) CompleteReply(ticket, MessageEnd.Gone, default);
+        foreach (ulong ticket in listener.Tickets.ToArray()) CompleteReply(ticket, MessageOutcome.Gone, default);
     }
 
     private void Changed(Topic topic)

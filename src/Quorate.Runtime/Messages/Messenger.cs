@@ -187,7 +187,7 @@ internal sealed partial class Messenger
         var lost = listener.Drop();
         _queued -= lost.Value.Length;
         Lost++;
-        if (lost.Ticket != 0) CompleteReply(lost.Ticket, MessageEnd.Crowded, default);
+        if (lost.Ticket != 0) CompleteReply(lost.Ticket, MessageOutcome.Crowded, default);
     }
 
     private void Flush(Listener listener)

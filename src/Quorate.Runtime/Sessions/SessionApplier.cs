@@ -71,22 +71,22 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
     private void ApplyAttach(in Command command, bool mine, SessionConnection? connection)
     {
         var r = new ByteReader(command.Body);
-        var verdict = (HandshakeVerdict)r.Byte();
+        var result = (AttachStatus)r.Byte();
         int timeout = r.Int32();
         if (mine) window.RemoveFirst();
         var session = _table.Find(command.Session);
-        if (verdict == HandshakeVerdict.Claimed && session is not null)
+        if (result == AttachStatus.Claimed && session is not null)
         {
             vouching.ApplyClaim(session.Id, OriginOf(command), timeout, connection);
             return;
         }
-        if (verdict != HandshakeVerdict.Attached)
+        if (result != AttachStatus.Attached)
         {
             Rules.Reached(Rule.HandshakeRefusedFromTheLog);
             if (connection is null) return;
             connection.Unapplied--;
             connection.Handshaking = false;
-            connection.OnHandshake(new HandshakeResult { Verdict = verdict, Zxid = _table.Zxid });
+            connection.OnHandshake(new AttachResult { Status = result, Zxid = _table.Zxid });
             return;
         }
         Invariant.That(session is not null, "AttachedSessionExists", $"session 0x{command.Session:x}");

@@ -43,7 +43,7 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
 #if MUTANTS
         if (Mutants.On(Mutant.AttachJudgedLocally) && context.Table.Find(session) is null)
         {
-            connection.OnHandshake(new HandshakeResult { Verdict = HandshakeVerdict.UnknownSession, Zxid = context.Table.Zxid });
+            connection.OnHandshake(new AttachResult { Status = AttachStatus.UnknownSession, Zxid = context.Table.Zxid });
             return;
         }
 #endif
@@ -96,9 +96,9 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
         _attached[session.Id] = connection;
         Span<byte> password = stackalloc byte[16];
         BinaryPrimitives.WriteUInt128LittleEndian(password, session.Locks.Length > 0 ? connection.Secret : session.Password);
-        connection.OnHandshake(new HandshakeResult
+        connection.OnHandshake(new AttachResult
         {
-            Verdict = HandshakeVerdict.Attached, Session = session.Id, Password = password, TimeoutMillis = session.TimeoutMillis,
+            Status = AttachStatus.Attached, Session = session.Id, Password = password, TimeoutMillis = session.TimeoutMillis,
             Zxid = zxid,
         });
     }

@@ -225,15 +225,15 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         bool locked = session is { Locks.Length: > 0 };
         var password = session?.Password ?? p.Password;
         bool fits = locked ? SessionKeys.Fits(session!, connection.Member, given) : password == given;
-        var verdict = ended ? Frontends.HandshakeVerdict.UnknownSession
-            : !fits ? Frontends.HandshakeVerdict.WrongPassword
-            : locked && session!.Attached.Member != connection.Member ? Frontends.HandshakeVerdict.Claimed
-            : Frontends.HandshakeVerdict.Attached;
+        var result = ended ? Frontends.AttachStatus.UnknownSession
+            : !fits ? Frontends.AttachStatus.WrongPassword
+            : locked && session!.Attached.Member != connection.Member ? Frontends.AttachStatus.Claimed
+            : Frontends.AttachStatus.Attached;
         if (timeout == 0) timeout = pending ? p.TimeoutMillis : session?.TimeoutMillis ?? 0; // 0 keeps the current timeout
         command.WriteHeader(into);
-        into.Byte((byte)verdict);
+        into.Byte((byte)result);
         into.Int32(timeout);
-        if (verdict != Frontends.HandshakeVerdict.Attached) return;
+        if (result != Frontends.AttachStatus.Attached) return;
         Remember(request.Session, new PendingSession { Attached = connection, Password = password, TimeoutMillis = timeout });
     }
 

@@ -14,7 +14,7 @@ internal static class Linearizability
     public static Verdict Check(ISequentialModel model, List<Operation> all, out List<Operation> broken, long budget = Budget)
     {
         broken = [];
-        var verdict = Verdict.Linearizable;
+        var result = Verdict.Linearizable;
         var sorted = new List<Operation>(all);
         sorted.Sort((a, b) => a.Key != b.Key ? a.Key.CompareTo(b.Key) : a.Called.CompareTo(b.Called));
         for (int from = 0; from < sorted.Count;)
@@ -29,13 +29,13 @@ internal static class Linearizability
                     broken = history;
                     return Verdict.Broken;
                 case Verdict.Undecided:
-                    verdict = Verdict.Undecided;
+                    result = Verdict.Undecided;
                     break;
                 default:
                     break;
             }
         }
-        return verdict;
+        return result;
     }
 
     private static Verdict CheckKey(ISequentialModel model, List<Operation> history, long budget)

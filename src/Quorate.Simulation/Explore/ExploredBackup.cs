@@ -106,7 +106,7 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
     /// A term only grows, and of an older one an acknowledgement says nothing; that somebody is behind is worth an answer.
     /// </summary>
     public override bool IsDead(ProtocolMessage message, in Promise durable) =>
-        message is AppendReply { Verdict: not AppendVerdict.OtherTerm } m && m.Term < durable.Term;
+        message is AppendReply { Result: not AppendResult.OtherTerm } m && m.Term < durable.Term;
 
     // ---- For a reader
 

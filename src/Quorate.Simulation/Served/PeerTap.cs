@@ -29,7 +29,7 @@ internal sealed class PeerTap(INetwork network, FrameFilter filter) : INetwork
         public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
         {
             int used = 0;
-            while (Frame.Read(bytes[used..], Limits.MaxFrameBytes, out var kind, out var body, out int size) == FrameVerdict.Whole)
+            while (Frame.Read(bytes[used..], Limits.MaxFrameBytes, out var kind, out var body, out int size) == FrameReadResult.Complete)
             {
                 byte[]? changed = filter(connection.RemoteAddress, kind, body);
                 mesh.OnBytes(connection, changed is null ? bytes.Slice(used, size) : Encode(kind, changed));

@@ -145,9 +145,9 @@ internal sealed class DataChecker
     private void CheckEntry(int row, List<AskedData> history)
     {
         var operations = history.ConvertAll(static a => a.ToOperation());
-        var verdict = Linearizability.Check(new EntryModel(), operations, out _);
-        if (verdict == Verdict.Undecided) Stats.Undecided++;
-        if (verdict == Verdict.Broken) Break(row, operations);
+        var result = Linearizability.Check(new EntryModel(), operations, out _);
+        if (result == Verdict.Undecided) Stats.Undecided++;
+        if (result == Verdict.Broken) Break(row, operations);
         long removed = history.Count(static a => a is { IsRead: false, Value: 0, Fate: DataFate.Done });
         if (_removals[row] < removed)
             throw new BreachException("ExactlyOnce", $"row {row} was removed {_removals[row]} times, and {removed} were acknowledged");

@@ -83,21 +83,21 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
         if (cluster.Fences?.TryBeginBare(confirmation, sessions) == true) return;
         if (cluster.HasLock(fence.Name)) Submit(confirmation);
         else if (cluster.Fences is { } lookups) lookups.Begin(confirmation);
-        else OnVerdict(confirmation, FenceVerdict.NoGroup);
+        else OnResult(confirmation, FenceResult.NoGroup);
     }
 
-    private void OnVerdict(Confirmation confirmation, FenceVerdict verdict)
+    private void OnResult(Confirmation confirmation, FenceResult result)
     {
         var fence = confirmation.Fence;
-        switch (verdict)
+        switch (result)
         {
-            case FenceVerdict.Admitted:
+            case FenceResult.Admitted:
                 Submit(confirmation);
                 break;
-            case FenceVerdict.NeverIssued:
+            case FenceResult.NeverIssued:
                 RefuseAll(confirmation, AnswerCode.Invalid, FenceName.NeverIssued(fence));
                 break;
-            case FenceVerdict.NoGroup:
+            case FenceResult.NoGroup:
                 RefuseAll(confirmation, AnswerCode.Invalid,
                     $"cannot use {FenceName.Describe(fence)} as a fence: the group does not exist. Use the fence of a current grant");
                 break;
@@ -175,11 +175,11 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
     private bool IsOpen => client.IsOpen && !client.IsEndingSession;
 
     /// <summary>Continues outside the partition's turn, so a failure must be passed to the partition's bulkhead here.</summary>
-    private void Resume(Confirmation confirmation, FenceVerdict verdict)
+    private void Resume(Confirmation confirmation, FenceResult result)
     {
         try
         {
-            if (IsOpen) OnVerdict(confirmation, verdict);
+            if (IsOpen) OnResult(confirmation, result);
         }
         catch (Exception broken) when (sessions.TryContain(broken))
         {
@@ -200,6 +200,6 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
         public List<Request> Requests { get; } = [];
         public override bool IsWanted => _owner.IsOpen;
 
-        public override void Complete(FenceVerdict verdict) => _owner.Resume(this, verdict);
+        public override void Complete(FenceResult result) => _owner.Resume(this, result);
     }
 }

@@ -205,10 +205,10 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
 #endif
 
     /// <summary>Answers the Hello with a refusal and closes the connection.</summary>
-    private void RefuseHello(Verdict verdict, int level, string reason, string detail = "")
+    private void RefuseHello(Verdict result, int level, string reason, string detail = "")
     {
         int start = TypedFrames.Begin(Out, (byte)MemberFrame.Welcome);
-        Out.Byte((byte)verdict);
+        Out.Byte((byte)result);
         Out.Text(reason + detail);
         ClusterIds.Write(Out, Frontend.Cluster.Id);
         EndFrame(start);
@@ -233,13 +233,13 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     /// Answers the Hello. The state at this log position is final for everything that the client sent earlier: the session is now attached
     /// here, so a command that has not been applied yet is stale (sessions.md §2.2).
     /// </summary>
-    public override void OnHandshake(in HandshakeResult result)
+    public override void OnHandshake(in AttachResult result)
     {
         if (_stage != Stage.Handshaking) return;
         BeginTurn();
-        if (result.Verdict != HandshakeVerdict.Attached)
+        if (result.Status != AttachStatus.Attached)
         {
-            bool wrong = result.Verdict == HandshakeVerdict.WrongPassword;
+            bool wrong = result.Status == AttachStatus.WrongPassword;
             if (wrong) RefuseHello(Verdict.WrongPassword, 1, ClosingReasons.WrongPassword);
             else RefuseHello(Verdict.UnknownSession, 1, ClosingReasons.UnknownSession);
             return;

@@ -83,7 +83,7 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
     {
         ulong to = operation == MessageOperation.Publish ? 0 : r.UInt64();
         int millis = operation == MessageOperation.Ask ? r.Int32() : 0;
-        var end = operation == MessageOperation.Reply ? (MessageEnd)r.Byte() : default;
+        var end = operation == MessageOperation.Reply ? (MessageOutcome)r.Byte() : default;
         if (r.Failed) return false;
         var message = r.Bytes(r.Remaining);
         switch (operation)
@@ -91,7 +91,7 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
             case MessageOperation.Publish: messenger.Publish(_state!, id, topic, message); break;
             case MessageOperation.Send: messenger.Send(_state!, id, new(TopicRole.Subscriber, topic), to, 0, message); break;
             case MessageOperation.Ask: messenger.Send(_state!, id, new(TopicRole.Answerer, topic), to, millis, message); break;
-            case MessageOperation.Reply when end is MessageEnd.Taken or MessageEnd.Failed:
+            case MessageOperation.Reply when end is MessageOutcome.Taken or MessageOutcome.Failed:
                 messenger.Reply(_state!, id, to, end, message);
                 break;
             default:

@@ -10,17 +10,17 @@ internal enum MessageOperation : byte
     /// <summary>Sends to all subscribers. The argument is the message. Answer: Done, once the member has forwarded it.</summary>
     Publish = 1,
 
-    /// <summary>Sends to one subscriber. UInt64 recipient; the message. Answer: Done, Byte <see cref="MessageEnd"/>.</summary>
+    /// <summary>Sends to one subscriber. UInt64 recipient; the message. Answer: Done, Byte <see cref="MessageOutcome"/>.</summary>
     Send = 2,
 
     /// <summary>
     /// Sends a request to one responder. UInt64 recipient; Int32 timeout in milliseconds; the request. Answer: Done, Byte
-    /// <see cref="MessageEnd"/>; the reply, or a UTF-8 reason why there is none.
+    /// <see cref="MessageOutcome"/>; the reply, or a UTF-8 reason why there is none.
     /// </summary>
     Ask = 3,
 
     /// <summary>
-    /// Replies to a request. UInt64 ticket of the request; Byte <see cref="MessageEnd.Taken"/> or <see cref="MessageEnd.Failed"/>; the
+    /// Replies to a request. UInt64 ticket of the request; Byte <see cref="MessageOutcome.Taken"/> or <see cref="MessageOutcome.Failed"/>; the
     /// reply or the reason. Answer: Done.
     /// </summary>
     Reply = 4,
@@ -67,7 +67,7 @@ internal enum TopicRole : byte
 }
 
 /// <summary>The outcome of a message to a single recipient.</summary>
-internal enum MessageEnd : byte
+internal enum MessageOutcome : byte
 {
     /// <summary>The message was queued for a recipient, or the request was answered.</summary>
     Taken = 0,

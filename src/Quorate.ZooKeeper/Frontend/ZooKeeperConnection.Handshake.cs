@@ -120,13 +120,13 @@ internal sealed partial class ZooKeeperConnection
         Refuse(1, reason);
     }
 
-    public override void OnHandshake(in HandshakeResult result)
+    public override void OnHandshake(in AttachResult result)
     {
         if (_stage != Stage.Handshaking) return;
         BeginTurn();
-        if (result.Verdict != HandshakeVerdict.Attached)
+        if (result.Status != AttachStatus.Attached)
         {
-            RefuseSession(result.Verdict == HandshakeVerdict.WrongPassword ? ClosingReasons.WrongPassword : ClosingReasons.UnknownSession);
+            RefuseSession(result.Status == AttachStatus.WrongPassword ? ClosingReasons.WrongPassword : ClosingReasons.UnknownSession);
             return;
         }
         _stage = Stage.Open;

@@ -103,7 +103,7 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
 
     // ---- The management group
 
-    public ViewVerdict Judge(ViewRequest request)
+    public ViewResult Judge(ViewRequest request)
     {
         var verdict = ViewRules.Decide(Row, request);
         if (ReferenceEquals(verdict.View, Row)) return verdict;
@@ -113,7 +113,7 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
     }
 
     /// <summary>It finds the primary silent, and names another one.</summary>
-    public ViewVerdict Elect(int member) =>
+    public ViewResult Elect(int member) =>
         Judge(Named(ViewRequestKind.Elect, member) with { Silent = [.. Row.InSync.Where(s => s != this[member].Seat)] });
 
     /// <summary>A request about this one that names the present row.</summary>

@@ -11,9 +11,9 @@ internal sealed class SessionClient : SessionConnection
 
     public List<string> Heard { get; } = [];
     public string? HungUp { get; private set; }
-    public HandshakeVerdict? Verdict { get; private set; }
+    public AttachStatus? Verdict { get; private set; }
     public byte[] Password { get; private set; } = [];
-    public bool Welcomed => Verdict == HandshakeVerdict.Attached && HungUp is null;
+    public bool Welcomed => Verdict == AttachStatus.Attached && HungUp is null;
     public bool IsSilent => Heard.Count == 0;
 
     public static SessionClient Open(ISessions sessions, int timeoutMillis = 4000)
@@ -37,11 +37,11 @@ internal sealed class SessionClient : SessionConnection
     public long Ping() => _sessions.Ping(this);
     public void Leave() => _sessions.Gone(this);
 
-    public override void OnHandshake(in HandshakeResult result)
+    public override void OnHandshake(in AttachResult result)
     {
-        Verdict = result.Verdict;
+        Verdict = result.Status;
         Password = result.Password.ToArray();
-        Heard.Add($"handshake {result.Verdict}");
+        Heard.Add($"handshake {result.Status}");
     }
 
     public override void BeforeApply() => Heard.Add("before");

@@ -38,9 +38,9 @@ public class MessengerTests
         long stranger = speaker.Send("jobs", "for 9999", 9999), nobody = speaker.Send("other", "x");
         all.Run();
         foreach (var listener in listeners) listener.Take("jobs");
-        Assert.All(sent.Append(known).Append(there), s => Assert.Equal(MessageEnd.Taken, speaker.EndOf(s)!.Value.End));
-        Assert.Equal(MessageEnd.Nobody, speaker.EndOf(stranger)!.Value.End);
-        Assert.Equal(MessageEnd.Nobody, speaker.EndOf(nobody)!.Value.End);
+        Assert.All(sent.Append(known).Append(there), s => Assert.Equal(MessageOutcome.Taken, speaker.EndOf(s)!.Value.End));
+        Assert.Equal(MessageOutcome.Nobody, speaker.EndOf(stranger)!.Value.End);
+        Assert.Equal(MessageOutcome.Nobody, speaker.EndOf(nobody)!.Value.End);
         Assert.Equal([2, 2, 3, 3], listeners.Select(l => l.Heard.Count));
         Assert.Equal(["for 1003", "for 3"], listeners[2..].Select(l => l.Heard[^1]));
     }
@@ -81,7 +81,7 @@ public class MessengerTests
         Assert.True(two.Listen("sum", TopicRole.Answerer));
         one.Leave();
         all.Run();
-        Assert.Equal(MessageEnd.Gone, asker.EndOf(seen)!.Value.End);
+        Assert.Equal(MessageOutcome.Gone, asker.EndOf(seen)!.Value.End);
         two.Take("sum", TopicRole.Answerer, most: 1);
         Assert.Equal(["2+2"], two.Heard);
         new Talker(all, 3).Reply(two.Tickets[0], "5"); // whoever was not asked is not heard
@@ -89,7 +89,7 @@ public class MessengerTests
         Assert.Null(asker.EndOf(unseen));
         two.Reply(two.Tickets[0], "4");
         all.Run();
-        Assert.Equal((MessageEnd.Taken, "4"), asker.EndOf(unseen));
+        Assert.Equal((MessageOutcome.Taken, "4"), asker.EndOf(unseen));
     }
 
     [Fact]
@@ -103,13 +103,13 @@ public class MessengerTests
         all.Pass(99);
         Assert.Null(asker.EndOf(late));
         all.Pass(1);
-        Assert.Equal(MessageEnd.Late, asker.EndOf(late)!.Value.End);
+        Assert.Equal(MessageOutcome.Late, asker.EndOf(late)!.Value.End);
         Assert.Null(asker.EndOf(gone));
         all.Kill(2);
-        Assert.Equal(MessageEnd.Gone, asker.EndOf(gone)!.Value.End);
+        Assert.Equal(MessageOutcome.Gone, asker.EndOf(gone)!.Value.End);
         long nobody = asker.Ask("sum", "3+3");
         all.Run();
-        Assert.Equal(MessageEnd.Nobody, asker.EndOf(nobody)!.Value.End);
+        Assert.Equal(MessageOutcome.Nobody, asker.EndOf(nobody)!.Value.End);
         Assert.Equal(0, all[1].OpenCount);
     }
 

@@ -168,7 +168,7 @@ internal sealed class Talker : IMessageConnection
     }
 
     public void Reply(ulong ticket, string text) =>
-        _at.Reply(Client, ++_question, ticket, MessageEnd.Taken, Encoding.UTF8.GetBytes(text));
+        _at.Reply(Client, ++_question, ticket, MessageOutcome.Taken, Encoding.UTF8.GetBytes(text));
 
     /// <summary>Begins to listen; true: the answer that every message comes from now on is there.</summary>
     public bool Listen(string topic, TopicRole role = TopicRole.Subscriber)
@@ -192,8 +192,8 @@ internal sealed class Talker : IMessageConnection
     public void Leave() => _at.Forget(Client);
 
     /// <summary>What became of a message: its code, then what follows; null: that is open.</summary>
-    public (MessageEnd End, string Text)? EndOf(long question) =>
-        _answers.TryGetValue(question, out string? answer) ? ((MessageEnd)answer[1], answer[2..]) : null;
+    public (MessageOutcome End, string Text)? EndOf(long question) =>
+        _answers.TryGetValue(question, out string? answer) ? ((MessageOutcome)answer[1], answer[2..]) : null;
 
     public bool IsPassedOn(long question) => _answers.ContainsKey(question);
 

@@ -168,14 +168,14 @@ internal sealed class FakeSessions(DataTree tree) : ISessions
         }
         if (!waits) return;
         if (right) Welcome(n, n.Session, s.Password);
-        else n.Connection.OnHandshake(new HandshakeResult { Verdict = known ? HandshakeVerdict.WrongPassword : HandshakeVerdict.UnknownSession, Zxid = LastZxid });
+        else n.Connection.OnHandshake(new AttachResult { Status = known ? AttachStatus.WrongPassword : AttachStatus.UnknownSession, Zxid = LastZxid });
     }
 
     private void Welcome(Numbered n, long id, byte[] password)
     {
         _sessions[id] = (password, n.Connection);
         _attached[n.Connection] = id;
-        n.Connection.OnHandshake(new HandshakeResult { Verdict = HandshakeVerdict.Attached, Session = id, Password = password, TimeoutMillis = n.Timeout, Zxid = LastZxid });
+        n.Connection.OnHandshake(new AttachResult { Status = AttachStatus.Attached, Session = id, Password = password, TimeoutMillis = n.Timeout, Zxid = LastZxid });
     }
 
     private void Number(Numbered n)

@@ -23,12 +23,12 @@ internal sealed class PrimaryBackupMessageBook : MessageBook
     {
         ViewNews => Sight.ViewNews,
         Append a => a.Count > 0 ? Sight.AppendEntries : Sight.Beacon,
-        AppendReply r => r.Verdict switch
+        AppendReply r => r.Result switch
         {
-            AppendVerdict.Holds => Sight.AppendHeld,
-            AppendVerdict.Differs => Sight.AppendDiffers,
-            AppendVerdict.NeedsState => Sight.StateWanted,
-            AppendVerdict.OtherTerm => Sight.OtherTerm,
+            AppendResult.Holds => Sight.AppendHeld,
+            AppendResult.Differs => Sight.AppendDiffers,
+            AppendResult.NeedsState => Sight.StateWanted,
+            AppendResult.OtherTerm => Sight.OtherTerm,
             _ => Sight.NotStored,
         },
         InstallSnapshot => Sight.InstallSnapshot,
@@ -41,7 +41,7 @@ internal sealed class PrimaryBackupMessageBook : MessageBook
     {
         Append a => $"Append t{a.Term} prev {a.PrevIndex}/{a.PrevTerm} last {a.Last} commit {a.Commit} round {a.Round}",
         AppendReply r =>
-            $"AppendReply t{r.Term} run {r.Run} {r.Verdict} match {r.Match}, " +
+            $"AppendReply t{r.Term} run {r.Run} {r.Result} match {r.Match}, " +
             $"at {r.RejectedPrev}, hint {r.HintIndex}/{r.HintTerm}, round {r.Round}",
         InstallSnapshot s => $"InstallSnapshot t{s.Term} at {s.Body.Snapshot.Index}",
         ViewNews v => $"ViewNews {View.Decode(v.Row.Span)}",

@@ -132,7 +132,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
         {
             base.OnReply(code, ref rest);
-            if ((MessageEnd)rest.Byte() != MessageEnd.Taken)
+            if ((MessageOutcome)rest.Byte() != MessageOutcome.Taken)
             {
                 User.World.Messages.Failed();
                 return;
@@ -148,7 +148,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         protected internal override void Write(ByteWriter into)
         {
             into.UInt64(ticket);
-            into.Byte((byte)MessageEnd.Taken);
+            into.Byte((byte)MessageOutcome.Taken);
             into.Int64(value);
         }
     }
