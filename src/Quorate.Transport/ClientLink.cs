@@ -10,7 +10,7 @@ internal sealed class ClientLink : IDisposable
     /// <summary>Gets the first four bytes that a direct client sends to the client port.</summary>
     public static ReadOnlySpan<byte> Magic => "pbft"u8;
 
-    private const int ProofBytes = 32, LongestGreeting = 1024;
+    private const int ProofBytes = 32, MaxHandshakeBytes = 1024;
     private readonly ByteWriter _opened = new();
     private byte[] _hello = [];
     private LinkSeal? _seal;
@@ -22,7 +22,7 @@ internal sealed class ClientLink : IDisposable
     /// <summary>Reads the first frame. Returns its size, 0 if it is incomplete, or -1 if it is invalid.</summary>
     public int Read(ReadOnlySpan<byte> bytes, out ReadOnlySpan<byte> body)
     {
-        var result = Frame.Read(bytes, IsEstablished ? Limits.MaxFrameBytes : LongestGreeting, out var kind, out body, out int size);
+        var result = Frame.Read(bytes, IsEstablished ? Limits.MaxFrameBytes : MaxHandshakeBytes, out var kind, out body, out int size);
         if (result != FrameReadResult.Complete) return result == FrameReadResult.Incomplete ? 0 : -1;
         if (kind != (IsEstablished ? FrameKind.Protocol : FrameKind.SealedHello)) return -1;
         if (!_opens) return size;
@@ -48,18 +48,18 @@ internal sealed class ClientLink : IDisposable
     /// <param name="key">The key that signed the card.</param>
     /// <param name="card">The card of this run.</param>
     /// <param name="number">The number of the connection within this run.</param>
-    public void Greet(ByteWriter output, in PublicKey key, ReadOnlySpan<byte> card, long number)
+    public void SendHello(ByteWriter output, in PublicKey key, ReadOnlySpan<byte> card, long number)
     {
         output.Bytes(Magic);
-        var greeting = new ByteWriter(256);
-        greeting.Bytes(key.ToBytes());
-        greeting.Int64(number);
-        greeting.Sized(card);
-        SendHandshake(output, _hello = greeting.Written.ToArray());
+        var handshake = new ByteWriter(256);
+        handshake.Bytes(key.ToBytes());
+        handshake.Int64(number);
+        handshake.Sized(card);
+        SendHandshake(output, _hello = handshake.Written.ToArray());
     }
 
     /// <summary>Parses the member's response: its claimed identity, and the card that its key must have signed.</summary>
-    public static CardQuery? Answerer(ReadOnlySpan<byte> answer)
+    public static CardQuery? ReadWelcome(ReadOnlySpan<byte> answer)
     {
         var r = new ByteReader(answer);
         var id = new ReplicaId(r.Byte());
@@ -70,7 +70,7 @@ internal sealed class ClientLink : IDisposable
     }
 
     /// <summary>Verifies that the member holds the key of its card.</summary>
-    public bool Believe(byte[] secret, ReadOnlySpan<byte> answer)
+    public bool VerifyProof(byte[] secret, ReadOnlySpan<byte> answer)
     {
         _seal = new LinkSeal(secret, _hello, answer[..^ProofBytes]);
         _opens = true;
@@ -80,19 +80,19 @@ internal sealed class ClientLink : IDisposable
     // ---- The member's end
 
     /// <summary>Parses the client's hello into a card to verify, or returns null if it is malformed.</summary>
-    public CardQuery? Greeted(ReadOnlySpan<byte> greeting, Action<CardQuery> answered)
+    public CardQuery? OnHello(ReadOnlySpan<byte> handshake, Action<CardQuery> answered)
     {
-        if (greeting.Length < PublicKey.Bytes) return null;
-        var key = PublicKey.Of(greeting[..PublicKey.Bytes]);
-        var r = new ByteReader(greeting[PublicKey.Bytes..]);
+        if (handshake.Length < PublicKey.Bytes) return null;
+        var key = PublicKey.Of(handshake[..PublicKey.Bytes]);
+        var r = new ByteReader(handshake[PublicKey.Bytes..]);
         r.Int64();
         byte[] card = r.Sized().ToArray();
-        _hello = greeting.ToArray();
+        _hello = handshake.ToArray();
         return r.Ok && r.AtEnd && !key.IsNone ? new CardQuery(default, key.Number, card) { Key = key, Answered = answered } : null;
     }
 
     /// <summary>Sends the member's identity and proof.</summary>
-    public void Answer(ByteWriter output, byte[] secret, ReplicaId self, ulong directory, ReadOnlySpan<byte> card, long number)
+    public void SendWelcome(ByteWriter output, byte[] secret, ReplicaId self, ulong directory, ReadOnlySpan<byte> card, long number)
     {
         var answer = new ByteWriter(256);
         answer.Byte(self.Value);
@@ -105,10 +105,10 @@ internal sealed class ClientLink : IDisposable
         _seal = seal;
     }
 
-    private static void SendHandshake(ByteWriter output, ReadOnlySpan<byte> greeting)
+    private static void SendHandshake(ByteWriter output, ReadOnlySpan<byte> handshake)
     {
         int start = Frame.Begin(output, FrameKind.SealedHello);
-        output.Bytes(greeting);
+        output.Bytes(handshake);
         Frame.End(output, start);
     }
 

@@ -24,7 +24,7 @@ internal enum RefusalReason : byte
 /// <summary>
 /// The first message in each direction of a link. The fields before <see cref="Cluster"/> keep their position in all formats.
 /// </summary>
-internal readonly record struct Greeting(ushort Format, ulong Cluster, ReplicaId Id, ReplicaId Target, ulong Directory, ulong Run, long Link, string Address, string Http)
+internal readonly record struct HandshakeMessage(ushort Format, ulong Cluster, ReplicaId Id, ReplicaId Target, ulong Directory, ulong Run, long Link, string Address, string Http)
 {
     /// <summary>"QRM1", which distinguishes members from other clients of the port.</summary>
     private const uint Magic = 0x314D5251;
@@ -51,16 +51,16 @@ internal readonly record struct Greeting(ushort Format, ulong Cluster, ReplicaId
     }
 
     /// <summary>Parses a handshake, or returns false if it is malformed. For a newer format, only <see cref="Format"/> is read.</summary>
-    public static bool TryRead(ReadOnlySpan<byte> body, ushort newest, out Greeting greeting)
+    public static bool TryRead(ReadOnlySpan<byte> body, ushort newest, out HandshakeMessage message)
     {
-        greeting = default;
+        message = default;
         var reader = new ByteReader(body);
         uint magic = reader.UInt32();
         ushort format = reader.UInt16();
         if (reader.Failed || magic != Magic || format == 0) return false;
         if (format > newest)
         {
-            greeting = new Greeting(format, 0, default, default, 0, 0, 0, "", "");
+            message = new HandshakeMessage(format, 0, default, default, 0, 0, 0, "", "");
             return true;
         }
         ulong cluster = reader.UInt64();
@@ -69,7 +69,7 @@ internal readonly record struct Greeting(ushort Format, ulong Cluster, ReplicaId
         ulong directory = reader.UInt64(), run = reader.UInt64();
         long link = reader.Int64();
         string address = ReadText(ref reader), http = ReadText(ref reader);
-        greeting = new Greeting(format, cluster, id, target, directory, run, link, address, http);
+        message = new HandshakeMessage(format, cluster, id, target, directory, run, link, address, http);
         return reader.Ok && reader.AtEnd && id.Value is > 0 and < 255;
     }
 

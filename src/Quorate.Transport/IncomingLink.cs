@@ -4,7 +4,7 @@ namespace Quorate.Transport;
 internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnectionOwner
 {
     public readonly Connection Connection = connection;
-    public LinkStage Stage = LinkStage.Greeting;
+    public LinkStage Stage = LinkStage.Handshaking;
 
     /// <summary>The peer, or null until the handshake is accepted.</summary>
     public Peer? Peer;
@@ -12,7 +12,7 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
     public ulong Run;
 
     /// <summary>The received handshake, parsed and raw. In a group with keys, both are kept until the peer is authenticated.</summary>
-    public Greeting Theirs;
+    public HandshakeMessage RemoteHandshake;
     public byte[] Hello = [];
 
     /// <summary>Decrypts the frames after the handshake, in a group with keys.</summary>
@@ -33,7 +33,7 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
         while (Stage != LinkStage.Closed)
         {
             bool status = Stage == LinkStage.Established;
-            var result = Frame.Read(bytes[consumed..], status ? Limits.MaxFrameBytes : LinkLimits.MaxGreetingBytes, out var kind, out var body, out int size);
+            var result = Frame.Read(bytes[consumed..], status ? Limits.MaxFrameBytes : LinkLimits.MaxHandshakeBytes, out var kind, out var body, out int size);
             if (result == FrameReadResult.Incomplete) return consumed;
             if (result != FrameReadResult.Complete)
             {
@@ -43,7 +43,7 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
             consumed += size;
             if (Seal is not null && !mesh.TryOpen(this, kind, ref body)) break;
             if (Stage == LinkStage.Established) mesh.Deliver(this, kind, body);
-            else mesh.Greeted(this, kind, body);
+            else mesh.OnHello(this, kind, body);
         }
         return bytes.Length;
     }

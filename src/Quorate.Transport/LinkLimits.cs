@@ -4,7 +4,7 @@ namespace Quorate.Transport;
 internal static class LinkLimits
 {
     /// <summary>The maximum frame size before the handshake completes, which bounds the memory of an unknown peer.</summary>
-    public const int MaxGreetingBytes = 1024;
+    public const int MaxHandshakeBytes = 1024;
 
     /// <summary>The maximum size of the card in a sealed handshake.</summary>
     public const int MaxCardBytes = 160;
@@ -13,10 +13,10 @@ internal static class LinkLimits
     public const int MaxTextBytes = 320;
 
     /// <summary>Connections at one time that have not finished their handshake; more are closed at once.</summary>
-    public const int MaxStrangers = 256;
+    public const int MaxPendingHandshakes = 256;
 
     /// <summary>Microseconds that an incoming connection has for its handshake.</summary>
-    public const long StrangerMicros = 5_000_000;
+    public const long HandshakeTimeoutMicros = 5_000_000;
 
     /// <summary>Microseconds that a dial may take, from connecting to the handshake response.</summary>
     public const long DialMicros = 2_000_000;

@@ -44,12 +44,12 @@ internal sealed partial class Mesh
     /// <summary>The sender as every frame names it; old until the ping that followed a gap has come back.</summary>
     private static Sender From(IncomingLink link, Peer peer) => peer.OldUntil == 0 ? link.Sender : link.Sender with { Old = true };
 
-    private void PumpStrangers(long late)
+    private void PollPendingHandshakes(long late)
     {
-        for (int i = _strangers.Count - 1; i >= 0; i--)
+        for (int i = _pendingHandshakes.Count - 1; i >= 0; i--)
         {
-            var link = _strangers[i];
-            if (link.Deadline == Instant.Never) link.Deadline = _now + LinkLimits.StrangerMicros;
+            var link = _pendingHandshakes[i];
+            if (link.Deadline == Instant.Never) link.Deadline = _now + LinkLimits.HandshakeTimeoutMicros;
             else link.Deadline += late;
             if (_now >= link.Deadline) Reject(link, "connected to the member port but sent no handshake; connection closed");
             else WakeAt(link.Deadline);
@@ -71,7 +71,7 @@ internal sealed partial class Mesh
 
     private void PollOutgoing(Peer peer, long late)
     {
-        if (peer.Out is { Stage: LinkStage.Connecting or LinkStage.Greeting } dial && _now >= dial.Deadline)
+        if (peer.Out is { Stage: LinkStage.Connecting or LinkStage.Handshaking } dial && _now >= dial.Deadline)
         {
             SetDownReason(peer, dial.Stage == LinkStage.Connecting ? LinkReasons.NoAnswer : "it accepts the connection but does not answer");
             DropOutgoing(peer);

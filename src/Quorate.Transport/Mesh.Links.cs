@@ -45,30 +45,30 @@ internal sealed partial class Mesh
 
     /// <summary>Gets the address that a connected peer of this cluster advertises, or null.</summary>
     private string? Told(Peer peer) =>
-        peer.In?.Theirs is { Cluster: not 0, Address.Length: > 0 } theirs && theirs.Cluster == _identity.ClusterId ? theirs.Address : null;
+        peer.In?.RemoteHandshake is { Cluster: not 0, Address.Length: > 0 } theirs && theirs.Cluster == _identity.ClusterId ? theirs.Address : null;
 
-    internal void Greet(OutgoingLink link, Connection connection)
+    internal void SendHello(OutgoingLink link, Connection connection)
     {
         link.Connection = connection;
         connection.Urgent = true;
-        if (_keys is null) Mine(link.Peer.Id, link.Number).Write(connection.Output, FrameKind.Hello);
-        else GreetSealed(_keys, link, connection.Output);
+        if (_keys is null) LocalHandshake(link.Peer.Id, link.Number).Write(connection.Output, FrameKind.Hello);
+        else SendSealedHello(_keys, link, connection.Output);
         connection.Flush();
     }
 
-    private Greeting Mine(ReplicaId target, long link) =>
+    private HandshakeMessage LocalHandshake(ReplicaId target, long link) =>
         new(_identity.FormatNumber, _identity.ClusterId, _identity.Self, target, _identity.Directory, _identity.Run, link, _identity.Address, _identity.Http);
 
     /// <summary>Handles the peer's response to the handshake.</summary>
-    internal void Welcomed(OutgoingLink link, ReadOnlySpan<byte> body)
+    internal void OnWelcome(OutgoingLink link, ReadOnlySpan<byte> body)
     {
-        if (_keys is not null || !Greeting.TryRead(body, _identity.FormatNumber, out var theirs))
+        if (_keys is not null || !HandshakeMessage.TryRead(body, _identity.FormatNumber, out var theirs))
             Reject(link, "sent an invalid handshake response");
         else if (IsExpected(link.Peer, theirs)) Establish(link, theirs);
     }
 
     /// <summary>Checks that the expected member responded. Otherwise logs the mismatch and schedules a redial.</summary>
-    private bool IsExpected(Peer peer, in Greeting theirs)
+    private bool IsExpected(Peer peer, in HandshakeMessage theirs)
     {
         string? wrong =
             theirs.Format > _identity.FormatNumber ? $"speaks format {theirs.Format}, this member speaks up to {_identity.FormatNumber}" :
@@ -87,7 +87,7 @@ internal sealed partial class Mesh
         Later(peer);
     }
 
-    private void Establish(OutgoingLink link, in Greeting theirs)
+    private void Establish(OutgoingLink link, in HandshakeMessage theirs)
     {
         var peer = link.Peer;
         link.Stage = LinkStage.Established;
@@ -105,7 +105,7 @@ internal sealed partial class Mesh
     internal void RefusedByPeer(OutgoingLink link, ReadOnlySpan<byte> body)
     {
         var peer = link.Peer;
-        if (Greeting.TryReadRefusal(body, out _, out string text))
+        if (HandshakeMessage.TryReadRefusal(body, out _, out string text))
         {
             Refused(peer.Name, $"refuses this member: {text}");
             SetDownReason(peer, $"it refuses this member: {text}");
@@ -122,34 +122,34 @@ internal sealed partial class Mesh
         _eventLog.Log(2, about, reason);
     }
 
-    private bool OtherCluster(in Greeting theirs) => theirs.Cluster != 0 && _identity.ClusterId != 0 && theirs.Cluster != _identity.ClusterId;
+    private bool OtherCluster(in HandshakeMessage theirs) => theirs.Cluster != 0 && _identity.ClusterId != 0 && theirs.Cluster != _identity.ClusterId;
 
-    private string OtherClusterText(in Greeting theirs) =>
+    private string OtherClusterText(in HandshakeMessage theirs) =>
         $"belongs to cluster {theirs.Cluster:x16}, {NameOf(_identity.Self)} to cluster {_identity.ClusterId:x16}";
 
     private IncomingLink? Accept(Connection connection)
     {
-        if (_strangers.Count >= LinkLimits.MaxStrangers) return null;
+        if (_pendingHandshakes.Count >= LinkLimits.MaxPendingHandshakes) return null;
         var link = new IncomingLink(this, connection);
-        _strangers.Add(link);
+        _pendingHandshakes.Add(link);
         return link;
     }
 
     /// <summary>
     /// Handles the hello of an incoming connection, and admits or refuses it. In a group with keys, the peer must authenticate first.
     /// </summary>
-    internal void Greeted(IncomingLink link, FrameKind kind, ReadOnlySpan<byte> body)
+    internal void OnHello(IncomingLink link, FrameKind kind, ReadOnlySpan<byte> body)
     {
         if (kind is not (FrameKind.Hello or FrameKind.SealedHello) || link.Hello.Length > 0)
         {
             Reject(link, "did not begin with a handshake");
             return;
         }
-        ReadOnlySpan<byte> greeting = body, card = default;
-        if (kind == FrameKind.SealedHello) ReadSealed(body, out greeting, out card);
-        if (!Greeting.TryRead(greeting, _identity.FormatNumber, out link.Theirs))
+        ReadOnlySpan<byte> handshake = body, card = default;
+        if (kind == FrameKind.SealedHello) ReadSealed(body, out handshake, out card);
+        if (!HandshakeMessage.TryRead(handshake, _identity.FormatNumber, out link.RemoteHandshake))
             Reject(link, "sent unrecognized data to the member port; connection closed");
-        else if (ValidateHandshake(link.Theirs) is var (reason, text) && reason != 0) Refuse(link, reason, text);
+        else if (ValidateHandshake(link.RemoteHandshake) is var (reason, text) && reason != 0) Refuse(link, reason, text);
         else if (kind == FrameKind.SealedHello != _keys is not null) Refuse(link, RefusalReason.WrongKey, _keys is null
             ? $"it was started with keys, {NameOf(_identity.Self)} without"
             : $"it was started without keys, {NameOf(_identity.Self)} with");
@@ -157,15 +157,15 @@ internal sealed partial class Mesh
         else
         {
             link.Hello = body.ToArray();
-            VerifyCard(_keys, link.Theirs, card, link);
+            VerifyCard(_keys, link.RemoteHandshake, card, link);
         }
     }
 
     private void Refuse(IncomingLink link, RefusalReason reason, string text)
     {
-        string about = link.Theirs.Id.IsNone ? Host(link.Connection) : NameOf(link.Theirs.Id);
+        string about = link.RemoteHandshake.Id.IsNone ? Host(link.Connection) : NameOf(link.RemoteHandshake.Id);
         Refused(about, "was refused: " + text);
-        Greeting.WriteRefusal(link.Connection.Output, _identity.FormatNumber, reason, text);
+        HandshakeMessage.WriteRefusal(link.Connection.Output, _identity.FormatNumber, reason, text);
         link.Connection.Flush();
         Forget(link);
         link.Connection.Close();
@@ -174,7 +174,7 @@ internal sealed partial class Mesh
     /// <summary>Makes an authenticated or trusted connection the peer's incoming link.</summary>
     private void Admit(IncomingLink link)
     {
-        var theirs = link.Theirs;
+        var theirs = link.RemoteHandshake;
         var peer = Known(theirs.Id);
         if (peer.In is { } before && before.Sender.Directory == theirs.Directory && before.Run == theirs.Run && before.Sender.Link >= theirs.Link)
         {
@@ -182,7 +182,7 @@ internal sealed partial class Mesh
             return;
         }
         if (peer.In != null) Replace(peer.In);
-        _strangers.Remove(link);
+        _pendingHandshakes.Remove(link);
         link.Connection.Urgent = true;
         link.Stage = LinkStage.Established;
         link.Peer = peer;
@@ -193,13 +193,13 @@ internal sealed partial class Mesh
         peer.Http = theirs.Http;
         if (_keys is null)
         {
-            Mine(theirs.Id, 0).Write(link.Connection.Output, FrameKind.Welcome);
+            LocalHandshake(theirs.Id, 0).Write(link.Connection.Output, FrameKind.Welcome);
             link.Connection.Flush();
         }
         DialBack(peer, theirs);
     }
 
-    private (RefusalReason Reason, string Text) ValidateHandshake(in Greeting theirs)
+    private (RefusalReason Reason, string Text) ValidateHandshake(in HandshakeMessage theirs)
     {
         if (theirs.Format > _identity.FormatNumber)
             return (RefusalReason.NewerFormat,
@@ -222,7 +222,7 @@ internal sealed partial class Mesh
     /// Dials a peer at once after it has connected, and drops any link to its previous run. An unlisted peer of this cluster is dialed at
     /// its advertised address: it joined while this member was down, and may be the leader (storage.md §6.4).
     /// </summary>
-    private void DialBack(Peer peer, in Greeting theirs)
+    private void DialBack(Peer peer, in HandshakeMessage theirs)
     {
         if (Array.IndexOf(peer.Listed, theirs.Address) >= 0) peer.Address = theirs.Address;
         peer.Address ??= Told(peer);
@@ -233,7 +233,7 @@ internal sealed partial class Mesh
             if (link.Directory == theirs.Directory && link.Run == theirs.Run) return;
             DropOutgoing(peer);
         }
-        else if (peer.Out is { Stage: LinkStage.Connecting or LinkStage.Greeting } dial)
+        else if (peer.Out is { Stage: LinkStage.Connecting or LinkStage.Handshaking } dial)
         {
             if (_now - (dial.Deadline - LinkLimits.DialMicros) < LinkLimits.MinRedialMicros) return;
             DropOutgoing(peer);
@@ -324,7 +324,7 @@ internal sealed partial class Mesh
     {
         link.Stage = LinkStage.Closed;
         link.Seal?.Dispose();
-        _strangers.Remove(link);
+        _pendingHandshakes.Remove(link);
     }
 
     /// <summary>Closes an incoming link that a newer one replaces, and aborts its transfers.</summary>

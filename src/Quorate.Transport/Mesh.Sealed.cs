@@ -7,15 +7,15 @@ internal sealed partial class Mesh
     private readonly ByteWriter _opened = new();
     private long _answers;
 
-    private void GreetSealed(ILinkKeys keys, OutgoingLink link, ByteWriter output)
+    private void SendSealedHello(ILinkKeys keys, OutgoingLink link, ByteWriter output)
     {
         int start = Frame.Begin(output, FrameKind.SealedHello), from = output.Length;
-        WriteSealed(output, Mine(link.Peer.Id, link.Number), keys);
+        WriteSealed(output, LocalHandshake(link.Peer.Id, link.Number), keys);
         link.Hello = output.Written[from..].ToArray();
         Frame.End(output, start);
     }
 
-    private static void WriteSealed(ByteWriter into, in Greeting mine, ILinkKeys keys)
+    private static void WriteSealed(ByteWriter into, in HandshakeMessage mine, ILinkKeys keys)
     {
         int at = into.Length;
         into.Int32(0);
@@ -25,18 +25,18 @@ internal sealed partial class Mesh
     }
 
     /// <summary>Reads a handshake and its card, and returns their size. Both are empty if the bytes are malformed.</summary>
-    private static int ReadSealed(ReadOnlySpan<byte> body, out ReadOnlySpan<byte> greeting, out ReadOnlySpan<byte> card)
+    private static int ReadSealed(ReadOnlySpan<byte> body, out ReadOnlySpan<byte> handshake, out ReadOnlySpan<byte> card)
     {
         var r = new ByteReader(body);
-        greeting = r.Sized();
+        handshake = r.Sized();
         card = r.Sized();
         if (r.Ok && card.Length <= LinkLimits.MaxCardBytes) return r.Position;
-        greeting = card = default;
+        handshake = card = default;
         return 0;
     }
 
     /// <summary>Verifies a card. A known card is accepted at once, so a broken link recovers within a round trip.</summary>
-    private void VerifyCard(ILinkKeys keys, in Greeting theirs, ReadOnlySpan<byte> card, object link)
+    private void VerifyCard(ILinkKeys keys, in HandshakeMessage theirs, ReadOnlySpan<byte> card, object link)
     {
         if (_byId[theirs.Id.Value]?.Card is { } known && known.Directory == theirs.Directory && known.Card.Span.SequenceEqual(card)) OnCardVerified(keys, known, link);
         else keys.BeginVerify(new CardQuery(theirs.Id, theirs.Directory, card.ToArray()) { Link = link });
@@ -55,30 +55,30 @@ internal sealed partial class Mesh
             : _handler.Admits(card.Id, card.Directory) ? null : $"{NameOf(card.Id)} has another data directory in this group";
         switch (link)
         {
-            case IncomingLink { Stage: LinkStage.Greeting } incoming when wrong is null: AnswerSealed(keys, incoming, card); break;
-            case IncomingLink { Stage: LinkStage.Greeting } incoming: Refuse(incoming, RefusalReason.WrongKey, wrong); break;
-            case OutgoingLink { Stage: LinkStage.Greeting } outgoing when wrong is null: EstablishSealed(outgoing, card); break;
-            case OutgoingLink { Stage: LinkStage.Greeting } outgoing: RefuseAnswer(outgoing.Peer, "was refused: " + wrong); break;
+            case IncomingLink { Stage: LinkStage.Handshaking } incoming when wrong is null: SendSealedWelcome(keys, incoming, card); break;
+            case IncomingLink { Stage: LinkStage.Handshaking } incoming: Refuse(incoming, RefusalReason.WrongKey, wrong); break;
+            case OutgoingLink { Stage: LinkStage.Handshaking } outgoing when wrong is null: EstablishSealed(outgoing, card); break;
+            case OutgoingLink { Stage: LinkStage.Handshaking } outgoing: RefuseAnswer(outgoing.Peer, "was refused: " + wrong); break;
         }
     }
 
     /// <summary>Sends the response that authenticates this member. The dialer's first valid frame then authenticates the dialer.</summary>
-    private void AnswerSealed(ILinkKeys keys, IncomingLink link, CardQuery card)
+    private void SendSealedWelcome(ILinkKeys keys, IncomingLink link, CardQuery card)
     {
         Known(card.Id).Card = card;
         var output = link.Connection.Output;
         int start = Frame.Begin(output, FrameKind.SealedWelcome), from = output.Length;
-        WriteSealed(output, Mine(card.Id, ++_answers), keys);
+        WriteSealed(output, LocalHandshake(card.Id, ++_answers), keys);
         link.Seal = new LinkSeal(card.Secret!, link.Hello, output.Written[from..]);
         output.Bytes(link.Seal.Proof);
         Frame.End(output, start);
         link.Connection.Flush();
     }
 
-    internal void WelcomedSealed(OutgoingLink link, ReadOnlySpan<byte> body)
+    internal void OnSealedWelcome(OutgoingLink link, ReadOnlySpan<byte> body)
     {
-        int read = ReadSealed(body, out var greeting, out var card);
-        if (_keys is null || read != body.Length - ProofBytes || !Greeting.TryRead(greeting, _identity.FormatNumber, out var theirs))
+        int read = ReadSealed(body, out var handshake, out var card);
+        if (_keys is null || read != body.Length - ProofBytes || !HandshakeMessage.TryRead(handshake, _identity.FormatNumber, out var theirs))
             Reject(link, "sent an invalid handshake response");
         else if (IsExpected(link.Peer, theirs))
         {
@@ -90,8 +90,8 @@ internal sealed partial class Mesh
     private void EstablishSealed(OutgoingLink link, CardQuery card)
     {
         var answer = link.Answer.AsSpan();
-        ReadSealed(answer, out var greeting, out _);
-        Greeting.TryRead(greeting, _identity.FormatNumber, out var theirs);
+        ReadSealed(answer, out var handshake, out _);
+        HandshakeMessage.TryRead(handshake, _identity.FormatNumber, out var theirs);
         link.Seal = new LinkSeal(card.Secret!, link.Hello, answer[..^ProofBytes]);
         if (!link.Seal.IsProof(answer[^ProofBytes..]))
         {

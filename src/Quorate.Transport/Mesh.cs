@@ -15,7 +15,7 @@ internal sealed partial class Mesh
     private readonly ILinkKeys? _keys;
     private readonly Peer?[] _byId = new Peer?[256];
     private readonly List<Peer> _peers = [];                    // sorted by id: what is iterated
-    private readonly List<IncomingLink> _strangers = [];
+    private readonly List<IncomingLink> _pendingHandshakes = [];
     private MeshIdentity _identity;
     private Prng _jitter;
     private long _links, _now, _turn, _nextWake;
@@ -189,7 +189,7 @@ internal sealed partial class Mesh
         _now = now.Micros;
         _nextWake = Instant.Never;
         if (_keys is not null) TakeCards(_keys);
-        PumpStrangers(Math.Max(0, late));
+        PollPendingHandshakes(Math.Max(0, late));
         for (int i = 0; i < _peers.Count; i++)
         {
             var peer = _peers[i];

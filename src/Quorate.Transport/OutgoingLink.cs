@@ -42,26 +42,26 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
     public void OnConnected(Connection connection)
     {
         if (Stage != LinkStage.Connecting) return;
-        Stage = LinkStage.Greeting;
-        mesh.Greet(this, connection);
+        Stage = LinkStage.Handshaking;
+        mesh.SendHello(this, connection);
     }
 
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
-        if (Stage != LinkStage.Greeting)
+        if (Stage != LinkStage.Handshaking)
         {
             if (Stage == LinkStage.Established) mesh.Reject(this, "sent unexpected data on an outgoing link");
             return bytes.Length;
         }
-        switch (Frame.Read(bytes, LinkLimits.MaxGreetingBytes, out var kind, out var body, out int size))
+        switch (Frame.Read(bytes, LinkLimits.MaxHandshakeBytes, out var kind, out var body, out int size))
         {
             case FrameReadResult.Incomplete:
                 return 0;
             case FrameReadResult.Complete when kind == FrameKind.Welcome:
-                mesh.Welcomed(this, body);
+                mesh.OnWelcome(this, body);
                 return size;
             case FrameReadResult.Complete when kind == FrameKind.SealedWelcome && Answer is null:
-                mesh.WelcomedSealed(this, body);
+                mesh.OnSealedWelcome(this, body);
                 return size;
             case FrameReadResult.Complete when kind == FrameKind.Refusal:
                 mesh.RefusedByPeer(this, body);

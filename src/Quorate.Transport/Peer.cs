@@ -69,7 +69,7 @@ internal sealed class Peer(ReplicaId id)
 internal enum LinkStage : byte
 {
     Connecting,
-    Greeting,
+    Handshaking,
     Established,
     Closed,
 }

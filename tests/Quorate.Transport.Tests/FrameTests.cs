@@ -53,17 +53,17 @@ public sealed class FrameTests
     public void A_greeting_reads_back_and_one_of_a_newer_format_shows_only_its_format()
     {
         var writer = new ByteWriter();
-        var mine = new Greeting(1, 5, new ReplicaId(2), new ReplicaId(3), 11, 12, 13, "host:1", "host:2");
+        var mine = new HandshakeMessage(1, 5, new ReplicaId(2), new ReplicaId(3), 11, 12, 13, "host:1", "host:2");
         mine.Write(writer, FrameKind.Hello);
         Frame.Read(writer.Written, 1024, out _, out var body, out _);
-        Assert.True(Greeting.TryRead(body, 1, out var read));
+        Assert.True(HandshakeMessage.TryRead(body, 1, out var read));
         Assert.Equal(mine, read);
-        for (int n = 0; n < body.Length; n++) Assert.False(Greeting.TryRead(body[..n], 1, out _));
+        for (int n = 0; n < body.Length; n++) Assert.False(HandshakeMessage.TryRead(body[..n], 1, out _));
 
         writer.Clear();
         (mine with { Format = 2 }).Write(writer, FrameKind.Hello);
         Frame.Read(writer.Written, 1024, out _, out body, out _);
-        Assert.True(Greeting.TryRead(body, 1, out read));
+        Assert.True(HandshakeMessage.TryRead(body, 1, out read));
         Assert.Equal(2, read.Format);
         Assert.True(read.Id.IsNone);
     }

@@ -68,7 +68,7 @@ public sealed class MeshGarbageTests
     public void Strangers_are_bounded()
     {
         var (world, _, stranger) = Stage();
-        var owners = Enumerable.Range(0, LinkLimits.MaxStrangers + 10).Select(_ => new Silent()).ToArray();
+        var owners = Enumerable.Range(0, LinkLimits.MaxPendingHandshakes + 10).Select(_ => new Silent()).ToArray();
         foreach (var owner in owners) stranger.Connect("m1:1", owner);
         world.Run(Second);
         Assert.Equal(10, owners.Count(owner => owner.Closed));

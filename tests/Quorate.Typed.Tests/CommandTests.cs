@@ -54,7 +54,7 @@ public class CommandTests
             stage.Street.Until(() => client.Ended is not null);
             var again = stage.Dial(stage.Leader);
             again.Hello(client);
-            Assert.Equal(Verdict.Welcome, again.AwaitWelcome());
+            Assert.Equal(HandshakeResult.Welcome, again.AwaitWelcome());
             Assert.Equal(again.LastNumber, again.Unconfirmed.Count);
             for (int n = 1; n <= 3; n++)
             {
@@ -89,7 +89,7 @@ public class CommandTests
             client.Break();
             var again = stage.Dial(stage.Follower);
             again.Hello(client);
-            Assert.Equal(Verdict.Welcome, again.AwaitWelcome());
+            Assert.Equal(HandshakeResult.Welcome, again.AwaitWelcome());
             long done = again.LastNumber;
             for (long n = done + 1; n <= 3; n++) again.Join(n, "L" + n);
             for (long n = done + 1; n <= 3; n++) Assert.True(again.AwaitJoined(n).Token > 0);

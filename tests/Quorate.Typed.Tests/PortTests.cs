@@ -84,7 +84,7 @@ public class PortTests
         stage.Street.Run(5);
         var fourth = new RawClient(stage.Street, first.Door, stage[1]);
         fourth.Hello();
-        Assert.Equal(Verdict.Welcome, fourth.AwaitWelcome());
+        Assert.Equal(HandshakeResult.Welcome, fourth.AwaitWelcome());
     }
 
     private static byte[] ConnectFrame()

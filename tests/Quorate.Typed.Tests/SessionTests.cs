@@ -24,7 +24,7 @@ public class SessionTests
         var client = stage.Connect(stage[1], 6_000);
         var moved = stage.Dial(stage[2]);
         moved.Hello(client, timeoutMillis: 9_000);
-        Assert.Equal(Verdict.Welcome, moved.AwaitWelcome());
+        Assert.Equal(HandshakeResult.Welcome, moved.AwaitWelcome());
         Assert.Equal(client.Session, moved.Session);
         Assert.Equal(6_000, moved.TimeoutMillis);
         Assert.Equal("m1:2181,m2:2181,m3:2181", moved.Addresses);
@@ -38,14 +38,14 @@ public class SessionTests
         var stage = new TypedStage();
         var client = stage.Connect();
         client.Password[3]++;
-        Assert.Equal(Verdict.WrongPassword, Try(c => c.Hello(client)));
+        Assert.Equal(HandshakeResult.WrongPassword, Try(c => c.Hello(client)));
         client.Password[3]--;
         client.Bye();
         Assert.Equal("", client.Await(MemberFrame.Closing).Read().Text());
-        Assert.Equal(Verdict.UnknownSession, Try(c => c.Hello(client)));
-        Assert.Equal(Verdict.OtherVersion, Try(c => c.Hello(version: 7)));
+        Assert.Equal(HandshakeResult.UnknownSession, Try(c => c.Hello(client)));
+        Assert.Equal(HandshakeResult.OtherVersion, Try(c => c.Hello(version: 7)));
 
-        Verdict Try(Action<RawClient> hello)
+        HandshakeResult Try(Action<RawClient> hello)
         {
             var other = stage.Dial(stage[1]);
             hello(other);
@@ -66,7 +66,7 @@ public class SessionTests
         Assert.Equal("this member does not serve", client.Await(MemberFrame.Closing).Read().Text());
         var again = stage.Dial(left);
         again.Hello(client);
-        Assert.Equal(Verdict.NotServing, again.AwaitWelcome());
+        Assert.Equal(HandshakeResult.NotServing, again.AwaitWelcome());
     }
 
     /// <summary>primitives.md §5: what only a member without its leader has heard of does not keep a lock.</summary>

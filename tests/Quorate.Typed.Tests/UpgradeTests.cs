@@ -12,7 +12,7 @@ public class UpgradeTests
         var stage = new TypedStage(3, old: 2);
         var client = stage.Dial(stage[1]);
         client.Hello();
-        Assert.Equal(Verdict.NotYet, client.AwaitWelcome());
+        Assert.Equal(HandshakeResult.NotYet, client.AwaitWelcome());
         Assert.Contains("member 2 runs a release without typed primitives: upgrade it", client.Reason, StringComparison.Ordinal);
         stage.Street.Until(() => stage[1].Closings.Any());
         Assert.Contains(client.Reason, Assert.Single(stage[1].Closings), StringComparison.Ordinal);

@@ -141,7 +141,7 @@ internal sealed class ClientConnection : Connection
         {
             if (Line is not null)
             {
-                Line.Greet(Socket, RemoteAddress, Greeted);
+                Line.StartHandshake(Socket, RemoteAddress, OnHandshakeEnded);
                 Socket = null; // the handshake owns the socket, and IsConnecting stays true
                 return;
             }
@@ -179,7 +179,7 @@ internal sealed class ClientConnection : Connection
     }
 
     /// <summary>Takes the socket back after the TLS handshake.</summary>
-    private void Greeted(Socket socket, string? failure)
+    private void OnHandshakeEnded(Socket socket, string? failure)
     {
         (Socket, IsConnecting, _closeReason) = (socket, false, failure);
         if (failure is null)

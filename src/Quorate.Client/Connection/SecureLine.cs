@@ -36,11 +36,11 @@ internal sealed class SecureLine(SslClientAuthenticationOptions options, Action<
     /// <param name="socket">A connected socket.</param>
     /// <param name="address">The member's address.</param>
     /// <param name="greeted">Gets the socket back on the client's thread, with the reason of a failure or null.</param>
-    public void Greet(Socket socket, string address, Action<Socket, string?> greeted)
+    public void StartHandshake(Socket socket, string address, Action<Socket, string?> greeted)
     {
         _handshaking = socket;
         string host = address[..address.LastIndexOf(':')].Trim('[', ']');
-        new Thread(() => Shake(socket, host, greeted)) { IsBackground = true, Name = "quorate-client-tls" }.UnsafeStart();
+        new Thread(() => RunHandshake(socket, host, greeted)) { IsBackground = true, Name = "quorate-client-tls" }.UnsafeStart();
     }
 
     /// <summary>Decrypts what has arrived. After <see cref="WouldBlock"/>, the next call must pass the same buffer.</summary>
@@ -93,7 +93,7 @@ internal sealed class SecureLine(SslClientAuthenticationOptions options, Action<
         (_handshaking, _transport, _stream, _reading) = (null, null, null, null);
     }
 
-    private void Shake(Socket socket, string host, Action<Socket, string?> greeted)
+    private void RunHandshake(Socket socket, string host, Action<Socket, string?> greeted)
     {
         var transport = new TlsTransport(socket);
         SslStream? stream = null;

@@ -3,7 +3,7 @@ using Quorate.Client.Core;
 namespace Quorate.Client;
 
 /// <summary>Waits until the client has a session with a member.</summary>
-internal sealed class ServedCall(PartitionClient client) : Greeting
+internal sealed class ServedCall(PartitionClient client) : ConnectCall
 {
     private readonly TaskCompletionSource _served = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ClientThread? _at;

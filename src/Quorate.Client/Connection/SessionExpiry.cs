@@ -3,7 +3,7 @@ using Quorate.Client.Core;
 namespace Quorate.Client;
 
 /// <summary>Gives up a session as if it had timed out, for the tests of applications. It completes when the next session begins.</summary>
-internal sealed class SessionExpiry : Greeting
+internal sealed class SessionExpiry : ConnectCall
 {
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

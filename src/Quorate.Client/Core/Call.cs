@@ -39,7 +39,7 @@ internal abstract class Call
 }
 
 /// <summary>A call that completes when a member serves the client.</summary>
-internal abstract class Greeting : Call
+internal abstract class ConnectCall : Call
 {
     protected internal abstract void OnServed();
 }

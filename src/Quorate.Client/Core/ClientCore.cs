@@ -264,7 +264,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
             case Registration registration: Registrations.Fail(registration, reason); break;
             case Query query: Queries.Fail(query, reason); break;
             case Follow follow: Follows.Fail(follow, reason); break;
-            default: Connects.Fail((Greeting)call, reason); break;
+            default: Connects.Fail((ConnectCall)call, reason); break;
         }
     }
 

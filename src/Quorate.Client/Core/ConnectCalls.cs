@@ -3,9 +3,9 @@ namespace Quorate.Client.Core;
 /// <summary>Holds the calls that wait until a member serves the client.</summary>
 internal sealed class ConnectCalls(SessionChannel channel, CallTimeouts timeouts)
 {
-    private readonly List<Greeting> _calls = [];
+    private readonly List<ConnectCall> _calls = [];
 
-    public void Add(Greeting call)
+    public void Add(ConnectCall call)
     {
         if (channel.IsServed) call.OnServed();
         else if (channel.IsClosed) call.OnUnavailable("");
@@ -17,7 +17,7 @@ internal sealed class ConnectCalls(SessionChannel channel, CallTimeouts timeouts
     }
 
     /// <summary>Ends a call without a callback.</summary>
-    public void Cancel(Greeting call)
+    public void Cancel(ConnectCall call)
     {
         if (_calls.Remove(call)) timeouts.Stop(call);
     }
@@ -32,7 +32,7 @@ internal sealed class ConnectCalls(SessionChannel channel, CallTimeouts timeouts
         _calls.Clear();
     }
 
-    public void Fail(Greeting call, string reason)
+    public void Fail(ConnectCall call, string reason)
     {
         Cancel(call);
         call.OnUnavailable(reason);

@@ -172,9 +172,9 @@ internal sealed class MemberSession(
 
     public bool ReceiveWelcome(ref ByteReader r)
     {
-        var result = (Verdict)r.Byte();
+        var result = (HandshakeResult)r.Byte();
         string reason = r.Text();
-        if (result != Verdict.Welcome)
+        if (result != HandshakeResult.Welcome)
         {
             ulong refusing = ClusterIds.Read(ref r);
             if (r.Ok && !TryLeaveOtherCluster(refusing, result)) OnHandshakeRefused(result, reason);
@@ -278,9 +278,9 @@ internal sealed class MemberSession(
         return true;
     }
 
-    private void OnHandshakeRefused(Verdict result, string reason)
+    private void OnHandshakeRefused(HandshakeResult result, string reason)
     {
-        if (result is Verdict.UnknownSession or Verdict.WrongPassword)
+        if (result is HandshakeResult.UnknownSession or HandshakeResult.WrongPassword)
         {
             // The session has expired, or an operator has closed it.
             Lose(reason.Length > 0 ? reason : "the session has expired or was closed");
@@ -289,18 +289,18 @@ internal sealed class MemberSession(
             dialer.RetryImmediately(channel.Now);
             return;
         }
-        if (result == Verdict.Deleted)
+        if (result == HandshakeResult.Deleted)
         {
             CloseAsDeleted("its group was deleted or is no longer known to the members");
             return;
         }
-        if (result == Verdict.NotAllowed && reason != LoginError)
+        if (result == HandshakeResult.NotAllowed && reason != LoginError)
             log.Log(LogEvent.ClientDisconnected, 2, $"{dialer.Server} refused the login: {reason}");
-        LoginError = result == Verdict.NotAllowed ? reason : "";
+        LoginError = result == HandshakeResult.NotAllowed ? reason : "";
         Disconnect(reason.Length > 0 ? reason : result switch
         {
-            Verdict.OtherVersion => $"the member does not support protocol version {TypedFrames.Version}; upgrade the member or the client",
-            Verdict.NotYet => "a member of the cluster runs a release without typed primitives; upgrade all members",
+            HandshakeResult.OtherVersion => $"the member does not support protocol version {TypedFrames.Version}; upgrade the member or the client",
+            HandshakeResult.NotYet => "a member of the cluster runs a release without typed primitives; upgrade all members",
             _ => "the member is not serving clients at the moment",
         });
         if (LoginError.Length > 0) owner.OnLoginRefused(LoginError);
@@ -357,7 +357,7 @@ internal sealed class MemberSession(
     /// <param name="result">Its response to Hello.</param>
     /// <param name="zxid">The version in its Welcome.</param>
     /// <param name="addresses">The addresses in its Welcome.</param>
-    private bool TryLeaveOtherCluster(ulong cluster, Verdict result, long zxid = 0, string addresses = "")
+    private bool TryLeaveOtherCluster(ulong cluster, HandshakeResult result, long zxid = 0, string addresses = "")
     {
         bool hasSession = LostAt != Instant.Never;
         if (!_identity.IsOther(cluster) && !IsOtherWithoutId(cluster, result, addresses, hasSession))
@@ -366,9 +366,9 @@ internal sealed class MemberSession(
             return false;
         }
         string reason = _identity.Describe(cluster);
-        if (result == Verdict.Welcome) CloseOtherSession();
+        if (result == HandshakeResult.Welcome) CloseOtherSession();
         if (IsRoot && _identity.OnOtherAnswered(dialer.Server, cluster)) log.Log(LogEvent.ClientOtherCluster, 3, _identity.Mismatch);
-        bool isCandidate = IsRoot && result != Verdict.NotServing && _identity.MayBeReplacedAt(dialer.Server, dialer.Servers.Count);
+        bool isCandidate = IsRoot && result != HandshakeResult.NotServing && _identity.MayBeReplacedAt(dialer.Server, dialer.Servers.Count);
         bool isReplaced = isCandidate && (_identity.HasMostAddressesReplaced
             || (!hasSession && (zxid - channel.Zxid >= RecoveryJump || _identity.AreAllOther(settings.Servers))));
         if (isReplaced) Replace(cluster, $"cluster {ClusterIds.Format(_identity.Id)} was replaced by cluster {ClusterIds.Format(cluster)}");
@@ -385,11 +385,11 @@ internal sealed class MemberSession(
     /// Checks a member of an earlier release, which reports no id. Even at a known address, it belongs to the client's cluster only if it
     /// resumes the session or lists one of the cluster's members. Until then it cannot end a session that may still be valid.
     /// </summary>
-    private bool IsOtherWithoutId(ulong cluster, Verdict result, string addresses, bool hasSession) =>
+    private bool IsOtherWithoutId(ulong cluster, HandshakeResult result, string addresses, bool hasSession) =>
         cluster == 0 && _identity.Id != 0 && result switch
         {
-            Verdict.Welcome => Id == 0 && !_identity.SharesMember(addresses),
-            Verdict.UnknownSession or Verdict.WrongPassword or Verdict.Deleted => hasSession,
+            HandshakeResult.Welcome => Id == 0 && !_identity.SharesMember(addresses),
+            HandshakeResult.UnknownSession or HandshakeResult.WrongPassword or HandshakeResult.Deleted => hasSession,
             _ => false,
         };
 

@@ -126,18 +126,18 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
 
     /// <summary>Waits until every partition has a leader and accepts this client.</summary>
     private Task ServeAsync(GroupRow made, CancellationToken cancellationToken) =>
-        Task.WhenAll(GreetAll(made.Name, made.Partitions.Count, cancellationToken));
+        Task.WhenAll(ConnectAll(made.Name, made.Partitions.Count, cancellationToken));
 
     /// <summary>Counts the partitions that accept no session within the timeout, because too few of their members are running.</summary>
     public async Task<int> CountSilentAsync(QuorateGroupView group, TimeSpan timeout)
     {
         using var end = new CancellationTokenSource(timeout);
-        var greeted = GreetAll(group.Name, group.Partitions, end.Token);
+        var greeted = ConnectAll(group.Name, group.Partitions, end.Token);
         await Task.WhenAll(greeted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return greeted.Count(static served => !served.IsCompletedSuccessfully);
     }
 
-    private Task[] GreetAll(string name, int partitions, CancellationToken cancellationToken)
+    private Task[] ConnectAll(string name, int partitions, CancellationToken cancellationToken)
     {
         var group = (ConnectedGroup)client.GetGroup(name);
         var greeted = new List<Task>();

@@ -21,12 +21,12 @@ internal sealed class DirectMember : IDisposable
     {
         Socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = 10_000 };
         Socket.Connect(server.Host, server.Port);
-        _link.Greet(_out, keys.Public, keys.Card, number);
+        _link.SendHello(_out, keys.Public, keys.Card, number);
         Flush();
         ReadOnlySpan<byte> answer;
         int took;
         while ((took = _link.Read(_in.AsSpan(0, _have), out answer)) == 0) Receive();
-        if (took < 0 || ClientLink.Answerer(answer) is not { } answerer || keys.SecretWith(answerer) is not { } secret || !_link.Believe(secret, answer)) throw new IOException($"{server} does not answer as a member of this group");
+        if (took < 0 || ClientLink.ReadWelcome(answer) is not { } answerer || keys.SecretWith(answerer) is not { } secret || !_link.VerifyProof(secret, answer)) throw new IOException($"{server} does not answer as a member of this group");
         Who = Array.Find(group.Latest.Members, m => m.Id == answerer.Id && m.Directory == answerer.Directory) is { } m ? new Signer(m.Id, m.Directory) : throw new IOException($"{server} is no member of the group that the keys file describes");
         Drop(took);
     }

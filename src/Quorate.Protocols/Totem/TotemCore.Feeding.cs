@@ -10,7 +10,7 @@ internal sealed partial class TotemCore
     {
         if (Ring.State.Peer(e.Peer) is not { } peer) return;
         bool votes = Ring.MayVote(peer);
-        bool far = IsOpen && peer.Greeting is { } greeting && Lacks(greeting.Claim) > _options.FarBehindBytes;
+        bool far = IsOpen && peer.Greeting is { } handshake && Lacks(handshake.Claim) > _options.FarBehindBytes;
         bool settled = S.Epoch != 0 || Ring.State.CountedNow - Ring.State.InstalledAt > _options.ConsensusMicros; // before, this member may not know who votes
         if (e.Better && votes && !far && settled) Ring.Admit(e.Peer);
         else if (e.Asks) Ring.Answer(e.Peer, feeds: IsOpen && (far || !votes) && IsNamed(peer.Id, peer.Directory));

@@ -402,7 +402,7 @@ internal sealed partial class ZabCore
         {
             if (p.Directory != m.Directory || !NoteRun(p, m.Run)) return;
             Rewind(p);
-            Greet(p);
+            InviteLearner(p);
         }
         else if (S.Phase == ZabPhase.Looking) _election!.Linked(m.Peer, _out);
         else if (S.Role == Role.Follower && S.Leader == m.Peer && S.Phase == ZabPhase.Discovery) SendCEpoch(m.Peer, turns: true);

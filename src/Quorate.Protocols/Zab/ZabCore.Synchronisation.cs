@@ -36,12 +36,12 @@ internal sealed partial class ZabCore
         foreach (var p in S.Learners)
         {
             if (p.State == LearnerState.Waiting) p.State = LearnerState.Streaming;
-            Greet(p);
+            InviteLearner(p);
         }
     }
 
     /// <summary>What a learner needs to hear first: where its stream goes on; or that there is a leader.</summary>
-    private void Greet(LearnerProgress p)
+    private void InviteLearner(LearnerProgress p)
     {
         if (S.Role == Role.Candidate && p.State == LearnerState.Away && !(p.Turned && S.Frozen))
         {
@@ -134,7 +134,7 @@ internal sealed partial class ZabCore
         foreach (var p in S.Learners)
         {
             if (S.Role == Role.Leader && p.State is LearnerState.Streaming or LearnerState.Snapshot) SendPing(p, beats: true);
-            else Greet(p);
+            else InviteLearner(p);
         }
     }
 }

@@ -61,7 +61,7 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
                 default: return false;
             }
         }
-        if (_greeted || _link.Greeted(body, OnCard) is not { } card) return false;
+        if (_greeted || _link.OnHello(body, OnCard) is not { } card) return false;
         _greeted = true;
         host.Links!.BeginVerify(card);
         return true;
@@ -76,7 +76,7 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
             HangUp();
             return;
         }
-        _link.Answer(connection.Output, secret, host.Self.Id, host.Self.Directory, host.Links!.Card.Span, connection.Number);
+        _link.SendWelcome(connection.Output, secret, host.Self.Id, host.Self.Directory, host.Links!.Card.Span, connection.Number);
         connection.Flush();
     }
 

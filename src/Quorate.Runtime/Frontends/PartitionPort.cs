@@ -48,9 +48,9 @@ internal sealed class PartitionPort(Member member) : IFrontend
             if (member.Groups?.Find(number) is not { } partition)
             {
                 if (member.Groups?.IsOver(number) == true)
-                    TurnAway(connection, Verdict.Deleted,
+                    TurnAway(connection, HandshakeResult.Deleted,
                         $"partition {number} no longer exists: its group was deleted, or its data was lost");
-                else TurnAway(connection, Verdict.NotServing, member.Groups?.FindClosed(number) is null
+                else TurnAway(connection, HandshakeResult.NotServing, member.Groups?.FindClosed(number) is null
                     ? $"this member does not hold partition {number}"
                     : $"partition {number} is closed at this member; see the member's log for the reason");
                 return bytes.Length;
@@ -69,7 +69,7 @@ internal sealed class PartitionPort(Member member) : IFrontend
             // The connection has no state yet.
         }
 
-        private void TurnAway(Connection connection, Verdict result, string reason)
+        private void TurnAway(Connection connection, HandshakeResult result, string reason)
         {
             var w = connection.Output;
             int start = TypedFrames.Begin(w, (byte)MemberFrame.Welcome);

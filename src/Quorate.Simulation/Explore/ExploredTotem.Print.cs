@@ -40,7 +40,7 @@ internal sealed partial class ExploredTotem
         {
             print.Add(p.GreetingNumber);
             print.Add(p.Falls);
-            if (p.Greeting is { } greeting) Add(ref print, greeting, node);
+            if (p.Greeting is { } handshake) Add(ref print, handshake, node);
         }
         for (int i = ring.QueueFirst; i < ring.Queue.Count; i++) print.Add((ulong)ring.Queue[i].Entry.Payload.Checksum);
         if (ring.Committed is { } committed) Add(ref print, committed, node);

@@ -17,7 +17,7 @@ namespace Quorate.Transport.Sockets;
 internal sealed class SecureDoors(SocketNetwork network, Certificates certificates, AskedCertificate asked, HandshakeFailureLog notes) : INetwork
 {
     /// <summary>Handshakes at a time: each takes a few milliseconds of a processor.</summary>
-    private const int Strangers = 256;
+    private const int MaxPendingHandshakes = 256;
     private const int HandshakeTimeoutMillis = 5_000, PauseMillis = 100;
 
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept)
@@ -43,14 +43,14 @@ internal sealed class SecureDoors(SocketNetwork network, Certificates certificat
 
     private async Task AcceptAllAsync(Socket listener, Func<Connection, IConnectionOwner?> accept, SecureSide side)
     {
-        var places = new SemaphoreSlim(Strangers);
+        var places = new SemaphoreSlim(MaxPendingHandshakes);
         while (!side.End.IsCancellationRequested)
         {
             await places.WaitAsync().ConfigureAwait(false);
             try
             {
                 var socket = await listener.AcceptAsync(side.End).ConfigureAwait(false);
-                _ = Task.Run(() => GreetAsync(socket, accept, side, places));
+                _ = Task.Run(() => HandshakeAsync(socket, accept, side, places));
                 continue;
             }
             catch (SocketException failed)
@@ -66,7 +66,7 @@ internal sealed class SecureDoors(SocketNetwork network, Certificates certificat
         }
     }
 
-    private async Task GreetAsync(Socket socket, Func<Connection, IConnectionOwner?> accept, SecureSide side, SemaphoreSlim places)
+    private async Task HandshakeAsync(Socket socket, Func<Connection, IConnectionOwner?> accept, SecureSide side, SemaphoreSlim places)
     {
         string from = "";
         try

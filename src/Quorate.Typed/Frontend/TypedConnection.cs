@@ -162,8 +162,8 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
             Release(Hold.Handshake);
             _connection.Again();
         }
-        else if (result == LoginResult.Busy) RefuseHello(Verdict.NotServing, 2, ClosingReasons.LoginsBusy);
-        else RefuseHello(Verdict.NotAllowed, 2, ClosingReasons.WrongUser, $": {user}");
+        else if (result == LoginResult.Busy) RefuseHello(HandshakeResult.NotServing, 2, ClosingReasons.LoginsBusy);
+        else RefuseHello(HandshakeResult.NotAllowed, 2, ClosingReasons.WrongUser, $": {user}");
     }
 
     private bool HandleHello(ref ByteReader r)
@@ -171,7 +171,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         ushort version = r.UInt16();
         if (r.Ok && version != TypedFrames.Version)
         {
-            RefuseHello(Verdict.OtherVersion, 2, ClosingReasons.OtherVersion, $": {version}, and this member speaks {TypedFrames.Version}");
+            RefuseHello(HandshakeResult.OtherVersion, 2, ClosingReasons.OtherVersion, $": {version}, and this member speaks {TypedFrames.Version}");
             return true;
         }
         long session = r.Int64();
@@ -180,13 +180,13 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         _confirmedInHello = r.Int64();
         r.Sized(); // the client's name, which only helps to read a recording
         if (r.Failed || !r.AtEnd || timeout <= 0) return false;
-        if (!_sessions.Serving) RefuseHello(Verdict.NotServing, 1, _sessions.NotServingReason);
-        else if (session == 0 && !_sessions.AcceptsSessions) RefuseHello(Verdict.NotServing, 2, ClosingReasons.DiskFull);
-        else if (Access.Authenticate() is { } unknownUser) RefuseHello(Verdict.NotAllowed, 2, ClosingReasons.NoUser, unknownUser);
+        if (!_sessions.Serving) RefuseHello(HandshakeResult.NotServing, 1, _sessions.NotServingReason);
+        else if (session == 0 && !_sessions.AcceptsSessions) RefuseHello(HandshakeResult.NotServing, 2, ClosingReasons.DiskFull);
+        else if (Access.Authenticate() is { } unknownUser) RefuseHello(HandshakeResult.NotAllowed, 2, ClosingReasons.NoUser, unknownUser);
         else if (session != 0 && !Access.MayResume(Frontend.Space, session)) RefuseResumption();
-        else if (UpgradePendingReason is { } reason) RefuseHello(Verdict.NotYet, 2, ClosingReasons.TypedUnavailable, ": " + reason);
+        else if (UpgradePendingReason is { } reason) RefuseHello(HandshakeResult.NotYet, 2, ClosingReasons.TypedUnavailable, ": " + reason);
         else if (session == 0 && _sessions.RefuseSession(this, _shares.Limits.Negotiate(timeout), IsOperator) is { } full)
-            RefuseHello(Verdict.NotServing, 2, full);
+            RefuseHello(HandshakeResult.NotServing, 2, full);
         if (_stage == Stage.Gone) return true;
         _stage = Stage.Handshaking;
         Access.AuditIn(Frontend.Cluster.Fences?.GroupOf(_sessions));
@@ -205,7 +205,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
 #endif
 
     /// <summary>Answers the Hello with a refusal and closes the connection.</summary>
-    private void RefuseHello(Verdict result, int level, string reason, string detail = "")
+    private void RefuseHello(HandshakeResult result, int level, string reason, string detail = "")
     {
         int start = TypedFrames.Begin(Out, (byte)MemberFrame.Welcome);
         Out.Byte((byte)result);
@@ -216,7 +216,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     }
 
     /// <summary>This refusal makes a client give up what it holds and begin a new session. The old session expires.</summary>
-    private void RefuseResumption() => RefuseHello(Verdict.WrongPassword, 2, ClosingReasons.NeedsLogin);
+    private void RefuseResumption() => RefuseHello(HandshakeResult.WrongPassword, 2, ClosingReasons.NeedsLogin);
 
     private string? UpgradePendingReason
     {
@@ -240,8 +240,8 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         if (result.Status != AttachStatus.Attached)
         {
             bool wrong = result.Status == AttachStatus.WrongPassword;
-            if (wrong) RefuseHello(Verdict.WrongPassword, 1, ClosingReasons.WrongPassword);
-            else RefuseHello(Verdict.UnknownSession, 1, ClosingReasons.UnknownSession);
+            if (wrong) RefuseHello(HandshakeResult.WrongPassword, 1, ClosingReasons.WrongPassword);
+            else RefuseHello(HandshakeResult.UnknownSession, 1, ClosingReasons.UnknownSession);
             return;
         }
         if (!Access.MayResume(Frontend.Space, result.Session)) // this member's state may have been outdated at the Hello
@@ -254,7 +254,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         _timeout = result.TimeoutMillis;
         _commands.LoadSession();
         int start = TypedFrames.Begin(Out, (byte)MemberFrame.Welcome);
-        Out.Byte((byte)Verdict.Welcome);
+        Out.Byte((byte)HandshakeResult.Welcome);
         Out.Text("");
         Out.Int64(_sessionId);
         Out.Bytes(result.Password);

@@ -22,7 +22,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     private readonly ByteWriter _key = new(256);
     private ClientAccess _access = null!;
     private string _group = "";
-    private bool _isWelcome, _isGone;
+    private bool _isHandshakeDone, _isGone;
     private int _watches, _buffered, _unhandled;
     private bool _isMetered;
 
@@ -33,7 +33,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
 
     public bool IsSecure => own.IsSecure;
 
-    public bool IsFresh => !_isWelcome && !_isGone;
+    public bool IsFresh => !_isHandshakeDone && !_isGone;
 
     /// <returns><see langword="false"/> if the gate does not admit the connection.</returns>
     public bool Enter(AccessGate gate)
@@ -65,7 +65,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
                 break;
             }
             var frame = TypedFrames.Next(bytes[used..], out bool broken);
-            if (!_isWelcome && new ByteReader(bytes[used..]).Int32() > ClientAccess.MaxLoginBytes) broken = true;
+            if (!_isHandshakeDone && new ByteReader(bytes[used..]).Int32() > ClientAccess.MaxLoginBytes) broken = true;
             if (frame.IsEmpty && !broken) break;
             used += 4 + frame.Length;
             if (broken || !HandleFrame(connection, frame)) Close();
@@ -106,7 +106,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         var r = new ByteReader(frame);
         var kind = (GossipFrame)r.Byte();
         long id = r.Int64();
-        if (kind == GossipFrame.Hello != !_isWelcome) return false;
+        if (kind == GossipFrame.Hello != !_isHandshakeDone) return false;
         if (kind == GossipFrame.Hello) return HandleHello(id, ref r);
         var primitive = (PrimitiveKind)r.Byte();
         var request = new ClientRequest(RequestPath.Gossip, primitive, r.Sized(), (byte)kind, default);
@@ -218,8 +218,8 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
                 ? (AnswerCode.No, $"this member knows no group \"{_group}\" of protocol {GroupRow.Gossip}: see \"quorate groups\"")
                 : (AnswerCode.Busy, $"a member that has just started does not know yet whether there is a group \"{_group}\"");
         AnswerHello(id, code, reason);
-        _isWelcome = code == AnswerCode.Done;
-        if (!_isWelcome) Close();
+        _isHandshakeDone = code == AnswerCode.Done;
+        if (!_isHandshakeDone) Close();
     }
 
     private void RefuseHello(long id, AnswerCode code, string reason, string detail)

@@ -17,7 +17,7 @@ internal static class TypedFrames
 
     /// <summary>
     /// The protocol version in <see cref="ClientFrame.Hello"/>. A member answers an unsupported one with
-    /// <see cref="Verdict.OtherVersion"/>.
+    /// <see cref="HandshakeResult.OtherVersion"/>.
     /// </summary>
     public const ushort Version = 1;
 
@@ -96,7 +96,7 @@ internal enum ClientFrame : byte
 
     /// <summary>
     /// Authenticates before Hello. Text user; Text password. Wrong credentials are answered at once by <see cref="MemberFrame.Welcome"/>
-    /// with <see cref="Verdict.NotAllowed"/>.
+    /// with <see cref="HandshakeResult.NotAllowed"/>.
     /// </summary>
     Login = 9,
 }
@@ -105,7 +105,7 @@ internal enum ClientFrame : byte
 internal enum MemberFrame : byte
 {
     /// <summary>
-    /// The response to Hello. Byte <see cref="Verdict"/>; Text reason (may be empty). On success there follow: Int64 session; its password
+    /// The response to Hello. Byte <see cref="HandshakeResult"/>; Text reason (may be empty). On success there follow: Int64 session; its password
     /// as two UInt64; Int32 timeout; Int64 zxid; Int64 number of the last command that took effect; Int32 count of unconfirmed answers,
     /// each with Int64 number, Int64 zxid and Sized answer; Text comma-separated client addresses of all members. The client resends
     /// commands above that last number. Commands below it without an answer never take effect. On failure the connection is closed. Both
@@ -152,7 +152,7 @@ internal enum MemberFrame : byte
 }
 
 /// <summary>The result of a client's handshake.</summary>
-internal enum Verdict : byte
+internal enum HandshakeResult : byte
 {
     Welcome = 0,
 

@@ -21,7 +21,7 @@ internal enum AskedCertificate : byte
 /// </summary>
 internal static class TlsHandshake
 {
-    private const byte Greeting = 0x16;
+    private const byte HandshakeRecordType = 0x16;
     private const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
 
     /// <summary>Performs the server handshake. The socket is closed on failure.</summary>
@@ -33,7 +33,7 @@ internal static class TlsHandshake
             byte[] first = new byte[1];
             int count = await socket.ReceiveAsync(first, SocketFlags.Peek, timeout).ConfigureAwait(false);
             if (count == 0) throw new TlsException(TlsErrors.Silent);
-            if (first[0] != Greeting) throw new TlsException(TlsErrors.Plain);
+            if (first[0] != HandshakeRecordType) throw new TlsException(TlsErrors.Plain);
         }
         catch (Exception failed)
         {

@@ -70,7 +70,7 @@ public sealed class IdentityTests
             stage.Accept();
             var hello = stage.Expect(ClientFrame.Hello).Fields();
             hello.UInt16();
-            if (hello.Int64() != 0) stage.Refuse(Verdict.UnknownSession);
+            if (hello.Int64() != 0) stage.Refuse(HandshakeResult.UnknownSession);
             else stage.Welcome(others: listed ?? answering);
             if (stage.Core.IsServed) return true;
         }

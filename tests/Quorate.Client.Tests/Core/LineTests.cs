@@ -164,7 +164,7 @@ public class LineTests
         stage.Break();
         stage.Accept();
         stage.Expect(ClientFrame.Hello);
-        stage.Refuse(Verdict.UnknownSession);
+        stage.Refuse(HandshakeResult.UnknownSession);
         stage.Serve();
         stage.Answer(stage.Expect(ClientFrame.Command).Id, Stage.Joined(78));
         Assert.Equal(["granted 78"], place.Heard);

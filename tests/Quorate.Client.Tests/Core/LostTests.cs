@@ -126,7 +126,7 @@ public class LostTests
         stage.Break();
         stage.Accept();
         stage.Expect(ClientFrame.Hello);
-        stage.Refuse(Verdict.UnknownSession);
+        stage.Refuse(HandshakeResult.UnknownSession);
         Assert.Equal(["granted 50", "lost"], place.Heard);
         stage.Pump();
         stage.Accept();

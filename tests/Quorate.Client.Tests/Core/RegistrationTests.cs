@@ -32,7 +32,7 @@ public class RegistrationTests
         stage.Break();
         stage.Accept();
         stage.Expect(ClientFrame.Hello);
-        stage.Refuse(Verdict.UnknownSession);
+        stage.Refuse(HandshakeResult.UnknownSession);
         stage.Serve();
         stage.Answer(ExpectMaking(stage).Id, AnswerCode.Done);
         Assert.Equal(["made", "made"], row.Heard);
@@ -66,7 +66,7 @@ public class RegistrationTests
         stage.Core.Registrations.Unregister(old);
         stage.Accept();
         stage.Expect(ClientFrame.Hello);
-        stage.Refuse(Verdict.NotAllowed, "no such user");
+        stage.Refuse(HandshakeResult.NotAllowed, "no such user");
         Assert.Contains(fresh.Heard, static heard => heard.StartsWith("unavailable", StringComparison.Ordinal));
 
         stage.Serve(last: making.Id);
@@ -137,7 +137,7 @@ public class RegistrationTests
         stage.Break();
         stage.Accept();
         stage.Expect(ClientFrame.Hello);
-        stage.Refuse(Verdict.UnknownSession);
+        stage.Refuse(HandshakeResult.UnknownSession);
         stage.Serve();
         for (int i = 0; i < 2; i++)
         {

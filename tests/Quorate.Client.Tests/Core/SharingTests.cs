@@ -43,7 +43,7 @@ public class SharingTests
         _stage.Break();
         _stage.Accept();
         _stage.Expect(ClientFrame.Hello);
-        _stage.Refuse(Verdict.UnknownSession);
+        _stage.Refuse(HandshakeResult.UnknownSession);
         Assert.Equal(["lost"], _reader.Heard);
         _stage.Serve();
         _stage.ExpectNothing(); // its number means another entry in the next session

@@ -78,7 +78,7 @@ internal sealed class Stage : IEventLog
 
     public void Welcome(long last = 0, (long Number, byte[] Answer)[]? answers = null, string others = "") => Tell(MemberFrame.Welcome, w =>
     {
-        w.Byte((byte)Verdict.Welcome);
+        w.Byte((byte)HandshakeResult.Welcome);
         w.Text("");
         w.Int64(Session);
         w.UInt64(11);
@@ -97,7 +97,7 @@ internal sealed class Stage : IEventLog
         if (Cluster != 0) ClusterIds.Write(w, Cluster);
     });
 
-    public void Refuse(Verdict verdict, string reason = "") => Tell(MemberFrame.Welcome, w =>
+    public void Refuse(HandshakeResult verdict, string reason = "") => Tell(MemberFrame.Welcome, w =>
     {
         w.Byte((byte)verdict);
         w.Text(reason);

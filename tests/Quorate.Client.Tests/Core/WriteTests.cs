@@ -20,7 +20,7 @@ public class WriteTests
     {
         stage.Accept();
         stage.Expect(ClientFrame.Hello);
-        stage.Refuse(Verdict.UnknownSession);
+        stage.Refuse(HandshakeResult.UnknownSession);
     }
 
     [Fact]

@@ -13,7 +13,7 @@ internal sealed class FakeGroups : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly IPEndPoint _member;
-    private readonly ConcurrentDictionary<int, Verdict> _refused = [];
+    private readonly ConcurrentDictionary<int, HandshakeResult> _refused = [];
     private readonly ConcurrentDictionary<Socket, int> _open = [];
     private readonly Task _accepting;
     private volatile IReadOnlyList<GroupRow> _groups = [];
@@ -76,7 +76,7 @@ internal sealed class FakeGroups : IAsyncDisposable
         Partitions = [.. g.Partitions.Select(p => p.Number == partition ? p with { State = GroupState.Leaving } : p)],
     })];
 
-    public void Refuse(int partition, Verdict verdict)
+    public void Refuse(int partition, HandshakeResult verdict)
     {
         _refused[partition] = verdict;
         foreach (var (socket, at) in _open)
@@ -88,7 +88,7 @@ internal sealed class FakeGroups : IAsyncDisposable
     {
         var over = _groups.SelectMany(g => g.Partitions).ToArray();
         _groups = [];
-        foreach (var partition in over) Refuse(partition.Number, Verdict.Deleted);
+        foreach (var partition in over) Refuse(partition.Number, HandshakeResult.Deleted);
     }
 
     public async ValueTask DisposeAsync()

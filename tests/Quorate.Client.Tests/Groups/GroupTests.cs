@@ -203,7 +203,7 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         await using var without = new FakeGroups(member.Address);
         await using var with = new FakeGroups(member.Address);
         foreach (var one in new[] { without, with }) one.Put("shop", 7);
-        without.Refuse(7, Verdict.NotServing);
+        without.Refuse(7, HandshakeResult.NotServing);
         await using var client = without.Connect(more: "," + with.Address);
         await client.GetGroup("shop").GetCounter("passed-over").IncrementAsync();
         Assert.Equal([7], with.Asked);

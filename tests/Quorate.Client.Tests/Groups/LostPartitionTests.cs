@@ -13,7 +13,7 @@ public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
     public async Task The_first_calls_of_a_client_wait_for_the_partition_and_keep_their_order()
     {
         await using var cluster = NewCluster();
-        cluster.Refuse(Old, Verdict.NotServing);
+        cluster.Refuse(Old, HandshakeResult.NotServing);
         await using var client = cluster.Connect(seconds: 30);
         var group = client.GetGroup("cache");
         var (counter, map) = (group.GetCounter("first:counter"), group.GetMap<string, int>("first:map"));
@@ -33,7 +33,7 @@ public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
         ];
         await UntilAsync(() => cluster.Asked.Count > 1);
 
-        cluster.Refuse(Old, Verdict.Deleted); // the root still lists the partition
+        cluster.Refuse(Old, HandshakeResult.Deleted); // the root still lists the partition
         int asked = cluster.Questions;
         await UntilAsync(() =>
         {
@@ -61,7 +61,7 @@ public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
         var counter = group.GetCounter("held:counter");
         await counter.GetAsync();
         int asked = cluster.Asked.Count;
-        cluster.Refuse(Old, Verdict.NotServing);
+        cluster.Refuse(Old, HandshakeResult.NotServing);
         await UntilAsync(() => cluster.Asked.Count > asked);
         var (fenced, plain) = (counter.FencedBy(lost).AddAsync(100), counter.IncrementAsync());
 
@@ -99,7 +99,7 @@ public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
     public async Task A_call_that_waits_for_the_partition_can_still_end(string how)
     {
         await using var cluster = NewCluster();
-        cluster.Refuse(Old, Verdict.Deleted);
+        cluster.Refuse(Old, HandshakeResult.Deleted);
         await using var client = cluster.Connect();
         using var giveUp = new CancellationTokenSource();
         var waiting = client.GetGroup("cache").GetLock("ends").AcquireAsync(giveUp.Token).WaitAsync(s_long);
@@ -128,7 +128,7 @@ public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
     private static void BeginAgain(FakeGroups cluster)
     {
         cluster.Put("cache", New);
-        cluster.Refuse(Old, Verdict.Deleted);
+        cluster.Refuse(Old, HandshakeResult.Deleted);
     }
 
     private static async Task SeeAsync(QuorateMap<string, int> map, string key)

@@ -50,7 +50,7 @@ public class BarrierTests(OneMember member) : IClassFixture<OneMember>
         stage.Break();
         stage.Accept();
         stage.Expect(ClientFrame.Hello);
-        stage.Refuse(Verdict.UnknownSession);
+        stage.Refuse(HandshakeResult.UnknownSession);
         Assert.Equal(["Lost"], place.Heard);
         stage.Serve();
         stage.ExpectNothing();

@@ -29,7 +29,7 @@ public class LostPrepareTests(OneMember member) : IClassFixture<OneMember>
         }, end.Token);
         while (cluster.DroppedAnswers == 0) await Task.Delay(1, end.Token);
 
-        cluster.Refuse(Partition, Verdict.UnknownSession);
+        cluster.Refuse(Partition, HandshakeResult.UnknownSession);
 
         var failure = await Assert.ThrowsAsync<QuorateUnavailableException>(() => committing);
         Assert.Contains("not committed: the members did not answer its prepare request", failure.Message, StringComparison.Ordinal);

@@ -225,7 +225,7 @@ internal sealed class Line : Connection
     {
         (To, _key) = (to, key);
         Owner = to.Member.Sessions.Direct!(this);
-        _link.Greet(_out, key, BitConverter.GetBytes(key.Number), 1);
+        _link.SendHello(_out, key, BitConverter.GetBytes(key.Number), 1);
         _out.Consume(ClientLink.Magic.Length); // the face's: by it the connection came here
         Send();
     }
@@ -262,7 +262,7 @@ internal sealed class Line : Connection
         for (int took; (took = _link.Read(Output.Written[at..], out var body)) > 0; at += took)
         {
             if (_link.IsEstablished) replies.Add((Reply)s_codec.Decode(body, _chunks, default)!);
-            else Assert.True(_link.Believe(KeyedMember.SecretOf(_key.Number, To.Own.Directory), body));
+            else Assert.True(_link.VerifyProof(KeyedMember.SecretOf(_key.Number, To.Own.Directory), body));
         }
         Output.Consume(at);
         if (!_link.IsEstablished || _waiting.Count == 0) return replies;

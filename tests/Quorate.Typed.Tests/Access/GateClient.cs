@@ -142,7 +142,7 @@ internal sealed class GateClient : IConnectionOwner
         });
         var r = new ByteReader(Welcome = Next());
         r.Byte();
-        IsWelcome = (Verdict)r.Byte() == Verdict.Welcome;
+        IsWelcome = (HandshakeResult)r.Byte() == HandshakeResult.Welcome;
         Reason = r.Text();
         if (IsWelcome) _session = r.Bytes(_session.Length).ToArray();
         return this;

@@ -131,7 +131,7 @@ public class GateTests
         stage.Stage.Street.Until(() => stage.Users.Checks.Count == 1);
         stage.Users.With(stage.Users.Find(GateStage.Admin)! with { Secret = "new" });
         stage.Until(() => client.IsClosed);
-        Assert.Equal((byte)Verdict.NotServing, Assert.Single(client.Frames)[1]);
+        Assert.Equal((byte)HandshakeResult.NotServing, Assert.Single(client.Frames)[1]);
     }
 
     [Fact]

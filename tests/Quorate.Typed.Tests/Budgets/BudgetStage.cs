@@ -26,7 +26,7 @@ internal sealed class BudgetStage(long data = MemoryLimits.Max, long clients = M
     {
         var client = Dial("moved");
         client.Hello(was);
-        Assert.Equal(Verdict.Welcome, client.AwaitWelcome());
+        Assert.Equal(HandshakeResult.Welcome, client.AwaitWelcome());
         return client;
     }
 

@@ -13,7 +13,7 @@ public sealed class SessionBudgetTests
     {
         var client = stage.Dial(host);
         client.Hello(timeoutMillis: 40_000);
-        if (client.AwaitWelcome() == Verdict.Welcome) return client;
+        if (client.AwaitWelcome() == HandshakeResult.Welcome) return client;
         Assert.Contains("no new sessions: the memory budget of member 1 and its reserve", client.Reason, StringComparison.Ordinal);
         return null;
     }

@@ -97,12 +97,12 @@ internal sealed class RawClient : IConnectionOwner
         });
     }
 
-    public Verdict AwaitWelcome()
+    public HandshakeResult AwaitWelcome()
     {
         var r = Await(MemberFrame.Welcome).Read();
-        var verdict = (Verdict)r.Byte();
+        var verdict = (HandshakeResult)r.Byte();
         Reason = r.Text();
-        if (verdict != Verdict.Welcome)
+        if (verdict != HandshakeResult.Welcome)
         {
             Assert.Equal(16, r.Text().Length); // the cluster's id
             Assert.True(r.AtEnd);

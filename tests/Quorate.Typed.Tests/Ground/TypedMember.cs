@@ -174,7 +174,7 @@ internal sealed class TypedStage
     {
         var client = Dial(at ?? this[1]);
         client.Hello(timeoutMillis: timeoutMillis);
-        Assert.Equal(Verdict.Welcome, client.AwaitWelcome());
+        Assert.Equal(HandshakeResult.Welcome, client.AwaitWelcome());
         return client;
     }
 }

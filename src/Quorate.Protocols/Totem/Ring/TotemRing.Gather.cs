@@ -246,7 +246,7 @@ internal sealed partial class TotemRing
             if (Hears(p) && MayVote(p) && p.Greeting is Join) S.Proposed |= p.Id;
     }
 
-    private MemberSet HeardBy(ReplicaId id) => id == S.Self ? Heard() : S.Peer(id) is { Greeting: { } greeting } peer && Hears(peer) ? greeting.Heard : default;
+    private MemberSet HeardBy(ReplicaId id) => id == S.Self ? Heard() : S.Peer(id) is { Greeting: { } handshake } peer && Hears(peer) ? handshake.Heard : default;
 
     /// <summary>A ring alone waits a little for company. Where there are voters, a quorum of them: by this member's configuration or, when that is old, by that of somebody who agrees.</summary>
     private bool MayForm(in MemberSet ring)
@@ -316,19 +316,19 @@ internal sealed partial class TotemRing
     // ---- Who is outside
 
     /// <summary>Reports a greeting from a non-member to the layer above, including whether merging would produce a better ring.</summary>
-    private void Knocks(RingPeer peer, Greeting greeting)
+    private void Knocks(RingPeer peer, Greeting handshake)
     {
         var mine = S.Settled.Members;
-        var theirs = greeting.Members;
-        bool looking = greeting is Join; // what it proposes is no ring yet
-        var hears = looking ? greeting.Mutual & greeting.Heard : greeting.Mutual; // who looks for a ring is answered all the time: what it heard long ago counts no more
+        var theirs = handshake.Members;
+        bool looking = handshake is Join; // what it proposes is no ring yet
+        var hears = looking ? handshake.Mutual & handshake.Heard : handshake.Mutual; // who looks for a ring is answered all the time: what it heard long ago counts no more
         bool better = (mine.IsWithin(hears) && (looking || Clique.IsBetter(mine | peer.Id, theirs, IsQuorate)))
             || (theirs.IsWithin(Mutual()) && Clique.IsBetter(theirs | S.Self, mine, IsQuorate));
         Mutants.Swap(Mutant.OneWayLinksIgnored, ref better, true);
         bool waits = peer.Falls > 1 && S.CountedNow - peer.FellAt < _options.TokenMicros << Math.Min(peer.Falls, 4);
         Rules.Reached(Rule.NotHeardByAll, !better);
         Rules.Reached(Rule.FlappingMemberWaits, better && waits);
-        _events.Add(new RingEvent(RingEventKind.Knock, Peer: peer.Id, Better: better && !waits && greeting is not Join { Aside: true }, Asks: looking || !greeting.Heard.Has(S.Self)));
+        _events.Add(new RingEvent(RingEventKind.Knock, Peer: peer.Id, Better: better && !waits && handshake is not Join { Aside: true }, Asks: looking || !handshake.Heard.Has(S.Self)));
     }
 
     /// <summary>It gets a seat: the ring forms anew with it.</summary>
