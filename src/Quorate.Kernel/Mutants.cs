@@ -201,12 +201,12 @@ internal static class Mutants
 
     public static bool On(Mutant mutant) => t_planted == mutant;
 
-    [ThreadStatic] private static bool t_lies;
+    [ThreadStatic] private static bool t_isByzantine;
 
     /// <summary>
     /// Gets or sets whether the member on this thread behaves maliciously toward clients and peers. This is not a bug, but a fault that a
     /// PBFT group must tolerate.
     /// </summary>
-    public static bool Lies { get => t_lies; set => t_lies = value; }
+    public static bool IsByzantine { get => t_isByzantine; set => t_isByzantine = value; }
 #endif
 }

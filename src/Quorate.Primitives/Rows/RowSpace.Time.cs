@@ -25,7 +25,7 @@ internal sealed partial class RowSpace
     private const int EndedBytes = 16;
 
     /// <summary>The layout of the running time row: the time, then each member's id and report since it was written.</summary>
-    private const int TimeBytes = 8, WordBytes = 1 + 8;
+    private const int TimeBytes = 8, TimeReportBytes = 1 + 8;
 
     private (long Running, long Clock) _seen; // the written number, and the own clock when that was so; no clock: it has not led since
     private (long Running, long Clock) _asked; // what it wrote itself
@@ -187,19 +187,19 @@ internal sealed partial class RowSpace
 
     private void WriteTime(in PrepareContext context, long now)
     {
-        int words = now > WrittenRunning ? 0 : _words.Count; // each counts from the written number, and none beyond the next one
-        Span<byte> value = stackalloc byte[TimeBytes + words * WordBytes];
+        int words = now > WrittenRunning ? 0 : _timeReports.Count; // each counts from the written number, and none beyond the next one
+        Span<byte> value = stackalloc byte[TimeBytes + words * TimeReportBytes];
         BinaryPrimitives.WriteInt64LittleEndian(value, now);
         for (int i = 0; i < words; i++)
         {
-            var word = value[(TimeBytes + i * WordBytes)..];
-            word[0] = _words[i].Member;
-            BinaryPrimitives.WriteInt64LittleEndian(word[1..], _words[i].Running);
+            var word = value[(TimeBytes + i * TimeReportBytes)..];
+            word[0] = _timeReports[i].Member;
+            BinaryPrimitives.WriteInt64LittleEndian(word[1..], _timeReports[i].Running);
         }
         _pending.Put(SpaceKeys.RunningTime, value, 0, RowMarks.None, default, context.Zxid);
     }
 
-    private readonly List<(byte Member, long Running)> _words = []; // of the request that is looked at
+    private readonly List<(byte Member, long Running)> _timeReports = []; // of the request that is looked at
 
     /// <summary>
     /// Adds this report and returns the time that at least one correct member has reached. The Byzantine members alone can neither expire a
@@ -207,17 +207,17 @@ internal sealed partial class RowSpace
     /// </summary>
     private long Witnessed(in PrepareContext context, long asked)
     {
-        _words.Clear();
+        _timeReports.Clear();
         int witnesses = context.Witnesses;
         Mutants.Swap(Mutant.LifeEndedByOneThatLies, ref witnesses, 1);
         if (witnesses == 1) return asked;
         if (_rows.Find(SpaceKeys.RunningTime) is not 0 and var row)
-            for (var said = _rows.Value(row)[TimeBytes..]; said.Length >= WordBytes; said = said[WordBytes..])
-                if (said[0] != context.Member) _words.Add((said[0], BinaryPrimitives.ReadInt64LittleEndian(said[1..])));
-        _words.Add((context.Member, asked));
-        if (_words.Count < witnesses) return 0;
-        Span<long> counted = stackalloc long[_words.Count];
-        for (int i = 0; i < counted.Length; i++) counted[i] = _words[i].Running;
+            for (var said = _rows.Value(row)[TimeBytes..]; said.Length >= TimeReportBytes; said = said[TimeReportBytes..])
+                if (said[0] != context.Member) _timeReports.Add((said[0], BinaryPrimitives.ReadInt64LittleEndian(said[1..])));
+        _timeReports.Add((context.Member, asked));
+        if (_timeReports.Count < witnesses) return 0;
+        Span<long> counted = stackalloc long[_timeReports.Count];
+        for (int i = 0; i < counted.Length; i++) counted[i] = _timeReports[i].Running;
         counted.Sort();
         return counted[^witnesses];
     }

@@ -4,16 +4,16 @@ using System.Text;
 namespace Quorate.Primitives.Tree;
 
 /// <summary>The party that vouches for a client's identities.</summary>
-internal enum Word : byte
+internal enum IdentitySource : byte
 {
     /// <summary>A trusted member.</summary>
     Trusted,
 
     /// <summary>A member that may be Byzantine. It can claim any identity except <c>super</c> and that of a direct client.</summary>
-    Members,
+    ByzantineMember,
 
     /// <summary>A direct client, which signed the request with its key.</summary>
-    OwnKey,
+    ClientSignature,
 }
 
 /// <summary>Validates access control lists and checks identities against them (zookeeper.md §2.5).</summary>
@@ -24,7 +24,7 @@ internal static class AccessRules
     /// list is invalid or grows beyond <paramref name="maxBytes"/>.
     /// </summary>
     public static bool Normalize(
-        ReadOnlySpan<byte> requested, ReadOnlySpan<byte> identities, Word word, byte rules, int maxBytes, ByteWriter into)
+        ReadOnlySpan<byte> requested, ReadOnlySpan<byte> identities, IdentitySource source, byte rules, int maxBytes, ByteWriter into)
     {
         var list = new AclReader(requested);
         if (list.Count is 0 or > TreeRequests.MaxAclEntries) return false;
@@ -36,12 +36,12 @@ internal static class AccessRules
             if (IsRepeated(requested, i, list)) continue;
             if (list.Scheme.SequenceEqual("auth"u8))
             {
-                int added = AddAuthenticated(identities, word, list.Perms, start + maxBytes, into);
+                int added = AddAuthenticated(identities, source, list.Perms, start + maxBytes, into);
                 if (added == 0) return false;
                 count += added;
                 continue;
             }
-            if (!IsSatisfiable(list.Scheme, list.Id, word) && (rules > TreeOptions.FirstRules || !WasAcceptedByFirstRules(list.Scheme, list.Id))) return false;
+            if (!IsSatisfiable(list.Scheme, list.Id, source) && (rules > TreeOptions.FirstRules || !WasAcceptedByFirstRules(list.Scheme, list.Id))) return false;
             TreeRequests.Acl(into, list.Perms, list.Scheme, list.Id);
             count++;
         }
@@ -50,12 +50,12 @@ internal static class AccessRules
     }
 
     /// <summary>One of these identities matches an entry that grants any of these permissions.</summary>
-    public static bool Allows(ReadOnlySpan<byte> list, int perms, ReadOnlySpan<byte> identities, Word word)
+    public static bool Allows(ReadOnlySpan<byte> list, int perms, ReadOnlySpan<byte> identities, IdentitySource source)
     {
         var ids = Identities.Read(identities);
         while (ids.Next())
         {
-            if (word != Word.Trusted && !Counts(ids, word)) continue;
+            if (source != IdentitySource.Trusted && !Counts(ids, source)) continue;
             if (ids.Scheme.SequenceEqual("super"u8)) return true;
             var entries = new AclReader(list);
             while (entries.Next())
@@ -67,9 +67,9 @@ internal static class AccessRules
     /// <summary>
     /// Checks whether an identity counts in a Byzantine group: <c>super</c> never does, and a key only with its signature (pbft.md §17 H4).
     /// </summary>
-    private static bool Counts(in IdentityReader who, Word word)
+    private static bool Counts(in IdentityReader who, IdentitySource source)
     {
-        if (who.Scheme.SequenceEqual("key"u8)) return word == Word.OwnKey;
+        if (who.Scheme.SequenceEqual("key"u8)) return source == IdentitySource.ClientSignature;
         return !who.Scheme.SequenceEqual("super"u8) && !(who.Scheme.SequenceEqual("sasl"u8) && who.Id.SequenceEqual("super"u8));
     }
 
@@ -90,14 +90,14 @@ internal static class AccessRules
         return false;
     }
 
-    private static int AddAuthenticated(ReadOnlySpan<byte> identities, Word word, int perms, int end, ByteWriter into)
+    private static int AddAuthenticated(ReadOnlySpan<byte> identities, IdentitySource source, int perms, int end, ByteWriter into)
     {
         int added = 0;
         var ids = Identities.Read(identities);
         while (ids.Next() && into.Length <= end)
         {
             bool proven = ids.Scheme.SequenceEqual("digest"u8) || ids.Scheme.SequenceEqual("sasl"u8) || ids.Scheme.SequenceEqual("x509"u8);
-            if (word == Word.OwnKey ? !ids.Scheme.SequenceEqual("key"u8) : !proven) continue;
+            if (source == IdentitySource.ClientSignature ? !ids.Scheme.SequenceEqual("key"u8) : !proven) continue;
             TreeRequests.Acl(into, perms, ids.Scheme, ids.Id);
             added++;
         }
@@ -108,25 +108,25 @@ internal static class AccessRules
     /// Checks whether any client can have the identity that an entry names. SASL and X.509 identities do not exist here, and ZooKeeper
     /// without a provider for them also rejects them.
     /// </summary>
-    private static bool IsSatisfiable(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id, Word word)
+    private static bool IsSatisfiable(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id, IdentitySource source)
     {
         if (scheme.SequenceEqual("world"u8)) return id.SequenceEqual("anyone"u8);
         if (scheme.SequenceEqual("digest"u8)) return IsDigest(id);
         if (scheme.SequenceEqual("ip"u8)) return !IsDottedV6(id) && TryNet(id, out _, out _, out _);
-        return word != Word.Trusted && IsKey(scheme, id);
+        return source != IdentitySource.Trusted && IsKey(scheme, id);
     }
 
     /// <summary>
     /// Checks whether a list grants Admin only to identities that no client can have. Only the first release accepted such lists.
     /// </summary>
-    public static bool HasNoUsableAdmin(ReadOnlySpan<byte> list, Word word)
+    public static bool HasNoUsableAdmin(ReadOnlySpan<byte> list, IdentitySource source)
     {
         bool names = false;
         var entries = new AclReader(list);
         while (entries.Next())
         {
             if ((entries.Perms & TreePerms.Admin) == 0) continue;
-            if (IsSatisfiable(entries.Scheme, entries.Id, word)) return false;
+            if (IsSatisfiable(entries.Scheme, entries.Id, source)) return false;
             names = true;
         }
         return names;

@@ -13,7 +13,7 @@ internal sealed partial class DataTree : IDirectMachine
     public void Answer(in PublicKey asker, ReadOnlySpan<byte> query, ByteWriter answer)
     {
         int node = Find(query);
-        int error = node == 0 ? TreeError.NoNode : Allows(Access(node), TreePerms.Read, IdentityOf(asker), Word.OwnKey) ? TreeError.Ok : TreeError.NoAuth;
+        int error = node == 0 ? TreeError.NoNode : Allows(Access(node), TreePerms.Read, IdentityOf(asker), IdentitySource.ClientSignature) ? TreeError.Ok : TreeError.NoAuth;
         answer.Int32(error);
         if (error != TreeError.Ok) return;
         // What a member knows of the ensemble is its own: every replica has to answer alike.

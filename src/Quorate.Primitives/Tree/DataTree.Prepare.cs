@@ -18,11 +18,11 @@ internal sealed partial class DataTree
     {
         int start = transaction.Length;
         var r = new ByteReader(request);
-        var asker = new Asker { Identities = r.Sized(), Word = MembersWord, Session = context.Session, TimeMillis = context.TimeMillis, MaxBytes = context.MaxBytes };
+        var asker = new Asker { Identities = r.Sized(), Source = MemberIdentitySource, Session = context.Session, TimeMillis = context.TimeMillis, MaxBytes = context.MaxBytes };
         if (!context.Key.IsNone)
         {
             asker.Identities = IdentityOf(context.Key);
-            asker.Word = Word.OwnKey;
+            asker.Source = IdentitySource.ClientSignature;
         }
         var op = (TreeOp)r.Byte();
         int error = r.Failed ? TreeError.Marshalling : op == TreeOp.Multi ? PrepareMulti(asker, ref r, transaction) : PrepareAlone(op, asker, ref r, transaction);
@@ -134,7 +134,7 @@ internal sealed partial class DataTree
         if (!Normalize(sub.Acl, asker)) return TreeError.InvalidAcl;
         var parentPath = TreePaths.Parent(sub.Path);
         if (!Look(parentPath, out ulong parentHash, out var parent)) return TreeError.NoNode;
-        if (!Allows(parent.Access, TreePerms.Create, asker.Identities, asker.Word)) return TreeError.NoAuth;
+        if (!Allows(parent.Access, TreePerms.Create, asker.Identities, asker.Source)) return TreeError.NoAuth;
 
         var path = sub.IsSequential ? WithSuffix(sub.Path, parent.Cversion) : sub.Path;
         if (!TreePaths.IsValid(path)) return TreeError.BadArguments;
@@ -159,7 +159,7 @@ internal sealed partial class DataTree
     private bool Normalize(ReadOnlySpan<byte> requested, in Asker asker)
     {
         _acl.Clear();
-        return AccessRules.Normalize(requested, asker.Identities, asker.Word, _options.Rules, asker.MaxBytes, _acl);
+        return AccessRules.Normalize(requested, asker.Identities, asker.Source, _options.Rules, asker.MaxBytes, _acl);
     }
 
     /// <summary>
@@ -193,7 +193,7 @@ internal sealed partial class DataTree
     {
         if (path.IndexOf((byte)'/') < 0 || path.IndexOf((byte)0) >= 0 || TreePaths.IsSpecial(path)) return TreeError.BadArguments;
         if (!Look(TreePaths.Parent(path), out _, out var parent)) return TreeError.NoNode;
-        if (!Allows(parent.Access, TreePerms.Delete, asker.Identities, asker.Word)) return TreeError.NoAuth;
+        if (!Allows(parent.Access, TreePerms.Delete, asker.Identities, asker.Source)) return TreeError.NoAuth;
         if (!Look(path, out ulong hash, out var node)) return TreeError.NoNode;
         if (version != -1 && version != node.Version) return TreeError.BadVersion;
         if (node.Children > 0) return TreeError.NotEmpty;
@@ -268,12 +268,12 @@ internal sealed partial class DataTree
     /// </summary>
     private bool MayOpen(in Asker asker, ReadOnlySpan<byte> path, NodeFacts node)
     {
-        if (!_options.MembersMayLie || _options.Rules == TreeOptions.FirstRules) return false;
-        while (!TreePaths.IsRoot(path) && AccessRules.HasNoUsableAdmin(_access.BytesOf(node.Access), asker.Word))
+        if (!_options.IsByzantine || _options.Rules == TreeOptions.FirstRules) return false;
+        while (!TreePaths.IsRoot(path) && AccessRules.HasNoUsableAdmin(_access.BytesOf(node.Access), asker.Source))
         {
             path = TreePaths.Parent(path);
             if (!Look(path, out _, out node)) return false;
-            if (Allows(node.Access, TreePerms.Admin, asker.Identities, asker.Word)) return true;
+            if (Allows(node.Access, TreePerms.Admin, asker.Identities, asker.Source)) return true;
         }
         return false;
     }
@@ -285,7 +285,7 @@ internal sealed partial class DataTree
         node = default;
         if (!TreePaths.IsValid(path)) return TreeError.BadArguments;
         if (!Look(path, out hash, out node)) return TreeError.NoNode;
-        return Allows(node.Access, perms, asker.Identities, asker.Word) ? 0 : TreeError.NoAuth;
+        return Allows(node.Access, perms, asker.Identities, asker.Source) ? 0 : TreeError.NoAuth;
     }
 
     /// <summary>A node as all prepared transactions leave it.</summary>
@@ -349,7 +349,7 @@ internal sealed partial class DataTree
     private ref struct Asker
     {
         public ReadOnlySpan<byte> Identities;
-        public Word Word;
+        public IdentitySource Source;
         public long Session, TimeMillis;
         public int MaxBytes;
     }

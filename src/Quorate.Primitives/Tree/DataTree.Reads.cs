@@ -51,12 +51,12 @@ internal sealed partial class DataTree
     public AclReader Acl(int access) => new(_access.BytesOf(access));
 
     /// <summary>These identities (<see cref="Identities.Encode"/>) may do any one of <paramref name="perms"/>.</summary>
-    public bool Allows(int access, int perms, ReadOnlySpan<byte> identities) => Allows(access, perms, identities, MembersWord);
+    public bool Allows(int access, int perms, ReadOnlySpan<byte> identities) => Allows(access, perms, identities, MemberIdentitySource);
 
-    private bool Allows(int access, int perms, ReadOnlySpan<byte> identities, Word word) =>
-        (_access.WorldPerms(access) & perms) != 0 || _options.SkipAcl || AccessRules.Allows(_access.BytesOf(access), perms, identities, word);
+    private bool Allows(int access, int perms, ReadOnlySpan<byte> identities, IdentitySource source) =>
+        (_access.WorldPerms(access) & perms) != 0 || _options.SkipAcl || AccessRules.Allows(_access.BytesOf(access), perms, identities, source);
 
-    private Word MembersWord => _options.MembersMayLie ? Word.Members : Word.Trusted;
+    private IdentitySource MemberIdentitySource => _options.IsByzantine ? IdentitySource.ByzantineMember : IdentitySource.Trusted;
 
     public int ChildCount(int node) => _rows[node].Side == 0 ? 0 : _sides[_rows[node].Side].Children;
 

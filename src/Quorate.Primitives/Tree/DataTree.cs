@@ -43,7 +43,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     public bool Settle(ReadOnlySpan<byte> settings)
     {
         if (TreeOptions.Decode(settings) is not { } options) return false;
-        _options = options with { MembersMayLie = _own.MembersMayLie };
+        _options = options with { IsByzantine = _own.IsByzantine };
         _quotas.Holds = _options.EnforceQuota;
         return true;
     }

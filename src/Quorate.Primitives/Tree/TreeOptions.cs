@@ -37,7 +37,7 @@ internal sealed record TreeOptions
     /// Gets whether the members that vouch for clients may be Byzantine (pbft.md §17 H4). If so, no client is <c>super</c>, and lists may
     /// name direct clients as <c>key:KEY</c>. The group's protocol determines it, so it is not part of <see cref="Encode"/>.
     /// </summary>
-    public bool MembersMayLie { get; init; }
+    public bool IsByzantine { get; init; }
 
     public byte[] Encode()
     {

@@ -121,7 +121,7 @@ internal sealed partial class PbftCore
         if (m.By == S.Primary) return; // its PRE-PREPARE is its vote (pbft.md §14.5)
         if (slot.Prepares[place] is { } first)
         {
-            if (first.Statement.Digest != m.Statement.Digest) Catch(m.By, "two PREPAREs for one slot", slot.Number);
+            if (first.Statement.Digest != m.Statement.Digest) ReportByzantine(m.By, "two PREPAREs for one slot", slot.Number);
             return;
         }
         slot.Prepares[place] = m;
@@ -135,7 +135,7 @@ internal sealed partial class PbftCore
         if (m.Statement.View != S.View || place < 0 || At(m.Statement.Slot) is not { } slot) return;
         if (slot.Commits[place] is { } first)
         {
-            if (first.Statement.Digest != m.Statement.Digest) Catch(m.By, "two COMMITs for one slot", slot.Number);
+            if (first.Statement.Digest != m.Statement.Digest) ReportByzantine(m.By, "two COMMITs for one slot", slot.Number);
             return;
         }
         slot.Commits[place] = m;

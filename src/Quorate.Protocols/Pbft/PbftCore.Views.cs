@@ -14,14 +14,14 @@ internal sealed partial class PbftCore
         if (S.Blamed) return;
         S.Blamed = true;
         Rules.Reached(Rule.PbftPrimaryCaught);
-        Catch(S.Primary, reason, slot);
+        ReportByzantine(S.Primary, reason, slot);
         Complain();
     }
 
     /// <summary>Records and logs a message that no correct member would send.</summary>
-    private void Catch(Signer who, string at, long slot)
+    private void ReportByzantine(Signer who, string at, long slot)
     {
-        S.Caught[who.Id.Value] = S.Caught.GetValueOrDefault(who.Id.Value) + 1;
+        S.ViolationCounts[who.Id.Value] = S.ViolationCounts.GetValueOrDefault(who.Id.Value) + 1;
         _out.Log("a member lies: " + at + ": who, view, slot", who.Id.Value, (long)S.View.Number, slot, level: 2);
     }
 
@@ -121,7 +121,7 @@ internal sealed partial class PbftCore
         if (place < 0 || change.View.Configuration != S.Ruler.Number || change.View < S.View || S.ViewChanges[place]?.Statement.View >= change.View) return;
         if (!NewViewPlan.IsValid(change, S.Ruler, change.Stable is null || Believes(change.Stable), _options.Window))
         {
-            Catch(m.By, "an invalid view change", 0);
+            ReportByzantine(m.By, "an invalid view change", 0);
             return;
         }
         S.ViewChanges[place] = m;
@@ -181,7 +181,7 @@ internal sealed partial class PbftCore
         if (PlanOf(m.Statement) is not { } plan)
         {
             if (view == S.View) Blame("a new view that contradicts its view changes", 0);
-            else Catch(m.By, "a new view that contradicts its view changes", 0);
+            else ReportByzantine(m.By, "a new view that contradicts its view changes", 0);
             return;
         }
         Rules.Reached(Rule.PbftTookView);

@@ -13,7 +13,7 @@ internal sealed partial class PbftCore : ICoreMetricsSource
         words.Gauge("electorate", "the number of the configuration that votes", (long)S.Ruler.Number);
         words.Info("complaining", "members that want a view change, which starts when f + 1 do", Complaining());
         words.Info("caught", "protocol violations detected since startup, by member",
-            string.Join(", ", S.Caught.Select(static c => $"{c.Key} ({c.Value})")) is { Length: > 0 } liars ? liars : "none");
+            string.Join(", ", S.ViolationCounts.Select(static c => $"{c.Key} ({c.Value})")) is { Length: > 0 } liars ? liars : "none");
         words.Gauge("stable", "the slot of the newest stable checkpoint, after which the window starts", S.Low);
         words.Gauge("window.end", "the last slot that may be voted on", High);
         words.Gauge("decided", "the slot up to which everything is decided here", S.Log.Last);

@@ -168,7 +168,7 @@ internal sealed class PbftState
     public bool Complains;
 
     /// <summary>The number of violations detected per member. It is informational only.</summary>
-    public SortedDictionary<byte, long> Caught = [];
+    public SortedDictionary<byte, long> ViolationCounts = [];
 
     /// <summary>T, as it stands: it doubles with each view that fails, and falls step by step while slots are executed.</summary>
     public long Timeout;
@@ -306,7 +306,7 @@ internal sealed class PbftState
         copy.Peers = [.. Peers.Select(p => p.Copy())];
         copy.Rounds = [.. Rounds];
         copy.Mark = [.. Mark];
-        copy.Caught = new(Caught);
+        copy.ViolationCounts = new(ViolationCounts);
         copy.Transfer = Transfer?.Copy();
         return copy;
     }

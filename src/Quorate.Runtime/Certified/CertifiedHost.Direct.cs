@@ -76,7 +76,7 @@ internal sealed partial class CertifiedHost
     {
         if (_core.AnswersIn(_state.Membership, _sessions.AppliedIndex) is not { } configuration) return;
 #if MUTANTS
-        if (Mutants.Lies) result = Liar.Twist(result);
+        if (Mutants.IsByzantine) result = ByzantineSender.Corrupt(result);
 #endif
         to.Send(new Reply(sequence, Digest.Of(result), inFull || SendsFullResult(sequence, result) ? result : null, client, configuration));
     }
@@ -97,7 +97,7 @@ internal sealed partial class CertifiedHost
         if (_core.ReadsIn(_state.Membership, applied) is not { } configuration || _state.Clients.Read(read.Query.Span) is not { } result)
             return new Reply(read.Number, default, null, read.Client, _state.Membership.Ruling(applied)?.Number ?? 0);
 #if MUTANTS
-        if (Mutants.Lies) result = Liar.Twist(result);
+        if (Mutants.IsByzantine) result = ByzantineSender.Corrupt(result);
 #endif
         bytes += result.Length;
         return new Reply(read.Number, Digest.Of(result), SendsFullResult(read.Number, result) ? result : null, read.Client, configuration);

@@ -101,7 +101,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
 
     private const int MaxRounds = 16;
 #if MUTANTS
-    private readonly Liar _liar = new();
+    private readonly ByzantineSender _byzantineSender = new();
 #endif
 
     // ---- Signatures
@@ -148,10 +148,10 @@ internal sealed partial class CertifiedHost : ReplicaHost
     private protected override bool Send(ReplicaId to, ProtocolMessage message)
     {
 #if MUTANTS
-        if (Mutants.Lies && to != _self.Id)
+        if (Mutants.IsByzantine && to != _self.Id)
         {
             bool any = false;
-            foreach (var said in _liar.Says(message)) any |= SendSigned(to, said);
+            foreach (var said in _byzantineSender.Outgoing(message)) any |= SendSigned(to, said);
             return any;
         }
 #endif

@@ -15,7 +15,7 @@ internal sealed partial class ExploredPbft
     private readonly List<PbftMessage> _words = [];
     private readonly Dictionary<ulong, short> _places = [];
 
-    private void AddLies(ExploredNode node, PbftState s, PbftHistory history, List<Act> acts)
+    private void AddByzantineActions(ExploredNode node, PbftState s, PbftHistory history, List<Act> acts)
     {
         var slot = s.Find(1);
         if (s.Log.Last > 0) slot = null;
@@ -23,13 +23,13 @@ internal sealed partial class ExploredPbft
         {
             if (s.Primary == _liar)
                 foreach (var batch in s_batches)
-                    if (slot?.Order?.Statement.Digest != batch.Digest && MayBeTold(batch, history)) Lie(node, new Assignment(Sealed(new PrePrepare(s.View, 1, batch.Digest)), batch), acts);
-            if (slot is { Voted: true, Prepared: false } && s.Primary != _liar) Lie(node, Sealed(new Prepare(s.View, 1, slot.Batch!.Digest)), acts);
+                    if (slot?.Order?.Statement.Digest != batch.Digest && MayBeTold(batch, history)) CreateByzantineMessage(node, new Assignment(Sealed(new PrePrepare(s.View, 1, batch.Digest)), batch), acts);
+            if (slot is { Voted: true, Prepared: false } && s.Primary != _liar) CreateByzantineMessage(node, Sealed(new Prepare(s.View, 1, slot.Batch!.Digest)), acts);
         }
         foreach (var batch in s_batches)
-            if (Wants(s, slot, batch.Digest)) Lie(node, new Body(1, batch), acts);
+            if (Wants(s, slot, batch.Digest)) CreateByzantineMessage(node, new Body(1, batch), acts);
         if (s is { IsPrimary: true, Active: false, OpensView: false } && s.ViewChanges[^1] is null)
-            foreach (var change in ChangesOf(s.View, history)) Lie(node, change, acts);
+            foreach (var change in ChangesOf(s.View, history)) CreateByzantineMessage(node, change, acts);
         for (var view = s.View; view.Number <= s.View.Number + 1; view = view.Next)
             if (_voters.PrimaryOf(view) == _liar && !(view == s.View && s.Active)) AddNewViews(node, view, history, acts);
     }
@@ -72,8 +72,8 @@ internal sealed partial class ExploredPbft
         void Open(Signed<ViewChange>[] changes)
         {
             var plan = NewViewPlan.Of(changes);
-            Lie(node, Sealed(new NewView(view, changes, Orders(view, plan.Chosen))), acts);
-            if (plan.Chosen is [var only]) Lie(node, Sealed(new NewView(view, changes, Orders(view, [s_batches[only == s_batches[0].Digest ? 1 : 0].Digest]))), acts);
+            CreateByzantineMessage(node, Sealed(new NewView(view, changes, Orders(view, plan.Chosen))), acts);
+            if (plan.Chosen is [var only]) CreateByzantineMessage(node, Sealed(new NewView(view, changes, Orders(view, [s_batches[only == s_batches[0].Digest ? 1 : 0].Digest]))), acts);
         }
     }
 
@@ -81,7 +81,7 @@ internal sealed partial class ExploredPbft
 
     private Signed<T> Sealed<T>(T statement) where T : Statement => new(statement, new Seal(_liar!.Value, s_signed));
 
-    private void Lie(ExploredNode node, PbftMessage words, List<Act> acts)
+    private void CreateByzantineMessage(ExploredNode node, PbftMessage words, List<Act> acts)
     {
         _bytes.Clear();
         _codec.Encode(words, node, _bytes);

@@ -136,7 +136,7 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
         var s = StateOf(node);
         if (state.Left[Deed.Propose] > 0) acts.Add(new Act(Deed.Propose, node.Id.Value, (short)(_proposals - state.Left[Deed.Propose] + 1)));
         if (state.Left[Deed.Timeout] > 0 && CompanyOf(s, state) is >= 0 and var company) acts.Add(new Act(Deed.Timeout, node.Id.Value, (short)company));
-        if (_liar is not null) AddLies(node, s, (PbftHistory)state.History, acts);
+        if (_liar is not null) AddByzantineActions(node, s, (PbftHistory)state.History, acts);
     }
 
     /// <summary>Who has come to the view that a member waits for, a bit each: its time begins when they are a quorum. 0: it is in an open view. -1: they are too few.</summary>

@@ -197,7 +197,7 @@ internal sealed partial class PbftNode : SimMachine
         {
             Work();
         }
-        catch (Exception e) when (_world.IsLiar(this) && e is InvariantException or BreachException)
+        catch (Exception e) when (_world.IsByzantine(this) && e is InvariantException or BreachException)
         {
             _world.Crash(this, power: false); // a liar's own core may find out that it lies, and stop, which it is free to do
         }

@@ -2,7 +2,7 @@ namespace Quorate.Simulation.Pbft;
 
 /// <summary>The behaviors of a Byzantine member (pbft.md §12). They can be combined.</summary>
 [Flags]
-internal enum Lie
+internal enum ByzantineBehavior
 {
     None = 0,
 
@@ -57,18 +57,18 @@ internal sealed record PbftPlan
     public int Members { get; init; } = 4;
 
     /// <summary>The number of Byzantine members, at most f.</summary>
-    public int Liars { get; init; } = 1;
+    public int ByzantineMembers { get; init; } = 1;
 
     /// <summary>
     /// Whether a Byzantine member is two correct cores with one identity on opposite sides of each partition (TW), instead of a filtered
     /// core.
     /// </summary>
     public bool Twins { get; init; }
-    public Lie Lies { get; init; } = (Lie)0x3fff;
+    public ByzantineBehavior Lies { get; init; } = (ByzantineBehavior)0x3fff;
     public int Clients { get; init; } = 3;
 
     /// <summary>B11: one client sends different requests to different members.</summary>
-    public bool LyingClient { get; init; }
+    public bool ByzantineClient { get; init; }
     public double Loss { get; init; }
     public double Duplicate { get; init; }
     public double Straggle { get; init; } = 0.03;
@@ -110,7 +110,7 @@ internal sealed record PbftPlan
     private static PbftPlan BusyOf(ulong seed, long faultMicros) => new()
     {
         Busy = true,
-        Liars = (int)(seed % 2),
+        ByzantineMembers = (int)(seed % 2),
         Clients = 512,
         DiskMicros = 400,
         FaultMicros = 2_000_000,
@@ -129,11 +129,11 @@ internal sealed record PbftPlan
         var plan = new PbftPlan
         {
             Members = members,
-            Liars = chance.Chance(0.15) ? 0 : Math.Max(0, faults - (replaced ? 1 : 0)),
+            ByzantineMembers = chance.Chance(0.15) ? 0 : Math.Max(0, faults - (replaced ? 1 : 0)),
             Twins = chance.Chance(0.25),
-            Lies = (Lie)chance.Below(0x4000) | (Lie)(1 << (int)chance.Below(14)),
+            Lies = (ByzantineBehavior)chance.Below(0x4000) | (ByzantineBehavior)(1 << (int)chance.Below(14)),
             Clients = (int)chance.Between(1, 5),
-            LyingClient = chance.Chance(0.3),
+            ByzantineClient = chance.Chance(0.3),
             Loss = chance.Chance(0.5) ? 0 : chance.Below(8) * 0.01,
             Duplicate = chance.Below(5) * 0.01,
             Straggle = chance.Below(8) * 0.01,
@@ -155,17 +155,17 @@ internal sealed record PbftPlan
         // What a restart without records of votes may break shows where a primary tells two stories and machines go down all the time (docs/decisions/0052); and so does what a new view may make forgotten.
         var special = new Prng(~seed);
         // What rots counts among the f: beside as many liars it could never strike.
-        if (plan.Damage && faults > 0 && new Prng(seed ^ 0xda3a9e).Chance(0.5)) plan = plan with { Liars = faults - 1, Replaced = false };
+        if (plan.Damage && faults > 0 && new Prng(seed ^ 0xda3a9e).Chance(0.5)) plan = plan with { ByzantineMembers = faults - 1, Replaced = false };
         if (HasOptions(seed))
         {
             var options = new Prng(seed ^ 0x0b710f5);
             plan = plan with { RotateEvery = options.Chance(0.6) ? (int)options.Between(1, 40) : 0, FastReads = options.Chance(0.7) };
             // What a read may miss shows where one member is kept in the dark, another one is slow, and the liar says what they say (pbft.md §7.5).
             if (plan.FastReads && options.Chance(0.6))
-                return plan with { Members = 4, Liars = 1, Twins = false, Lies = Lie.KeepsInTheDark | Lie.LiesToClients, Clients = 6, Straggle = 0.1, Damage = false, Membership = false, Replaced = false, Cuts = false, FaultMicros = 60_000 };
+                return plan with { Members = 4, ByzantineMembers = 1, Twins = false, Lies = ByzantineBehavior.KeepsInTheDark | ByzantineBehavior.LiesToClients, Clients = 6, Straggle = 0.1, Damage = false, Membership = false, Replaced = false, Cuts = false, FaultMicros = 60_000 };
         }
         return special.Chance(0.08)
-            ? plan with { Members = 4, Liars = 1, Twins = false, Lies = special.Chance(0.4) ? Lie.Equivocates | Lie.ForgesNewViews : Lie.Equivocates, Abstaining = true, Crashes = true, Cuts = false, Damage = false, Membership = false, Replaced = false, FaultMicros = 30_000 }
+            ? plan with { Members = 4, ByzantineMembers = 1, Twins = false, Lies = special.Chance(0.4) ? ByzantineBehavior.Equivocates | ByzantineBehavior.ForgesNewViews : ByzantineBehavior.Equivocates, Abstaining = true, Crashes = true, Cuts = false, Damage = false, Membership = false, Replaced = false, FaultMicros = 30_000 }
             : plan;
     }
 }

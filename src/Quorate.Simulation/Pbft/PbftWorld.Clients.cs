@@ -21,7 +21,7 @@ internal sealed partial class PbftWorld
         public readonly Outbox Outbox = new();
         public PublicKey Key { get; } = key;
         public ulong Origin { get; } = key.Number;
-        public bool Lies { get; } = lies;
+        public bool IsByzantine { get; } = lies;
         public PbftClient Core { get; } = core;
 
         /// <summary>The largest place that anybody had been told when it asked: its own must lie behind.</summary>
@@ -49,7 +49,7 @@ internal sealed partial class PbftWorld
     {
         After(Plan.Busy && !_healed ? _chance.Between(500, 1_500) : _chance.Between(1_000, _healed ? 200_000 : 60_000), () => Ask(client));
         if (_quiet || !client.Core.IsIdle) return;
-        if (client.Lies)
+        if (client.IsByzantine)
         {
             TellDifferentThings(client);
             return;
@@ -129,7 +129,7 @@ internal sealed partial class PbftWorld
     {
         if (_byOrigin.TryGetValue(origin, out var client)) Answer(node, client, sequence, result);
         else if (origin == node.Directory && _streams.TryGetValue(origin, out var stream)) _streams[origin] = (Math.Max(stream.Next, sequence + 1), sequence, Schedule.NowMicros);
-        if (IsLiar(node) || node.Harmed) return;
+        if (IsByzantine(node) || node.Harmed) return;
         if (Plan.FastReads) PlacesOf(origin).Add(result);
         _slots.TryAdd(result, node.Machine.Slot);
         if (!_executed.TryAdd((origin, sequence), result)) Invariant.That(_executed[(origin, sequence)] == result, "RepliesAgree", $"{node.Id} gives {result} for {origin}/{sequence}, another gave {_executed[(origin, sequence)]}"); // pbft.md §13
@@ -137,7 +137,7 @@ internal sealed partial class PbftWorld
 
     private void Answer(PbftNode node, WorldClient client, long sequence, long result)
     {
-        if (_puppets.TryGetValue(node.Id, out var puppet) && puppet.Does(Lie.LiesToClients)) result += _chance.Below(3) - 1;
+        if (_puppets.TryGetValue(node.Id, out var filter) && filter.Does(ByzantineBehavior.LiesToClients)) result += _chance.Below(3) - 1;
         byte[] bytes = BitConverter.GetBytes(result);
         int place = node.Core.State.Ruler.IndexOf(node.Self);
         bool inFull = client.InFull.GetValueOrDefault(node.Id) || place < 0 || sequence % node.Core.State.Ruler.Voters.Length == place;
@@ -168,7 +168,7 @@ internal sealed partial class PbftWorld
     {
         foreach (var node in Voters)
             foreach (var c in _clients)
-                if (!c.Lies) Invariant.That(node.Machine.LastOf(c.Origin).Sequence >= c.Core.Sequence, "DurableAnswer", $"{node.Id} knows {node.Machine.LastOf(c.Origin).Sequence} of client {c.Origin}, {c.Core.Sequence} was answered");
+                if (!c.IsByzantine) Invariant.That(node.Machine.LastOf(c.Origin).Sequence >= c.Core.Sequence, "DurableAnswer", $"{node.Id} knows {node.Machine.LastOf(c.Origin).Sequence} of client {c.Origin}, {c.Core.Sequence} was answered");
     }
 
     /// <summary>B11: one number, and another operation at each member; a signature that holds at some only; a number beyond all.</summary>
@@ -211,7 +211,7 @@ internal sealed partial class PbftWorld
 
     public void Answered(PbftNode node, in Verb answer)
     {
-        if (answer.Answer != AnswerKind.ReadAt || IsLiar(node) || !_reads.Remove((node.Id, answer.Proposal), out long before)) return;
+        if (answer.Answer != AnswerKind.ReadAt || IsByzantine(node) || !_reads.Remove((node.Id, answer.Proposal), out long before)) return;
         Invariant.That(answer.A >= before, "ReadFresh", $"{node.Id} reads at {answer.A}, {before} was answered before it asked");
     }
 }

@@ -44,7 +44,7 @@ internal sealed partial class PbftWorld
         }
         if (Plan.Twins)
             foreach (var n in _nodes)
-                if (!IsLiar(n)) n.Side = (int)_chance.Below(2);
+                if (!IsByzantine(n)) n.Side = (int)_chance.Below(2);
         if (Plan.Membership && _chance.Chance(0.4)) ChangeMembership();
     }
 
@@ -62,7 +62,7 @@ internal sealed partial class PbftWorld
     public void Crash(PbftNode node, bool power)
     {
         if (!node.Alive) return;
-        bool rots = power && Plan.Damage && !IsLiar(node) && _chance.Chance(0.3) && MayHarm(node);
+        bool rots = power && Plan.Damage && !IsByzantine(node) && _chance.Chance(0.3) && MayHarm(node);
         if (Trace.Verbose) Log(node, power ? "loses its power" : "is killed");
         Faults.Struck(power ? FaultKind.PowerCut : FaultKind.Kill, 0);
         if (power) node.LosePower();
@@ -92,7 +92,7 @@ internal sealed partial class PbftWorld
             Lose(node);
             return;
         }
-        catch (Exception e) when (IsLiar(node) && e is InvariantException or BreachException)
+        catch (Exception e) when (IsByzantine(node) && e is InvariantException or BreachException)
         {
             node.Kill();
             return;
@@ -105,7 +105,7 @@ internal sealed partial class PbftWorld
     /// <summary>It lost something that it had promised, and speaks no more: one of the f, until it is replaced (pbft.md §17 H6).</summary>
     private void Lose(PbftNode node)
     {
-        if (!IsLiar(node)) node.Gone = true;
+        if (!IsByzantine(node)) node.Gone = true;
         Faults.Struck(FaultKind.DiskLost, 0);
     }
 

@@ -18,12 +18,12 @@ internal sealed partial class PbftWorld
             HandBack(node, signed);
             return;
         }
-        if (!_puppets.TryGetValue(node.Id, out var puppet))
+        if (!_puppets.TryGetValue(node.Id, out var filter))
         {
             Post(node, to, signed, 0);
             return;
         }
-        foreach (var (bent, delay) in puppet.Bend(node, to, signed)) Post(node, to, bent, delay);
+        foreach (var (bent, delay) in filter.Bend(node, to, signed)) Post(node, to, bent, delay);
     }
 
     /// <summary>What a core says to itself comes back signed; the list of a snapshot's parts is for the host.</summary>
@@ -52,7 +52,7 @@ internal sealed partial class PbftWorld
         if (!from.TryEncode(to, message, entries, _bytes)) return;
         byte[] bytes = _bytes.Written.ToArray();
         Trace.Add(Schedule.NowMicros, 1, from.Number * 16 + to.Value, Crc32C.Of(bytes));
-        bool rubbish = _puppets.TryGetValue(from.Id, out var puppet) && puppet.Does(Lie.GivesRubbish) && _chance.Chance(0.6);
+        bool rubbish = _puppets.TryGetValue(from.Id, out var filter) && filter.Does(ByzantineBehavior.GivesRubbish) && _chance.Chance(0.6);
         if (rubbish && part is { Length: > 0 }) part = [.. part.Skip(1), 7];
         if (rubbish && message is Decisions) bytes[(int)_chance.Below(bytes.Length)] ^= 1;
         foreach (var body in _nodes)
@@ -68,7 +68,7 @@ internal sealed partial class PbftWorld
     }
 
     /// <summary>A twin hears its own side only; the sides change (TW).</summary>
-    private bool Reaches(PbftNode from, PbftNode to) => !Plan.Twins || !IsLiar(to) || from.Side == to.Side;
+    private bool Reaches(PbftNode from, PbftNode to) => !Plan.Twins || !IsByzantine(to) || from.Side == to.Side;
 
     private void Send(PbftNode from, PbftNode to, byte[] bytes, byte[]? part, long takes, ProtocolMessage message)
     {
@@ -88,9 +88,9 @@ internal sealed partial class PbftWorld
     {
         if (Codec.Decode(bytes, to.Chunks, default) is not { } message) return;
         if (Trace.Verbose) Log(to, $"<- n{from.Number} {PbftWords.Of(message)}");
-        if (_puppets.TryGetValue(to.Id, out var puppet)) puppet.Receive(message);
+        if (_puppets.TryGetValue(to.Id, out var filter)) filter.Receive(message);
         // A host verifies everything; what those say that do not lie always holds.
-        if (IsLiar(from) && !Oracle.Verifies(message)) return;
+        if (IsByzantine(from) && !Oracle.Verifies(message)) return;
         if (message is Status) to.Heard[from.Id] = Math.Max(to.Heard.GetValueOrDefault(from.Id, long.MinValue), sent);
         if (message is Request request) message = Unexecuted(to, request);
         if (message is StatePart m) to.TakePart(sender, m, part!);
@@ -101,14 +101,14 @@ internal sealed partial class PbftWorld
     private static Request Unexecuted(PbftNode node, Request m) =>
         new([.. m.Envelopes.Where(e => e.Kind is not (EnvelopeKind.Request or EnvelopeKind.Direct) || ClientOperation.Read(e.Body) is not { } o || o.Sequence > node.Machine.LastOf(e.Origin).Sequence)]);
 
-    private void PuppetsAct()
+    private void RunByzantineFilters()
     {
-        After(_chance.Between(500, 20_000), PuppetsAct);
-        foreach (var (id, puppet) in _puppets)
+        After(_chance.Between(500, 20_000), RunByzantineFilters);
+        foreach (var (id, filter) in _puppets)
         {
             var node = _nodes.First(n => n.Id == id);
             for (int i = 0; i < 4 && node.Alive; i++)
-                if (puppet.Act(node) is { } message && message is not (Decisions or StatePart)) Post(node, new ReplicaId((byte)_chance.Between(1, Plan.Members + 1)), message, 0);
+                if (filter.Act(node) is { } message && message is not (Decisions or StatePart)) Post(node, new ReplicaId((byte)_chance.Between(1, Plan.Members + 1)), message, 0);
         }
     }
 }

@@ -37,7 +37,7 @@ internal sealed partial class PbftWorld
         if (!node.Alive) return;
         var machine = node.Machine;
         uint? configuration = node.Core.ReadsIn(machine.Membership, machine.Slot);
-        if (_puppets.TryGetValue(node.Id, out var puppet) && puppet.Does(Lie.LiesToClients))
+        if (_puppets.TryGetValue(node.Id, out var filter) && filter.Does(ByzantineBehavior.LiesToClients))
         {
             var whose = _nodes[(int)_chance.Below(_nodes.Count)];
             if (whose.Alive) machine = whose.Machine;

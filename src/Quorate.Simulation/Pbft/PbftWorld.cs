@@ -6,7 +6,7 @@ using Quorate.Simulation.Time;
 namespace Quorate.Simulation.Pbft;
 
 /// <summary>
-/// Simulates real PBFT cores on real storage with at most f Byzantine members, each either a filtered core (<see cref="Puppet"/>) or two
+/// Simulates real PBFT cores on real storage with at most f Byzantine members, each either a filtered core (<see cref="ByzantineFilter"/>) or two
 /// correct cores with one identity. Correct members crash, pause and are partitioned, and the network loses, delays, duplicates and
 /// reorders messages. Invariants are checked after every step. After healing, the group must make progress although the Byzantine members
 /// remain.
@@ -15,7 +15,7 @@ internal sealed partial class PbftWorld : IPbftWitness
 {
     private const int MaxSteps = 5_000_000;
     private readonly List<PbftNode> _nodes = []; // twins stand twice
-    private readonly SortedDictionary<ReplicaId, Puppet> _puppets = [];
+    private readonly SortedDictionary<ReplicaId, ByzantineFilter> _puppets = [];
     private readonly SortedSet<ReplicaId> _liars = [];
     private Prng _chance, _seeds;
     private bool _healed, _quiet;
@@ -30,7 +30,7 @@ internal sealed partial class PbftWorld : IPbftWitness
         Ghost = new PbftGlobalInvariants(this, !Plan.Abstaining);
         Options = Plan.Busy ? new PbftOptions { MaxBatchBytes = PbftNode.MaxEntryBytes / 2, MaxEnvelopeBytes = PbftNode.MaxEntryBytes / 2 } : DrawnOptions();
         Found();
-        for (int i = 0; i < Plan.Clients; i++) AddClient(i, lies: Plan.LyingClient && i == 0);
+        for (int i = 0; i < Plan.Clients; i++) AddClient(i, lies: Plan.ByzantineClient && i == 0);
     }
 
     /// <summary>Small, so that everything fills up and begins anew often.</summary>
@@ -76,7 +76,7 @@ internal sealed partial class PbftWorld : IPbftWitness
     {
         At(Plan.FaultMicros, Fault);
         At(1_000, ProposeSomething);
-        if (_puppets.Count > 0) At(5_000, PuppetsAct);
+        if (_puppets.Count > 0) At(5_000, RunByzantineFilters);
         RunUntil(Plan.ChaosMicros);
         Heal();
         RunHealed();
@@ -95,13 +95,13 @@ internal sealed partial class PbftWorld : IPbftWitness
             members.Add(new ConfiguredMember(node.Id, node.Directory, true, $"n{i}"));
         }
         Founders = Membership.Initial(new ClusterConfiguration(members));
-        for (int n = 0; n < Plan.Liars; n++)
+        for (int n = 0; n < Plan.ByzantineMembers; n++)
         {
             var id = new ReplicaId((byte)(1 + (n == 0 ? 0 : _chance.Below(Plan.Members)))); // the first primary, more often than not
             if (n == 0 && _chance.Chance(0.3)) id = new ReplicaId((byte)_chance.Between(1, Plan.Members + 1));
             if (!_liars.Add(id)) continue;
             if (Plan.Twins) Add(id, _nodes[id.Value - 1].Drawn).Side = 1;
-            else _puppets.Add(id, new Puppet(Plan.Lies, _chance.Next(), Options, Oracle));
+            else _puppets.Add(id, new ByzantineFilter(Plan.Lies, _chance.Next(), Options, Oracle));
         }
         foreach (var node in _nodes) At(_chance.Below(20_000), () => Begin(node));
     }
@@ -118,9 +118,9 @@ internal sealed partial class PbftWorld : IPbftWitness
         return node;
     }
 
-    public bool IsLiar(PbftNode node) => _liars.Contains(node.Id);
+    public bool IsByzantine(PbftNode node) => _liars.Contains(node.Id);
 
-    private IEnumerable<PbftNode> Honest => _nodes.Where(n => !IsLiar(n) && !n.Gone);
+    private IEnumerable<PbftNode> Honest => _nodes.Where(n => !IsByzantine(n) && !n.Gone);
 
     /// <summary>Honest ones that the newest configuration names, and that nothing keeps aside.</summary>
     private IEnumerable<PbftNode> Voters
@@ -137,7 +137,7 @@ internal sealed partial class PbftWorld : IPbftWitness
     public bool IsCorrect(Signer signer) => !_liars.Contains(signer.Id);
 
     /// <summary>Null for who lies: nothing is promised of it.</summary>
-    public PbftGlobalInvariants? GhostOf(PbftNode node) => IsLiar(node) ? null : Ghost;
+    public PbftGlobalInvariants? GhostOf(PbftNode node) => IsByzantine(node) ? null : Ghost;
 
     Promise IPbftWitness.DurablePromise(Signer signer) => NodeOf(signer).Durable.Promise;
 
@@ -168,8 +168,8 @@ internal sealed partial class PbftWorld : IPbftWitness
         _quiet = true;
         RunUntil(Schedule.NowMicros + 1_500_000);
         foreach (var c in _clients)
-            if (!c.Lies && !c.Core.IsIdle) throw new BreachException("EventuallyAnswered", $"client {c.Origin} waits for {c.Core.Sequence} since {c.AskedAt}, now {Schedule.NowMicros}\n{Describe()}");
-        if (Answers + FastReads == answered && _clients.Exists(c => !c.Lies)) throw new BreachException("EventuallyAnswered", $"nothing was answered in a healed world\n{Describe()}");
+            if (!c.IsByzantine && !c.Core.IsIdle) throw new BreachException("EventuallyAnswered", $"client {c.Origin} waits for {c.Core.Sequence} since {c.AskedAt}, now {Schedule.NowMicros}\n{Describe()}");
+        if (Answers + FastReads == answered && _clients.Exists(c => !c.IsByzantine)) throw new BreachException("EventuallyAnswered", $"nothing was answered in a healed world\n{Describe()}");
         long max = Voters.Max(n => n.Applied);
         RunUntil(Schedule.NowMicros + 500_000);
         foreach (var node in Voters)
@@ -183,14 +183,14 @@ internal sealed partial class PbftWorld : IPbftWitness
     private string Describe() => string.Join("\n", _nodes.Where(n => n.Alive).Select(n =>
     {
         var s = n.Core.State;
-        return $"  n{n.Number} {n.Self}{(IsLiar(n) ? " liar" : "")}{(n.Gone ? " gone" : "")} view {s.View}{(s.Active ? "" : " pending")}{(s.Complains ? " complains" : "")} stable {s.Low} decided {s.Log.Last} executed {s.Executed} applied {n.Applied} next {s.Next} waits {s.Queues.Count}/{s.Queues.Unassigned} timeout {s.Timeout} place {s.Place} {(s.StateLost ? "state lost " : "")}{(s.Transfer is null ? "" : $"transfer {s.Transfer.Slot} ")}log from {s.Log.First} snapshot {s.Snapshot.Index} offered {s.Offered?.State.SnapshotSlot} mark {s.Mark.Count} {s.InactiveReason}";
+        return $"  n{n.Number} {n.Self}{(IsByzantine(n) ? " liar" : "")}{(n.Gone ? " gone" : "")} view {s.View}{(s.Active ? "" : " pending")}{(s.Complains ? " complains" : "")} stable {s.Low} decided {s.Log.Last} executed {s.Executed} applied {n.Applied} next {s.Next} waits {s.Queues.Count}/{s.Queues.Unassigned} timeout {s.Timeout} place {s.Place} {(s.StateLost ? "state lost " : "")}{(s.Transfer is null ? "" : $"transfer {s.Transfer.Slot} ")}log from {s.Log.First} snapshot {s.Snapshot.Index} offered {s.Offered?.State.SnapshotSlot} mark {s.Mark.Count} {s.InactiveReason}";
     }));
 
     // ---- What follows from a step
 
     public void Stepped(PbftNode node)
     {
-        if (IsLiar(node)) return;
+        if (IsByzantine(node)) return;
         var s = node.Core.State;
         if (s.MayServeUntil > node.Permission) CheckPermission(node, node.Ruler ?? s.Ruler);
         node.Ruler = s.Ruler; // a step may prove something and then go over to the next electorate

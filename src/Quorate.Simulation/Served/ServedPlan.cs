@@ -49,7 +49,7 @@ internal sealed class ServedPlan : FaultPlan
     /// <summary>
     /// For a protocol that bears a liar among four: four members, or seven. A member that lost its disk or a promise is one of those that it bears, for ever, until its operators replace it (pbft.md §17 H6); so none loses any here, and nobody changes who votes.
     /// </summary>
-    public void BearLiars()
+    public void TolerateByzantine()
     {
         Members = Members <= 3 ? 4 : 7;
         Damage = Wipe = OlderCopy = Membership = Transfer = 0;

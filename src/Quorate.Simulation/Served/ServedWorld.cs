@@ -59,7 +59,7 @@ internal sealed class ServedWorld : IMemberWorld
         if (options.World == WorldKind.Rumours) _lies = new PeerLies(_members, seed);
         if (options.Protocol != "pbft") return;
         Keys = new ServedKeys(seed, Schedule);
-        Plan.BearLiars();
+        Plan.TolerateByzantine();
     }
 
     public ServedPlan Plan { get; }

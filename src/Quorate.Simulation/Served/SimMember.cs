@@ -91,7 +91,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     public override void Note(int level, string text) => _world.OnLogged(this, level, text);
 
     public IStateMachine CreateMachine() =>
-        new TreeAndSpace(new TreeOptions { MembersMayLie = _world.Keys is not null }, views: CatalogedViews.Instance,
+        new TreeAndSpace(new TreeOptions { IsByzantine = _world.Keys is not null }, views: CatalogedViews.Instance,
             limits: SpaceLimits);
 
     /// <summary>Gets or sets a value indicating whether it announces the rules of 0.2.0 at its next start.</summary>

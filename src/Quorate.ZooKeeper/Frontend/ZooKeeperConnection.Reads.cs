@@ -171,7 +171,7 @@ internal sealed partial class ZooKeeperConnection
             case OpCode.GetData:
                 w.JuteBuffer(tree.Data(node), tree.DataIsNull(node));
 #if MUTANTS
-                if (Mutants.Lies && w.Length > 0) w.WrittenMutable[^1] ^= 1;
+                if (Mutants.IsByzantine && w.Length > 0) w.WrittenMutable[^1] ^= 1;
 #endif
                 break;
             case OpCode.GetChildren or OpCode.GetChildren2:

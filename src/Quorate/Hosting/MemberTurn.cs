@@ -33,7 +33,7 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
 
 #if MUTANTS
     /// <summary>Whether the member behaves as a Byzantine one.</summary>
-    public bool Lies { get; init; }
+    public bool IsByzantine { get; init; }
 #endif
 
     /// <summary>The flight recorder; null for none.</summary>
@@ -66,7 +66,7 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
         clock.Now = now;
         if (Ended) return;
 #if MUTANTS
-        Mutants.Lies = Lies;
+        Mutants.IsByzantine = IsByzantine;
 #endif
         Recording?.Turn(now);
         member.BeginTurn(now);

@@ -41,7 +41,7 @@ public sealed partial class QuorateMember : IRunnable
     internal Func<INetwork, Action<Action>, INetwork>? Through { get; init; }
 
 #if MUTANTS
-    /// <summary>Gets a value indicating whether the member behaves as a Byzantine one (<see cref="Mutants.Lies"/>).</summary>
+    /// <summary>Gets a value indicating whether the member behaves as a Byzantine one (<see cref="Mutants.IsByzantine"/>).</summary>
     public bool Lies { get; init; }
 #endif
 
@@ -87,7 +87,7 @@ public sealed partial class QuorateMember : IRunnable
         {
             Syncs = new SyncPlace(member, _frontends!, disk, _signatures), Recording = _recording,
 #if MUTANTS
-            Lies = Lies,
+            IsByzantine = Lies,
 #endif
         };
     }
@@ -141,7 +141,7 @@ public sealed partial class QuorateMember : IRunnable
         var machine = new TreeAndSpace(new TreeOptions
         {
             ExtendedTypes = Options.ExtendedTypesEnabled, ContainerMaxNeverUsedMillis = Options.ContainerMaxNeverUsedIntervalMs,
-            EnforceQuota = Options.EnforceQuota, MembersMayLie = _place is not null,
+            EnforceQuota = Options.EnforceQuota, IsByzantine = _place is not null,
         }, _runner.EventLog, OwnKind.Functions(Own), CatalogedViews.Instance);
         _tree = machine.Tree;
         var process = _recording is { } record ? record.Name("process", new ProcessMetrics(record.Figure)) : new ProcessMetrics();

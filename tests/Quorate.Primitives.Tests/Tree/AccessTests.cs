@@ -69,7 +69,7 @@ public sealed class AccessTests
     [Fact]
     public void Where_members_may_lie_whoever_administers_the_node_above_opens_it()
     {
-        var t = Locked(new TreeOptions { MembersMayLie = true });
+        var t = Locked(new TreeOptions { IsByzantine = true });
         t.Ids = [("super", "")];
         Assert.Equal("SetData -102", t.Set("/a/b"));
         t.SetAcl("/", [new(31, "digest", "u:h")]);
@@ -194,7 +194,7 @@ public sealed class AccessTests
     public void Where_members_may_lie_nobody_is_super_and_only_its_own_signature_holds_a_key()
     {
         var key = PublicKey.Of([.. Enumerable.Range(1, PublicKey.Bytes).Select(i => (byte)i)]);
-        var t = new Driven(new TreeOptions { MembersMayLie = true });
+        var t = new Driven(new TreeOptions { IsByzantine = true });
         t.Tree.Settle(t.Tree.Settings);
         Assert.Equal("Create 0 /p", t.Do(new NaiveOp(TreeOp.Create, "/p") { Acl = [new(31, "key", key.ToString())] }));
         foreach (var claimed in new[] { ("super", ""), ("sasl", "super"), ("key", key.ToString()) })

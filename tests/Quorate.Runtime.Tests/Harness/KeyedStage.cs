@@ -96,7 +96,7 @@ internal sealed class KeyedMember : IResident, IEventLog, IFrontendFactory, ISig
 
     public void Pump(Instant now) => Member.Poll(now);
     public void Log(LogEvent kind, int level, string text) { }
-    public IStateMachine CreateMachine() => new DataTree(new TreeOptions { MembersMayLie = true });
+    public IStateMachine CreateMachine() => new DataTree(new TreeOptions { IsByzantine = true });
     public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member) => new Resident.Faceless();
 
     // ---- Signatures

@@ -6,14 +6,14 @@ namespace Quorate.Simulation.Pbft;
 /// Makes a member Byzantine by altering the messages of a correct core (pbft.md §12, A). It can sign only as itself and can only replay the
 /// signatures of others.
 /// </summary>
-internal sealed class Puppet(Lie lies, ulong seed, PbftOptions options, Oracle oracle)
+internal sealed class ByzantineFilter(ByzantineBehavior lies, ulong seed, PbftOptions options, Oracle oracle)
 {
     private const int Remembered = 400;
     private readonly List<ProtocolMessage> _heard = [];
     private readonly SortedDictionary<(ulong View, long Slot), Batch> _second = []; // the other batch of a slot
     private Prng _chance = new(seed);
 
-    public bool Does(Lie lie) => (lies & lie) != 0;
+    public bool Does(ByzantineBehavior behavior) => (lies & behavior) != 0;
 
     /// <summary>Everything that comes to it can be shown to anybody later (B9).</summary>
     public void Receive(ProtocolMessage message)
@@ -25,19 +25,19 @@ internal sealed class Puppet(Lie lies, ulong seed, PbftOptions options, Oracle o
     /// <summary>What leaves instead, each with the micros that it is held back.</summary>
     public IEnumerable<(ProtocolMessage Message, long Delay)> Bend(PbftNode self, ReplicaId to, ProtocolMessage message)
     {
-        if (Does(Lie.Forgets) && _chance.Chance(0.2)) return [];
+        if (Does(ByzantineBehavior.Forgets) && _chance.Chance(0.2)) return [];
         return message switch
         {
             Assignment m => BendOrder(self, to, m),
-            Signed<Prepare> m when Does(Lie.Equivocates) && Second(m.Statement, to) is { } other => [(self.Sign(new Signed<Prepare>(new Prepare(m.Statement.View, m.Statement.Slot, other.Digest), Own(self))), 0)],
-            Signed<Commit> m when Does(Lie.Equivocates) && Second(m.Statement, to) is { } other => [(self.Sign(new Signed<Commit>(new Commit(m.Statement.View, m.Statement.Slot, other.Digest), Own(self))), 0)],
-            Signed<Checkpoint> m when Does(Lie.LiesAboutState) && _chance.Chance(0.5) => [(TamperWithCheckpoint(self, m.Statement.State), 0)],
-            Signed<ViewChange> m when Does(Lie.ForgesViewChanges) && _chance.Chance(0.7) => [(BendViewChange(self, m.Statement), 0)],
-            Signed<NewView> m when Does(Lie.ForgesNewViews) && m.By == self.Self && _chance.Chance(0.7) => [(BendNewView(self, m.Statement), 0)],
-            Status m when Does(Lie.Storms) => [(Storm(m), 0)],
-            Decisions m when Does(Lie.GivesRubbish) => [(new Decisions(m.First, m.First), 0)],
-            Body m when Does(Lie.GivesRubbish) => [(new Body(m.Slot, Other(m.Batch)), 0)],
-            StateList m when Does(Lie.GivesRubbish) && _chance.Chance(0.5) => [(new StateList(m.Slot, [.. m.Parts.Reverse()]), 0)],
+            Signed<Prepare> m when Does(ByzantineBehavior.Equivocates) && Second(m.Statement, to) is { } other => [(self.Sign(new Signed<Prepare>(new Prepare(m.Statement.View, m.Statement.Slot, other.Digest), Own(self))), 0)],
+            Signed<Commit> m when Does(ByzantineBehavior.Equivocates) && Second(m.Statement, to) is { } other => [(self.Sign(new Signed<Commit>(new Commit(m.Statement.View, m.Statement.Slot, other.Digest), Own(self))), 0)],
+            Signed<Checkpoint> m when Does(ByzantineBehavior.LiesAboutState) && _chance.Chance(0.5) => [(TamperWithCheckpoint(self, m.Statement.State), 0)],
+            Signed<ViewChange> m when Does(ByzantineBehavior.ForgesViewChanges) && _chance.Chance(0.7) => [(BendViewChange(self, m.Statement), 0)],
+            Signed<NewView> m when Does(ByzantineBehavior.ForgesNewViews) && m.By == self.Self && _chance.Chance(0.7) => [(BendNewView(self, m.Statement), 0)],
+            Status m when Does(ByzantineBehavior.Storms) => [(Storm(m), 0)],
+            Decisions m when Does(ByzantineBehavior.GivesRubbish) => [(new Decisions(m.First, m.First), 0)],
+            Body m when Does(ByzantineBehavior.GivesRubbish) => [(new Body(m.Slot, Other(m.Batch)), 0)],
+            StateList m when Does(ByzantineBehavior.GivesRubbish) && _chance.Chance(0.5) => [(new StateList(m.Slot, [.. m.Parts.Reverse()]), 0)],
             _ => [(message, 0)],
         };
     }
@@ -48,11 +48,11 @@ internal sealed class Puppet(Lie lies, ulong seed, PbftOptions options, Oracle o
     {
         if (m.Order.By != self.Self) return [(m, 0)];
         int voters = self.Core.State.Ruler.Voters.Length, weak = self.Core.State.Ruler.Weak;
-        if (Does(Lie.Silent) && _chance.Chance(0.6)) return [];
-        if (Does(Lie.KeepsInTheDark) && (to.Value - self.Id.Value + voters) % voters > weak) return [];
-        long delay = Does(Lie.Delays) ? options.TimeoutMicros * 9 / 10 : 0;
-        if (Does(Lie.MixesSlots) && _chance.Chance(0.2)) return [(Order(self, m.Order.Statement.View, m.Order.Statement.Slot + _chance.Between(1, 9), m.Batch), delay), (m, delay)];
-        if (!Does(Lie.Equivocates) || m.Batch.IsNull) return [(m, delay)];
+        if (Does(ByzantineBehavior.Silent) && _chance.Chance(0.6)) return [];
+        if (Does(ByzantineBehavior.KeepsInTheDark) && (to.Value - self.Id.Value + voters) % voters > weak) return [];
+        long delay = Does(ByzantineBehavior.Delays) ? options.TimeoutMicros * 9 / 10 : 0;
+        if (Does(ByzantineBehavior.MixesSlots) && _chance.Chance(0.2)) return [(Order(self, m.Order.Statement.View, m.Order.Statement.Slot + _chance.Between(1, 9), m.Batch), delay), (m, delay)];
+        if (!Does(ByzantineBehavior.Equivocates) || m.Batch.IsNull) return [(m, delay)];
         var key = (m.Order.Statement.View.Packed, m.Order.Statement.Slot);
         if (!_second.TryGetValue(key, out var second)) _second.Add(key, second = Other(m.Batch));
         return [(IsFar(to) != _chance.Chance(0.15) ? Order(self, m.Order.Statement.View, m.Order.Statement.Slot, second) : m, delay)];
@@ -151,16 +151,16 @@ internal sealed class Puppet(Lie lies, ulong seed, PbftOptions options, Oracle o
     public ProtocolMessage? Act(PbftNode self)
     {
         var s = self.Core.State;
-        if (Does(Lie.Replays) && _heard.Count > 0 && _chance.Chance(0.5)) return _heard[(int)_chance.Below(_heard.Count)];
-        if (Does(Lie.Floods))
+        if (Does(ByzantineBehavior.Replays) && _heard.Count > 0 && _chance.Chance(0.5)) return _heard[(int)_chance.Below(_heard.Count)];
+        if (Does(ByzantineBehavior.Floods))
         {
             long slot = s.Low + _chance.Between(-2, 3 * options.Window);
             var digest = Digest.Of([(byte)_chance.Below(8)]);
             return _chance.Chance(0.5) ? self.Sign(new Signed<Prepare>(new Prepare(s.View, slot, digest), Own(self))) : self.Sign(new Signed<Commit>(new Commit(s.View, slot, digest), Own(self)));
         }
-        if (Does(Lie.LiesAboutState) && _chance.Chance(0.3)) return Invented(self, s);
-        if (Does(Lie.MixesSlots) && s.IsPrimary) return Order(self, s.View, s.Low + _chance.Between(1, 2 * options.Window), Batch.Null);
-        if (Does(Lie.GivesRubbish)) return Invented(self);
+        if (Does(ByzantineBehavior.LiesAboutState) && _chance.Chance(0.3)) return Invented(self, s);
+        if (Does(ByzantineBehavior.MixesSlots) && s.IsPrimary) return Order(self, s.View, s.Low + _chance.Between(1, 2 * options.Window), Batch.Null);
+        if (Does(ByzantineBehavior.GivesRubbish)) return Invented(self);
         return null;
     }
 
