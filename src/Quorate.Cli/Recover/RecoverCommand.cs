@@ -102,8 +102,8 @@ internal static class RecoverCommand
         if (wanted.Group is null && wanted.Partitions.Length > 0) throw new CommandException("--partition needs --group");
         if (wanted.Group is not null && (wanted.Also.Length > 0 || wanted.BeginsEmpty))
             throw new CommandException("--also and --begin-empty form a new cluster, and cannot be used with --group");
-        using var bell = new AutoResetEvent(false);
-        using var disk = new FileDisk(() => bell.Set());
+        using var wakeup = new AutoResetEvent(false);
+        using var disk = new FileDisk(() => wakeup.Set());
         using var others = new Others();
         var notes = new Spoken();
         var options = Survivor.Find(disk, wanted.Data, wanted.Level);
@@ -117,23 +117,23 @@ internal static class RecoverCommand
             throw new CommandException($"{survivor.Damage[0]}. Try the directory of another member, if there is one; or continue without " +
                 $"the {survivor.DiscardedEntries.ToString("#,0", CultureInfo.InvariantCulture)} entries from there on: --accept-damage. Nothing " +
                 "was changed");
-        if (wanted.Group is not null) return RecoverPartitions(wanted, survivor, disk, bell);
+        if (wanted.Group is not null) return RecoverPartitions(wanted, survivor, disk, wakeup);
         if (!wanted.BeginsEmpty && GroupsText.Missing(survivor.Groups!) is { Length: > 0 } missing) throw new CommandException(missing);
         Console.WriteLine(RecoverText.Price(survivor, wanted.Above));
         if (!wanted.Yes && !Agreed()) throw new CommandException("nothing was changed");
         using var cluster = new NewCluster(survivor, disk, new SystemSeed(), notes, wanted.Above);
-        while (!cluster.Poll(BootClock.Now())) bell.WaitOne(10);
+        while (!cluster.Poll(BootClock.Now())) wakeup.WaitOne(10);
         Console.WriteLine(RecoverText.Done(survivor, cluster));
         return 0;
     }
 
-    private static int RecoverPartitions(Wanted wanted, Survivor survivor, FileDisk disk, AutoResetEvent bell)
+    private static int RecoverPartitions(Wanted wanted, Survivor survivor, FileDisk disk, AutoResetEvent wakeup)
     {
         var partitions = PartitionChoice.Of(survivor, wanted.Group!, wanted.Partitions);
         Console.WriteLine(PartitionChoice.Price);
         if (!wanted.Yes && !Agreed()) throw new CommandException("nothing was changed");
         using var recovered = new RecoveredPartitions(survivor, partitions, wanted.Above, disk, new SystemSeed(), new Spoken());
-        while (!recovered.Poll(BootClock.Now())) bell.WaitOne(10);
+        while (!recovered.Poll(BootClock.Now())) wakeup.WaitOne(10);
         Console.WriteLine($"Done. Start member {survivor.Self.Value} as usual; the other members keep their data directories.");
         Console.WriteLine(RecoverText.AfterPartitions(wanted.Above));
         return 0;

@@ -63,12 +63,12 @@ internal sealed class AnsweredCalls(ClientLoop loop)
 internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
 {
     /// <summary>The number of callers that are resumed before the loop is woken for their next requests.</summary>
-    private const int CallersARing = 64;
+    private const int CallersPerWakeup = 64;
 
     [ThreadStatic] private static AnsweredTurn? t_current;
 
     private int _next;
-    private bool _owesRing;
+    private bool _owesWakeup;
     private volatile bool _isLate, _isOver;
 
     public List<IThreadPoolWorkItem> Calls { get; } = [];
@@ -80,10 +80,10 @@ internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
     public bool IsOver => _isOver;
 
     /// <summary>Returns true if the current thread will wake this loop soon, so that the caller need not.</summary>
-    public static bool RingsFor(ClientLoop loop)
+    public static bool WillWake(ClientLoop loop)
     {
         if (t_current is not { } turn || !turn.IsOf(loop)) return false;
-        turn._owesRing = true;
+        turn._owesWakeup = true;
         Interlocked.MemoryBarrier(); // the loop sets _isLate before it looks for work, so one side sees the other
         return !turn._isLate;
     }
@@ -109,19 +109,19 @@ internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
         for (int gone = 1, next; (next = Interlocked.Increment(ref _next) - 1) < Calls.Count; gone++)
         {
             Calls[next].Execute();
-            if (gone % CallersARing == 0) Ring();
+            if (gone % CallersPerWakeup == 0) WakeIfNeeded();
         }
         t_current = null;
-        Ring();
+        WakeIfNeeded();
         _isOver = true;
     }
 
     private bool IsOf(ClientLoop asked) => loop == asked;
 
-    private void Ring()
+    private void WakeIfNeeded()
     {
-        if (!_owesRing) return;
-        _owesRing = false;
-        loop.Ring();
+        if (!_owesWakeup) return;
+        _owesWakeup = false;
+        loop.Wake();
     }
 }

@@ -18,7 +18,7 @@ internal sealed class ClientLoop
 
     private readonly ConcurrentQueue<ILoopClient> _joining = new();
     private readonly List<ILoopClient> _clients = [];
-    private readonly ClientBell _bell = new();
+    private readonly ClientWakeup _wakeup = new();
     private readonly PolledSockets _sockets = new();
     private readonly AnsweredCalls _answered;
     private int _places;
@@ -45,16 +45,16 @@ internal sealed class ClientLoop
     public void Join(ILoopClient client)
     {
         _joining.Enqueue(client);
-        _bell.Ring();
+        _wakeup.Signal();
     }
 
     /// <summary>Wakes the loop. Any thread may call it after posting work for one of the loop's clients.</summary>
-    public void Call()
+    public void OnWorkPosted()
     {
-        if (!AnsweredTurn.RingsFor(this)) Ring();
+        if (!AnsweredTurn.WillWake(this)) Wake();
     }
 
-    public void Ring() => _bell.Ring();
+    public void Wake() => _wakeup.Signal();
 
     /// <summary>Resumes a caller in the thread pool once this turn's input has been read. Called only on the loop's thread.</summary>
     public void Answered(IThreadPoolWorkItem call) => _answered.Add(call);
@@ -63,7 +63,7 @@ internal sealed class ClientLoop
     {
         while (!IsLeft()) Turn();
         _answered.End();
-        _bell.Dispose();
+        _wakeup.Dispose();
     }
 
     private bool IsLeft()
@@ -88,12 +88,12 @@ internal sealed class ClientLoop
     /// <summary>Sleeps until input arrives, the wakeup is signaled, or a client's timer is due.</summary>
     private void Wait()
     {
-        _sockets.Begin(_bell.Socket);
+        _sockets.Begin(_wakeup.Socket);
         long wake = _answered.NextWake;
         foreach (var client in _clients) wake = Math.Min(wake, client.WaitWith(_sockets));
         long wait = Math.Clamp(wake - ClientClock.Micros(), 0, MaxWaitMicros);
         if (wait > 0) wait += 999; // round up to whole milliseconds, or the loop would spin for the remainder
-        _bell.Awake(_sockets.Wait(_bell.MaySleep() ? (int)wait : 0));
+        _wakeup.Awake(_sockets.Wait(_wakeup.MaySleep() ? (int)wait : 0));
     }
 }
 
@@ -119,12 +119,12 @@ internal sealed class PolledSockets
     private readonly List<Socket> _reads = [], _writes = [], _errors = [];
     private int _read, _write, _error;
 
-    public void Begin(Socket bell)
+    public void Begin(Socket wakeup)
     {
         _reads.Clear();
         _writes.Clear();
         _errors.Clear();
-        _reads.Add(bell);
+        _reads.Add(wakeup);
     }
 
     public void Add(Socket socket, bool isConnecting, bool hasOutput)
@@ -137,10 +137,10 @@ internal sealed class PolledSockets
     /// <summary>Waits for the sockets. Returns true if the wakeup was signaled.</summary>
     public bool Wait(int micros)
     {
-        var bell = _reads[0];
+        var wakeup = _reads[0];
         Socket.Select(_reads, _writes, _errors, micros);
         _read = _write = _error = 0;
-        return IsNext(_reads, ref _read, bell);
+        return IsNext(_reads, ref _read, wakeup);
     }
 
     public bool CanRead(Socket socket) => IsNext(_reads, ref _read, socket);

@@ -74,7 +74,7 @@ internal sealed class ClientThread : ILoopClient
     {
         if (_isOver) return false;
         _posted.Enqueue(work);
-        _loop.Call();
+        _loop.OnWorkPosted();
         return !_isOver;
     }
 
@@ -82,7 +82,7 @@ internal sealed class ClientThread : ILoopClient
     public void Deliver(Action<ClientThread> work)
     {
         _posted.Enqueue(work);
-        _loop.Call();
+        _loop.OnWorkPosted();
         if (_isOver) Drain();
     }
 

@@ -89,7 +89,7 @@ internal sealed class GossipLine : ILoopClient
     private void Post(Action work)
     {
         _posted.Enqueue(work);
-        _loop.Call();
+        _loop.OnWorkPosted();
         if (!_isOver) return;
         lock (_ending) RunPosted();
     }

@@ -13,7 +13,7 @@ internal sealed class SimSignatures : ISignatures, IKeys
     private readonly KeyMint _mint;
     private readonly PublicKey _own;
     private readonly Schedule _schedule;
-    private readonly Alarm _bell;
+    private readonly Alarm _wakeup;
     private readonly SortedDictionary<ulong, (ReplicaId Id, PublicKey Key)> _known = [];
     private readonly Queue<(SignatureWork Work, long Due)> _works = [];
     private Prng _chance;
@@ -23,12 +23,12 @@ internal sealed class SimSignatures : ISignatures, IKeys
     /// <param name="own">The member's key, of the same mint.</param>
     /// <param name="self">As the group names it.</param>
     /// <param name="schedule">The world's.</param>
-    /// <param name="bell">Wakes the member's process, if it still lives.</param>
+    /// <param name="wakeup">Wakes the member's process, if it still lives.</param>
     /// <param name="seed">Of how long works take.</param>
-    public SimSignatures(KeyMint mint, PublicKey own, Signer self, Schedule schedule, Action bell, ulong seed)
+    public SimSignatures(KeyMint mint, PublicKey own, Signer self, Schedule schedule, Action wakeup, ulong seed)
     {
         (_mint, _own, Own, _schedule) = (mint, own, self, schedule);
-        _bell = new Alarm(schedule, bell);
+        _wakeup = new Alarm(schedule, wakeup);
         _chance = new Prng(seed);
         Know(self, own);
     }
@@ -49,7 +49,7 @@ internal sealed class SimSignatures : ISignatures, IKeys
     {
         _lastDue = Math.Max(_lastDue, _schedule.NowMicros + _chance.Between(WorkMicros.Least, WorkMicros.Most + 1));
         _works.Enqueue((work, _lastDue));
-        _bell.SetEarlier(_lastDue);
+        _wakeup.SetEarlier(_lastDue);
     }
 
     public bool TryComplete(out SignatureWork work)
@@ -58,7 +58,7 @@ internal sealed class SimSignatures : ISignatures, IKeys
         if (!_works.TryPeek(out var first)) return false;
         if (first.Due > _schedule.NowMicros)
         {
-            _bell.SetEarlier(first.Due);
+            _wakeup.SetEarlier(first.Due);
             return false;
         }
         work = _works.Dequeue().Work;

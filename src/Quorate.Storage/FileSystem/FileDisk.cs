@@ -10,17 +10,17 @@ internal sealed class FileDisk : IDisk, IDisposable
     private const double FastSyncMicros = 300;
     private readonly Queue<DiskWork> _done = new();
     private readonly object _gate = new();
-    private readonly Action _bell;
+    private readonly Action _wakeup;
     private readonly WorkQueue _journal, _background, _reads;
     private readonly bool _linux;
     private WorkQueue? _unsynced;
 
     /// <summary>Starts the disk threads.</summary>
-    /// <param name="bell">Called on a disk thread when work has finished, to wake the event loop.</param>
+    /// <param name="wakeup">Called on a disk thread when work has finished, to wake the event loop.</param>
     /// <param name="portable">Whether to use the framework's file API even on Linux, for tests.</param>
-    public FileDisk(Action bell, bool portable = false)
+    public FileDisk(Action wakeup, bool portable = false)
     {
-        _bell = bell;
+        _wakeup = wakeup;
         _linux = OperatingSystem.IsLinux() && Environment.Is64BitProcess && !portable; // the calls in Libc have 64-bit offsets
         BootId = BootIdentity.Read();
         _journal = new WorkQueue("quorate-journal", this, Finished);
@@ -99,7 +99,7 @@ internal sealed class FileDisk : IDisk, IDisposable
     private void Finished(DiskWork work)
     {
         lock (_gate) _done.Enqueue(work);
-        _bell();
+        _wakeup();
     }
 
     private static string[] Names(string directory, Func<string, string[]> list)

@@ -10,7 +10,7 @@ namespace Quorate.Transport.Sockets;
 /// </summary>
 internal sealed unsafe class EpollNetwork : SocketNetwork
 {
-    private const int EventsATurn = 512, BellSlot = 0;
+    private const int EventsATurn = 512, WakeupSlot = 0;
     private static readonly int s_stride = RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.X86 ? 12 : 16;
 
     private readonly Descriptor _epoll;
@@ -21,12 +21,12 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
     private readonly List<EpollListener> _listeners = [];
     private int _ready;
 
-    public EpollNetwork(IEventLog eventLog) : base(eventLog, new EventBell())
+    public EpollNetwork(IEventLog eventLog) : base(eventLog, new EventWakeup())
     {
         _epoll = new Descriptor(Libc.epoll_create1(Libc.EPOLL_CLOEXEC));
         if (_epoll.IsInvalid) throw new NetworkException("cannot create an epoll set: " + Libc.Error(Marshal.GetLastPInvokeError()));
-        _slots[BellSlot] = Bell;
-        Control(Libc.EPOLL_CTL_ADD, ((EventBell)Bell).Number, Libc.EPOLLIN, BellSlot);
+        _slots[WakeupSlot] = Wakeup;
+        Control(Libc.EPOLL_CTL_ADD, ((EventWakeup)Wakeup).Number, Libc.EPOLLIN, WakeupSlot);
     }
 
     internal override long NextWake
@@ -83,8 +83,8 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
                 case EpollListener listener:
                     AcceptAll(listener);
                     break;
-                case Sockets.Bell bell:
-                    bell.Still();
+                case Sockets.Wakeup wakeup:
+                    wakeup.Drain();
                     break;
                 default:
                     break;                                  // closed earlier in this very turn

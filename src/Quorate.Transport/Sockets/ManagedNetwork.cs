@@ -14,7 +14,7 @@ internal sealed class ManagedNetwork : SocketNetwork
     private readonly List<ManagedListener> _listeners = [];
     private readonly List<ManagedConnection> _connections = [];
 
-    public ManagedNetwork(IEventLog eventLog) : base(eventLog, new SocketBell())
+    public ManagedNetwork(IEventLog eventLog) : base(eventLog, new SocketWakeup())
     {
     }
 
@@ -48,7 +48,7 @@ internal sealed class ManagedNetwork : SocketNetwork
         _reads.Clear();
         _writes.Clear();
         _errors.Clear();
-        _reads.Add(((SocketBell)Bell).Socket);
+        _reads.Add(((SocketWakeup)Wakeup).Socket);
         foreach (var listener in _listeners)
             if (listener.ResumeAt == Instant.Never) _reads.Add(listener.Socket);
         foreach (var connection in _connections)
@@ -75,7 +75,7 @@ internal sealed class ManagedNetwork : SocketNetwork
         }
         foreach (var socket in _reads)
         {
-            if (socket == ((SocketBell)Bell).Socket) Bell.Still();
+            if (socket == ((SocketWakeup)Wakeup).Socket) Wakeup.Drain();
             else if (!_owners.TryGetValue(socket, out var owner)) continue;
             else if (owner is ManagedConnection connection) connection.ReadReady(ReadBuffer);
             else AcceptAll((ManagedListener)owner);

@@ -6,9 +6,9 @@ namespace Quorate.Transport.Sockets;
 /// <summary>
 /// The <see cref="INetwork"/> of real sockets, driven by one event loop: each turn waits, reads the ready sockets, and later sends once per
 /// connection. <see cref="EpollNetwork"/> is the Linux implementation and <see cref="ManagedNetwork"/> the portable one. Only
-/// <see cref="Post"/> and <see cref="Sockets.Bell.Ring"/> may be called from other threads.
+/// <see cref="Post"/> and <see cref="Sockets.Wakeup.Signal"/> may be called from other threads.
 /// </summary>
-internal abstract class SocketNetwork(IEventLog eventLog, Bell bell) : INetwork, IDisposable
+internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetwork, IDisposable
 {
     /// <summary>The size of the shared read buffer, which bounds one read.</summary>
     internal const int ReadBytes = 256 * 1024;
@@ -44,7 +44,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Bell bell) : INetwork,
     internal byte[] ReadBuffer { get; } = GC.AllocateUninitializedArray<byte>(ReadBytes, pinned: true);
 
     /// <summary>Gets the wakeup that other threads signal when they have finished work for the event loop.</summary>
-    public Bell Bell { get; } = bell;
+    public Wakeup Wakeup { get; } = wakeup;
 
     /// <summary>Gets or sets an observer of all traffic. Set it before any connection is opened.</summary>
     public NetworkTap? Tap { get; set; }
@@ -71,7 +71,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Bell bell) : INetwork,
     public void Post(Action query)
     {
         _posted.Enqueue(query);
-        Bell.Ring();
+        Wakeup.Signal();
     }
 
     public abstract string Listen(string address, Func<Connection, IConnectionOwner?> accept);
@@ -121,7 +121,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Bell bell) : INetwork,
     public virtual void Dispose()
     {
         _secure?.Dispose();
-        Bell.Dispose();
+        Wakeup.Dispose();
         GC.SuppressFinalize(this);
     }
 

@@ -67,7 +67,7 @@ internal sealed class Strand : IDisposable
     public void Stop()
     {
         _stopping = true;
-        _network.Bell.Ring();
+        _network.Wakeup.Signal();
     }
 
     public bool Join(TimeSpan atMost) => _thread.Join(atMost);
@@ -107,11 +107,11 @@ internal sealed class Strand : IDisposable
         {
             long before = BootClock.Micros();
             int timeout = Timeout(Math.Min(wake, _network.NextWake), before);
-            if (!_network.Bell.MaySleep() || _network.Busy) timeout = 0;
+            if (!_network.Wakeup.MaySleep() || _network.Busy) timeout = 0;
             if (timeout != 0) _empty = 0;
             else if (Spins(before)) timeout = 1;
             _network.Wait(timeout);
-            _network.Bell.Awake();
+            _network.Wakeup.Awake();
             var now = BootClock.Now();
             Watch.Begin(now.Micros);
             _pollable.BeginTurn(now);

@@ -30,7 +30,7 @@ internal sealed class SecureSide : IDisposable
     public void Marked(SecureConnection connection)
     {
         _marked.Enqueue(connection);
-        _network.Bell.Ring();
+        _network.Wakeup.Signal();
     }
 
     public void List(SecureConnection connection)

@@ -45,7 +45,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     {
         _resources = [.. options.Here.Keys, .. options.Elsewhere.Keys];
         _network = SocketNetwork.ForThisPlatform(_eventLog);
-        _disk = new FileDisk(_network.Bell.Ring);
+        _disk = new FileDisk(_network.Wakeup.Signal);
         MemberStore? store = null;
         try
         {

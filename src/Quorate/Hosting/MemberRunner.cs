@@ -165,7 +165,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     private void Open()
     {
         _network = SocketNetwork.ForThisPlatform(EventLog);
-        _disk = new FileDisk(_network.Bell.Ring);
+        _disk = new FileDisk(_network.Wakeup.Signal);
         _turn = _kind.Open();
         _turn.Served = _serving.SetResult;
         _turn.BecameReady = _ready.SetResult;

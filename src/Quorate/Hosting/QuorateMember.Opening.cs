@@ -65,8 +65,8 @@ public sealed partial class QuorateMember : IRunnable
     {
         _recording = OpenRecording();
         var (network, disk, notes) = (_runner.Network, _runner.Disk, _runner.EventLog);
-        _signatures = _place is null ? null : new SignatureThreads(_place.Key, _place.Self, network.Bell.Ring);
-        _links = _place is null ? null : new LinkThread(_signatures!, _place.Key, _place.Self, _place.Group, network.Bell.Ring);
+        _signatures = _place is null ? null : new SignatureThreads(_place.Key, _place.Self, network.Wakeup.Signal);
+        _links = _place is null ? null : new LinkThread(_signatures!, _place.Key, _place.Self, _place.Group, network.Wakeup.Signal);
         _users = Options.Users.Length == 0 ? null : new UsersFile(Options.Users, notes, network.Post);
         _audit = Options.AuditLog.Length == 0 ? null : new AuditLog(Options.AuditLog, Options.Id, notes);
         if (_audit is not null) _recording?.Name<IAudit>("audit", _audit);

@@ -16,12 +16,12 @@ internal sealed class LinkThread : ILinkKeys, IDisposable
     /// <param name="own">The member's key pair.</param>
     /// <param name="self">This member's identity in the group.</param>
     /// <param name="group">The group. Link keys of other groups are rejected.</param>
-    /// <param name="bell">Wakes the event loop when a result is ready.</param>
-    public LinkThread(SignatureThreads signatures, MemberKey own, Signer self, KeyedGroup group, Action bell)
+    /// <param name="wakeup">Wakes the event loop when a result is ready.</param>
+    public LinkThread(SignatureThreads signatures, MemberKey own, Signer self, KeyedGroup group, Action wakeup)
     {
         var card = new LinkCard(new ThreadKeys(own, self, signatures.Known, new VerifiedClaims()), group.Domain(KeyedGroup.Links)); // the thread's from here on
         Card = card.Shown;
-        _works = new OrderedWorks<CardQuery, LinkCard>("quorate-links", 1, () => card, static (query, card) => query.Secret = card.SecretWith(query), bell);
+        _works = new OrderedWorks<CardQuery, LinkCard>("quorate-links", 1, () => card, static (query, card) => query.Secret = card.SecretWith(query), wakeup);
     }
 
     public ReadOnlyMemory<byte> Card { get; }

@@ -24,7 +24,7 @@ internal sealed class OrderedWorks<TWork, TTool> : IDisposable where TTool : IDi
     private readonly object _gate = new();
     private readonly Func<TTool> _open;
     private readonly Action<TWork, TTool> _run;
-    private readonly Action _bell;
+    private readonly Action _wakeup;
     private readonly Thread[] _threads;
     private TTool? _here;
     private int _idle;
@@ -35,12 +35,12 @@ internal sealed class OrderedWorks<TWork, TTool> : IDisposable where TTool : IDi
     /// <param name="threads">The number of threads.</param>
     /// <param name="open">Creates the state of each thread.</param>
     /// <param name="run">Runs one work item.</param>
-    /// <param name="bell">Wakes the event loop when a result is ready.</param>
-    public OrderedWorks(string name, int threads, Func<TTool> open, Action<TWork, TTool> run, Action bell)
+    /// <param name="wakeup">Wakes the event loop when a result is ready.</param>
+    public OrderedWorks(string name, int threads, Func<TTool> open, Action<TWork, TTool> run, Action wakeup)
     {
         _open = open;
         _run = run;
-        _bell = bell;
+        _wakeup = wakeup;
         _threads = new Thread[threads];
         for (int i = 0; i < threads; i++)
         {
@@ -103,7 +103,7 @@ internal sealed class OrderedWorks<TWork, TTool> : IDisposable where TTool : IDi
         while (Next() is { } asked)
         {
             Run(asked, tool);
-            _bell();
+            _wakeup();
         }
     }
 

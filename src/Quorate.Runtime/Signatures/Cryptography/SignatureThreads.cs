@@ -11,13 +11,13 @@ internal sealed class SignatureThreads : ISignatures, IDisposable
     /// <summary>Starts the threads.</summary>
     /// <param name="own">The member's key pair.</param>
     /// <param name="self">This member's identity in the group.</param>
-    /// <param name="bell">Wakes the event loop when a result is ready.</param>
+    /// <param name="wakeup">Wakes the event loop when a result is ready.</param>
     /// <param name="threads">The number of threads, or 0 for one per processor, up to four.</param>
-    public SignatureThreads(MemberKey own, Signer self, Action bell, int threads = 0)
+    public SignatureThreads(MemberKey own, Signer self, Action wakeup, int threads = 0)
     {
         var verified = new VerifiedClaims();
         Known.Add(self, own.Public);
-        _works = new OrderedWorks<SignatureWork, ThreadKeys>("quorate-signatures", threads > 0 ? threads : Math.Clamp(Environment.ProcessorCount, 1, 4), () => new ThreadKeys(own, self, Known, verified), static (work, keys) => work.Run(keys), bell);
+        _works = new OrderedWorks<SignatureWork, ThreadKeys>("quorate-signatures", threads > 0 ? threads : Math.Clamp(Environment.ProcessorCount, 1, 4), () => new ThreadKeys(own, self, Known, verified), static (work, keys) => work.Run(keys), wakeup);
     }
 
     internal KnownKeys Known { get; } = new();

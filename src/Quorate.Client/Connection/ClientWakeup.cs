@@ -11,13 +11,13 @@ namespace Quorate.Client;
 /// It avoids this race: (1) the thread finds its queue empty; (2) another thread queues work and signals; (3) the thread goes to sleep.
 /// Each side sets its own flag before it reads the other's, with a full fence in between, so at least one sees the other.
 /// </remarks>
-internal sealed class ClientBell : IDisposable
+internal sealed class ClientWakeup : IDisposable
 {
-    private static readonly byte[] s_stroke = [1];
-    private readonly byte[] _drop = new byte[8];
-    private int _rung, _asleep;
+    private static readonly byte[] s_datagram = [1];
+    private readonly byte[] _discard = new byte[8];
+    private int _signaled, _asleep;
 
-    public ClientBell()
+    public ClientWakeup()
     {
         Socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         Socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -28,12 +28,12 @@ internal sealed class ClientBell : IDisposable
     public Socket Socket { get; }
 
     /// <summary>Wakes the thread. Any thread may call it after queuing work.</summary>
-    public void Ring()
+    public void Signal()
     {
-        if (Interlocked.Exchange(ref _rung, 1) != 0 || Volatile.Read(ref _asleep) != 1) return;
+        if (Interlocked.Exchange(ref _signaled, 1) != 0 || Volatile.Read(ref _asleep) != 1) return;
         try
         {
-            Socket.Send(s_stroke, SocketFlags.None, out _);
+            Socket.Send(s_datagram, SocketFlags.None, out _);
         }
         catch (ObjectDisposedException)
         {
@@ -45,16 +45,16 @@ internal sealed class ClientBell : IDisposable
     public bool MaySleep()
     {
         Interlocked.Exchange(ref _asleep, 1);
-        return Volatile.Read(ref _rung) == 0;
+        return Volatile.Read(ref _signaled) == 0;
     }
 
     /// <summary>Resets the signal. The thread must check its queue afterward.</summary>
     public void Awake(bool wasStruck)
     {
         Volatile.Write(ref _asleep, 0);
-        Interlocked.Exchange(ref _rung, 0);
+        Interlocked.Exchange(ref _signaled, 0);
         // Read one datagram only. If two signals raced with this, the second datagram ends the next wait immediately.
-        if (wasStruck) Socket.Receive(_drop, 0, _drop.Length, SocketFlags.None, out _);
+        if (wasStruck) Socket.Receive(_discard, 0, _discard.Length, SocketFlags.None, out _);
     }
 
     public void Dispose() => Socket.Dispose();
