@@ -104,7 +104,7 @@ internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
     public void CollectPrepared(long newest, List<TransactionId> into) => Space.CollectPrepared(newest, into);
 
     public FenceFloor FloorOf(PrimitiveKind kind, ReadOnlySpan<byte> name, long applied) =>
-        LineFloor.Of(Space.RowsOf(kind, name), applied + 1);
+        WaitQueueFloor.Of(Space.RowsOf(kind, name), applied + 1);
 
     public bool IsPrepared(in TransactionId id) => Space.IsPrepared(id);
 }

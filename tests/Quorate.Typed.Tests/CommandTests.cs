@@ -119,9 +119,9 @@ public class CommandTests
     {
         var stage = new TypedStage();
         var client = stage.Connect();
-        client.Command(1, 0, PrimitiveKind.Lock, "", (byte)LineOperation.Join, _ => { });
+        client.Command(1, 0, PrimitiveKind.Lock, "", (byte)WaitQueueOperation.Join, _ => { });
         Refused(1, AnswerCode.Invalid, "a name of 1 to 512 bytes");
-        client.Command(2, 0, PrimitiveKind.Lock, "L", (byte)LineOperation.Join, w => w.Take(300_000));
+        client.Command(2, 0, PrimitiveKind.Lock, "L", (byte)WaitQueueOperation.Join, w => w.Take(300_000));
         Refused(2, AnswerCode.Invalid, "bytes, and this one has 300");
         client.Join(1100, confirmed: 10);
         Refused(1100, AnswerCode.Busy, "1024 responses are waiting");
@@ -145,7 +145,7 @@ public class CommandTests
         var stage = new TypedStage(3);
         var (client, other) = (stage.Connect(stage.Follower), stage.Connect(stage.Follower));
         for (int n = 1; n <= 6; n++)
-            client.Command(n, 0, PrimitiveKind.Lock, "L" + n, (byte)LineOperation.Join, w =>
+            client.Command(n, 0, PrimitiveKind.Lock, "L" + n, (byte)WaitQueueOperation.Join, w =>
             {
                 w.Take(9).Clear();
                 w.Bool(true);

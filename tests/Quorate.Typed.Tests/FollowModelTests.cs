@@ -83,7 +83,7 @@ public class FollowModelTests
     }
 
     /// <summary>A question about something else, whose answer says how far the member has told.</summary>
-    private sealed class Idle() : Query(PrimitiveKind.Lock, "L"u8.ToArray(), (byte)LineOperation.Holders)
+    private sealed class Idle() : Query(PrimitiveKind.Lock, "L"u8.ToArray(), (byte)WaitQueueOperation.Holders)
     {
         protected internal override void OnReply(AnswerCode code, ref ByteReader rest) => Assert.Equal(AnswerCode.Done, code);
 

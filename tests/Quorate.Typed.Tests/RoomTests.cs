@@ -17,8 +17,8 @@ public class RoomTests
     [Fact]
     public void What_gives_something_back_needs_no_room()
     {
-        Assert.True(NeedsRoom(PrimitiveKind.Lock, (byte)LineOperation.Join));
-        Assert.False(NeedsRoom(PrimitiveKind.Lock, (byte)LineOperation.Leave));
+        Assert.True(NeedsRoom(PrimitiveKind.Lock, (byte)WaitQueueOperation.Join));
+        Assert.False(NeedsRoom(PrimitiveKind.Lock, (byte)WaitQueueOperation.Leave));
         Assert.True(NeedsRoom(PrimitiveKind.Queue, (byte)QueueOperation.Put));
         Assert.False(NeedsRoom(PrimitiveKind.Queue, (byte)QueueOperation.Leave));
         Assert.False(NeedsRoom(PrimitiveKind.WorkQueue, (byte)QueueOperation.Complete));

@@ -108,7 +108,7 @@ public class WatchTests
             ask.Bool(false);
             ask.Byte((byte)PrimitiveKind.Lock);
             ask.Text("L");
-            ask.Byte((byte)LineOperation.Holders);
+            ask.Byte((byte)WaitQueueOperation.Holders);
             TypedFrames.End(ask, start);
         }
         stage[1].Clients.Arrive(() => wire.Take(ask.Written.ToArray()));

@@ -105,7 +105,7 @@ internal abstract class Waiter(PrimitiveKind kind, byte[] name) : Call
     internal long Order { get; set; }
 
     /// <summary>Gets the operation code of the Join.</summary>
-    protected internal virtual byte JoinOperation => (byte)LineOperation.Join;
+    protected internal virtual byte JoinOperation => (byte)WaitQueueOperation.Join;
 
     /// <summary>Writes the arguments of the Join. <paramref name="client"/> is the client's name.</summary>
     protected internal virtual void WriteJoin(ByteWriter into, string client)

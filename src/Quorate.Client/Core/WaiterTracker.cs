@@ -324,7 +324,7 @@ internal sealed class WaiterTracker(
 
     /// <summary>Removes the entry that the Join with the given number created.</summary>
     private sealed class LeaveCommand(WaiterTracker tracker, Waiter waiter, long number)
-        : Command(waiter.Kind, waiter.Name, (byte)LineOperation.Leave)
+        : Command(waiter.Kind, waiter.Name, (byte)WaitQueueOperation.Leave)
     {
         internal override bool IsWanted => waiter.CurrentCommand == this;
 
@@ -341,7 +341,7 @@ internal sealed class WaiterTracker(
     }
 
     /// <summary>Turns an exclusive entry into a shared one. It is dropped once the entry is released or lost.</summary>
-    private sealed class ShareCommand(WaiterTracker tracker, Waiter reader) : Command(reader.Kind, reader.Name, (byte)LineOperation.Share)
+    private sealed class ShareCommand(WaiterTracker tracker, Waiter reader) : Command(reader.Kind, reader.Name, (byte)WaitQueueOperation.Share)
     {
         internal override bool IsWanted => reader.State == WaiterState.Held;
 

@@ -34,19 +34,19 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     public override string Name { get; }
 
     public override QuorateLock GetLock(string name) =>
-        new ConnectedLock(new ClientLine(Of(name), PrimitiveKind.Lock, name, "lock"));
+        new ConnectedLock(new WaitQueueClient(Of(name), PrimitiveKind.Lock, name, "lock"));
 
     public override QuorateReaderWriterLock GetReaderWriterLock(string name) =>
-        new ConnectedReaderWriterLock(new ClientLine(Of(name), PrimitiveKind.ReaderWriterLock, name, "reader_writer_lock"));
+        new ConnectedReaderWriterLock(new WaitQueueClient(Of(name), PrimitiveKind.ReaderWriterLock, name, "reader_writer_lock"));
 
     public override QuorateSemaphore GetSemaphore(string name, int permits)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(permits);
-        return new ConnectedSemaphore(new ClientLine(Of(name), PrimitiveKind.Semaphore, name, "semaphore") { Capacity = permits });
+        return new ConnectedSemaphore(new WaitQueueClient(Of(name), PrimitiveKind.Semaphore, name, "semaphore") { Capacity = permits });
     }
 
     public override QuorateElection GetElection(string name, string? candidate = null) =>
-        new ConnectedElection(Of(name), new ClientLine(Of(name), PrimitiveKind.Election, name, "election") { Who = candidate });
+        new ConnectedElection(Of(name), new WaitQueueClient(Of(name), PrimitiveKind.Election, name, "election") { HolderName = candidate });
 
     public override QuorateMap<TKey, TValue> GetMap<TKey, TValue>(string name) =>
         new ConnectedMap<TKey, TValue>(Of(name), RowsOf(PrimitiveKind.Map, name), KeyFormats.Of<TKey>(), KeyRange.All);

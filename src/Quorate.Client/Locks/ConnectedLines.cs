@@ -1,7 +1,7 @@
 namespace Quorate.Client;
 
 /// <summary>Implements a lock over a wait queue.</summary>
-internal sealed class ConnectedLock(ClientLine line) : QuorateLock
+internal sealed class ConnectedLock(WaitQueueClient line) : QuorateLock
 {
     public override string Name => line.Name;
 
@@ -16,7 +16,7 @@ internal sealed class ConnectedLock(ClientLine line) : QuorateLock
 }
 
 /// <summary>Implements a reader-writer lock over a wait queue.</summary>
-internal sealed class ConnectedReaderWriterLock(ClientLine line) : QuorateReaderWriterLock
+internal sealed class ConnectedReaderWriterLock(WaitQueueClient line) : QuorateReaderWriterLock
 {
     public override string Name => line.Name;
 
@@ -33,11 +33,11 @@ internal sealed class ConnectedReaderWriterLock(ClientLine line) : QuorateReader
         line.TryEnterAsync<ExclusiveGrant>(timeout, cancellationToken);
 
     public override Task<Grant> DowngradeAsync(ExclusiveGrant writeLock, CancellationToken cancellationToken = default) =>
-        line.ShareAsync(writeLock, cancellationToken);
+        line.DowngradeAsync(writeLock, cancellationToken);
 }
 
 /// <summary>Implements a semaphore over a wait queue.</summary>
-internal sealed class ConnectedSemaphore(ClientLine line) : QuorateSemaphore
+internal sealed class ConnectedSemaphore(WaitQueueClient line) : QuorateSemaphore
 {
     public override string Name => line.Name;
 
@@ -54,7 +54,7 @@ internal sealed class ConnectedSemaphore(ClientLine line) : QuorateSemaphore
 }
 
 /// <summary>Implements an election over a wait queue, whose holder is the leader.</summary>
-internal sealed partial class ConnectedElection(PartitionClient client, ClientLine line) : QuorateElection
+internal sealed partial class ConnectedElection(PartitionClient client, WaitQueueClient line) : QuorateElection
 {
     private static readonly TimeSpan s_maxPause = TimeSpan.FromSeconds(10);
 

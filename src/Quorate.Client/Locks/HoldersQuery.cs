@@ -6,7 +6,7 @@ namespace Quorate.Client;
 
 /// <summary>Queries the holders of a wait queue, oldest first.</summary>
 internal sealed class HoldersQuery(PartitionClient client, PrimitiveKind kind, string name)
-    : Query(kind, Encoding.UTF8.GetBytes(name), (byte)LineOperation.Holders)
+    : Query(kind, Encoding.UTF8.GetBytes(name), (byte)WaitQueueOperation.Holders)
 {
     private readonly TaskCompletionSource<IReadOnlyList<Holder>> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

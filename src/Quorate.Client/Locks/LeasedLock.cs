@@ -13,13 +13,13 @@ internal sealed class LeasedLock(PartitionClient client, string name)
     /// <summary>Returns the token, or null if another caller still holds the lock. A canceled call acquires nothing.</summary>
     public async Task<long?> TryAcquireAsync(string? who, TimeSpan wait, TimeSpan lease, CancellationToken cancellationToken)
     {
-        var line = new ClientLine(client, PrimitiveKind.Lock, name, "lock") { Who = who };
+        var line = new WaitQueueClient(client, PrimitiveKind.Lock, name, "lock") { HolderName = who };
         var grant = await line.TryEnterAsync<ExclusiveGrant>(wait, cancellationToken).ConfigureAwait(false);
         if (grant is null) return null;
         await using var given = grant.ConfigureAwait(false); // releases the lock unless it becomes a lease
         var place = grant.Fence.Waiter!;
         cancellationToken.ThrowIfCancellationRequested();
-        bool isLeased = await SendAsync(LineOperation.Lease, "lease", w =>
+        bool isLeased = await SendAsync(WaitQueueOperation.Lease, "lease", w =>
         {
             w.Int64(place.JoinNumber);
             w.Int64(place.Token);
@@ -31,16 +31,16 @@ internal sealed class LeasedLock(PartitionClient client, string name)
     }
 
     /// <summary>Restarts the lease. Returns false if this token no longer holds the lock.</summary>
-    public Task<bool> RenewAsync(long token, TimeSpan lease) => SendAsync(LineOperation.Renew, "renew", w =>
+    public Task<bool> RenewAsync(long token, TimeSpan lease) => SendAsync(WaitQueueOperation.Renew, "renew", w =>
     {
         w.Int64(token);
         w.Int64(TimesToLive.Millis(lease));
     });
 
     /// <summary>Releases the lock. Returns false if this token no longer holds it.</summary>
-    public Task<bool> ReleaseAsync(long token) => SendAsync(LineOperation.Return, "release", w => w.Int64(token));
+    public Task<bool> ReleaseAsync(long token) => SendAsync(WaitQueueOperation.Return, "release", w => w.Int64(token));
 
-    private async Task<bool> SendAsync(LineOperation operation, string told, Action<ByteWriter> arguments)
+    private async Task<bool> SendAsync(WaitQueueOperation operation, string told, Action<ByteWriter> arguments)
     {
         var call = client.Calls.Begin(_rows);
         arguments(call.Arguments);

@@ -149,7 +149,7 @@ internal sealed class Fences
     {
         _own.BeginOwn(asker, default);
         _own.Turn(fence.Kind, FenceName.LockOf(fence.Name));
-        return LineFloor.Of(_own, asker.Version);
+        return WaitQueueFloor.Of(_own, asker.Version);
     }
 
     private AnswerCode Raise(in FenceMark fence, FenceFloor floor, long askedAt, Rows asker)

@@ -18,10 +18,10 @@ internal static class PrimitiveKinds
         var work = new WorkQueue();
         var all = new Dictionary<PrimitiveKind, IPrimitive>
         {
-            [PrimitiveKind.Lock] = new Line(PrimitiveKind.Lock),
-            [PrimitiveKind.ReaderWriterLock] = new Line(PrimitiveKind.ReaderWriterLock),
-            [PrimitiveKind.Semaphore] = new Line(PrimitiveKind.Semaphore),
-            [PrimitiveKind.Election] = new Line(PrimitiveKind.Election),
+            [PrimitiveKind.Lock] = new WaitQueue(PrimitiveKind.Lock),
+            [PrimitiveKind.ReaderWriterLock] = new WaitQueue(PrimitiveKind.ReaderWriterLock),
+            [PrimitiveKind.Semaphore] = new WaitQueue(PrimitiveKind.Semaphore),
+            [PrimitiveKind.Election] = new WaitQueue(PrimitiveKind.Election),
             [PrimitiveKind.Map] = data,
             [PrimitiveKind.Variable] = data,
             [PrimitiveKind.Counter] = data,
@@ -32,7 +32,7 @@ internal static class PrimitiveKinds
             [PrimitiveKind.Countdown] = new Countdown(data),
             [PrimitiveKind.WorkQueue] = work,
             [PrimitiveKind.Queue] = work,
-            [PrimitiveKind.Barrier] = new BarrierLine(),
+            [PrimitiveKind.Barrier] = new BarrierPrimitive(),
             [PrimitiveKind.Topic] = new Records(data, keepsAll: false),
             [PrimitiveKind.Log] = new Records(data, keepsAll: true),
             [PrimitiveKind.Groups] = new GroupCatalog(views),

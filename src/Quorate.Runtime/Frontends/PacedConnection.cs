@@ -44,7 +44,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         Output = 16,
 
         /// <summary>The work budget of the turn is used up.</summary>
-        Line = 32,
+        Turn = 32,
 
         /// <summary>The member does not know yet whether it may serve.</summary>
         Proof = 64,
@@ -189,7 +189,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     {
         if (_stage == Stage.Gone) return 0;
         _called = true;
-        Release(Hold.Line);
+        Release(Hold.Turn);
         return _usual;
     }
 
@@ -204,7 +204,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     {
         if (_inTurns) return;
         _inTurns = true;
-        _shares.Turns.Long(this);
+        _shares.Turns.EnqueueLongResponse(this);
     }
 
     private protected void BeginTurn()
@@ -235,10 +235,10 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
             _shares.Backlog.Add(this);
         }
         else if (_called || !_shares.Turns.IsOver) return true;
-        else if ((_hold & Hold.Line) == 0)
+        else if ((_hold & Hold.Turn) == 0)
         {
-            Holding(Hold.Line);
-            _shares.Turns.Line(this);
+            Holding(Hold.Turn);
+            _shares.Turns.Enqueue(this);
         }
         return false;
     }

@@ -14,21 +14,21 @@ internal sealed class TurnShare(ServingLimits options)
     /// </summary>
     public const int MaxSends = 1024;
 
-    private readonly Queue<PacedConnection> _line = new(), _long = new(), _unsent = new();
+    private readonly Queue<PacedConnection> _waiting = new(), _long = new(), _unsent = new();
     private long _spent;
     private int _sends;
 
     /// <summary>
     /// Gets a value indicating whether a connection must queue, because the budget is used up or others are already waiting.
     /// </summary>
-    public bool IsOver => _spent >= options.TurnBytes || _line.Count > 0;
+    public bool IsOver => _spent >= options.TurnBytes || _waiting.Count > 0;
 
     /// <summary>Gets a value indicating whether any connection is queued.</summary>
-    public bool HasWork => _line.Count > 0 || _long.Count > 0 || _unsent.Count > 0;
+    public bool HasWork => _waiting.Count > 0 || _long.Count > 0 || _unsent.Count > 0;
 
     public void Spend(long bytes) => _spent += bytes;
 
-    public void Line(PacedConnection client) => _line.Enqueue(client);
+    public void Enqueue(PacedConnection client) => _waiting.Enqueue(client);
 
     /// <summary>Determines whether a connection may send in this turn. Otherwise, queues it for a later one.</summary>
     public bool MaySend(PacedConnection client)
@@ -43,7 +43,7 @@ internal sealed class TurnShare(ServingLimits options)
     }
 
     /// <summary>Queues a connection for the next slice of its long response.</summary>
-    public void Long(PacedConnection client) => _long.Enqueue(client);
+    public void EnqueueLongResponse(PacedConnection client) => _long.Enqueue(client);
 
     /// <summary>Continues long responses, sends deferred output, and gives the next queued connections their turn.</summary>
     public void Poll()
@@ -53,6 +53,6 @@ internal sealed class TurnShare(ServingLimits options)
         for (; _unsent.Count > 0 && _sends < MaxSends; _sends++) _unsent.Dequeue().Send();
         _sends = 0;
         _spent = 0;
-        while (_line.Count > 0 && _spent < options.TurnBytes) _spent += _line.Dequeue().Call();
+        while (_waiting.Count > 0 && _spent < options.TurnBytes) _spent += _waiting.Dequeue().Call();
     }
 }

@@ -14,7 +14,7 @@ internal partial class ReplicaHost
     /// </summary>
     private const long InstallTimeoutMicros = 60_000_000;
 
-    private readonly List<SnapshotBody> _inLine = [];
+    private readonly List<SnapshotBody> _queuedBodies = [];
     private readonly List<(ReplicaId To, long Index, long Until)> _delivered = [];
 
     private protected virtual bool SendBody(ReplicaId to, BodyMessage message)
@@ -27,9 +27,9 @@ internal partial class ReplicaHost
             MarkUndelivered(to);
             return false;
         }
-        if (_inLine.Find(waiting => waiting.To == to) is not { } place)
+        if (_queuedBodies.Find(waiting => waiting.To == to) is not { } place)
         {
-            _inLine.Add(place = new SnapshotBody(this, to));
+            _queuedBodies.Add(place = new SnapshotBody(this, to));
             _mesh.QueueBulk(to, place);
         }
         place.Name(body, header.Written.ToArray());
@@ -44,8 +44,8 @@ internal partial class ReplicaHost
 #if MUTANTS
         if (Mutants.On(Mutant.WaitingSnapshotGrowsOld)) return;
 #endif
-        if (_inLine.Count == 0) return;
-        foreach (var waiting in _inLine) MarkUndelivered(waiting.To);
+        if (_queuedBodies.Count == 0) return;
+        foreach (var waiting in _queuedBodies) MarkUndelivered(waiting.To);
         NotifyUndelivered();
     }
 
@@ -80,7 +80,7 @@ internal partial class ReplicaHost
 
         public bool TryBegin()
         {
-            host._inLine.Remove(this);
+            host._queuedBodies.Remove(this);
             if (host._store.Snapshots.Newest(host.Partition).Snapshot != _named.Snapshot) return false;
             _stream = host._store.Snapshots.OpenBody(_named);
             if (_stream is null) return false; // another file of the same snapshot has taken its place
@@ -92,7 +92,7 @@ internal partial class ReplicaHost
 
         public void Done(bool delivered)
         {
-            host._inLine.Remove(this);
+            host._queuedBodies.Remove(this);
             _stream?.End();
             if (delivered) host._delivered.Add((to, _named.Snapshot.Index, host._now.Micros + InstallTimeoutMicros));
             else host.MarkUndelivered(to);

@@ -122,7 +122,7 @@ internal sealed partial class ScriptedWorld
     {
         foreach (var member in at())
         {
-            var held = LineRows.Of(member, [name], []).Find(static r => r.Token > 0);
+            var held = SimWaitQueueRows.Of(member, [name], []).Find(static r => r.Token > 0);
             string found = held == default ? "nobody" : OwnerOf(held.Entry.Session);
             if (found != holder) return $"at {NameOf(member)}, {name} is {found}'s";
         }

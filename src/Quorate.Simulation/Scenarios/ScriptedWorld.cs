@@ -21,8 +21,8 @@ internal sealed partial class ScriptedWorld : IMemberWorld
     private readonly Trace _trace;
     private readonly MemberChecker _checker;
     private readonly List<string> _all = [];
-    private readonly LineChecker _lines;
-    private readonly List<string> _lineNames = [];
+    private readonly WaitQueueChecker _lines;
+    private readonly List<string> _waitQueueNames = [];
     private Prng _seeds = new(1);
 
     public ScriptedWorld(Action<string>? line)
@@ -30,7 +30,7 @@ internal sealed partial class ScriptedWorld : IMemberWorld
         _trace = new Trace(line);
         Fabric = new SimFabric(Schedule, 1, _trace) { Usual = new Delay(50, 1), Chop = 0 };
         _checker = new MemberChecker(_trace, Digests);
-        _lines = new LineChecker(Holders);
+        _lines = new WaitQueueChecker(Holders);
     }
 
     public Schedule Schedule { get; } = new();
@@ -138,10 +138,10 @@ internal sealed partial class ScriptedWorld : IMemberWorld
     }
 
     /// <summary>Lines of locks are known by their place among the names that the script said.</summary>
-    public int NumberOfLine(string name)
+    public int WaitQueueNumber(string name)
     {
-        if (!_lineNames.Contains(name)) _lineNames.Add(name);
-        return _lineNames.IndexOf(name);
+        if (!_waitQueueNames.Contains(name)) _waitQueueNames.Add(name);
+        return _waitQueueNames.IndexOf(name);
     }
 
     public void Say(string line)
@@ -166,9 +166,9 @@ internal sealed partial class ScriptedWorld : IMemberWorld
 
     public void OnApplied(SimMember member, long index)
     {
-        if (_lineNames.Count == 0 || index <= _lines.Index) return;
+        if (_waitQueueNames.Count == 0 || index <= _lines.Index) return;
         var busy = new List<int>();
-        _lines.Applied(index, Schedule.NowMicros, LineRows.Of(member, _lineNames, busy), busy);
+        _lines.Applied(index, Schedule.NowMicros, SimWaitQueueRows.Of(member, _waitQueueNames, busy), busy);
     }
 
     public void OnTurn(SimMember member) => _checker.After(member, Schedule.NowMicros);

@@ -102,7 +102,7 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
         Do(partition, PrimitiveKind.Map, map, (byte)DataOperation.Change, w => MapChange.Write(w, changes));
 
     /// <summary>Requests a lock without waiting for its holder. The answer Done begins with the token.</summary>
-    public CallResult TryLock(int partition, byte[] wanted) => Do(partition, PrimitiveKind.Lock, wanted, (byte)LineOperation.Join, w =>
+    public CallResult TryLock(int partition, byte[] wanted) => Do(partition, PrimitiveKind.Lock, wanted, (byte)WaitQueueOperation.Join, w =>
     {
         w.Int32(1); // permits
         w.Int32(1); // capacity
@@ -112,7 +112,7 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
     });
 
     public CallResult Unlock(int partition, byte[] held, CallResult grant) =>
-        Do(partition, PrimitiveKind.Lock, held, (byte)LineOperation.Leave, w => w.Int64(grant.Number));
+        Do(partition, PrimitiveKind.Lock, held, (byte)WaitQueueOperation.Leave, w => w.Int64(grant.Number));
 
     public ClientCore CoreOf(int partition)
     {

@@ -51,7 +51,7 @@ internal sealed class ServedWorld : IMemberWorld
         Fabric = new SimFabric(Schedule, NextSeed() ^ (options.Script?.Salt ?? 0), Trace) { Chop = options.Script is { CalmNetwork: true } ? 0 : Plan.Chop, Protocol = options.Protocol };
         _faults = new ServedFaults(this, _members, _clients, NextSeed()) { Script = options.Script, Record = options.Record };
         _checker = new MemberChecker(Trace, Digests);
-        Lines = new LineChecker(Holders);
+        WaitQueues = new WaitQueueChecker(Holders);
         Shared = new SharedLockChecker(Stats);
         Plan.Choose(options.Protocol, seed);
         if (IsTyped) Plan.BeTyped(seed);
@@ -107,7 +107,7 @@ internal sealed class ServedWorld : IMemberWorld
     public OnceChecker Once { get; } = new();
     public EphemeralChecker Ephemerals { get; } = new();
     public HolderChecker Holders { get; } = new();
-    public LineChecker Lines { get; }
+    public WaitQueueChecker WaitQueues { get; }
 
     public SharedLockChecker Shared { get; }
 
@@ -182,9 +182,9 @@ internal sealed class ServedWorld : IMemberWorld
 
     public void OnApplied(SimMember member, long index)
     {
-        if (!HasLocks || _groups is { Partition: 0 } || index <= Lines.Index) return;
+        if (!HasLocks || _groups is { Partition: 0 } || index <= WaitQueues.Index) return;
         var busy = new List<int>();
-        Lines.Applied(index, Schedule.NowMicros, LineRows.Of(member, ServedPlan.LockNames, busy), busy);
+        WaitQueues.Applied(index, Schedule.NowMicros, SimWaitQueueRows.Of(member, ServedPlan.LockNames, busy), busy);
     }
 
     public void OnRow(in RowChange change)
@@ -192,11 +192,11 @@ internal sealed class ServedWorld : IMemberWorld
         if (_options.World == WorldKind.Queues) Work.Applied(change);
         if (!HasLocks || _groups is { Partition: 0 }) return;
         if (change.Kind == Wire.PrimitiveKind.ReaderWriterLock) Shared.Applied(change);
-        int line = LineRows.FindBusy(change);
+        int line = SimWaitQueueRows.FindBusy(change);
         if (line >= 0 && change.Version > _busyAt[line])
         {
             _busyAt[line] = change.Version;
-            Lines.Busy(line, Schedule.NowMicros);
+            WaitQueues.Busy(line, Schedule.NowMicros);
         }
         int row = DataRows.Find(change.Kind, change.Name, change.Key);
         if (row >= 0) Data.Applied(row, change.Version, change.IsThere ? DataRows.Number(change.Value) : 0, Schedule.NowMicros);
@@ -350,7 +350,7 @@ internal sealed class ServedWorld : IMemberWorld
     {
         _lies?.Check();
         if (WatchesPeers) Messages.Check();
-        Lines.CheckEmpty();
+        WaitQueues.CheckEmpty();
         Shared.CheckEmpty();
         Data.Check();
         Data.CheckOver();
@@ -375,5 +375,5 @@ internal sealed class ServedWorld : IMemberWorld
         + "; " + string.Join("; ", _clients.Select(c => $"c{c.Number} {c.Status}"))
         + _limitUser?.Status
         + _groups?.Describe() + (IsTyped && _members.Find(m => m is { Alive: true, Member.Host: not null }) is { } one
-            ? Kind == WorldKind.Queues ? WorkChecker.Describe(one) : LineRows.Describe(one, ServedPlan.LockNames) : "");
+            ? Kind == WorldKind.Queues ? WorkChecker.Describe(one) : SimWaitQueueRows.Describe(one, ServedPlan.LockNames) : "");
 }

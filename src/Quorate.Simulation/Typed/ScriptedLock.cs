@@ -9,7 +9,7 @@ internal sealed class ScriptedLock(ScriptedTypedClient client, string name)
 {
     private Holding? _holding;
 
-    public string Line => name;
+    public string WaitQueue => name;
     public bool IsHeld => State == WaiterState.Held && client.OwnMicros < client.Core.LostAt;
 
     public void GiveBack()
@@ -20,7 +20,7 @@ internal sealed class ScriptedLock(ScriptedTypedClient client, string name)
 
     public void Forget()
     {
-        if (_holding is not null) client.World.Holders.Over(client.World.NumberOfLine(name), _holding);
+        if (_holding is not null) client.World.Holders.Over(client.World.WaitQueueNumber(name), _holding);
         _holding = null;
     }
 
@@ -28,7 +28,7 @@ internal sealed class ScriptedLock(ScriptedTypedClient client, string name)
     {
         _holding = new Holding(client.Machine, new SimWaiterId(client.Core.Session, JoinNumber), Token, () => IsHeld);
         client.Tell($"holds {name}");
-        client.World.Holders.Granted(client.World.NumberOfLine(name), _holding);
+        client.World.Holders.Granted(client.World.WaitQueueNumber(name), _holding);
     }
 
     protected internal override void OnEnded(WaitFailure end, string reason) =>
@@ -48,7 +48,7 @@ internal sealed class ScriptedLock(ScriptedTypedClient client, string name)
 
 /// <summary>A script's query for the holder of a lock.</summary>
 internal sealed class ScriptedQuery(ScriptedTypedClient client, string name)
-    : Query(PrimitiveKind.Lock, System.Text.Encoding.UTF8.GetBytes(name), (byte)LineOperation.Holders)
+    : Query(PrimitiveKind.Lock, System.Text.Encoding.UTF8.GetBytes(name), (byte)WaitQueueOperation.Holders)
 {
     protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
     {

@@ -68,7 +68,7 @@ internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
                 var held = LockOf(words.Next("a lock"));
                 held.GiveBack();
                 _turns.WakeAt(Now + 1);
-                if (waits) Await(() => held.State == WaiterState.Leaving, $"waits for an answer: unlock {held.Line}");
+                if (waits) Await(() => held.State == WaiterState.Leaving, $"waits for an answer: unlock {held.WaitQueue}");
                 break;
             case "who":
                 _asking++;
@@ -150,7 +150,7 @@ internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
     {
         if (_locks.TryGetValue(name, out var old) && old.State != WaiterState.Out)
             throw new ScenarioException($"{Name} is in the line of {name}");
-        _ = _world.NumberOfLine(name);
+        _ = _world.WaitQueueNumber(name);
         var wanted = _locks[name] = new ScriptedLock(this, name) { WaitDeadline = until, WaitsIndefinitely = true };
         Core.Waiters.Enter(wanted);
         _turns.WakeAt(Now + 1);

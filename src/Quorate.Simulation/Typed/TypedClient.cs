@@ -57,7 +57,7 @@ internal sealed class TypedClient : IServedClient, IEventLog
     public long Connections { get; private set; }
     public SimClock Clock => _turns.Clock;
     public string Server => Core.Server;
-    public bool Done => _gone || (_finishing && Core.IsServed && _users.TrueForAll(static u => u.Done) && IsInNoLine);
+    public bool Done => _gone || (_finishing && Core.IsServed && _users.TrueForAll(static u => u.Done) && IsInNoWaitQueue);
     public string Status =>
         _gone ? "gone" : $"{(Core.IsServed ? "served" : $"not served ({Core.LastError})")}: {string.Join(", ", _users)}";
 
@@ -91,7 +91,7 @@ internal sealed class TypedClient : IServedClient, IEventLog
     public void Judge()
     {
         if (_gone) return;
-        _world.Lines.CheckLeft(Number, Core.Session);
+        _world.WaitQueues.CheckLeft(Number, Core.Session);
         foreach (var user in _users) user.Judge();
     }
 
@@ -170,7 +170,7 @@ internal sealed class TypedClient : IServedClient, IEventLog
     }
 
     /// <summary>And members have confirmed it.</summary>
-    private bool IsInNoLine
+    private bool IsInNoWaitQueue
     {
         get
         {

@@ -110,22 +110,22 @@ internal sealed class WantedChange(ServedWorld world, TypedClient client, DataUs
 internal sealed class WantedMark(ServedWorld world, DataUser user, AskedData under)
     : Command(PrimitiveKind.Map, DataRows.Map, (byte)DataOperation.Mark)
 {
-    private readonly int _line = DataRows.LockOf(under.Row);
+    private readonly int _waitQueue = DataRows.LockOf(under.Row);
     private bool _isOver;
 
     internal override bool IsWanted => !_isOver;
 
     internal override void Write(ByteWriter into)
     {
-        world.Data.Marking(_line, under.Token);
+        world.Data.Marking(_waitQueue, under.Token);
         DataUser.MarkFor(world, under).Write(into);
     }
 
     internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
     {
         if (_isOver) return;
-        if (code == AnswerCode.Done) world.Data.Marked(_line, under.Token);
-        else if (code == AnswerCode.Fenced) world.Data.ToldFenced(_line, under.Token);
+        if (code == AnswerCode.Done) world.Data.Marked(_waitQueue, under.Token);
+        else if (code == AnswerCode.Fenced) world.Data.ToldFenced(_waitQueue, under.Token);
         else if (code != AnswerCode.NoRoom && (code != AnswerCode.Locked || world.Partition == 0)) // Locked: the catalog is not known yet
             throw new BreachException("AnswersFit", $"a mark of {under} is answered {code}: {rest.Text()}");
         Over(code == AnswerCode.Done);

@@ -42,8 +42,8 @@ internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser
     {
         client.TraceLine($"is not given lock {line}: {end} {reason}");
         if (end == WaitFailure.Invalid) throw new BreachException("AnswersFit", $"client {client.Number} may not join line {line}: {reason}");
-        if (end == WaitFailure.Taken && WaitDeadline == 0) world.Lines.ToldTaken(line, _asked, world.Schedule.NowMicros);
-        if (State == WaiterState.Out && JoinNumber != 0 && end != WaitFailure.Closed) world.Lines.Refused(Entry);
+        if (end == WaitFailure.Taken && WaitDeadline == 0) world.WaitQueues.ToldTaken(line, _asked, world.Schedule.NowMicros);
+        if (State == WaiterState.Out && JoinNumber != 0 && end != WaitFailure.Closed) world.WaitQueues.Refused(Entry);
         user.Over(this);
     }
 
@@ -65,7 +65,7 @@ internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser
     /// <summary>Told by a member, and not because the session is lost.</summary>
     protected internal override void OnLeft()
     {
-        if (client.Core.LostAt != Instant.Never) world.Lines.ToldLeft(line, Entry);
+        if (client.Core.LostAt != Instant.Never) world.WaitQueues.ToldLeft(line, Entry);
     }
 
     private SimWaiterId Entry => new(client.Core.Session, JoinNumber);
@@ -79,7 +79,7 @@ internal sealed class WantedLock(ServedWorld world, TypedClient client, LockUser
 
 /// <summary>A query for the holder of a lock.</summary>
 internal sealed class HolderQuery(ServedWorld world, int line)
-    : Query(PrimitiveKind.Lock, WantedLock.BytesOf(line), (byte)LineOperation.Holders)
+    : Query(PrimitiveKind.Lock, WantedLock.BytesOf(line), (byte)WaitQueueOperation.Holders)
 {
     private readonly long _asked = world.Schedule.NowMicros;
 
@@ -90,7 +90,7 @@ internal sealed class HolderQuery(ServedWorld world, int line)
         var entry = count == 0 ? default : WaiterEntry.Read(ref rest);
         if (!rest.Ok || count > 1) throw new BreachException("AnswersFit", $"{count} holders of lock {line}");
         world.Stats.Looks++;
-        world.Lines.ToldHolder(line, count == 0 ? null : new SimWaiterId(entry.Session, entry.Number), _asked, world.Schedule.NowMicros);
+        world.WaitQueues.ToldHolder(line, count == 0 ? null : new SimWaiterId(entry.Session, entry.Number), _asked, world.Schedule.NowMicros);
     }
 
     protected internal override void OnUnavailable(string reason) => world.Stats.Unavailable++;

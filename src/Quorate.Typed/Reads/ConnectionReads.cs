@@ -71,7 +71,7 @@ internal sealed class ConnectionReads(TypedConnection client)
     /// </summary>
     private Refusal? AuthorizeWait(in ClientRequest watch)
     {
-        var join = new ClientRequest(RequestPath.Command, watch.Kind, watch.Name, (byte)LineOperation.Join, default);
+        var join = new ClientRequest(RequestPath.Command, watch.Kind, watch.Name, (byte)WaitQueueOperation.Join, default);
         if (join.Operation?.Has(OperationTraits.HasChanges) != false || client.Access.Authorize(join) is not { } refusal) return null;
         var key = new ByteReader(watch.Arguments).Sized();
         return client.Frontend.Space.TryGetRow(watch.Kind, watch.Name, key, out var row) && row.Owner == client.SessionId ? refusal : null;

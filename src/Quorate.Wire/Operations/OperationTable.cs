@@ -46,9 +46,9 @@ internal static class OperationTable
         public List<Operation> Build()
         {
             Of(() => Command(0, "confirm", Permission.None, CapacityNeed.None), PrimitiveKind.Session);
-            Of(Lines, PrimitiveKind.Lock, PrimitiveKind.ReaderWriterLock, PrimitiveKind.Semaphore, PrimitiveKind.Election);
+            Of(WaitQueues, PrimitiveKind.Lock, PrimitiveKind.ReaderWriterLock, PrimitiveKind.Semaphore, PrimitiveKind.Election);
             Of(Leases, PrimitiveKind.Lock);
-            Of(() => Command((byte)LineOperation.Share, "share", Permission.None, CapacityNeed.None), PrimitiveKind.ReaderWriterLock);
+            Of(() => Command((byte)WaitQueueOperation.Share, "share", Permission.None, CapacityNeed.None), PrimitiveKind.ReaderWriterLock);
             Of(() => Data(InTransaction), PrimitiveKind.Map, PrimitiveKind.Variable, PrimitiveKind.Counter, PrimitiveKind.IdGenerator,
                 PrimitiveKind.Set, PrimitiveKind.Multimap, PrimitiveKind.Tree);
             Of(() => Ask((byte)DataOperation.Family, "family", Permission.ReadOrWrite, Fenced), PrimitiveKind.Map);
@@ -69,19 +69,19 @@ internal static class OperationTable
             return _rows;
         }
 
-        private void Lines()
+        private void WaitQueues()
         {
-            Command((byte)LineOperation.Join, "join", Permission.Hold, CapacityNeed.Reserve);
-            Command((byte)LineOperation.Leave, "leave", Permission.None, CapacityNeed.None);
-            Ask((byte)LineOperation.Holders, "holders", Permission.ReadOrHold);
+            Command((byte)WaitQueueOperation.Join, "join", Permission.Hold, CapacityNeed.Reserve);
+            Command((byte)WaitQueueOperation.Leave, "leave", Permission.None, CapacityNeed.None);
+            Ask((byte)WaitQueueOperation.Holders, "holders", Permission.ReadOrHold);
             Watch(Permission.ReadOrHold);
         }
 
         private void Leases()
         {
-            Command((byte)LineOperation.Lease, "lease", Permission.Hold, CapacityNeed.None);
-            Command((byte)LineOperation.Renew, "renew", Permission.Hold, CapacityNeed.None);
-            Command((byte)LineOperation.Return, "return", Permission.Hold, CapacityNeed.None); // it names a token, which is no secret
+            Command((byte)WaitQueueOperation.Lease, "lease", Permission.Hold, CapacityNeed.None);
+            Command((byte)WaitQueueOperation.Renew, "renew", Permission.Hold, CapacityNeed.None);
+            Command((byte)WaitQueueOperation.Return, "return", Permission.Hold, CapacityNeed.None); // it names a token, which is no secret
         }
 
         private void Data(OperationTraits change)

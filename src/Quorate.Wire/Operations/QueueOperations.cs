@@ -11,14 +11,14 @@ internal enum QueueOperation : byte
     /// Takes an item, or waits for one. <see cref="TakeTerms"/>. Answer: Done, Int64 token (0 while waiting), Sized key of the row to
     /// watch; with a token, the remaining fields of <see cref="TakenItem"/> follow.
     /// </summary>
-    Take = LineOperation.Join,
+    Take = WaitQueueOperation.Join,
 
     /// <summary>
     /// Stops waiting, or returns an item. Int64 number of the Take; Bool whether the work failed (otherwise the attempt is not counted).
     /// Answer: Done, or NotHeld. From <see cref="RulesLevel.V2"/> on, Done for a Put is followed by a Bool: whether its item had been
     /// added.
     /// </summary>
-    Leave = LineOperation.Leave,
+    Leave = WaitQueueOperation.Leave,
 
     /// <summary>As <see cref="DataOperation.Mark"/>.</summary>
     Mark = DataOperation.Mark,
@@ -138,10 +138,10 @@ internal enum BarrierOperation : byte
     /// Arrives at the barrier. Int32 participants. Answer: Done, Int64 0, Sized key of the row to watch. The row holds an Int64: 0 while
     /// waiting, then the phase number, which is equal for all participants of a phase and increases with each phase.
     /// </summary>
-    Arrive = LineOperation.Join,
+    Arrive = WaitQueueOperation.Join,
 
     /// <summary>Withdraws a participant, which then no longer counts. Int64 number of the Arrive. Answer: Done, or NotHeld.</summary>
-    Leave = LineOperation.Leave,
+    Leave = WaitQueueOperation.Leave,
 }
 
 /// <summary>The operation that logs and topics support in addition to <see cref="DataOperation"/>.</summary>

@@ -4,7 +4,7 @@ namespace Quorate.Wire;
 /// Operations on the wait queues of locks, read-write locks, semaphores and elections. A waiter is identified by its session and the number
 /// of its Join command, so it can leave before the answer arrives.
 /// </summary>
-internal enum LineOperation : byte
+internal enum WaitQueueOperation : byte
 {
     /// <summary>
     /// Requests a grant. Int32 permits and Int32 capacity (both 1 except for a semaphore); Bool shared; Bool wait; Text description of the

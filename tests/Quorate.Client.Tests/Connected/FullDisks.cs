@@ -84,7 +84,7 @@ internal sealed class FullDisks : IAsyncDisposable
     {
         if ((ClientFrame)frame[0] != ClientFrame.Command) return null;
         var sent = new Core.Sent(ClientFrame.Command, frame[1..]);
-        if (sent.Operation != LineOperation.Join) return null;
+        if (sent.Operation != WaitQueueOperation.Join) return null;
         Interlocked.Increment(ref _refusals);
         var w = new ByteWriter();
         int start = TypedFrames.Begin(w, (byte)MemberFrame.Refused);

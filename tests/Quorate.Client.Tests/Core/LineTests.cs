@@ -12,7 +12,7 @@ public class LineTests
         stage.Core.Waiters.Enter(place);
         stage.Pump();
         var join = stage.Expect(ClientFrame.Command);
-        Assert.Equal(LineOperation.Join, join.Operation);
+        Assert.Equal(WaitQueueOperation.Join, join.Operation);
         return (place, join);
     }
 
@@ -21,7 +21,7 @@ public class LineTests
         stage.Core.Waiters.Leave(place);
         stage.Pump();
         var leave = Assert.Single(stage.Read(), s => s.Kind == ClientFrame.Command);
-        Assert.Equal(LineOperation.Leave, leave.Operation);
+        Assert.Equal(WaitQueueOperation.Leave, leave.Operation);
         return leave;
     }
 

@@ -24,7 +24,7 @@ public class SharingTests
     public void A_reader_that_was_a_writer_leaves_by_the_number_of_its_join()
     {
         var share = _stage.Expect(ClientFrame.Command);
-        Assert.Equal((LineOperation.Share, _join), (share.Operation, share.Arguments().Int64()));
+        Assert.Equal((WaitQueueOperation.Share, _join), (share.Operation, share.Arguments().Int64()));
         Assert.Empty(_reader.Heard);
         _stage.Answer(share.Id, AnswerCode.Done);
         Assert.Equal(["granted 5"], _writer.Heard);
@@ -33,7 +33,7 @@ public class SharingTests
         _stage.Core.Waiters.Leave(_reader);
         _stage.Pump();
         var leave = _stage.Expect(ClientFrame.Command);
-        Assert.Equal((LineOperation.Leave, _join), (leave.Operation, leave.Arguments().Int64()));
+        Assert.Equal((WaitQueueOperation.Leave, _join), (leave.Operation, leave.Arguments().Int64()));
     }
 
     [Fact]

@@ -202,7 +202,7 @@ internal sealed record Sent(ClientFrame Kind, byte[] Body)
     /// <summary>The number of a command, the id of anything else.</summary>
     public long Id => Fields().Int64();
 
-    public LineOperation Operation
+    public WaitQueueOperation Operation
     {
         get
         {
@@ -211,7 +211,7 @@ internal sealed record Sent(ClientFrame Kind, byte[] Body)
             r.Int64();
             r.Byte();
             r.Sized();
-            return (LineOperation)r.Byte();
+            return (WaitQueueOperation)r.Byte();
         }
     }
 

@@ -22,10 +22,10 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
         _request.Byte(operation);
     }
 
-    private AnswerCode Do(long session, LineOperation operation, long left = 0)
+    private AnswerCode Do(long session, WaitQueueOperation operation, long left = 0)
     {
         Begin(PrimitiveKind.Lock, (byte)operation);
-        if (operation == LineOperation.Leave) _request.Int64(left);
+        if (operation == WaitQueueOperation.Leave) _request.Int64(left);
         else
         {
             _request.Int32(1);
@@ -53,8 +53,8 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
     {
         for (int i = 0; i < times; i++)
         {
-            if (Do(1 + (i & 63), LineOperation.Join) != AnswerCode.Done) throw new InvalidOperationException();
-            if (Do(1 + (i & 63), LineOperation.Leave, _number) != AnswerCode.Done) throw new InvalidOperationException();
+            if (Do(1 + (i & 63), WaitQueueOperation.Join) != AnswerCode.Done) throw new InvalidOperationException();
+            if (Do(1 + (i & 63), WaitQueueOperation.Leave, _number) != AnswerCode.Done) throw new InvalidOperationException();
         }
     }
 
@@ -124,11 +124,11 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
     {
         const int Waiters = 100_000;
         var watch = Stopwatch.StartNew();
-        for (int i = 0; i < Waiters; i++) Assert.Equal(AnswerCode.Done, Do(1 + (i % 1000), LineOperation.Join));
+        for (int i = 0; i < Waiters; i++) Assert.Equal(AnswerCode.Done, Do(1 + (i % 1000), WaitQueueOperation.Join));
         output.WriteLine($"{watch.Elapsed.TotalMicroseconds / Waiters:0.00} us a join");
         watch.Restart();
-        for (int i = 0; i < 10_000; i++) Assert.Equal(AnswerCode.Done, Do(1 + (i % 1000), LineOperation.Leave, i + 1));
-        for (int i = Waiters; i > Waiters - 10_000; i--) Assert.Equal(AnswerCode.Done, Do(1 + ((i - 1) % 1000), LineOperation.Leave, i));
+        for (int i = 0; i < 10_000; i++) Assert.Equal(AnswerCode.Done, Do(1 + (i % 1000), WaitQueueOperation.Leave, i + 1));
+        for (int i = Waiters; i > Waiters - 10_000; i--) Assert.Equal(AnswerCode.Done, Do(1 + ((i - 1) % 1000), WaitQueueOperation.Leave, i));
         output.WriteLine($"{watch.Elapsed.TotalMicroseconds / 20_000:0.00} us a leave");
     }
 

@@ -302,7 +302,7 @@ public sealed class FenceTests
     }
 
     private long Acquire(string name, PrimitiveKind kind = PrimitiveKind.Lock) =>
-        Run(then => _partition.Send(Holder, kind, name, (byte)LineOperation.Join, static w => Ask.Join(w), then)).Fields.Int64();
+        Run(then => _partition.Send(Holder, kind, name, (byte)WaitQueueOperation.Join, static w => Ask.Join(w), then)).Fields.Int64();
 
     private AnswerCode Mark(string name, long token, PrimitiveKind kind = PrimitiveKind.Lock) =>
         Command(PrimitiveKind.Map, "stock", (byte)DataOperation.Mark, w => FenceOf(name, token, kind).Write(w));

@@ -18,7 +18,7 @@ public sealed class GarbageTests
         w.Text("orders");
         byte operation = (byte)(1 + prng.Below(4));
         w.Byte(operation);
-        if (operation != (byte)LineOperation.Join) w.Int64(number - 1 - prng.Below(20));
+        if (operation != (byte)WaitQueueOperation.Join) w.Int64(number - 1 - prng.Below(20));
         else Ask.Join(w, waits: prng.Below(2) == 0);
         return w;
     }
@@ -97,7 +97,7 @@ public sealed class GarbageTests
     {
         var prng = new Prng(18);
         var partition = new Partition();
-        partition.Send(1, PrimitiveKind.Lock, "orders", (byte)LineOperation.Join, w => Ask.Join(w));
+        partition.Send(1, PrimitiveKind.Lock, "orders", (byte)WaitQueueOperation.Join, w => Ask.Join(w));
         partition.Send(1, PrimitiveKind.Map, "orders", (byte)DataOperation.Change,
             w => PlainChange.Write([new(DataAction.Set, [1], [2]), new(DataAction.Set, [3], [4])], w));
         partition.Settle();

@@ -8,7 +8,7 @@ public sealed class KeptAnswerTests
     private readonly Partition _partition = new();
 
     private long Join(long session, long confirmed = 0, long number = 0, Action<Answer>? then = null) =>
-        _partition.Send(session, PrimitiveKind.Lock, "a", (byte)LineOperation.Join, w => Ask.Join(w), then, confirmed, number);
+        _partition.Send(session, PrimitiveKind.Lock, "a", (byte)WaitQueueOperation.Join, w => Ask.Join(w), then, confirmed, number);
 
     private List<long> Kept(long session)
     {
@@ -94,7 +94,7 @@ public sealed class KeptAnswerTests
         request.Int64(0);
         request.Byte((byte)PrimitiveKind.Lock);
         request.Text("a");
-        request.Byte((byte)LineOperation.Join);
+        request.Byte((byte)WaitQueueOperation.Join);
         Ask.Join(request);
         machine.Prepare(new PrepareContext(1, 7, 0, 1 << 20, Zxid: 41), request.Written, transaction);
         machine.Apply(new ApplyContext(1, 42, 0, 7, true), transaction.Written, _partition, result);

@@ -91,7 +91,7 @@ public sealed class LineModelTests
             int capacity = isSemaphore ? _capacity : 1, permits = isSemaphore ? 1 + (int)_prng.Below(capacity) : 1;
             bool shared = _kind == PrimitiveKind.ReaderWriterLock && _prng.Below(3) > 0;
             var place = new PlainLine.Place { Session = session, Permits = permits, Shared = shared };
-            place.Number = _partition.Send(session, _kind, Name, (byte)LineOperation.Join,
+            place.Number = _partition.Send(session, _kind, Name, (byte)WaitQueueOperation.Join,
             w => Ask.Join(w, permits, capacity, shared, waits), answer =>
             {
                 place.Number = answer.Number;
@@ -109,7 +109,7 @@ public sealed class LineModelTests
         {
             var (session, number) = Joined();
             if (!_sessions.Contains(session)) return;
-            _partition.Send(session, _kind, Name, (byte)LineOperation.Leave, w => w.Int64(number), answer =>
+            _partition.Send(session, _kind, Name, (byte)WaitQueueOperation.Leave, w => w.Int64(number), answer =>
                 Assert.Equal(_line.Leave(session, number, answer.Zxid) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code));
         }
 
@@ -117,7 +117,7 @@ public sealed class LineModelTests
         {
             var (session, number) = Joined();
             if (!_sessions.Contains(session)) return;
-            _partition.Send(session, _kind, Name, (byte)LineOperation.Share, w => w.Int64(number), answer =>
+            _partition.Send(session, _kind, Name, (byte)WaitQueueOperation.Share, w => w.Int64(number), answer =>
                 Assert.Equal(_line.Share(session, number, answer.Zxid) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code));
         }
 
@@ -148,7 +148,7 @@ public sealed class LineModelTests
         {
             if (answer.Entry.Transaction is null) _line.End(answer.Entry.Session);
             else if (answer.Entry.Session == 0) _line.Tell(answer.Zxid);
-            var r = new ByteReader(_partition.Ask(_kind, Name, (byte)LineOperation.Holders));
+            var r = new ByteReader(_partition.Ask(_kind, Name, (byte)WaitQueueOperation.Holders));
             Assert.Equal(AnswerCode.Done, (AnswerCode)r.Byte());
             var holders = new List<(long, long, long)>();
             long newest = 0;

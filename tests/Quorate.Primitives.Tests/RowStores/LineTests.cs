@@ -12,14 +12,14 @@ public sealed class LineTests
 
     private long Join(
         long session, PrimitiveKind kind = PrimitiveKind.Lock, int permits = 1, int capacity = 1, bool shared = false, bool waits = true) =>
-        _partition.Send(session, kind, Name, (byte)LineOperation.Join, w => Ask.Join(w, permits, capacity, shared, waits), _answers.Add);
+        _partition.Send(session, kind, Name, (byte)WaitQueueOperation.Join, w => Ask.Join(w, permits, capacity, shared, waits), _answers.Add);
 
     private void Leave(long session, long number, PrimitiveKind kind = PrimitiveKind.Lock) =>
-        _partition.Send(session, kind, Name, (byte)LineOperation.Leave, w => w.Int64(number), _answers.Add);
+        _partition.Send(session, kind, Name, (byte)WaitQueueOperation.Leave, w => w.Int64(number), _answers.Add);
 
     private List<(long Session, long Token)> Holders(PrimitiveKind kind = PrimitiveKind.Lock)
     {
-        var r = new ByteReader(_partition.Ask(kind, Name, (byte)LineOperation.Holders));
+        var r = new ByteReader(_partition.Ask(kind, Name, (byte)WaitQueueOperation.Holders));
         Assert.Equal(AnswerCode.Done, (AnswerCode)r.Byte());
         var holders = new List<(long, long)>();
         for (int count = r.Int32(); count > 0; count--)
@@ -55,7 +55,7 @@ public sealed class LineTests
         void Enter(int holders)
         {
             for (int i = 0; i < holders; i++)
-                _partition.Send(i + 1, PrimitiveKind.Semaphore, Name, (byte)LineOperation.Join, w =>
+                _partition.Send(i + 1, PrimitiveKind.Semaphore, Name, (byte)WaitQueueOperation.Join, w =>
                 {
                     w.Int32(1);
                     w.Int32(2000);
@@ -69,7 +69,7 @@ public sealed class LineTests
         Enter(900);
         Assert.Equal(900, Holders(PrimitiveKind.Semaphore).Count);
         Enter(200);
-        var r = new ByteReader(_partition.Ask(PrimitiveKind.Semaphore, Name, (byte)LineOperation.Holders));
+        var r = new ByteReader(_partition.Ask(PrimitiveKind.Semaphore, Name, (byte)WaitQueueOperation.Holders));
         Assert.Equal((AnswerCode.Invalid, "one answer has no room for all who hold it"), ((AnswerCode)r.Byte(), r.Text()));
     }
 
@@ -79,7 +79,7 @@ public sealed class LineTests
         long join = Join(1);
         _partition.Settle();
         long token = TokenOf(0);
-        AnswerCode Ask(long session, LineOperation operation, params long[] numbers)
+        AnswerCode Ask(long session, WaitQueueOperation operation, params long[] numbers)
         {
             var code = AnswerCode.Busy;
             _partition.Send(session, PrimitiveKind.Lock, Name, (byte)operation, w => Array.ForEach(numbers, w.Int64), a => code = a.Code);
@@ -87,22 +87,22 @@ public sealed class LineTests
             return code;
         }
 
-        Assert.Equal(AnswerCode.No, Ask(1, LineOperation.Lease, join, token + 1, 1000));
-        Assert.Equal(AnswerCode.No, Ask(1, LineOperation.Return, token)); // what a session holds is not to be given back by others
-        Assert.Equal(AnswerCode.Done, Ask(1, LineOperation.Lease, join, token, 1000));
+        Assert.Equal(AnswerCode.No, Ask(1, WaitQueueOperation.Lease, join, token + 1, 1000));
+        Assert.Equal(AnswerCode.No, Ask(1, WaitQueueOperation.Return, token)); // what a session holds is not to be given back by others
+        Assert.Equal(AnswerCode.Done, Ask(1, WaitQueueOperation.Lease, join, token, 1000));
         Join(2);
         _partition.End(1);
         _partition.ClockMillis += 900;
         _partition.Settle();
         Assert.Equal((1, token), Assert.Single(Holders()));
-        Assert.Equal(AnswerCode.Done, Ask(3, LineOperation.Renew, token, 1000));
+        Assert.Equal(AnswerCode.Done, Ask(3, WaitQueueOperation.Renew, token, 1000));
         _partition.ClockMillis += 900;
         _partition.Settle();
         Assert.Equal((1, token), Assert.Single(Holders()));
         _partition.ClockMillis += 200;
         _partition.Settle();
         Assert.Equal(2, Assert.Single(Holders()).Session);
-        Assert.Equal((AnswerCode.No, AnswerCode.No), (Ask(3, LineOperation.Renew, token, 1000), Ask(3, LineOperation.Return, token)));
+        Assert.Equal((AnswerCode.No, AnswerCode.No), (Ask(3, WaitQueueOperation.Renew, token, 1000), Ask(3, WaitQueueOperation.Return, token)));
     }
 
     /// <summary>The same with nobody waiting: free is what the line was told of, and a moment later it is.</summary>
@@ -172,7 +172,7 @@ public sealed class LineTests
         var old = new TreeAndSpace(new DataTree(), new RowSpace(new()));
         var partition = new Partition(follower: old);
         for (long session = 1; session < 6; session++)
-            partition.Send(session, PrimitiveKind.Lock, Name, (byte)LineOperation.Join, w => Ask.Join(w));
+            partition.Send(session, PrimitiveKind.Lock, Name, (byte)WaitQueueOperation.Join, w => Ask.Join(w));
         partition.Apply(3);
         partition.End(1);
         partition.End(3);

@@ -60,7 +60,7 @@ public sealed class TransactionModelTests
                 new TransactionPart { Kind = kind, Name = "a"u8, Operation = operation, Arguments = arguments }.Write(w);
             }, answer => Assert.Contains(reason, answer.Reason, StringComparison.Ordinal));
 
-        Refused("cannot take part", PrimitiveKind.Lock, (byte)LineOperation.Join, []);
+        Refused("cannot take part", PrimitiveKind.Lock, (byte)WaitQueueOperation.Join, []);
         Refused("cannot take part", PrimitiveKind.Transaction, 1, []);
         Refused("no transaction can", PrimitiveKind.WorkQueue, (byte)QueueOperation.Complete, []);
         Refused("nothing to change", PrimitiveKind.Map, 1, [0]);

@@ -127,7 +127,7 @@ public sealed class TreeAndSpaceTests : IApplySink
     {
         var partition = new Partition();
         for (long i = 0; i < 60; i++)
-            partition.Send(1 + i % 7, PrimitiveKind.Lock, "lock " + i % 11, (byte)LineOperation.Join, w => Ask.Join(w));
+            partition.Send(1 + i % 7, PrimitiveKind.Lock, "lock " + i % 11, (byte)WaitQueueOperation.Join, w => Ask.Join(w));
         partition.End(2);
         partition.Apply(int.MaxValue);
         return partition;

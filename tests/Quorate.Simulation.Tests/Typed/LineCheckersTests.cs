@@ -7,10 +7,10 @@ public class LineCheckersTests
 {
     private static readonly SimWaiterId s_x = new(0x11, 1), s_y = new(0x22, 1), s_z = new(0x33, 7);
     private readonly HolderChecker _holders = new();
-    private readonly LineChecker _lines;
+    private readonly WaitQueueChecker _lines;
     private long _index;
 
-    public LineCheckersTests() => _lines = new LineChecker(_holders);
+    public LineCheckersTests() => _lines = new WaitQueueChecker(_holders);
 
     [Fact]
     public void Nobody_is_let_in_while_another_holds_by_its_own_clock()

@@ -83,8 +83,8 @@ public class SharedLockCheckerTests
 
     private void Join(long version, SimWaiterId name, long token, bool isShared = false)
     {
-        byte[] place = new byte[LineKeys.PositionBytes];
-        LineKeys.WritePosition(place, version);
+        byte[] place = new byte[WaitQueueKeys.PositionBytes];
+        WaitQueueKeys.WritePosition(place, version);
         _lock.Applied(new RowChange
         {
             Kind = PrimitiveKind.ReaderWriterLock, Key = place, Version = version, IsThere = true, Value = KeyOf(name),
@@ -104,8 +104,8 @@ public class SharedLockCheckerTests
 
     private static byte[] KeyOf(SimWaiterId name)
     {
-        byte[] key = new byte[LineKeys.EntryBytes];
-        LineKeys.WriteEntry(key, name.Session, name.Number);
+        byte[] key = new byte[WaitQueueKeys.EntryBytes];
+        WaitQueueKeys.WriteEntry(key, name.Session, name.Number);
         return key;
     }
 

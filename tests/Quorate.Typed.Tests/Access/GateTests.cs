@@ -19,7 +19,7 @@ public class GateTests
             new DataChange { Action = action, Condition = condition, Value = Encoding.UTF8.GetBytes(value) }.Write(w);
         });
 
-    private static Outcome TryLock(GateClient client) => client.Command(PrimitiveKind.Lock, "job", (byte)LineOperation.Join, w =>
+    private static Outcome TryLock(GateClient client) => client.Command(PrimitiveKind.Lock, "job", (byte)WaitQueueOperation.Join, w =>
     {
         w.Int32(1);
         w.Int32(1);
@@ -118,7 +118,7 @@ public class GateTests
         stage.Users.With("ann", Proof.Password);
         var (again, admin) = (stage.Dial().Hello("ann", resumed: ann), stage.Typed(GateStage.Admin));
         Assert.Equal(AnswerCode.No, TryLock(admin).Code);
-        Assert.Equal(AnswerCode.Done, again.Command(PrimitiveKind.Lock, "job", (byte)LineOperation.Leave, w => w.Int64(1)).Code);
+        Assert.Equal(AnswerCode.Done, again.Command(PrimitiveKind.Lock, "job", (byte)WaitQueueOperation.Leave, w => w.Int64(1)).Code);
         Assert.Equal(AnswerCode.Done, TryLock(admin).Code);
     }
 

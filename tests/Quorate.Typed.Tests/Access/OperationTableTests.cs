@@ -9,7 +9,7 @@ public class OperationTableTests
     /// <summary>The kinds that use each enum of operations. Every value needs a row for at least one of them.</summary>
     private static readonly Dictionary<Type, PrimitiveKind[]> s_kinds = new()
     {
-        [typeof(LineOperation)] = [PrimitiveKind.Lock, PrimitiveKind.ReaderWriterLock, PrimitiveKind.Semaphore, Election],
+        [typeof(WaitQueueOperation)] = [PrimitiveKind.Lock, PrimitiveKind.ReaderWriterLock, PrimitiveKind.Semaphore, Election],
         [typeof(DataOperation)] = [Map, Variable, Counter, IdGenerator, Set, Multimap, Tree, Countdown, Topic, Log],
         [typeof(CountdownOperation)] = [Countdown],
         [typeof(RecordOperation)] = [Topic, Log],

@@ -139,7 +139,7 @@ internal sealed class RawClient : IConnectionOwner
         });
 
     public void Join(long number, string name = "L", bool waits = true, long confirmed = 0) =>
-        Command(number, confirmed, PrimitiveKind.Lock, name, (byte)LineOperation.Join, w =>
+        Command(number, confirmed, PrimitiveKind.Lock, name, (byte)WaitQueueOperation.Join, w =>
         {
             w.Int32(1);
             w.Int32(1);
@@ -149,7 +149,7 @@ internal sealed class RawClient : IConnectionOwner
         });
 
     public void Leave(long number, long joined, string name = "L", long confirmed = 0) =>
-        Command(number, confirmed, PrimitiveKind.Lock, name, (byte)LineOperation.Leave, w => w.Int64(joined));
+        Command(number, confirmed, PrimitiveKind.Lock, name, (byte)WaitQueueOperation.Leave, w => w.Int64(joined));
 
     public void Ask(long id, string name = "L", bool newest = true, long zxid = 0) => Send(ClientFrame.Ask, w =>
     {
@@ -158,7 +158,7 @@ internal sealed class RawClient : IConnectionOwner
         w.Bool(newest);
         w.Byte((byte)PrimitiveKind.Lock);
         w.Text(name);
-        w.Byte((byte)LineOperation.Holders);
+        w.Byte((byte)WaitQueueOperation.Holders);
     });
 
     public void Watch(long id, ReadOnlySpan<byte> key, string name = "L", long zxid = 0)

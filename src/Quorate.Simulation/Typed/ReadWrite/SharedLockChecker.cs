@@ -10,19 +10,19 @@ namespace Quorate.Simulation.Typed.ReadWrite;
 internal sealed class SharedLockChecker
 {
     private readonly List<Holding> _holdings = [];
-    private readonly SharedLineModel _line;
+    private readonly SharedWaitQueueModel _waitQueue;
     private long _highestTold;
 
     public SharedLockChecker(LockStats sights)
     {
         Stats = sights;
-        _line = new SharedLineModel(LetIn);
+        _waitQueue = new SharedWaitQueueModel(LetIn);
     }
 
     private LockStats Stats { get; }
 
     /// <summary>Some member has applied this change of the line.</summary>
-    public void Applied(in RowChange change) => _line.Applied(change);
+    public void Applied(in RowChange change) => _waitQueue.Applied(change);
 
     public void Granted(Holding holding)
     {
@@ -54,11 +54,11 @@ internal sealed class SharedLockChecker
     public void Over(Holding holding) => _holdings.Remove(holding);
 
     /// <summary>When no session lives any more.</summary>
-    public void CheckEmpty() => _line.CheckEmpty();
+    public void CheckEmpty() => _waitQueue.CheckEmpty();
 
     private void ThrowIfOtherwise(Holding told)
     {
-        if (_line.Find(told.Entry) is { } entry && (entry.Token != told.Token || entry.IsShared != told.IsShared))
+        if (_waitQueue.Find(told.Entry) is { } entry && (entry.Token != told.Token || entry.IsShared != told.IsShared))
             throw new BreachException("AnswersFit", $"{told} {(told.IsShared ? "reads" : "writes")} as it is told; its entry is {entry}");
     }
 

@@ -3,13 +3,13 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>Joins the wait queue of a lock, reader-writer lock, semaphore or election, and queries its holders.</summary>
-internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, string name, string operations)
+internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind, string name, string operations)
 {
     private static readonly Func<GrantWaiter, Grant> s_exclusive = static place => new HeldGrant(place);
     private static readonly Func<GrantWaiter, Grant> s_shared = static place => new SharedGrant(place);
     private static readonly Func<GrantWaiter, Grant> s_leadership = static place => new HeldLeadership(place);
 
-    private readonly string _acquire = operations + ".acquire", _holders = operations + ".get_holders", _share = operations + ".downgrade";
+    private readonly string _acquire = operations + ".acquire", _holders = operations + ".get_holders", _downgrade = operations + ".downgrade";
 
     public string Name => name;
 
@@ -19,7 +19,7 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
     public int Capacity { get; init; } = 1;
 
     /// <summary>Gets the name that other clients see for the waiter, or null for the client's name.</summary>
-    public string? Who { get; init; }
+    public string? HolderName { get; init; }
 
     /// <summary>Waits for the grant. A call with a cancellation token waits through outages of any length.</summary>
     public async Task<TGrant> EnterAsync<TGrant>(CancellationToken cancellationToken, bool isShared = false, bool isPatient = false)
@@ -44,7 +44,7 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
     }
 
     /// <summary>Downgrades a write lock to a read lock.</summary>
-    public async Task<Grant> ShareAsync(ExclusiveGrant writer, CancellationToken cancellationToken)
+    public async Task<Grant> DowngradeAsync(ExclusiveGrant writer, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(writer);
         cancellationToken.ThrowIfCancellationRequested();
@@ -52,7 +52,7 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
             throw new ArgumentException($"The grant is not a write lock of \"{name}\" that this process holds.", nameof(writer));
         if (!held.TryHandOver(client)) throw new QuorateLostException($"The write lock \"{name}\" is no longer held.");
         var place = new DowngradeWaiter(client, held) { Hand = s_shared, IsShared = true, IsUnrepeatable = true, WaitsIndefinitely = true };
-        return (await place.EnterAsync(_share, cancellationToken).ConfigureAwait(false))!;
+        return (await place.EnterAsync(_downgrade, cancellationToken).ConfigureAwait(false))!;
     }
 
     public async Task<IReadOnlyList<Holder>> GetHoldersAsync(CancellationToken cancellationToken)
@@ -77,7 +77,7 @@ internal sealed class ClientLine(PartitionClient client, PrimitiveKind kind, str
     {
         var place = new GrantWaiter(client, kind, name)
         {
-            WaitDeadline = until, WaitsIndefinitely = isPatient, IsShared = isShared, Capacity = Capacity, Description = Who,
+            WaitDeadline = until, WaitsIndefinitely = isPatient, IsShared = isShared, Capacity = Capacity, Description = HolderName,
             Hand = kind == PrimitiveKind.Election ? s_leadership : isShared || kind == PrimitiveKind.Semaphore ? s_shared : s_exclusive,
         };
         return await place.EnterAsync(_acquire, cancellationToken).ConfigureAwait(false);

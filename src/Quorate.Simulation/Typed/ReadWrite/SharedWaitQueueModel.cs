@@ -12,7 +12,7 @@ internal readonly record struct SharedEntry(long Token, bool IsShared);
 /// writer or any number of readers. InTurn: waiters are granted in order and as soon as possible, so a downgrade admits readers in the same
 /// transaction. FencingGrows: a token is the version of its grant and does not change on a downgrade.
 /// </summary>
-internal sealed class SharedLineModel(Action<SimWaiterId, bool> letIn)
+internal sealed class SharedWaitQueueModel(Action<SimWaiterId, bool> letIn)
 {
     // By the versions at which they came. An entry whose session ended counts until the line was told, and keeps its place so long.
     private readonly SortedDictionary<long, SimWaiterId> _places = [];
@@ -29,13 +29,13 @@ internal sealed class SharedLineModel(Action<SimWaiterId, bool> letIn)
         if (change.Version < _version) return;
         if (change.Version > _version) Check();
         _version = change.Version;
-        if (change.Key.Length == LineKeys.PositionBytes)
+        if (change.Key.Length == WaitQueueKeys.PositionBytes)
         {
-            long came = LineKeys.PositionOf(change.Key);
+            long came = WaitQueueKeys.PositionOf(change.Key);
             if (change.IsThere) _places[came] = NameOf(change.Value);
             else _places.Remove(came);
         }
-        if (change.Key.Length != LineKeys.EntryBytes) return;
+        if (change.Key.Length != WaitQueueKeys.EntryBytes) return;
         var name = NameOf(change.Key);
         if (change.IsThere) Change(name, change);
         else _gone.Add(name);
@@ -86,7 +86,7 @@ internal sealed class SharedLineModel(Action<SimWaiterId, bool> letIn)
 
     private static SimWaiterId NameOf(ReadOnlySpan<byte> key)
     {
-        var (session, number) = LineKeys.NameOf(key);
+        var (session, number) = WaitQueueKeys.NameOf(key);
         return new SimWaiterId(session, number);
     }
 }

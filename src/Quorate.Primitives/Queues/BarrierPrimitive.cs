@@ -7,7 +7,7 @@ namespace Quorate.Primitives.Queues;
 /// Implements barriers (primitives.md §9): participants wait until enough have arrived, and are then released together. Arrivals are rows
 /// owned by their sessions. Completeness is checked through the due list, so a session that ended before the last arrival does not count.
 /// </summary>
-internal sealed class BarrierLine : IPrimitive
+internal sealed class BarrierPrimitive : IPrimitive
 {
     /// <summary>The maximum number of participants. One transaction releases a whole phase, so none can leave partway through.</summary>
     private const int MaxParticipants = 1_000;

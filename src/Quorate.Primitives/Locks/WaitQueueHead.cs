@@ -6,7 +6,7 @@ namespace Quorate.Primitives.Locks;
 /// The counters of a wait queue, stored under the empty key so that no command has to scan the queue. The row is deleted with the last
 /// entry. Entries of ended sessions count until the queue is notified.
 /// </summary>
-internal record struct LineHead
+internal record struct WaitQueueHead
 {
     public const int Bytes = 40;
 
@@ -24,10 +24,10 @@ internal record struct LineHead
 
     public readonly bool IsEmpty => Holders == 0 && Waiting == 0;
 
-    public static LineHead Read(ReadOnlySpan<byte> value)
+    public static WaitQueueHead Read(ReadOnlySpan<byte> value)
     {
         var r = new ByteReader(value);
-        return new LineHead { Capacity = r.Int64(), Held = r.Int64(), Holders = r.Int64(), Waiting = r.Int64(), FirstWaiting = r.Int64() };
+        return new WaitQueueHead { Capacity = r.Int64(), Held = r.Int64(), Holders = r.Int64(), Waiting = r.Int64(), FirstWaiting = r.Int64() };
     }
 
     public readonly void Write(Span<byte> into)
@@ -44,7 +44,7 @@ internal record struct LineHead
 /// Encodes the keys of a wait queue. The head has the empty key. An entry's key is its session and the number of its Join command. Each
 /// entry also has a position row, keyed by its arrival version, whose value is the entry's key; these rows order the queue.
 /// </summary>
-internal static class LineKeys
+internal static class WaitQueueKeys
 {
     public const int EntryBytes = 1 + 8 + 8;
     public const int PositionBytes = 1 + 8;

@@ -1,16 +1,16 @@
 namespace Quorate.Simulation.Typed;
 
 /// <summary>A waiter in the replicated state. Its token is 0 until it is granted.</summary>
-internal readonly record struct SimWaiterRow(int Line, SimWaiterId Entry, long Token, long Version);
+internal readonly record struct SimWaiterRow(int WaitQueue, SimWaiterId Entry, long Token, long Version);
 
 /// <summary>
 /// Checks the wait queues of locks when a position is first applied on any member. OneHolder: at most one waiter is granted. FencingGrows:
 /// a token is the version of its grant, exceeds all earlier tokens and never changes. ExactlyOnce: a waiter that left never returns, and a
 /// refused join never enters the queue. AnswersFit: each response was true at some time between the request and the response.
 /// </summary>
-internal sealed class LineChecker(HolderChecker holders)
+internal sealed class WaitQueueChecker(HolderChecker holders)
 {
-    private readonly SortedDictionary<int, Line> _lines = [];
+    private readonly SortedDictionary<int, Line> _waitQueues = [];
     private readonly HashSet<SimWaiterId> _refused = [];
 
     /// <summary>The history of one wait queue.</summary>
@@ -39,11 +39,11 @@ internal sealed class LineChecker(HolderChecker holders)
         var seen = new SortedDictionary<int, List<SimWaiterRow>>();
         foreach (var row in rows)
         {
-            if (!seen.TryGetValue(row.Line, out var entries)) seen.Add(row.Line, entries = []);
+            if (!seen.TryGetValue(row.WaitQueue, out var entries)) seen.Add(row.WaitQueue, entries = []);
             entries.Add(row);
-            _ = LineOf(row.Line);
+            _ = WaitQueueOf(row.WaitQueue);
         }
-        foreach (var (number, line) in _lines)
+        foreach (var (number, line) in _waitQueues)
             Compare(number, line, micros, seen.GetValueOrDefault(number) ?? [], !busy.Contains(number));
     }
 
@@ -53,7 +53,7 @@ internal sealed class LineChecker(HolderChecker holders)
     /// </summary>
     public void Busy(int line, long micros)
     {
-        var spans = LineOf(line).Spans;
+        var spans = WaitQueueOf(line).Spans;
         if (!spans[^1].IsEmpty) return;
         spans.Add(spans[^1] with { Micros = micros, IsEmpty = false });
         spans.Add(spans[^2] with { Micros = micros });
@@ -63,7 +63,7 @@ internal sealed class LineChecker(HolderChecker holders)
     public void Refused(SimWaiterId entry)
     {
         _refused.Add(entry);
-        foreach (var (number, line) in _lines)
+        foreach (var (number, line) in _waitQueues)
             if (line.Present.ContainsKey(entry) || line.Left.Contains(entry))
                 throw new BreachException("ExactlyOnce", $"the join of {entry} is refused, and it was in line {number}");
     }
@@ -71,7 +71,7 @@ internal sealed class LineChecker(HolderChecker holders)
     /// <summary>A client was told that this entry has left its line.</summary>
     public void ToldLeft(int line, SimWaiterId entry)
     {
-        if (LineOf(line).Present.ContainsKey(entry))
+        if (WaitQueueOf(line).Present.ContainsKey(entry))
             throw new BreachException("AnswersFit", $"the entry of {entry} has left line {line} by the answer, and is there");
     }
 
@@ -94,7 +94,7 @@ internal sealed class LineChecker(HolderChecker holders)
     /// <summary>At the end: a client that has left every line has no entry in any.</summary>
     public void CheckLeft(int client, long session)
     {
-        foreach (var (number, line) in _lines)
+        foreach (var (number, line) in _waitQueues)
             foreach (var entry in line.Present.Keys)
                 if (entry.Session == session)
                     throw new BreachException("ExactlyOnce", $"client {client} has left line {number}, and the entry of {entry} is there");
@@ -103,7 +103,7 @@ internal sealed class LineChecker(HolderChecker holders)
     /// <summary>When no session lives any more.</summary>
     public void CheckEmpty()
     {
-        foreach (var (number, line) in _lines)
+        foreach (var (number, line) in _waitQueues)
             foreach (var entry in line.Present.Keys)
                 throw new BreachException("SessionsEnd", $"the entry of {entry} is in line {number}, and no session lives");
     }
@@ -150,16 +150,16 @@ internal sealed class LineChecker(HolderChecker holders)
     /// <summary>Every state that the line had in this span of time, both ends included.</summary>
     private List<Span> Between(int line, long from, long to)
     {
-        var spans = LineOf(line).Spans;
+        var spans = WaitQueueOf(line).Spans;
         var found = new List<Span>();
         for (int i = 0; i < spans.Count && spans[i].Micros <= to; i++)
             if (i + 1 == spans.Count || spans[i + 1].Micros >= from) found.Add(spans[i]);
         return found;
     }
 
-    private Line LineOf(int number)
+    private Line WaitQueueOf(int number)
     {
-        if (!_lines.TryGetValue(number, out var line)) _lines.Add(number, line = new Line());
+        if (!_waitQueues.TryGetValue(number, out var line)) _waitQueues.Add(number, line = new Line());
         return line;
     }
 }

@@ -7,7 +7,7 @@ namespace Quorate.Primitives.Locks;
 /// holders' total must not exceed the capacity; an exclusive entry weighs the full capacity. If the first waiter does not fit, the waiters
 /// after it also wait, which prevents starvation.
 /// </summary>
-internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
+internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
 {
     /// <summary>
     /// The maximum number of grants in one transaction. The next transaction continues; 100,000 readers may wait for one writer.
@@ -15,36 +15,36 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
     private const int MaxAtOnce = 500;
 
     /// <summary>The capacity of a read-write lock and the weight of a writer. A reader weighs 1.</summary>
-    private const long Everybody = long.MaxValue;
+    private const long ExclusiveWeight = long.MaxValue;
 
-    private const int MaxWhoBytes = 1024;
+    private const int MaxDescriptionBytes = 1024;
 
     /// <summary>The maximum size of a list of holders. A larger frame would break the client's connection on every retry.</summary>
     private const int MaxHoldersBytes = 1024 * 1024;
 
     private readonly ByteWriter _entry = new(128);
 
-    public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) => (LineOperation)operation switch
+    public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) => (WaitQueueOperation)operation switch
     {
-        LineOperation.Join => Join(ref arguments, rows, answer),
-        LineOperation.Leave => Leave(arguments.Int64(), rows),
-        LineOperation.Share when kind == PrimitiveKind.ReaderWriterLock => Share(arguments.Int64(), rows),
-        LineOperation.Lease when kind == PrimitiveKind.Lock => Lease(ref arguments, rows),
-        LineOperation.Renew when kind == PrimitiveKind.Lock => Renew(ref arguments, rows),
-        LineOperation.Return when kind == PrimitiveKind.Lock => Return(arguments.Int64(), rows),
+        WaitQueueOperation.Join => Join(ref arguments, rows, answer),
+        WaitQueueOperation.Leave => Leave(arguments.Int64(), rows),
+        WaitQueueOperation.Share when kind == PrimitiveKind.ReaderWriterLock => Downgrade(arguments.Int64(), rows),
+        WaitQueueOperation.Lease when kind == PrimitiveKind.Lock => Lease(ref arguments, rows),
+        WaitQueueOperation.Renew when kind == PrimitiveKind.Lock => Renew(ref arguments, rows),
+        WaitQueueOperation.Return when kind == PrimitiveKind.Lock => Return(arguments.Int64(), rows),
         _ => Refuse(answer, "a line has no such command"),
     };
 
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
-        (LineOperation)operation == LineOperation.Holders ? Holders(rows, answer) : Refuse(answer, "a line has no such read");
+        (WaitQueueOperation)operation == WaitQueueOperation.Holders ? Holders(rows, answer) : Refuse(answer, "a line has no such read");
 
     /// <summary>Removes the entry of an ended session or lease, and continues granting.</summary>
     public void Ended(in Row row, Rows rows)
     {
         if (!TryReadHead(rows, out var head)) return;
         var before = head;
-        if (row.Key.Length == LineKeys.EntryBytes) TakeOut(ref head, row, rows);
-        LetIn(ref head, rows);
+        if (row.Key.Length == WaitQueueKeys.EntryBytes) RemoveEntry(ref head, row, rows);
+        GrantWaiters(ref head, rows);
         WriteHead(before, head, rows);
     }
 
@@ -53,11 +53,11 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
         int permits = r.Int32(), capacity = r.Int32();
         bool shared = r.Bool(), waits = r.Bool();
         var who = r.Sized();
-        if (Refusal(permits, capacity, shared, who) is { } refusal) return Refuse(answer, refusal);
+        if (Validate(permits, capacity, shared, who) is { } refusal) return Refuse(answer, refusal);
         TryReadHead(rows, out var head);
         var before = head;
-        head.Capacity = kind == PrimitiveKind.ReaderWriterLock ? Everybody : capacity;
-        LetIn(ref head, rows); // the capacity may have grown
+        head.Capacity = kind == PrimitiveKind.ReaderWriterLock ? ExclusiveWeight : capacity;
+        GrantWaiters(ref head, rows); // the capacity may have grown
         long weight = WeightOf(permits, shared);
         bool fits = head.Waiting == 0 && weight <= head.Capacity - head.Held;
         Mutants.Swap(Mutant.LineTryPassesWhoWaits, ref fits, weight <= head.Capacity - head.Held);
@@ -66,9 +66,9 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
             WriteHead(before, head, rows);
             return AnswerCode.No;
         }
-        Span<byte> key = stackalloc byte[LineKeys.EntryBytes], place = stackalloc byte[LineKeys.PositionBytes];
-        LineKeys.WriteEntry(key, rows.Session, rows.Number);
-        LineKeys.WritePosition(place, rows.Version);
+        Span<byte> key = stackalloc byte[WaitQueueKeys.EntryBytes], place = stackalloc byte[WaitQueueKeys.PositionBytes];
+        WaitQueueKeys.WriteEntry(key, rows.Session, rows.Number);
+        WaitQueueKeys.WritePosition(place, rows.Version);
         var entry = new WaiterEntry { Permits = permits, Shared = shared, Session = rows.Session, Number = rows.Number, Description = who };
         if (fits) entry = Grant(ref head, entry, rows);
         else if (head.Waiting++ == 0) head.FirstWaiting = rows.Version;
@@ -83,24 +83,24 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
 
     private AnswerCode Leave(long number, Rows rows)
     {
-        Span<byte> key = stackalloc byte[LineKeys.EntryBytes];
-        LineKeys.WriteEntry(key, rows.Session, number);
+        Span<byte> key = stackalloc byte[WaitQueueKeys.EntryBytes];
+        WaitQueueKeys.WriteEntry(key, rows.Session, number);
         if (!rows.TryGet(key, out var row) || !TryReadHead(rows, out var head)) return AnswerCode.NotHeld;
         var before = head;
-        TakeOut(ref head, row, rows);
+        RemoveEntry(ref head, row, rows);
         rows.Delete(key);
 #if MUTANTS
         if (!Mutants.On(Mutant.LineGivesUpUnheard) || Decode(row.Value).Token != 0)
 #endif
-        LetIn(ref head, rows);
+        GrantWaiters(ref head, rows);
         WriteHead(before, head, rows);
         return AnswerCode.Done;
     }
 
-    private AnswerCode Share(long number, Rows rows)
+    private AnswerCode Downgrade(long number, Rows rows)
     {
-        Span<byte> key = stackalloc byte[LineKeys.EntryBytes];
-        LineKeys.WriteEntry(key, rows.Session, number);
+        Span<byte> key = stackalloc byte[WaitQueueKeys.EntryBytes];
+        WaitQueueKeys.WriteEntry(key, rows.Session, number);
         if (!rows.TryGet(key, out var row) || !TryReadHead(rows, out var head)) return AnswerCode.NotHeld;
         var entry = Decode(row.Value);
         if (entry.Token == 0) return AnswerCode.NotHeld;
@@ -112,7 +112,7 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
         head.Held += reader - writer;
         Encode(With(entry, entry.Token, entry.SinceMillis, shared: true));
         rows.SetValue(key, _entry.Written);
-        LetIn(ref head, rows);
+        GrantWaiters(ref head, rows);
         WriteHead(before, head, rows);
         return AnswerCode.Done;
     }
@@ -122,10 +122,10 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
         int at = answer.Length, count = 0;
         answer.Int32(0);
         if (!TryReadHead(rows, out var head)) return AnswerCode.Done;
-        Span<byte> place = stackalloc byte[LineKeys.PositionBytes];
-        LineKeys.WritePosition(place, 0);
+        Span<byte> place = stackalloc byte[WaitQueueKeys.PositionBytes];
+        WaitQueueKeys.WritePosition(place, 0);
         bool found = rows.TryGetFrom(place, out var next);
-        while (found && (head.Waiting == 0 || LineKeys.PositionOf(next.Key) < head.FirstWaiting))
+        while (found && (head.Waiting == 0 || WaitQueueKeys.PositionOf(next.Key) < head.FirstWaiting))
         {
             if (rows.TryGet(next.Value, out var entry))
             {
@@ -140,9 +140,9 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
     }
 
     /// <summary>Grants waiters in order for as long as they fit.</summary>
-    private void LetIn(ref LineHead head, Rows rows)
+    private void GrantWaiters(ref WaitQueueHead head, Rows rows)
     {
-        Span<byte> from = stackalloc byte[LineKeys.PositionBytes];
+        Span<byte> from = stackalloc byte[WaitQueueKeys.PositionBytes];
         for (int max = MaxAtOnce; head.Waiting > 0 && head.Held < head.Capacity; max--)
         {
             if (max == 0)
@@ -150,9 +150,9 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
                 rows.Continue(default);
                 return;
             }
-            LineKeys.WritePosition(from, head.FirstWaiting);
+            WaitQueueKeys.WritePosition(from, head.FirstWaiting);
             if (!rows.TryGetFrom(from, out var place)) return;
-            head.FirstWaiting = LineKeys.PositionOf(place.Key);
+            head.FirstWaiting = WaitQueueKeys.PositionOf(place.Key);
 
             // Its session ended. Granting resumes here when the due list reports that.
             if (!rows.TryGet(place.Value, out var row)) return;
@@ -180,7 +180,7 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
         }
     }
 
-    private WaiterEntry Grant(scoped ref LineHead head, scoped in WaiterEntry entry, Rows rows)
+    private WaiterEntry Grant(scoped ref WaitQueueHead head, scoped in WaiterEntry entry, Rows rows)
     {
         head.Held += WeightOf(entry.Permits, entry.Shared);
         head.Holders++;
@@ -188,7 +188,7 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
     }
 
     /// <summary>Removes a holder or a waiter from the counts and from the order.</summary>
-    private void TakeOut(ref LineHead head, in Row row, Rows rows)
+    private void RemoveEntry(ref WaitQueueHead head, in Row row, Rows rows)
     {
         var entry = Decode(row.Value);
         if (entry.Token == 0) head.Waiting--;
@@ -197,30 +197,30 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
             head.Holders--;
             head.Held -= WeightOf(entry.Permits, entry.Shared);
         }
-        Span<byte> place = stackalloc byte[LineKeys.PositionBytes];
-        LineKeys.WritePosition(place, row.Created);
+        Span<byte> place = stackalloc byte[WaitQueueKeys.PositionBytes];
+        WaitQueueKeys.WritePosition(place, row.Created);
         rows.Delete(place);
     }
 
-    private string? Refusal(int permits, int capacity, bool shared, ReadOnlySpan<byte> who)
+    private string? Validate(int permits, int capacity, bool shared, ReadOnlySpan<byte> who)
     {
-        if (who.Length > MaxWhoBytes) return $"who asks may have {MaxWhoBytes} bytes";
+        if (who.Length > MaxDescriptionBytes) return $"who asks may have {MaxDescriptionBytes} bytes";
         if (shared && kind != PrimitiveKind.ReaderWriterLock) return "only a read-write lock can be shared";
         if (kind != PrimitiveKind.Semaphore) return permits == 1 && capacity == 1 ? null : "only a semaphore has permits";
         if (permits < 1 || capacity < 1) return "permits are counted from 1";
         return permits <= capacity ? null : $"{permits} permits never fit into {capacity}";
     }
 
-    private long WeightOf(int permits, bool shared) => kind != PrimitiveKind.ReaderWriterLock ? permits : shared ? 1 : Everybody;
+    private long WeightOf(int permits, bool shared) => kind != PrimitiveKind.ReaderWriterLock ? permits : shared ? 1 : ExclusiveWeight;
 
-    private static bool TryReadHead(Rows rows, out LineHead head)
+    private static bool TryReadHead(Rows rows, out WaitQueueHead head)
     {
         bool any = rows.TryGet(default, out var row);
-        head = any ? LineHead.Read(row.Value) : default;
+        head = any ? WaitQueueHead.Read(row.Value) : default;
         return any;
     }
 
-    private static void WriteHead(in LineHead before, in LineHead head, Rows rows)
+    private static void WriteHead(in WaitQueueHead before, in WaitQueueHead head, Rows rows)
     {
         if (head == before) return;
         if (head.IsEmpty)
@@ -228,7 +228,7 @@ internal sealed partial class Line(PrimitiveKind kind) : IPrimitive
             rows.Delete(default);
             return;
         }
-        Span<byte> value = stackalloc byte[LineHead.Bytes];
+        Span<byte> value = stackalloc byte[WaitQueueHead.Bytes];
         head.Write(value);
         rows.SetValue(default, value);
     }

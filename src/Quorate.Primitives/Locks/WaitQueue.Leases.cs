@@ -6,15 +6,15 @@ namespace Quorate.Primitives.Locks;
 /// Implements leased locks for callers without a session. A leased entry has no owner, expires by its time to live, and is identified by
 /// its token alone, so any member can serve its holder (primitives.md §3).
 /// </summary>
-internal sealed partial class Line
+internal sealed partial class WaitQueue
 {
-    private const long LongestLeaseMillis = 24L * 60 * 60 * 1000;
+    private const long MaxLeaseMillis = 24L * 60 * 60 * 1000;
 
     private static AnswerCode Lease(ref ByteReader r, Rows rows)
     {
         long number = r.Int64(), token = r.Int64(), millis = LeaseOf(ref r);
-        Span<byte> key = stackalloc byte[LineKeys.EntryBytes];
-        LineKeys.WriteEntry(key, rows.Session, number);
+        Span<byte> key = stackalloc byte[WaitQueueKeys.EntryBytes];
+        WaitQueueKeys.WriteEntry(key, rows.Session, number);
         if (!rows.TryGet(key, out var row) || token == 0 || Decode(row.Value).Token != token) return AnswerCode.No;
         bool tells = true;
         Mutants.Swap(Mutant.LeaseEndUntold, ref tells, false);
@@ -34,9 +34,9 @@ internal sealed partial class Line
     {
         if (!TryFindLeased(token, rows, out var key, out var row) || !TryReadHead(rows, out var head)) return AnswerCode.No;
         var before = head;
-        TakeOut(ref head, row, rows);
+        RemoveEntry(ref head, row, rows);
         rows.Delete(key);
-        LetIn(ref head, rows);
+        GrantWaiters(ref head, rows);
         WriteHead(before, head, rows);
         return AnswerCode.Done;
     }
@@ -46,11 +46,11 @@ internal sealed partial class Line
     {
         key = default;
         row = default;
-        if (!rows.TryGetFrom(LineKeys.FirstPosition, out var first)) return false;
+        if (!rows.TryGetFrom(WaitQueueKeys.FirstPosition, out var first)) return false;
         key = first.Value;
         return rows.TryGet(key, out row) && row.TtlMillis != 0 && Decode(row.Value).Token == token;
     }
 
-    private static long LeaseOf(ref ByteReader r) => r.Int64() is >= 1 and <= LongestLeaseMillis and var millis ? millis
-        : throw new FunctionException($"a lease has 1 to {LongestLeaseMillis} milliseconds");
+    private static long LeaseOf(ref ByteReader r) => r.Int64() is >= 1 and <= MaxLeaseMillis and var millis ? millis
+        : throw new FunctionException($"a lease has 1 to {MaxLeaseMillis} milliseconds");
 }

@@ -6,7 +6,7 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Typed;
 
 /// <summary>Reads the wait queues of locks from a member's applied state.</summary>
-internal static class LineRows
+internal static class SimWaitQueueRows
 {
     /// <summary>The line that counts somebody by this change; -1: none does.</summary>
     public static int FindBusy(in RowChange change)
@@ -32,7 +32,7 @@ internal static class LineRows
             for (bool any = rows.TryGetFrom([], out var row); any; any = rows.TryGetAfter(row.Key, out row))
             {
                 if (row.Key.Length == 0) busy.Add(line);
-                if (row.Key.Length != LineKeys.EntryBytes) continue;
+                if (row.Key.Length != WaitQueueKeys.EntryBytes) continue;
                 var r = new ByteReader(row.Value);
                 var entry = WaiterEntry.Read(ref r);
                 found.Add(new SimWaiterRow(line, new SimWaiterId(entry.Session, entry.Number), entry.Token, row.Version));
@@ -54,10 +54,10 @@ internal static class LineRows
             {
                 if (row.Key.Length == 0)
                 {
-                    w.Append(' ').Append(LineHead.Read(row.Value));
+                    w.Append(' ').Append(WaitQueueHead.Read(row.Value));
                     continue;
                 }
-                if (row.Key.Length != LineKeys.EntryBytes) continue;
+                if (row.Key.Length != WaitQueueKeys.EntryBytes) continue;
                 var r = new ByteReader(row.Value);
                 var entry = WaiterEntry.Read(ref r);
                 w.Append(Plain, $" [0x{entry.Session:x} join {entry.Number} came 0x{row.Created:x} token 0x{entry.Token:x}]");
