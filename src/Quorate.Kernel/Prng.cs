@@ -2,7 +2,7 @@ namespace Quorate.Kernel;
 
 /// <summary>
 /// A xoshiro256** generator seeded with splitmix64. It is the only source of randomness that deterministic code may use, and its seed comes
-/// from <see cref="ISeed"/>. Copying the struct copies its state.
+/// from <see cref="IRandomSource"/>. Copying the struct copies its state.
 /// </summary>
 internal struct Prng
 {

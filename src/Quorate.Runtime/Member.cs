@@ -34,21 +34,21 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     private DiskException? _unsaved;
     private bool _stopping, _closing, _wasFormed;
 
-    public Member(MemberOptions options, IDisk disk, INetwork network, ISeed seed, IEventLog eventLog, IMemberKind kind)
+    public Member(MemberOptions options, IDisk disk, INetwork network, IRandomSource source, IEventLog eventLog, IMemberKind kind)
     {
-        (_options, Disk, Network, Seed, Notes, _kind) = (options, disk, network, seed, eventLog, kind);
+        (_options, Disk, Network, Seed, Notes, _kind) = (options, disk, network, source, eventLog, kind);
     }
 
     /// <summary>Creates a member that serves clients.</summary>
-    public Member(MemberOptions options, IDisk disk, INetwork network, ISeed seed, IEventLog eventLog, IFrontendFactory frontends)
-        : this(options, disk, network, seed, eventLog, new SessionMember(frontends))
+    public Member(MemberOptions options, IDisk disk, INetwork network, IRandomSource source, IEventLog eventLog, IFrontendFactory frontends)
+        : this(options, disk, network, source, eventLog, new SessionMember(frontends))
     {
     }
 
     public MemberOptions Options => _options;
     public IDisk Disk { get; }
     public INetwork Network { get; }
-    public ISeed Seed { get; }
+    public IRandomSource Seed { get; }
     public IEventLog Notes { get; }
     public MemberStore Store => _store!;
     public Mesh Mesh => _mesh!;

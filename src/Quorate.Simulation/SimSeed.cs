@@ -6,7 +6,7 @@ namespace Quorate.Simulation;
 /// A source of randomness derived from the simulation's seed. Each member has its own stream, so members do not affect each other's
 /// choices.
 /// </summary>
-internal sealed class SimSeed(ulong seed) : ISeed
+internal sealed class SimSeed(ulong seed) : IRandomSource
 {
     private Prng _prng = new(seed);
 

@@ -97,7 +97,7 @@ internal sealed class IdentityFile : IDisposable
     }
 
     /// <summary>Writes a new identity under a temporary name, and then renames it (§6.1).</summary>
-    internal static IdentityFile Create(IDisk disk, string root, string path, StorageOptions options, ISeed seed)
+    internal static IdentityFile Create(IDisk disk, string root, string path, StorageOptions options, IRandomSource source)
     {
         string part = path + StorePaths.Part;
         if (disk.Exists(part)) disk.Delete(part);
@@ -105,7 +105,7 @@ internal sealed class IdentityFile : IDisposable
         var identity = new IdentityFile(file) { Self = options.Self, Level = options.Level, BootId = disk.BootId };
         try
         {
-            identity.Draw(seed);
+            identity.Draw(source);
             identity.SaveBoth();
             disk.Rename(part, path);
             disk.SyncDirectory(root);
@@ -159,10 +159,10 @@ internal sealed class IdentityFile : IDisposable
     }
 
     /// <summary>Chooses a random run, because at level memory the previous one is unknown (DESIGN §3).</summary>
-    internal void DrawRun(ISeed seed)
+    internal void DrawRun(IRandomSource source)
     {
         Span<byte> bytes = stackalloc byte[8];
-        seed.Fill(bytes);
+        source.Fill(bytes);
         Run = BitConverter.ToUInt64(bytes) >> 1;
         SaveBoth();
     }
@@ -175,9 +175,9 @@ internal sealed class IdentityFile : IDisposable
     }
 
     /// <summary>Generates a new directory id and key, which disowns the votes and entries of the old journal (§2.1, §5).</summary>
-    internal void DrawAnew(ISeed seed)
+    internal void DrawAnew(IRandomSource source)
     {
-        Draw(seed);
+        Draw(source);
         SaveBoth();
     }
 
@@ -199,16 +199,16 @@ internal sealed class IdentityFile : IDisposable
         SaveBoth();
     }
 
-    private void Draw(ISeed seed)
+    private void Draw(IRandomSource source)
     {
         Span<byte> bytes = stackalloc byte[8];
         do
         {
-            seed.Fill(bytes);
+            source.Fill(bytes);
             Directory = BitConverter.ToUInt64(bytes);
         }
         while (Directory == 0);
-        seed.Fill(_key);
+        source.Fill(_key);
         Begun = false;
     }
 

@@ -16,7 +16,7 @@ internal sealed partial class MemberStore
     public MemberStore? Mapped { get; private set; }
 
     /// <summary>Gets the arguments with which this store was opened.</summary>
-    private (StorageOptions Options, ISeed Seed) Opening { get; init; }
+    private (StorageOptions Options, IRandomSource Seed) Opening { get; init; }
 
     private string MappedRoot => StorePaths.MappedBeside(_root, Path.GetFileName(Folder));
 

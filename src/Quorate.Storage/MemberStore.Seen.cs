@@ -10,10 +10,10 @@ internal sealed partial class MemberStore
     /// Abandons the directory id, whose promises can no longer be relied on, so that the next start uses a new one (storage.md §2.1).
     /// Returns false while a write is in progress; the caller must retry.
     /// </summary>
-    public bool TryGiveDirectoryUp(ISeed seed)
+    public bool TryGiveDirectoryUp(IRandomSource source)
     {
         if (_saving is not null) return false;
-        Identity.DrawAnew(seed);
+        Identity.DrawAnew(source);
         return true;
     }
 

@@ -13,14 +13,14 @@ internal sealed partial class MemberStore
     /// Opens the store like <see cref="Open"/>, for a caller that already holds the lock. It does not create the root folder, or replace a
     /// lost companion store.
     /// </summary>
-    public static MemberStore OpenHeld(IDisk disk, StorageOptions options, ISeed seed, IEventLog eventLog)
+    public static MemberStore OpenHeld(IDisk disk, StorageOptions options, IRandomSource source, IEventLog eventLog)
     {
         disk = AtLevel(disk, options.Level);
         string root = StorePaths.Root(options);
-        var identity = OpenIdentity(disk, root, options, seed, out bool fresh);
+        var identity = OpenIdentity(disk, root, options, source, out bool fresh);
         try
         {
-            var store = Recover(disk, root, null, options, identity, seed, eventLog, fresh);
+            var store = Recover(disk, root, null, options, identity, source, eventLog, fresh);
             store.TryReopenMapped();
             return store;
         }
@@ -37,16 +37,16 @@ internal sealed partial class MemberStore
     /// <summary>
     /// Creates a successor with its own directory id and journal, and removes any unfinished attempt. The caller must hold the lock.
     /// </summary>
-    public static MemberStore BeginSuccessor(IDisk disk, StorageOptions options, ISeed seed, IEventLog eventLog)
+    public static MemberStore BeginSuccessor(IDisk disk, StorageOptions options, IRandomSource source, IEventLog eventLog)
     {
         string root = StorePaths.Root(options), path = StorePaths.NextIdentity(root);
         disk = AtLevel(disk, options.Level);
         RemoveAttempt(disk, root, path);
-        var identity = IdentityFile.Create(disk, root, path, options, seed);
+        var identity = IdentityFile.Create(disk, root, path, options, source);
         try
         {
             identity.RaiseRun(disk.BootId);
-            return Recover(disk, root, null, options, identity, seed, eventLog, fresh: true);
+            return Recover(disk, root, null, options, identity, source, eventLog, fresh: true);
         }
         catch
         {

@@ -58,9 +58,9 @@ internal sealed partial class MemberStore : IDisposable
     /// </summary>
     /// <exception cref="StorageRefusal">The data directory cannot be used.</exception>
     /// <exception cref="DiskException">A disk operation failed.</exception>
-    public static MemberStore Open(IDisk disk, StorageOptions options, ISeed seed, IEventLog eventLog)
+    public static MemberStore Open(IDisk disk, StorageOptions options, IRandomSource source, IEventLog eventLog)
     {
-        var store = OpenAlone(disk, options, seed, eventLog);
+        var store = OpenAlone(disk, options, source, eventLog);
         try
         {
             if (options.Beside is not null || store.TryReopenMapped()) return store;
@@ -73,10 +73,10 @@ internal sealed partial class MemberStore : IDisposable
             throw;
         }
         store.Dispose();
-        return Open(disk, options, seed, eventLog);
+        return Open(disk, options, source, eventLog);
     }
 
-    private static MemberStore OpenAlone(IDisk disk, StorageOptions options, ISeed seed, IEventLog eventLog)
+    private static MemberStore OpenAlone(IDisk disk, StorageOptions options, IRandomSource source, IEventLog eventLog)
     {
         long min = Journal.MinSegmentBytes(options.MaxEntryBytes, 1);
         if (options.SegmentBytes < min || options.SegmentBytes % Limits.BlockBytes != 0)
@@ -88,11 +88,11 @@ internal sealed partial class MemberStore : IDisposable
         var held = TakeLock(disk, root);
         try
         {
-            var identity = OpenIdentity(disk, root, options, seed, out bool fresh);
+            var identity = OpenIdentity(disk, root, options, source, out bool fresh);
             try
             {
                 if (fresh && options.Beside is null) LogOtherLevel(given, options, eventLog);
-                return Recover(disk, root, held, options, identity, seed, eventLog, fresh);
+                return Recover(disk, root, held, options, identity, source, eventLog, fresh);
             }
             catch
             {
@@ -134,7 +134,7 @@ internal sealed partial class MemberStore : IDisposable
     /// Creates only the identity before the first start, and returns the directory id that the other members must know. It throws like
     /// <see cref="Open"/>, and also if an identity already exists.
     /// </summary>
-    public static ulong Prepare(IDisk disk, StorageOptions options, ISeed seed)
+    public static ulong Prepare(IDisk disk, StorageOptions options, IRandomSource source)
     {
         if (options.Level == StorageLevel.Memory)
             throw new StorageRefusal("a directory cannot be prepared at storage level memory, because its id changes with every start");
@@ -142,7 +142,7 @@ internal sealed partial class MemberStore : IDisposable
         CreateRoot(disk, options, root);
         using var held = TakeLock(disk, root);
         if (disk.Exists(StorePaths.Identity(root))) throw new StorageRefusal($"{options.DataDirectory} already belongs to a member");
-        using var identity = OpenIdentity(disk, root, options with { Prepared = false }, seed, out _);
+        using var identity = OpenIdentity(disk, root, options with { Prepared = false }, source, out _);
         return identity.Directory;
     }
 
@@ -259,7 +259,7 @@ internal sealed partial class MemberStore : IDisposable
         }
     }
 
-    private static IdentityFile OpenIdentity(IDisk disk, string root, StorageOptions options, ISeed seed, out bool fresh)
+    private static IdentityFile OpenIdentity(IDisk disk, string root, StorageOptions options, IRandomSource source, out bool fresh)
     {
         fresh = !disk.Exists(StorePaths.Identity(root));
         if (fresh && options.Prepared) throw Forgotten($"{options.DataDirectory} holds no identity");
@@ -268,9 +268,9 @@ internal sealed partial class MemberStore : IDisposable
             // Without an identity, the owner and the promises of existing segments and snapshots are unknown (§6.1).
             foreach (string name in disk.ListDirectories(root))
                 if (disk.List(Path.Join(root, name)).Length > 0) throw new StorageRefusal($"{root} holds a journal but no identity; restore {StorePaths.Identity(root)}, or empty {options.DataDirectory}");
-            var made = IdentityFile.Create(disk, root, StorePaths.Identity(root), options, seed);
+            var made = IdentityFile.Create(disk, root, StorePaths.Identity(root), options, source);
             if (options.Beside is { } own) made.TakeFrom(own);
-            else if (options.Level == StorageLevel.Memory) made.DrawRun(seed);
+            else if (options.Level == StorageLevel.Memory) made.DrawRun(source);
             else made.RaiseRun(disk.BootId);
             return made;
         }
@@ -283,7 +283,7 @@ internal sealed partial class MemberStore : IDisposable
                 identity.Dispose();
                 throw Forgotten("the machine was down, and storage level mapped does not survive that");
             }
-            identity.DrawAnew(seed);
+            identity.DrawAnew(source);
             fresh = true;
         }
         identity.RaiseRun(disk.BootId);
@@ -291,7 +291,7 @@ internal sealed partial class MemberStore : IDisposable
     }
 
     private static MemberStore Recover(IDisk disk, string root, IDisposable? held, StorageOptions options, IdentityFile identity,
-        ISeed seed, IEventLog eventLog, bool fresh, ReplicaAssignments? former = null)
+        IRandomSource source, IEventLog eventLog, bool fresh, ReplicaAssignments? former = null)
     {
         string folder = StorePaths.Folder(root, identity.Directory);
         disk.CreateDirectory(folder);
@@ -305,8 +305,8 @@ internal sealed partial class MemberStore : IDisposable
             if (options.Beside is null) CheckLoss(recovery, recovery.Unknown, options, identity, eventLog);
             recovery.CloseFiles();
             if (options.Beside is not null) throw new StorageRefusal(recovery.Unknown[0].ToString());
-            identity.DrawAnew(seed);
-            return Recover(disk, root, held, options, identity, seed, eventLog, fresh: true, assignments);
+            identity.DrawAnew(source);
+            return Recover(disk, root, held, options, identity, source, eventLog, fresh: true, assignments);
         }
         foreach (string warning in recovery.Warnings) eventLog.Log(LogEvent.Damage, 2, warning);
         var journal = new Journal(disk, options, eventLog, folder, identity.Key) { Directory = identity.Directory, Run = identity.Run,
@@ -321,8 +321,8 @@ internal sealed partial class MemberStore : IDisposable
             journal.Dispose();
             snapshots.Dispose();
             CheckLoss(recovery, recovery.Damage, options, identity, eventLog);
-            identity.DrawAnew(seed);
-            return Recover(disk, root, held, options, identity, seed, eventLog, fresh: true, assignments);
+            identity.DrawAnew(source);
+            return Recover(disk, root, held, options, identity, source, eventLog, fresh: true, assignments);
         }
         if (recovery.Damage.Count > 0 && options.IsAlone?.Invoke(new LostJournal(recovery.Damage, Known(recovery), identity)) == true)
         {
@@ -337,7 +337,7 @@ internal sealed partial class MemberStore : IDisposable
         journal.Partition(0);
         return new MemberStore(disk, root, held, identity, journal, snapshots, fresh, eventLog)
         {
-            Assignments = assignments, Opening = (options, seed),
+            Assignments = assignments, Opening = (options, source),
         };
     }
 

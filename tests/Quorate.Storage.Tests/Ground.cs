@@ -12,7 +12,7 @@ internal sealed class ListNotes : IEventLog
 }
 
 /// <summary>The door of chance, seeded.</summary>
-public sealed class TestSeed(ulong seed) : ISeed
+public sealed class TestSeed(ulong seed) : IRandomSource
 {
     private Prng _prng = new(seed);
 

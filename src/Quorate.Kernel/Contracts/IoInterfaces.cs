@@ -1,7 +1,7 @@
 namespace Quorate.Kernel;
 
 /// <summary>The I/O interface for randomness, used for seeds, directory ids and passwords.</summary>
-internal interface ISeed
+internal interface IRandomSource
 {
     void Fill(Span<byte> bytes);
 }

@@ -26,15 +26,15 @@ internal sealed class NewCluster : IDisposable
     /// </summary>
     /// <param name="survivor">The surviving member. Its state is modified to become that of the new cluster.</param>
     /// <param name="disk">The real disk.</param>
-    /// <param name="seed">The source of the new directory's id and key.</param>
+    /// <param name="source">The source of the new directory's id and key.</param>
     /// <param name="eventLog">Receives the log events of the new store.</param>
     /// <param name="above">Every token and version of the new cluster, in every partition of every group, is greater than this.</param>
-    public NewCluster(Survivor survivor, IDisk disk, ISeed seed, IEventLog eventLog, long above = 0)
+    public NewCluster(Survivor survivor, IDisk disk, IRandomSource source, IEventLog eventLog, long above = 0)
     {
         _usedEpoch = RecoveryEpochs.EpochOf(above);
         _survivor = survivor;
         _disk = disk;
-        _store = MemberStore.BeginSuccessor(disk, survivor.Storage, seed, eventLog);
+        _store = MemberStore.BeginSuccessor(disk, survivor.Storage, source, eventLog);
         Configuration = WithOnlyVoter(survivor.Configuration, survivor.Self, _store.Identity.Directory);
         Recover(survivor.Root, _store, Configuration, new EpochJump(_usedEpoch, RecoveryEpochs.RootJump + (uint)RandomOffset));
         // An empty catalog needs the new epochs too: the first group may have been created after this copy was taken.

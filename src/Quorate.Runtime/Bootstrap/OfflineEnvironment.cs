@@ -4,7 +4,7 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Bootstrap;
 
 /// <summary>Stub I/O for working on a state while no member is running. It has no peers, no network and no randomness.</summary>
-internal sealed class OfflineEnvironment : INetwork, IMeshHandler, ISeed, IApplySink
+internal sealed class OfflineEnvironment : INetwork, IMeshHandler, IRandomSource, IApplySink
 {
     public static OfflineEnvironment Instance { get; } = new();
 

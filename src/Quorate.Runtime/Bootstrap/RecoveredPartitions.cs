@@ -22,12 +22,12 @@ internal sealed class RecoveredPartitions : IDisposable
     /// <param name="partitions">Partitions that <see cref="LostQuorum"/> allows.</param>
     /// <param name="above">Every new token of these partitions is greater than this.</param>
     /// <param name="disk">The real disk.</param>
-    /// <param name="seed">For the store.</param>
+    /// <param name="source">For the store.</param>
     /// <param name="eventLog">Receives the store's warnings.</param>
-    public RecoveredPartitions(Survivor survivor, IEnumerable<SurvivingPartition> partitions, long above, IDisk disk, ISeed seed,
+    public RecoveredPartitions(Survivor survivor, IEnumerable<SurvivingPartition> partitions, long above, IDisk disk, IRandomSource source,
         IEventLog eventLog)
     {
-        _store = MemberStore.OpenHeld(disk, survivor.Storage, seed, eventLog);
+        _store = MemberStore.OpenHeld(disk, survivor.Storage, source, eventLog);
         foreach (var (group, row, copy) in partitions)
         {
             var configuration = NewCluster.WithOnlyVoter(copy!.Latest, survivor.Self, copy.Owner.Directory);

@@ -30,7 +30,7 @@ internal sealed partial class CertifiedHost
 
     internal static void Encode(ProtocolMessage message, ByteWriter into) => s_messages.Encode(message, into);
 
-    internal void Verify(VerifyRequestsWork work) => _door.Submit(work);
+    internal void Verify(VerifyRequestsWork work) => _signatures.Submit(work);
 
     internal void Forget(DirectConnection connection)
     {

@@ -17,7 +17,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
 {
     private readonly PbftCore _core;
     private readonly CertifiedState _state;
-    private readonly ISignatures _door;
+    private readonly ISignatures _signatures;
     private readonly Digest _domain;
     private readonly Sender _self;
     private readonly SessionHost _sessions;
@@ -42,7 +42,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     public CertifiedHost(PbftCore core, IProtocolCodec codec, INetwork network, PeerFrames mesh, MemberStore store, SessionHost sessions,
         IEventLog eventLog, ISignatures door, KeyedGroup group) : base(core, codec, network, mesh, store, sessions, eventLog)
     {
-        (_core, _sessions, _door, _domain, _group) = (core, sessions, door, group.Domain(0), group);
+        (_core, _sessions, _signatures, _domain, _group) = (core, sessions, door, group.Domain(0), group);
         _self = new Sender(sessions.Self, store.Identity.Directory);
         store.Journal.Partition(Partition).AppendsMayWait = true; // a quorum already holds each decision before it is logged
         _state = new CertifiedState(sessions, core.Options) { Approved = OnApproval, Ordered = OnOrdered, Answered = Answer };
@@ -72,7 +72,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     /// <summary>Registers the keys of a configuration's members for verification.</summary>
     private void Know(ClusterConfiguration configuration)
     {
-        foreach (var m in configuration.Members) _door.Know(new Signer(m.Id, m.Directory), m.Key);
+        foreach (var m in configuration.Members) _signatures.Know(new Signer(m.Id, m.Directory), m.Key);
     }
 
     /// <summary>
@@ -113,7 +113,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
         ref int waiting = ref _unverified[from.Id.Value];
         if (waiting >= MaxUnverified || (message is Decisions decisions && !MayCatchUp(from, decisions))) return;
         waiting++;
-        _door.Submit(new VerifyMessageWork(from, message, _domain));
+        _signatures.Submit(new VerifyMessageWork(from, message, _domain));
     }
 
     /// <summary>
@@ -204,7 +204,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
         if (_signing.TryGetValue(message, out var work)) return work;
         work = new SignWork(message, _domain);
         _signing.Add(message, work);
-        _door.Submit(work);
+        _signatures.Submit(work);
         return work;
     }
 
@@ -242,7 +242,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
 
     private void SealCommands()
     {
-        _door.Submit(new EnvelopeWork(_commands.Written.ToArray(), _domain));
+        _signatures.Submit(new EnvelopeWork(_commands.Written.ToArray(), _domain));
         _commands.Clear();
         _sealed.Enqueue(_now.Micros);
     }
@@ -263,7 +263,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
             if (own is StateList list) LookUp(list);
             else Receive(_self, own);
         }
-        while (_door.TryComplete(out var work))
+        while (_signatures.TryComplete(out var work))
         {
             any = true;
             switch (work)

@@ -59,10 +59,10 @@ internal sealed partial class GroupHost
     {
         _closed[assignment.Partition] = new ClosedPartition(assignment.Partition, reason, epoch);
         string next = bulkhead is null ? "" : ". Restart this member to reopen the partition from its stored data";
-        _doors.Notes.Log(LogEvent.PartitionClosed, 3,
+        _io.Notes.Log(LogEvent.PartitionClosed, 3,
             $"group {assignment.Group}, partition {assignment.Partition}: {reason}. The partition is closed at this member; other "
                 + $"partitions keep serving{next}");
-        if (bulkhead is not null) _doors.Notes.Log(LogEvent.PartitionClosed, 0, bulkhead.FailureDetails);
+        if (bulkhead is not null) _io.Notes.Log(LogEvent.PartitionClosed, 0, bulkhead.FailureDetails);
         AnnounceClosed();
     }
 
@@ -88,7 +88,7 @@ internal sealed partial class GroupHost
         catch (Exception again) when (partition.Bulkhead!.TryContain(again))
         {
             // Remaining clients are no longer read, and disconnect when their pings time out.
-            _doors.Notes.Log(LogEvent.PartitionClosed, 0, again.ToString());
+            _io.Notes.Log(LogEvent.PartitionClosed, 0, again.ToString());
         }
     }
 }

@@ -131,7 +131,7 @@ internal sealed partial class GroupHost
 
     private void LogUnknownStorage(GroupRow group)
     {
-        if (_unknown.Add(group.Name)) _doors.Notes.Log(LogEvent.MemberOutdated, 3,
+        if (_unknown.Add(group.Name)) _io.Notes.Log(LogEvent.MemberOutdated, 3,
             $"group {group.Name}: it needs the storage level {group.Storage}, which this release does not support: upgrade this member");
     }
 
@@ -172,7 +172,7 @@ internal sealed partial class GroupHost
         }
         Write(_levels.StoreOf(assignment.Partition), assignment with { State = AssignmentState.Over, Epoch = epoch });
         _kept.Add(assignment.Partition);
-        _doors.Notes.Log(LogEvent.Configuration, 1, $"group {assignment.Group}, partition {assignment.Partition}: {reason}");
+        _io.Notes.Log(LogEvent.Configuration, 1, $"group {assignment.Group}, partition {assignment.Partition}: {reason}");
     }
 
     /// <summary>

@@ -51,7 +51,7 @@ internal sealed partial class GroupHost
         var unlisted = _levels.Assignments.Where(IsUnlisted).Select(static s => (s.Partition, s.Group)).ToArray();
         if (unlisted.AsSpan().SequenceEqual(_unlisted)) return;
         foreach (var (partition, group) in unlisted.Except(_unlisted))
-            _doors.Notes.Log(LogEvent.Configuration, 2,
+            _io.Notes.Log(LogEvent.Configuration, 2,
                 $"group {group}, partition {partition}: it is no longer in the group catalog. Its data is kept at this member, but only "
                     + "clients that already know the partition can reach it");
         _unlisted = unlisted;

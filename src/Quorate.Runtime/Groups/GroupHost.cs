@@ -7,7 +7,7 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>The I/O interfaces and the frontend factory with which partitions are created.</summary>
-internal sealed record PartitionDoors(INetwork Network, ISeed Seed, IEventLog Notes, IFrontendFactory Frontends);
+internal sealed record PartitionIO(INetwork Network, IRandomSource Seed, IEventLog Notes, IFrontendFactory Frontends);
 
 /// <summary>
 /// Hosts the group partitions of a member (partitions.md §4), and does the work that they share in a turn. A partition starts from a stored
@@ -19,7 +19,7 @@ internal sealed partial class GroupHost
     private readonly ICatalog _catalog;
     private readonly CopyWatch _copies;
     private readonly GroupLevels _levels;
-    private readonly PartitionDoors _doors;
+    private readonly PartitionIO _io;
     private readonly OwnClient _client;
     private readonly GroupPlanner _planner;
     private readonly TransactionWatch _transactions;
@@ -29,9 +29,9 @@ internal sealed partial class GroupHost
     private readonly SortedDictionary<int, Partition> _partitions = [];
     private readonly List<Partition> _all = [];
 
-    public GroupHost(Member member, ICatalog catalog, CopyWatch copies, PeerRuns linked, PartitionDoors doors)
+    public GroupHost(Member member, ICatalog catalog, CopyWatch copies, PeerRuns linked, PartitionIO doors)
     {
-        (_member, _catalog, _copies, _doors) = (member, catalog, copies, doors);
+        (_member, _catalog, _copies, _io) = (member, catalog, copies, doors);
         _levels = new GroupLevels(member, linked, doors);
         _links = new LinkTurns(member.PartitionLimits.FetchedMessages);
         _client = new OwnClient(member.Sessions, member.Rules);
@@ -210,7 +210,7 @@ internal sealed partial class GroupHost
         }
         _busy += writing - _busy / BusyParts;
         if (count == 0) return false;
-        _doors.Network.FlushPeers();
+        _io.Network.FlushPeers();
         _member.Store.Poll(now);
         _levels.Poll(now);
         return true;
@@ -292,7 +292,7 @@ internal sealed partial class GroupHost
     private void Begin(Instant now, ReplicaAssignment assignment, MemberStore store)
     {
         var options = _member.Options;
-        var notes = new PartitionEventLog(_doors.Notes, $"group {assignment.Group}, partition {assignment.Partition}");
+        var notes = new PartitionEventLog(_io.Notes, $"group {assignment.Group}, partition {assignment.Partition}");
         if (GroupProtocol.FindForGroup(assignment.Protocol, options.Agreement with
             {
                 ElectionTimeoutMicros = Math.Max(options.Agreement.ElectionTimeoutMicros, 6 * BeatMicros),
@@ -304,7 +304,7 @@ internal sealed partial class GroupHost
             CloseUnread(assignment, $"it needs the protocol {assignment.Protocol}, which this release does not know: install a newer one", null);
             return;
         }
-        var bulkhead = new Bulkhead(assignment.Partition, store, _member.Mesh, _doors.Frontends);
+        var bulkhead = new Bulkhead(assignment.Partition, store, _member.Mesh, _io.Frontends);
         try
         {
             Begin(now, assignment, store, protocol, notes, bulkhead);
@@ -323,23 +323,23 @@ internal sealed partial class GroupHost
     {
         var (options, mesh, linked) = (_member.Options, _member.Mesh, _levels.LinkedOf(store).ForPartition());
         var frames = new PeerFrames(mesh, assignment.Partition, assignment.Incarnation);
-        var machine = _doors.Frontends.CreatePartitionMachine();
+        var machine = _io.Frontends.CreatePartitionMachine();
         var settings = options.Sessions with
         {
             CheckInvariants = options.Sessions.CheckInvariants || options.CheckInvariants, BeatMicros = BeatMicros,
         };
         ulong directory = store.DirectoryOf(assignment.Partition);
-        var sessions = new SessionHost(options.Self, directory, store.Identity.Run, settings, machine, frames, _doors.Seed, notes)
+        var sessions = new SessionHost(options.Self, directory, store.Identity.Run, settings, machine, frames, _io.Seed, notes)
         {
             Share = _window, Time = _member.Sessions.Time, Bulkhead = bulkhead,
         };
         sessions.Table.BeginAbove(assignment.Epoch);
         (machine as IIdIssuingMachine)?.SetFirstEpoch(assignment.Epoch);
-        var frontend = _doors.Frontends.CreatePartitionFrontend(machine, sessions, _member, assignment.Partition);
+        var frontend = _io.Frontends.CreatePartitionFrontend(machine, sessions, _member, assignment.Partition);
         sessions.SetFrontend(frontend);
         bool isHeld = !_copies.MayBegin; // an older copy would vote twice
         Mutants.Swap(Mutant.PartitionsBeginUnasked, ref isHeld, false);
-        var host = new ReplicaHost(protocol.MakeCore(), protocol.MakeCodec(), _doors.Network, frames, store, sessions, notes)
+        var host = new ReplicaHost(protocol.MakeCore(), protocol.MakeCodec(), _io.Network, frames, store, sessions, notes)
         {
             CheckInvariants = options.CheckInvariants, Held = isHeld, SharesTurn = true,
             Asks = query => Primaries.Ask(_now, assignment.Partition, query),
@@ -357,7 +357,7 @@ internal sealed partial class GroupHost
             MayIdle = assignment.Protocol != GroupRow.PrimaryBackup, // its backups are taken out after a shorter silence
         };
         Span<byte> seed = stackalloc byte[8];
-        _doors.Seed.Fill(seed);
+        _io.Seed.Fill(seed);
         partition.Begin(now, host, BitConverter.ToUInt64(seed), assignment.Formed);
         _partitions.Add(assignment.Partition, partition);
         _all.Clear();

@@ -13,7 +13,7 @@ namespace Quorate.Runtime.Groups;
 ///    data (partitions.md §4.5).
 /// </code>
 /// </summary>
-internal sealed class GroupLevels(Member member, PeerRuns linked, PartitionDoors doors)
+internal sealed class GroupLevels(Member member, PeerRuns linked, PartitionIO doors)
 {
     private MemberStore? _memory; // null: no group of level memory was ever held here
     private bool _isClosed, _isRefused;

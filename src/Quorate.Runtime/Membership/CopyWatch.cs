@@ -39,7 +39,7 @@ internal sealed class CopyWatch
     private readonly SessionHost? _sessions;
     private readonly ReplicaId _self;
     private readonly MemberStore _store;
-    private readonly ISeed _seed;
+    private readonly IRandomSource _source;
     private readonly PeerFacts _facts;
     private readonly IEventLog _eventLog;
     private readonly ulong _nonce, _writtenAtStart;
@@ -69,9 +69,9 @@ internal sealed class CopyWatch
     }
 
     /// <summary>Creates the detector. Register groups have no <paramref name="sessions"/>.</summary>
-    public CopyWatch(SessionHost? sessions, MemberStore store, ISeed seed, PeerFacts facts, IEventLog eventLog, ulong life)
+    public CopyWatch(SessionHost? sessions, MemberStore store, IRandomSource source, PeerFacts facts, IEventLog eventLog, ulong life)
     {
-        (_sessions, _store, _seed, _facts, _eventLog, _nonce) = (sessions, store, seed, facts, eventLog, life);
+        (_sessions, _store, _source, _facts, _eventLog, _nonce) = (sessions, store, source, facts, eventLog, life);
         _self = store.Identity.Self;
         _writtenAtStart = _announced = store.Written;
     }
@@ -163,7 +163,7 @@ internal sealed class CopyWatch
     /// </summary>
     private DiskException? GiveDirectoryUp()
     {
-        if (!KnownByDirectory && !_store.TryGiveDirectoryUp(_seed)) return null; // something is being written: next turn
+        if (!KnownByDirectory && !_store.TryGiveDirectoryUp(_source)) return null; // something is being written: next turn
         string line = $"{_store.DataDirectory} was an older copy of this member's data directory. " + (KnownByDirectory
             ? "It has lost later votes, so this identity cannot be used again: create a new key in an empty directory, and replace the "
                 + "member with `quorate members approve`"

@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Sessions;
 /// Tracks this member's client connections and the sessions attached to them, and turns their handshakes and writes into numbered
 /// requests (sessions.md §4.1, §5).
 /// </summary>
-internal sealed class SessionClients(SessionContext context, RequestWindow window, ISeed seed)
+internal sealed class SessionClients(SessionContext context, RequestWindow window, IRandomSource source)
 {
     private readonly Dictionary<long, SessionConnection> _attached = [];
     private readonly List<SessionConnection> _live = [];
@@ -27,7 +27,7 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
         StreamRequest.WriteHeader(request, CommandKind.Open, 0, connection.Number);
         BinaryPrimitives.WriteInt32LittleEndian(request[StreamRequest.HeaderBytes..], timeoutMillis);
         var password = request[(StreamRequest.HeaderBytes + 4)..];
-        seed.Fill(password);
+        source.Fill(password);
         if (!context.NeedsWitnesses)
         {
             Submit(connection, CommandKind.Open, request, default);

@@ -35,7 +35,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     private SpareSessions? _spareSessions;
 
     public SessionHost(ReplicaId self, ulong directory, ulong run, SessionOptions options, IStateMachine machine, PeerFrames mesh,
-        ISeed seed, IEventLog eventLog)
+        IRandomSource source, IEventLog eventLog)
     {
         _context = new SessionContext(self, new StreamPosition(directory, run, 0), options, machine, mesh, eventLog);
         _prepare = new SessionPrepare(Table, machine, options.MaxEntryBytes)
@@ -43,7 +43,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
             EndSlice = options.EndSlice, CheckInvariants = options.CheckInvariants,
         };
         _window = new RequestWindow(_context);
-        _clients = new SessionClients(_context, _window, seed);
+        _clients = new SessionClients(_context, _window, source);
         _reports = new KeepAliveReports(_context, _clients);
         _pings = new PendingPings(_context, _reports);
         _proposals = new SessionProposals(_context);

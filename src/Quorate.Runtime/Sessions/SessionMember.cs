@@ -129,7 +129,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         var member = _member!;
         _diskSpace = new DiskSpaceMonitor(Sessions, member.Facts, member.Notes);
         if (Options.Group is not null || frontends.CatalogOf(Sessions.Machine) is not { } catalog) return;
-        var doors = new PartitionDoors(member.Network, member.Seed, member.Notes, frontends);
+        var doors = new PartitionIO(member.Network, member.Seed, member.Notes, frontends);
         _groups = new GroupHost(member, catalog, member.Copies, member.Linked, doors);
         Fences = new FenceLookups(member, Partition, _groups);
         _groups.Start(now);

@@ -47,7 +47,7 @@ internal sealed class ConvergentNode : IGossipHost, IEventLog
 
     public ReplicaId Self => new(Number);
 
-    public ISeed Seed { get; }
+    public IRandomSource Seed { get; }
 
     public IEventLog EventLog => this;
 

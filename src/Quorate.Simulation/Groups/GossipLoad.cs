@@ -176,7 +176,7 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
     {
         public ReplicaId Self => host.Self;
 
-        public ISeed Seed => host.Seed;
+        public IRandomSource Seed => host.Seed;
 
         public IEventLog EventLog => host.EventLog;
 

@@ -38,7 +38,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     private long _turn;
     private int _rest;
     private long _numbers, _sweepAt = Instant.Never, _loggedAt;
-    private SecureSide? _secure;
+    private TlsPollSet? _secure;
 
     protected IEventLog EventLog { get; } = eventLog;
     internal byte[] ReadBuffer { get; } = GC.AllocateUninitializedArray<byte>(ReadBytes, pinned: true);
@@ -49,8 +49,8 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     /// <summary>Gets or sets an observer of all traffic. Set it before any connection is opened.</summary>
     public NetworkTap? Tap { get; set; }
 
-    /// <summary>Gets the set of TLS connections (<see cref="SecureDoors"/>).</summary>
-    internal SecureSide Secure => _secure ??= new SecureSide(this);
+    /// <summary>Gets the set of TLS connections (<see cref="TlsNetwork"/>).</summary>
+    internal TlsPollSet Secure => _secure ??= new TlsPollSet(this);
 
     /// <summary>Bytes of clients' buffers that no owner accounts for: unused capacity, and the output of closing connections.</summary>
     internal long SpareBytes { get; set; }

@@ -4,7 +4,7 @@ using Quorate.Wire.Tls;
 namespace Quorate.Transport.Sockets;
 
 /// <summary>A TLS connection. Its owner uses it like any other connection, while background tasks access the socket.</summary>
-internal sealed class SecureConnection(SocketNetwork network, SecureSide side, HandshakeFailureLog notes) : SocketConnection(network)
+internal sealed class SecureConnection(SocketNetwork network, TlsPollSet side, HandshakeFailureLog notes) : SocketConnection(network)
 {
     private SecureStream? _stream;
     private bool _hasReceived;

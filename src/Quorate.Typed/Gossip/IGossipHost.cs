@@ -7,7 +7,7 @@ internal interface IGossipHost
 {
     ReplicaId Self { get; }
 
-    ISeed Seed { get; }
+    IRandomSource Seed { get; }
 
     IEventLog EventLog { get; }
 

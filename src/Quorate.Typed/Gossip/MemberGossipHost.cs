@@ -17,7 +17,7 @@ internal sealed class MemberGossipHost(Member member, ICatalog catalog) : IGossi
 
     public ReplicaId Self => member.Options.Self;
 
-    public ISeed Seed => member.Seed;
+    public IRandomSource Seed => member.Seed;
 
     public IEventLog EventLog => member.Notes;
     public bool IsRemoved => member.Removed;

@@ -59,7 +59,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
                 new TlsFiles(options.TlsCertificate, options.TlsKey, options.TlsPassword, options.TlsAuthority),
                 (level, text) => _eventLog.Log(LogEvent.Certificate, level, text));
             INetwork links = _certificates is null ? _network
-                : new SecureDoors(_network, _certificates, AskedCertificate.Need, new HandshakeFailureLog(_eventLog, areMembers: true));
+                : new TlsNetwork(_network, _certificates, AskedCertificate.Need, new HandshakeFailureLog(_eventLog, areMembers: true));
             _turn = new CommitTurn(options, store, links, _network.Post, _eventLog);
         }
         catch (Exception no)

@@ -30,7 +30,7 @@ public static class MemberReplay
                 ("digest", digest), ("audit", new Unheard()), ("clock", clock), ("notes", new CallbackEventLog(note)),
                 ("process", new ProcessMetrics(_ => ReadProcessMetric(record), isReplay: true)),
             ],
-            Pumped = [typeof(MemberFrontends)],
+            DeterministicTypes = [typeof(MemberFrontends)],
             Clock = now => clock.Now = now,
             Trace = trace,
         };

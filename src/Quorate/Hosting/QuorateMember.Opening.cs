@@ -38,7 +38,7 @@ public sealed partial class QuorateMember : IRunnable
     internal AuditLog? Audit => _audit;
 
     /// <summary>Wraps the member's network, so that tests can cut connections.</summary>
-    internal Func<INetwork, Action<Action>, INetwork>? Through { get; init; }
+    internal Func<INetwork, Action<Action>, INetwork>? NetworkWrapper { get; init; }
 
 #if MUTANTS
     /// <summary>Gets a value indicating whether the member behaves as a Byzantine one (<see cref="Mutants.IsByzantine"/>).</summary>
@@ -73,7 +73,7 @@ public sealed partial class QuorateMember : IRunnable
         _meter = new LoadMeter(Options.Data);
         var frontend = FrontendSettings();
         OpenFrontends(frontend);
-        var member = new Member(Settings(frontend), _recording?.Record(disk) ?? disk, Through?.Invoke(network, _runner.Post) ?? network,
+        var member = new Member(Settings(frontend), _recording?.Record(disk) ?? disk, NetworkWrapper?.Invoke(network, _runner.Post) ?? network,
             _recording?.Record(new SystemSeed()) ?? new SystemSeed(), notes, _frontends!);
         if (_users is not null) _users.Http.Member = member;
         if (_recording is { } recording)

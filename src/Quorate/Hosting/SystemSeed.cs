@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 namespace Quorate.Hosting;
 
 /// <summary>The production source of random seeds.</summary>
-internal sealed class SystemSeed : ISeed
+internal sealed class SystemSeed : IRandomSource
 {
     public void Fill(Span<byte> bytes) => RandomNumberGenerator.Fill(bytes);
 }

@@ -58,12 +58,12 @@ internal sealed class MemberTls
         if (_ofMembers != _certificates) _ofMembers?.Look();
     }
 
-    public SecureDoors ForClients(SocketNetwork network) =>
+    public TlsNetwork ForClients(SocketNetwork network) =>
         new(network, _certificates, _options.AskedOfClients, new HandshakeFailureLog(_eventLog, areMembers: false));
 
     /// <summary>Returns null if connections between members are not encrypted.</summary>
-    public SecureDoors? ForMembers(SocketNetwork network) => _ofMembers is null ? null
-        : new SecureDoors(network, _ofMembers, AskedCertificate.Need, new HandshakeFailureLog(_eventLog, areMembers: true));
+    public TlsNetwork? ForMembers(SocketNetwork network) => _ofMembers is null ? null
+        : new TlsNetwork(network, _ofMembers, AskedCertificate.Need, new HandshakeFailureLog(_eventLog, areMembers: true));
 
     private void Log(int level, string text) => _eventLog.Log(LogEvent.Certificate, level, text);
 }

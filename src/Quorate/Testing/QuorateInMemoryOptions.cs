@@ -38,7 +38,7 @@ public sealed class QuorateInMemoryOptions
         ConfigureMember?.Invoke(settings);
         return new QuorateMember(settings, LoggerFactory?.CreateLogger<QuorateMember>() ?? (ILogger)NullLogger.Instance)
         {
-            Own = _primitives, Through = through,
+            Own = _primitives, NetworkWrapper = through,
         };
     }
 

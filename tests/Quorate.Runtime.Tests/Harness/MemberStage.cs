@@ -66,7 +66,7 @@ internal sealed class MemberStage
     }
 }
 
-internal sealed class Resident : IResident, IEventLog, ISeed, IFrontendFactory
+internal sealed class Resident : IResident, IEventLog, IRandomSource, IFrontendFactory
 {
     public const int EntryBytes = 256 * 1024;
     private Prng _chance;

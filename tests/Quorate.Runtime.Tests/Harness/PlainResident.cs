@@ -3,7 +3,7 @@ using Quorate.Storage;
 namespace Quorate.Runtime.Tests.Harness;
 
 /// <summary>A whole member without clients of its own over the street, at level memory: of a register group, or of a ring alone.</summary>
-internal sealed class PlainResident : IResident, IEventLog, ISeed
+internal sealed class PlainResident : IResident, IEventLog, IRandomSource
 {
     private Prng _chance;
 

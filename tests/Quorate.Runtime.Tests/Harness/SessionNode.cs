@@ -5,7 +5,7 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Tests.Harness;
 
 /// <summary>One member of a <see cref="SessionStage"/>.</summary>
-internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, ISeed
+internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, IRandomSource
 {
     private readonly SessionStage _stage;
     private readonly List<(long Proposal, long At)> _reads = [];

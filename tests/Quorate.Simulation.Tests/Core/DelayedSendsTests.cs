@@ -19,7 +19,7 @@ public class DelayedSendsTests
         }
     }
 
-    private sealed class Zeros : ISeed
+    private sealed class Zeros : IRandomSource
     {
         private byte _next;
 

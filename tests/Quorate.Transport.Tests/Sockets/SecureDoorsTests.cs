@@ -20,7 +20,7 @@ public sealed class SecureDoorsTests : IDisposable
         _foreign.Dispose();
     }
 
-    private static SecureDoors Doors(Stage stage, TlsFiles files, AskedCertificate asked = AskedCertificate.None) =>
+    private static TlsNetwork Doors(Stage stage, TlsFiles files, AskedCertificate asked = AskedCertificate.None) =>
         new(stage.Network, new Certificates(files, (_, text) => stage.Notes.Log(LogEvent.Setting, 2, text)), asked,
             new HandshakeFailureLog(stage.Notes, areMembers: false));
 

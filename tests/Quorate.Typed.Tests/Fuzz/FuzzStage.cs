@@ -115,7 +115,7 @@ internal sealed class FuzzClient : IConnectionOwner
 }
 
 /// <summary>One member of a <see cref="FuzzStage"/>. It keeps the frames of its peers, and lets no partition fail silently.</summary>
-internal sealed class FuzzedMember : INetwork, IEventLog, ISeed, IFrontendFactory
+internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFrontendFactory
 {
     private const int EntryBytes = 256 * 1024;
     private readonly Door _peers, _clients;

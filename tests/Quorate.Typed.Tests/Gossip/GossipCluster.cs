@@ -67,7 +67,7 @@ internal sealed class GossipMember : IGossipHost, IEventLog
     public GossipGroups Groups { get; private set; }
     public ConvergentState State => Groups.Find("a")!.State;
     public ReplicaId Self { get; }
-    public ISeed Seed { get; }
+    public IRandomSource Seed { get; }
     public IEventLog EventLog => this;
     public List<string> LogLines { get; } = [];
     public bool IsCutOff { get; set; }

@@ -16,7 +16,7 @@ using Quorate.ZooKeeper;
 namespace Quorate.Typed.Tests.Ground;
 
 /// <summary>A whole member with its client port, turned by hand: what came from peers and clients is told, then it is pumped.</summary>
-internal sealed class TypedMember : IResident, INetwork, IEventLog, ISeed, IFrontendFactory
+internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSource, IFrontendFactory
 {
     private const int EntryBytes = 256 * 1024;
     private readonly Door _peers, _clients;

@@ -49,14 +49,14 @@ internal sealed class ImageException(string message) : Exception(message);
 /// </summary>
 internal sealed class ImageExternals
 {
-    private static readonly string[] s_rooms =
+    private static readonly string[] s_assemblies =
     [
         "Quorate.Kernel", "Quorate.Protocols", "Quorate.Primitives", "Quorate.Storage", "Quorate.Transport", "Quorate.Runtime",
         "Quorate.ZooKeeper", "Quorate.Typed", "Quorate.Wire",
     ];
 
     /// <summary>The namespaces whose objects hold threads, sockets, files or keys, and are therefore never copied.</summary>
-    private static readonly string[] s_outside =
+    private static readonly string[] s_ioNamespaces =
     [
         "Quorate.Wire.Tls", "Quorate.Storage.FileSystem", "Quorate.Transport.Sockets", "Quorate.Runtime.Signatures.Cryptography",
         "Quorate.Runtime.Recorder.Capture", "Quorate.Runtime.Recorder.Doors", "Quorate.Client", "Quorate.Hosting", "Quorate.Shell",
@@ -65,7 +65,7 @@ internal sealed class ImageExternals
 
     private readonly Dictionary<object, string> _names = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<string, object> _objects = [];
-    private readonly HashSet<Type> _pumped = [];
+    private readonly HashSet<Type> _deterministic = [];
 
     /// <summary>Gets the classes of the deterministic assemblies.</summary>
     public List<Type> Classes { get; } = [];
@@ -73,12 +73,12 @@ internal sealed class ImageExternals
     public ImageExternals()
     {
         string here = Path.GetDirectoryName(typeof(ImageExternals).Assembly.Location)!;
-        foreach (string room in s_rooms)
+        foreach (string room in s_assemblies)
         {
             if (!File.Exists(Path.Join(here, room + ".dll"))) continue; // this program does not include the assembly
             foreach (var type in Assembly.Load(room).GetTypes())
             {
-                if (type.ContainsGenericParameters || IsOutside(type)) continue;
+                if (type.ContainsGenericParameters || IsIO(type)) continue;
                 if (type is { IsClass: true, IsAbstract: false } && !type.IsAssignableTo(typeof(Delegate)) && !type.IsAssignableTo(typeof(Exception)) && !type.IsAssignableTo(typeof(Attribute))) Classes.Add(type);
                 foreach (var field in type.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly))
                     if (field is { IsLiteral: false, IsInitOnly: true, FieldType.IsValueType: false } && field.GetValue(null) is { } value) Add($"{type.FullName}|{field.Name}", value);
@@ -87,7 +87,7 @@ internal sealed class ImageExternals
     }
 
     /// <summary>Marks a type outside those assemblies as deterministic, such as the frontend factory.</summary>
-    public void AddPumped(Type type) => _pumped.Add(type);
+    public void AddDeterministic(Type type) => _deterministic.Add(type);
 
     public void Add(string name, object value)
     {
@@ -103,15 +103,15 @@ internal sealed class ImageExternals
     public bool IsForeign(Type type)
     {
         for (var t = type; t is not null; t = t.DeclaringType)
-            if (_pumped.Contains(t)) return false;
+            if (_deterministic.Contains(t)) return false;
         string space = type.Namespace ?? "";
         if (space.Length == 0) return type.Assembly.GetName().Name?.StartsWith("Quorate", StringComparison.Ordinal) != true; // what the compiler makes of a collection expression
-        if (space.StartsWith("Quorate", StringComparison.Ordinal)) return IsOutside(type);
+        if (space.StartsWith("Quorate", StringComparison.Ordinal)) return IsIO(type);
         return !(space is "System" or "System.Text" || space.StartsWith("System.Collections", StringComparison.Ordinal));
     }
 
-    private static bool IsOutside(Type type) =>
-        type.Namespace is { } space && (s_outside.Contains(space) || space.StartsWith("Quorate.Cli.", StringComparison.Ordinal));
+    private static bool IsIO(Type type) =>
+        type.Namespace is { } space && (s_ioNamespaces.Contains(space) || space.StartsWith("Quorate.Cli.", StringComparison.Ordinal));
 }
 
 /// <summary>

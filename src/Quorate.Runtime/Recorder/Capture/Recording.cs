@@ -83,7 +83,7 @@ internal sealed class Recording : NetworkTap, IDisposable
     public IDisk Record(IDisk disk) => Name("disk", _disk = new RecordingDisk(disk, this));
 
     /// <summary>Wraps the source of randomness so that its results are recorded.</summary>
-    public ISeed Record(ISeed seed) => Name("seed", new RecordingSeed(seed, this));
+    public IRandomSource Record(IRandomSource source) => Name("seed", new RecordingSeed(source, this));
 
     /// <summary>Starts recording the network.</summary>
     public void Record(SocketNetwork network) => Name("network", network).Tap = this;
@@ -100,7 +100,7 @@ internal sealed class Recording : NetworkTap, IDisposable
     {
         _root = root;
         _isClient = isClient;
-        foreach (var type in pollable) _externals.AddPumped(type);
+        foreach (var type in pollable) _externals.AddDeterministic(type);
     }
 
     /// <summary>Prepares the image writer before the event loop starts, so that the first image costs no more than later ones.</summary>

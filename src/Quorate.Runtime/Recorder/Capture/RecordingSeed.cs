@@ -1,11 +1,11 @@
 namespace Quorate.Runtime.Recorder.Capture;
 
 /// <summary>Records the random bytes that a member draws.</summary>
-internal sealed class RecordingSeed(ISeed seed, Recording recording) : ISeed
+internal sealed class RecordingSeed(IRandomSource source, Recording recording) : IRandomSource
 {
     public void Fill(Span<byte> bytes)
     {
-        seed.Fill(bytes);
+        source.Fill(bytes);
         recording.Begin(RecordEvent.Seed)?.VarSized(bytes);
     }
 }

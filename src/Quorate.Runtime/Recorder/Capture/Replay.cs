@@ -12,7 +12,7 @@ internal sealed class ReplayOptions
     public required IReadOnlyList<(string Name, object Outside)> Named { get; init; }
 
     /// <summary>Gets the additional types that count as the member's state.</summary>
-    public required IReadOnlyList<Type> Pumped { get; init; }
+    public required IReadOnlyList<Type> DeterministicTypes { get; init; }
 
     /// <summary>Gets the callback that receives the time of each turn.</summary>
     public required Action<Instant> Clock { get; init; }
@@ -85,7 +85,7 @@ internal sealed class Replay
         externals.Add("secure members", _network);
         externals.Add("seed", new ReplaySeed(record));
         foreach (var (name, outside) in options.Named) externals.Add(name, outside);
-        foreach (var type in options.Pumped) externals.AddPumped(type);
+        foreach (var type in options.DeterministicTypes) externals.AddDeterministic(type);
         var image = new ImageReader(record.Opening, externals, _network.Named, path => path is null ? new ReplayHandle() : new ReplayFile(_disk, path));
         _member = ReadOpening(image);
         CheckEveryStep();

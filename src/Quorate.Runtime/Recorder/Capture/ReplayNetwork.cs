@@ -28,7 +28,7 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : I
 
     public Connection Connect(string address, IConnectionOwner owner)
     {
-        ReplayDoors.Expect(record, RecordEvent.Dialled, $"a connection to {address}");
+        ReplayChecks.Expect(record, RecordEvent.Dialled, $"a connection to {address}");
         var connection = Add(record.Var(), record.Text());
         connection.Connecting = true;
         connection.Owner = owner;

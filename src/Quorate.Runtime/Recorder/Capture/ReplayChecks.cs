@@ -8,11 +8,11 @@ internal sealed class ReplayDifference(string message) : Exception(message);
 #pragma warning restore CA1710
 
 /// <summary>Returns the recorded random bytes.</summary>
-internal sealed class ReplaySeed(RecordReader record) : ISeed
+internal sealed class ReplaySeed(RecordReader record) : IRandomSource
 {
     public void Fill(Span<byte> bytes)
     {
-        ReplayDoors.Expect(record, RecordEvent.Seed, "a seed");
+        ReplayChecks.Expect(record, RecordEvent.Seed, "a seed");
         var given = record.Sized();
         if (given.Length != bytes.Length)
             throw new ReplayDifference($"{bytes.Length} random bytes were requested, but {given.Length} were recorded");
@@ -21,7 +21,7 @@ internal sealed class ReplaySeed(RecordReader record) : ISeed
 }
 
 /// <summary>Checks that the member's next I/O call matches the next recorded event.</summary>
-internal static class ReplayDoors
+internal static class ReplayChecks
 {
     public static void Expect(RecordReader record, RecordEvent kind, string what)
     {
@@ -126,7 +126,7 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> say) : IDis
 
     internal void Call(DiskCall call, string? path)
     {
-        if (_log is null) ReplayDoors.Expect(record, RecordEvent.Disk, $"the disk ({call} {path})");
+        if (_log is null) ReplayChecks.Expect(record, RecordEvent.Disk, $"the disk ({call} {path})");
         var said = (DiskCall)Byte();
         string? there = path is null || said != call ? null : Text();
         if (said != call || there != path) throw new ReplayDifference($"the member asks the disk for {call} {path}; the record says {said} {there}");

@@ -14,7 +14,7 @@ namespace Quorate.Transport.Sockets;
 /// <param name="certificates">The local TLS identity.</param>
 /// <param name="asked">Whether connecting peers must present a certificate.</param>
 /// <param name="notes">The log of failed handshakes.</param>
-internal sealed class SecureDoors(SocketNetwork network, Certificates certificates, AskedCertificate asked, HandshakeFailureLog notes) : INetwork
+internal sealed class TlsNetwork(SocketNetwork network, Certificates certificates, AskedCertificate asked, HandshakeFailureLog notes) : INetwork
 {
     /// <summary>Handshakes at a time: each takes a few milliseconds of a processor.</summary>
     private const int MaxPendingHandshakes = 256;
@@ -41,7 +41,7 @@ internal sealed class SecureDoors(SocketNetwork network, Certificates certificat
 
     public void FlushPeers() => network.FlushPeers();
 
-    private async Task AcceptAllAsync(Socket listener, Func<Connection, IConnectionOwner?> accept, SecureSide side)
+    private async Task AcceptAllAsync(Socket listener, Func<Connection, IConnectionOwner?> accept, TlsPollSet side)
     {
         var places = new SemaphoreSlim(MaxPendingHandshakes);
         while (!side.End.IsCancellationRequested)
@@ -66,7 +66,7 @@ internal sealed class SecureDoors(SocketNetwork network, Certificates certificat
         }
     }
 
-    private async Task HandshakeAsync(Socket socket, Func<Connection, IConnectionOwner?> accept, SecureSide side, SemaphoreSlim places)
+    private async Task HandshakeAsync(Socket socket, Func<Connection, IConnectionOwner?> accept, TlsPollSet side, SemaphoreSlim places)
     {
         string from = "";
         try

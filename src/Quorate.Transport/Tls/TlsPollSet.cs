@@ -6,7 +6,7 @@ namespace Quorate.Transport.Sockets;
 /// The equivalent of a poll set for a network's TLS connections: it tracks which of them the event loop must service. A connection stays
 /// listed while it has unread data, so one that was throttled is visited again.
 /// </summary>
-internal sealed class SecureSide : IDisposable
+internal sealed class TlsPollSet : IDisposable
 {
     private readonly SocketNetwork _network;
     private readonly ConcurrentQueue<SecureConnection> _marked = new();
@@ -14,7 +14,7 @@ internal sealed class SecureSide : IDisposable
     private readonly List<SecureConnection> _open = [];
     private List<SecureConnection> _ready = [], _now = [];
 
-    public SecureSide(SocketNetwork network)
+    public TlsPollSet(SocketNetwork network)
     {
         _network = network;
         End = _end.Token;
