@@ -196,7 +196,7 @@ internal static class Limits
     public const int PbftProofBytes = 4 * 1024;
 
     /// <summary>Interval between heartbeats of a PBFT member, in microseconds.</summary>
-    public const long PbftBeatMicros = 100_000;
+    public const long PbftHeartbeatMicros = 100_000;
 
     /// <summary>Time in microseconds that a known request may wait before a PBFT member suspects the primary (pbft.md §17 H11).</summary>
     public const long PbftTimeoutMicros = 400_000;

@@ -34,10 +34,10 @@ internal sealed record AgreementOptions
     /// Gets the heartbeat interval of an idle partition (partitions.md §2). A proof is two or three heartbeats old when it arrives, and
     /// must last until the next leader's first proof. Otherwise every election would disconnect the clients.
     /// </summary>
-    internal long IdleBeatMicros => Math.Min(2 * Limits.HeartbeatMicros, ServeWithoutLeaderMicros / 12);
+    internal long IdleHeartbeatMicros => Math.Min(2 * Limits.HeartbeatMicros, ServeWithoutLeaderMicros / 12);
 
     /// <summary>Gets the grid of the root's timers, or 0 if sessions are too short to allow slower idle heartbeats.</summary>
-    internal long RootsGridMicros => IdleBeatMicros < 2 * Limits.HeartbeatMicros ? 0 : IdleBeatMicros;
+    internal long RootsGridMicros => IdleHeartbeatMicros < 2 * Limits.HeartbeatMicros ? 0 : IdleHeartbeatMicros;
 
     internal long ElectionSpreadMicros => Limits.ElectionSpreadMicros * ElectionTimeoutMicros / Limits.ElectionTimeoutMicros;
 

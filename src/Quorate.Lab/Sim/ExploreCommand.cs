@@ -21,7 +21,7 @@ internal static class ExploreCommand
         public readonly Option<int> Proposals = Number("--proposals", "Maximum number of proposals", 1);
         public readonly Option<int> Crashes = Number("--crashes", "Maximum number of crashes, each followed by a restart", 0);
         public readonly Option<int> Timeouts = Number("--timeouts", "Maximum number of election timeouts; pbft defaults to 0", 1);
-        public readonly Option<int> Beats = Number("--beats", "Maximum number of leader heartbeats", 0);
+        public readonly Option<int> Heartbeats = Number("--beats", "Maximum number of leader heartbeats", 0);
         public readonly Option<int> Doubles = Number("--doubles", "Maximum number of duplicated messages", 0);
         public readonly Option<int> Snapshots = Number("--snapshots", "Maximum number of snapshots", 0);
         public readonly Option<int> Reads = Number("--reads", "Maximum number of linearizable reads", 0);
@@ -58,7 +58,7 @@ internal static class ExploreCommand
         var command = new Command("explore", "Model-check a protocol within small bounds. Searches all orders of deliveries, losses, disk "
             + "completions, crashes and timers breadth first, and checks all invariants in each state.")
         {
-            o.Protocol, o.Members, o.Proposals, o.Crashes, o.Timeouts, o.Beats, o.Doubles, o.Snapshots, o.Reads, o.Changes, o.Transfers, o.Resets, o.Led, o.Depth, o.States, o.Reduction, o.File, o.Replay,
+            o.Protocol, o.Members, o.Proposals, o.Crashes, o.Timeouts, o.Heartbeats, o.Doubles, o.Snapshots, o.Reads, o.Changes, o.Transfers, o.Resets, o.Led, o.Depth, o.States, o.Reduction, o.File, o.Replay,
         };
         command.SetAction(parsed => Interrupt.Run(cancelled =>
         {
@@ -78,7 +78,7 @@ internal static class ExploreCommand
         bool IsOpen(Option<int> option) => protocol == "pbft" && parsed.GetResult(option) is not { Implicit: false };
         var bounds = new ExploreBounds
         {
-            Protocol = protocol, Members = IsOpen(o.Members) ? 4 : Within(o.Members, 1, 5), Proposals = UpTo(o.Proposals), Crashes = UpTo(o.Crashes), Timeouts = IsOpen(o.Timeouts) ? 0 : UpTo(o.Timeouts), Beats = UpTo(o.Beats), Doubles = UpTo(o.Doubles),
+            Protocol = protocol, Members = IsOpen(o.Members) ? 4 : Within(o.Members, 1, 5), Proposals = UpTo(o.Proposals), Crashes = UpTo(o.Crashes), Timeouts = IsOpen(o.Timeouts) ? 0 : UpTo(o.Timeouts), Beats = UpTo(o.Heartbeats), Doubles = UpTo(o.Doubles),
             Snapshots = UpTo(o.Snapshots), Reads = UpTo(o.Reads), Changes = UpTo(o.Changes), Transfers = UpTo(o.Transfers), Resets = UpTo(o.Resets), Led = parsed.GetValue(o.Led), Depth = Within(o.Depth, 1, 1_000_000), Reductions = reductions,
             States = parsed.GetValue(o.States) is var max and > 0 ? max : throw new CommandException("--states: must be more than 0"),
         };

@@ -114,7 +114,7 @@ internal sealed partial class MultiPaxosCore
         Rules.Reached(Rule.Switched);
         if (S.ChangeProposal != 0) _out.Answer(S.ChangeProposal, AnswerKind.Done);
         S.ChangeProposal = 0;
-        foreach (var p in S.Peers) SendBeat(p);
+        foreach (var p in S.Peers) SendHeartbeat(p);
         if (MayStand)
         {
             GiveLeadershipUp();

@@ -74,7 +74,7 @@ internal sealed partial class MultiPaxosCore
     private WindowLimits Window =>
         new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxAppendBytes, _options.MaxAppendEntries);
 
-    private void Beat()
+    private void Heartbeat()
     {
         S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
         // Use the election timeout instead of counting heartbeats, because the host may skip some (partitions.md §2).
@@ -83,7 +83,7 @@ internal sealed partial class MultiPaxosCore
         foreach (var p in S.Peers)
         {
             if (p.State == PeerMode.Asked && p.AskedRound < 0) Ask(p);
-            SendBeat(p);
+            SendHeartbeat(p);
         }
     }
 
@@ -93,7 +93,7 @@ internal sealed partial class MultiPaxosCore
         foreach (var p in S.Peers)
         {
             SendEntries(p);
-            if (p.RoundSent < S.Round) SendBeat(p);
+            if (p.RoundSent < S.Round) SendHeartbeat(p);
         }
     }
 
@@ -111,7 +111,7 @@ internal sealed partial class MultiPaxosCore
     }
 
     /// <summary>Sends an empty Accept with the chosen slot and the round. It also detects lost messages when the window is full.</summary>
-    private void SendBeat(PeerProgress p)
+    private void SendHeartbeat(PeerProgress p)
     {
         // Do not name entries that have not left yet, or the peer would report them as missed.
         long behind = p.State == PeerMode.Fed && !p.Delayed && !TakesOnlySnapshots(p) ? p.Next - 1 : 0;
@@ -187,7 +187,7 @@ internal sealed partial class MultiPaxosCore
         }
         Feed(p, p.LogReport);
         SendEntries(p);
-        if (p.Known.Index > 0 || p.Restamped.Length > 0) SendBeat(p);
+        if (p.Known.Index > 0 || p.Restamped.Length > 0) SendHeartbeat(p);
         AdvanceChosen();
     }
 
@@ -254,7 +254,7 @@ internal sealed partial class MultiPaxosCore
     {
         if (S.Role != Role.Leader || S.Peer(m.To) is not { } p || p.Delayed == m.Waits) return;
         p.Delayed = m.Waits;
-        if (p.Delayed) SendBeat(p);
+        if (p.Delayed) SendHeartbeat(p);
         else SendEntries(p);
     }
 
@@ -345,7 +345,7 @@ internal sealed partial class MultiPaxosCore
             Rules.Reached(Rule.BallotOpened, opens);
             if (opens && S.Reads.Open(S.Chosen)) StartReadRound();
             foreach (var p in S.Peers)
-                if (p.State == PeerMode.Fed && p.Next > S.Tip && p.CommitSent < S.Chosen) SendBeat(p); // for follower reads
+                if (p.State == PeerMode.Fed && p.Next > S.Tip && p.CommitSent < S.Chosen) SendHeartbeat(p); // for follower reads
         }
         if (S.StopAt > 0 && S.Chosen >= S.StopAt) SwitchWhenKnown();
     }

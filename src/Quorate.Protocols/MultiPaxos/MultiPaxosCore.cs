@@ -130,7 +130,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         {
             if (S.CountedNow >= S.QuorumDeadline) CheckQuorum();
             if (S.CountedNow >= S.TransferDeadline) GiveTransferUp();
-            if (S.CountedNow >= S.HeartbeatDeadline) Beat();
+            if (S.CountedNow >= S.HeartbeatDeadline) Heartbeat();
         }
         if (S.CountedNow >= S.ElectionDeadline) OnElectionTimeout();
     }

@@ -65,8 +65,8 @@ internal sealed partial class PbftCore
     private void CatchUp()
     {
         PollTransfer();
-        bool moved = S.DecidedAtBeat != S.Log.Last;
-        S.DecidedAtBeat = S.Log.Last;
+        bool moved = S.DecidedAtHeartbeat != S.Log.Last;
+        S.DecidedAtHeartbeat = S.Log.Last;
         if (S.CountedNow < S.FetchUntil || (moved && S.Mark.Count == 0 && S.Log.Last >= S.Low)) return;
         Fetch();
     }

@@ -45,7 +45,7 @@ internal sealed partial class PbftCore
         GoOnInView((Unrecorded)recovered.Promise.Extra);
         Execute();
         ConsiderAll();
-        S.BeatDeadline = S.CountedNow;
+        S.HeartbeatDeadline = S.CountedNow;
         _out.Log("recovered: view, stable, decided", (long)S.View.Number, S.Low, S.Log.Last);
     }
 

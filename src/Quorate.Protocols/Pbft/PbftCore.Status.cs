@@ -10,9 +10,9 @@ internal sealed partial class PbftCore
 
     // ---- Out
 
-    private void Beat()
+    private void Heartbeat()
     {
-        S.BeatDeadline = S.CountedNow + _options.BeatMicros;
+        S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
         foreach (var p in S.Peers) p.Served = 0;
         CheckPrimary();
         EnterViewByStatus();
@@ -55,7 +55,7 @@ internal sealed partial class PbftCore
     public bool IsLate(Instant now)
     {
         long judged = S.CountedNow + Math.Min(now.Micros - S.LastNow, _options.MaxCountedGapMicros);
-        return S.BeatDeadline != Instant.Never && judged >= S.BeatDeadline + _options.BeatMicros / 4;
+        return S.HeartbeatDeadline != Instant.Never && judged >= S.HeartbeatDeadline + _options.HeartbeatMicros / 4;
     }
 
     private void SendStatus()
@@ -118,7 +118,7 @@ internal sealed partial class PbftCore
         OnHeard(peer, m, old);
         CheckViewChange();
         EnterViewByStatus();
-        if (S.CountedNow - peer.Helped < _options.BeatMicros / 2) return;
+        if (S.CountedNow - peer.Helped < _options.HeartbeatMicros / 2) return;
         peer.Helped = S.CountedNow;
         Help(peer, m);
     }
@@ -201,7 +201,7 @@ internal sealed partial class PbftCore
             long n = m.Decided + 1 + i;
             if (n <= S.Log.Last) continue; // it fetches the decision
             if (S.Find(n) is not { } slot) return;
-            if (S.CountedNow - slot.Since < _options.BeatMicros) continue;
+            if (S.CountedNow - slot.Since < _options.HeartbeatMicros) continue;
             var held = i < m.Slots.Length ? m.Slots[i] : default;
             if (!held.Assigned && S.IsPrimary && slot is { Order: { } order, Batch: { } batch }) _out.Send(peer.Who.Id, new Assignment(order, batch));
             if ((held.Prepares & mine) == 0 && slot.Prepares[S.Place] is { } prepare) _out.Send(peer.Who.Id, prepare);

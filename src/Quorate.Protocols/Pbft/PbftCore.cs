@@ -67,7 +67,7 @@ internal sealed partial class PbftCore : IProtocolCore
     public void Wake(Instant now, Outbox outbox)
     {
         Enter(now, outbox);
-        if (S.CountedNow >= S.BeatDeadline) Beat();
+        if (S.CountedNow >= S.HeartbeatDeadline) Heartbeat();
     }
 
     // ---- Properties
@@ -76,10 +76,10 @@ internal sealed partial class PbftCore : IProtocolCore
     {
         get
         {
-            if (S.BeatDeadline == Instant.Never) return Instant.Never;
+            if (S.HeartbeatDeadline == Instant.Never) return Instant.Never;
 
             // A silent gap counts 200 ms at most, so a farther deadline needs a look in between.
-            return S.LastNow + Math.Clamp(S.BeatDeadline - S.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4);
+            return S.LastNow + Math.Clamp(S.HeartbeatDeadline - S.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4);
         }
     }
 

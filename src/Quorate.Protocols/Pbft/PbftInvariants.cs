@@ -54,7 +54,7 @@ internal static class PbftInvariants
         Invariant.That(s.Log.BeginIndex <= s.Low || s.Log.BeginIndex <= s.Snapshot.Index, "TruncatedOnlyBelowDurableStable", $"the log begins behind {s.Log.BeginIndex}, stable {s.Low}"); // D7, §17 H5
         Invariant.That(s.Snapshot.IsNone || s.Offered is null || s.Offered.State.SnapshotSlot <= s.Snapshot.Index, "OffersWhatItHas", $"certified {s.Offered?.State.SnapshotSlot}, stored {s.Snapshot.Index}");
         Invariant.That(s.Timeout <= core.Options.MaxTimeoutMicros, "TimeoutAtMostMax", $"{s.Timeout}"); // C99 §4.5.2
-        Invariant.That(s.BeatDeadline != Instant.Never, "TimerRuns", "no beat is armed");
+        Invariant.That(s.HeartbeatDeadline != Instant.Never, "TimerRuns", "no beat is armed");
         Invariant.That(s.Place < 0 || s.Ruler.Quorum >= Byzantine.Weak(s.Ruler.Voters.Length), "QuorumsMeet", $"{s.Ruler.Quorum} of {s.Ruler.Voters.Length}");
         Invariant.That(2 * s.Ruler.Quorum - s.Ruler.Voters.Length > Byzantine.Faults(s.Ruler.Voters.Length) || s.Ruler.Voters.Length == 0, "QuorumsMeet", $"{s.Ruler.Quorum} of {s.Ruler.Voters.Length}"); // pbft.md §1
         long held = 0;

@@ -52,7 +52,7 @@ internal sealed record PbftOptions
     /// <summary>Bytes of batches since the last snapshot that make one begin, unless the state is larger; for the host that certifies it. The same at every member.</summary>
     public long SnapshotBytes { get; init; } = Limits.SnapshotDueBytes;
 
-    public long BeatMicros { get; init; } = Limits.PbftBeatMicros;
+    public long HeartbeatMicros { get; init; } = Limits.PbftHeartbeatMicros;
 
     /// <summary>
     /// T: how long an envelope may wait before this replica complains about the primary. After T/2 it is sent to all members (pbft.md §17

@@ -224,7 +224,7 @@ internal sealed class PbftState
     public long LastNow;
     public long LastWall;
     public long CountedNow;
-    public long BeatDeadline = Instant.Never;
+    public long HeartbeatDeadline = Instant.Never;
 
     // Catching up.
 
@@ -238,7 +238,7 @@ internal sealed class PbftState
     /// <summary>Until when an answer is waited for, how many came to nothing in a row, and what was decided at the last beat.</summary>
     public long FetchUntil;
     public int FetchedNothing;
-    public long DecidedAtBeat = -1;
+    public long DecidedAtHeartbeat = -1;
 
     /// <summary>Whether a snapshot is needed because no peer has the next decision.</summary>
     public bool WantsState;

@@ -26,7 +26,7 @@ internal sealed partial class PrimaryBackupCore : ICoreMetricsSource
         print.Add(S.GrantUntil > S.LastNow);
         print.Add(S.CountedNow - S.PrimaryContactAt < _options.SilenceMicros);
         print.Add(S.Reads.Forwarded.Count);
-        ReadOnlySpan<long> deadlines = [S.ReportDeadline, S.AskDeadline, S.BeaconDeadline, S.HandoverDeadline];
+        ReadOnlySpan<long> deadlines = [S.ReportDeadline, S.AskDeadline, S.HeartbeatDeadline, S.HandoverDeadline];
         foreach (long mine in deadlines)
         {
             int earlier = 0;

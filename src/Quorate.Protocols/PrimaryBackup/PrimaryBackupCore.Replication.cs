@@ -29,11 +29,11 @@ internal sealed partial class PrimaryBackupCore
     private WindowLimits Window =>
         new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxAppendBytes, _options.MaxAppendEntries);
 
-    private void Beat()
+    private void Heartbeat()
     {
-        S.BeaconDeadline = S.CountedNow + _options.BeaconMicros;
+        S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
         StartRound();
-        foreach (var p in S.Peers) SendBeacon(p);
+        foreach (var p in S.Peers) SendHeartbeat(p);
         ConfirmRounds(); // needed when no other replica could take over
     }
 
@@ -43,7 +43,7 @@ internal sealed partial class PrimaryBackupCore
         foreach (var p in S.Peers)
         {
             SendEntries(p);
-            if (p.RoundSent < S.Round) SendBeacon(p);
+            if (p.RoundSent < S.Round) SendHeartbeat(p);
         }
     }
 
@@ -64,7 +64,7 @@ internal sealed partial class PrimaryBackupCore
     }
 
     /// <summary>Sends an empty Append with the commit index and the round. It also detects lost messages when the window is full.</summary>
-    private void SendBeacon(PeerProgress p)
+    private void SendHeartbeat(PeerProgress p)
     {
         long prev = p.HeartbeatPrev(S.Log);
         SendAppend(p, prev + 1, prev);
@@ -99,7 +99,7 @@ internal sealed partial class PrimaryBackupCore
     {
         if (!S.Leads || S.Peer(m.To) is not { } p || p.Delayed == m.Waits) return;
         p.Delayed = m.Waits;
-        if (p.Delayed) SendBeacon(p);
+        if (p.Delayed) SendHeartbeat(p);
         else SendEntries(p);
     }
 
@@ -108,7 +108,7 @@ internal sealed partial class PrimaryBackupCore
         if (!S.Leads || S.Peer(m.Peer) is not { } p) return;
         StopReplicating(m.Peer);
         SendView(m.Peer);
-        SendBeacon(p);
+        SendHeartbeat(p);
     }
 
     private void OnLinkDown(ReplicaId peer)
@@ -202,7 +202,7 @@ internal sealed partial class PrimaryBackupCore
         foreach (var p in S.Peers)
         {
             // Notify idle peers at once, because reads at a backup wait for the commit index.
-            if (p.State == ProgressState.Replicate && p.Next > S.Log.Last && p.CommitSent < S.Commit) SendBeacon(p);
+            if (p.State == ProgressState.Replicate && p.Next > S.Log.Last && p.CommitSent < S.Commit) SendHeartbeat(p);
         }
         HandOverWhenAllIsCommitted();
     }

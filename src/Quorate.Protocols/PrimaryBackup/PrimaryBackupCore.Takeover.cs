@@ -16,7 +16,7 @@ internal sealed partial class PrimaryBackupCore
         S.Peers = [];
         (S.DiskMarkIndex, S.DiskMarkAt) = (S.DurableIndex, S.CountedNow);
         SyncPeers();
-        S.BeaconDeadline = S.CountedNow + _options.BeaconMicros;
+        S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
 #if MUTANTS
         if (Mutants.On(Mutant.PromotionCutsToDelivered) && S.Log.Last > S.Commit)
         {

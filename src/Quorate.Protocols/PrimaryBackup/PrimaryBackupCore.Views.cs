@@ -133,7 +133,7 @@ internal sealed partial class PrimaryBackupCore
         _out.Log("steps down: " + reason, (long)S.Term, S.Log.Last, S.Commit, level: 1);
         S.Place = Place.Learner;
         S.Peers = [];
-        S.BeaconDeadline = Instant.Never;
+        S.HeartbeatDeadline = Instant.Never;
         S.Reads.RefusePending(_out);
         EndHandover(S.View.Primary.Id == S.HandoverTarget && !S.HandoverTarget.IsNone ? AnswerKind.Done : AnswerKind.Unknown);
     }

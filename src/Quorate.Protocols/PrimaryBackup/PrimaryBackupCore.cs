@@ -132,8 +132,8 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
         if (!S.Leads) return;
         if (S.CountedNow >= S.HandoverDeadline) GiveHandoverUp("the target did not catch up in time");
         AdvanceCommit(); // the previous primary's lease may have expired
-        if (S.CountedNow < S.BeaconDeadline) return;
-        Beat();
+        if (S.CountedNow < S.HeartbeatDeadline) return;
+        Heartbeat();
         TendInSync();
     }
 
@@ -143,7 +143,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
     {
         get
         {
-            long earliest = Math.Min(Math.Min(S.ReportDeadline, S.AskDeadline), Math.Min(S.BeaconDeadline, S.HandoverDeadline));
+            long earliest = Math.Min(Math.Min(S.ReportDeadline, S.AskDeadline), Math.Min(S.HeartbeatDeadline, S.HandoverDeadline));
             if (earliest == Instant.Never) return Instant.Never;
 
             // A gap between inputs counts as at most 200 ms, so a later deadline needs an intermediate wakeup.

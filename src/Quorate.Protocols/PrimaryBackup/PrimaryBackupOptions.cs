@@ -6,7 +6,7 @@ internal sealed record PrimaryBackupOptions
     /// <summary>Whether data survives a restart. At durability level memory, every run starts empty (§1.1).</summary>
     public bool Keeps { get; init; } = true;
 
-    public long BeaconMicros { get; init; } = Limits.HeartbeatMicros;
+    public long HeartbeatMicros { get; init; } = Limits.HeartbeatMicros;
 
     /// <summary>
     /// How long a new primary waits after it last echoed another primary's round, before it commits or answers anything (§5.2).

@@ -109,7 +109,7 @@ internal sealed class PrimaryBackupState
     /// <summary>A log position that the local disk has not reached yet, and since when. The disk's lag is measured like a peer's.</summary>
     public long DiskMarkIndex;
     public long DiskMarkAt;
-    public long BeaconDeadline = Instant.Never;
+    public long HeartbeatDeadline = Instant.Never;
 
     /// <summary>The unanswered request to change the in-sync set or the primary, followed by the deadline for repeating it.</summary>
     public ViewRequest? Asked;

@@ -141,14 +141,14 @@ internal sealed partial class RaftCore
             if (!p.Leaving) continue;
             leaving = true;
             Rules.Reached(Rule.LeavingPeerTold);
-            SendBeat(p); // its last word: the commit that covers its removal
+            SendHeartbeat(p); // its last word: the commit that covers its removal
         }
         if (leaving) SyncPeers();
         if (S.SelfVotes) return;
 #if MUTANTS
         if (Mutants.On(Mutant.RemovedLeaderStays)) return;
 #endif
-        foreach (var p in S.Peers) SendBeat(p);
+        foreach (var p in S.Peers) SendHeartbeat(p);
         if (ChooseTarget(ReplicaId.None) is { } heir) _out.Send(heir.Id, new TimeoutNow(S.Term));
         Rules.Reached(Rule.RemovedLeaderLeft);
         BecomeFollower(ReplicaId.None, "no voter any more");

@@ -30,11 +30,11 @@ internal sealed partial class RaftCore
     private WindowLimits Window =>
         new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxAppendBytes, _options.MaxAppendEntries);
 
-    private void Beat()
+    private void Heartbeat()
     {
         S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
         StartRound();
-        foreach (var p in S.Peers) SendBeat(p);
+        foreach (var p in S.Peers) SendHeartbeat(p);
     }
 
     /// <summary>Sends pending entries to every peer, and a heartbeat to each peer that has not been sent the latest round.</summary>
@@ -43,7 +43,7 @@ internal sealed partial class RaftCore
         foreach (var p in S.Peers)
         {
             SendEntries(p);
-            if (p.RoundSent < S.Round) SendBeat(p);
+            if (p.RoundSent < S.Round) SendHeartbeat(p);
         }
     }
 
@@ -74,7 +74,7 @@ internal sealed partial class RaftCore
     /// <summary>
     /// Sends an empty Append with the commit index and the round. It also detects lost messages when the window is full (raft.md §6.3).
     /// </summary>
-    private void SendBeat(PeerProgress p)
+    private void SendHeartbeat(PeerProgress p)
     {
         long prev = p.HeartbeatPrev(S.Log);
         SendAppend(p, prev + 1, prev);
@@ -113,7 +113,7 @@ internal sealed partial class RaftCore
         if (S.Role != Role.Leader || S.Peer(m.To) is not { } p || p.Delayed == m.Waits) return;
         Rules.Reached(Rule.EntriesReadFromDisk, m.Waits);
         p.Delayed = m.Waits;
-        if (p.Delayed) SendBeat(p);
+        if (p.Delayed) SendHeartbeat(p);
         else SendEntries(p);
     }
 
@@ -127,7 +127,7 @@ internal sealed partial class RaftCore
         }
         NoteRun(p, m.Run);
         p.ProbeAfterLoss(S.Log);
-        SendBeat(p);
+        SendHeartbeat(p);
     }
 
     /// <summary>
@@ -454,7 +454,7 @@ internal sealed partial class RaftCore
         Rules.Reached(Rule.TermOpened, opens);
         if (opens && S.Reads.Open(S.Commit)) StartReadRound();
         foreach (var p in S.Peers)
-            if (p.State == ProgressState.Replicate && p.Next > S.Log.Last && p.CommitSent < S.Commit) SendBeat(p); // for follower reads
+            if (p.State == ProgressState.Replicate && p.Next > S.Log.Last && p.CommitSent < S.Commit) SendHeartbeat(p); // for follower reads
     }
 
     private void DeliverTo(long index)

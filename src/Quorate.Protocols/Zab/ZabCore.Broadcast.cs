@@ -48,7 +48,7 @@ internal sealed partial class ZabCore
         foreach (var p in S.Learners)
         {
             SendEntries(p);
-            if (p.RoundSent < S.Round && p.State is LearnerState.Streaming or LearnerState.Snapshot) SendPing(p, beats: false);
+            if (p.RoundSent < S.Round && p.State is LearnerState.Streaming or LearnerState.Snapshot) SendPing(p, heartbeats: false);
         }
         if (S.Counter >= _options.CounterLimit && S.IsEstablished && S.Heir.IsNone) RenewForCounter();
     }
@@ -105,7 +105,7 @@ internal sealed partial class ZabCore
     /// Sends a ping. A heartbeat includes the last index sent, so that the learner detects a lost tail. A commit notification omits it,
     /// because it may overtake the entries.
     /// </summary>
-    private void SendPing(LearnerProgress p, bool beats)
+    private void SendPing(LearnerProgress p, bool heartbeats)
     {
         p.RoundSent = S.Round;
         p.CommitSent = S.Commit;
@@ -114,7 +114,7 @@ internal sealed partial class ZabCore
             Epoch = S.Accepted,
             Run = p.Run,
             Attempt = p.Attempt,
-            Sent = beats && p.State == LearnerState.Streaming && p.Opened && !p.Delayed ? p.Next - 1 : 0,
+            Sent = heartbeats && p.State == LearnerState.Streaming && p.Opened && !p.Delayed ? p.Next - 1 : 0,
             Commit = S.Commit,
             Round = S.Round,
             ProvenMicros = p.Proven,
@@ -148,7 +148,7 @@ internal sealed partial class ZabCore
         if (S.Role != Role.Leader || S.Learner(m.To) is not { } p || p.Delayed == m.Waits) return;
         Rules.Reached(Rule.ZabEntriesReadFromDisk, m.Waits);
         p.Delayed = m.Waits;
-        if (p.Delayed) SendPing(p, beats: false);
+        if (p.Delayed) SendPing(p, heartbeats: false);
         else SendEntries(p);
     }
 
@@ -193,7 +193,7 @@ internal sealed partial class ZabCore
         {
             if (p.State != LearnerState.Streaming) continue;
             if (!p.Votes) SendEntries(p);
-            if (p.CommitSent < S.Commit && (p.Next > S.Log.Last || !p.Votes)) SendPing(p, beats: false); // COMMIT; the first one is UPTODATE
+            if (p.CommitSent < S.Commit && (p.Next > S.Log.Last || !p.Votes)) SendPing(p, heartbeats: false); // COMMIT; the first one is UPTODATE
         }
     }
 

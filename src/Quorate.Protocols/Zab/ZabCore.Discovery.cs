@@ -95,7 +95,7 @@ internal sealed partial class ZabCore
         if (S.TransferProposal != 0) _out.Answer(S.TransferProposal, AnswerKind.Unknown, reason: "leadership was lost");
         S.ChangeIndex = S.ChangeProposal = S.TransferProposal = 0;
         S.Heir = ReplicaId.None;
-        S.BeatDeadline = S.QuorumDeadline = S.TransferDeadline = Instant.Never;
+        S.HeartbeatDeadline = S.QuorumDeadline = S.TransferDeadline = Instant.Never;
         S.Frozen = false;
         S.Learners = [];
         S.EpochStart = S.Counter = 0;

@@ -79,7 +79,7 @@ internal sealed partial class ZabCore
             if (S.ChangeIndex > 0 && !learners.Exists(q => q.Id == p.Id)) Stay(p);
         learners.Sort((a, b) => a.Id.CompareTo(b.Id));
         S.Learners = [.. learners];
-        S.BeatDeadline = S.Learners.Length == 0 ? Instant.Never : Math.Min(S.BeatDeadline, S.CountedNow + _options.HeartbeatMicros);
+        S.HeartbeatDeadline = S.Learners.Length == 0 ? Instant.Never : Math.Min(S.HeartbeatDeadline, S.CountedNow + _options.HeartbeatMicros);
         S.QuorumDeadline = S.SoleVoter ? Instant.Never : Math.Min(S.QuorumDeadline, S.CountedNow + _options.SilenceMicros);
 
         void Keep(ConfiguredMember m, bool leaving)
@@ -142,7 +142,7 @@ internal sealed partial class ZabCore
         if (S.ChangeProposal != 0) _out.Answer(S.ChangeProposal, AnswerKind.Done);
         S.ChangeIndex = S.ChangeProposal = 0;
         foreach (var p in S.Learners)
-            if (p.Leaving && p.State == LearnerState.Streaming) SendPing(p, beats: false);
+            if (p.Leaving && p.State == LearnerState.Streaming) SendPing(p, heartbeats: false);
         SyncLearners();
         if (S.SelfVotes) return;
 #if MUTANTS

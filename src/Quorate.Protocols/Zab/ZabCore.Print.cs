@@ -56,7 +56,7 @@ internal sealed partial class ZabCore
 
     private void AddDeadlines(ref Fingerprint print)
     {
-        ReadOnlySpan<long> deadlines = [S.SilenceDeadline, S.InitDeadline, S.LossDeadline, S.BeatDeadline, S.QuorumDeadline, S.TransferDeadline];
+        ReadOnlySpan<long> deadlines = [S.SilenceDeadline, S.InitDeadline, S.LossDeadline, S.HeartbeatDeadline, S.QuorumDeadline, S.TransferDeadline];
         foreach (long mine in deadlines)
         {
             int earlier = 0;

@@ -52,7 +52,7 @@ internal sealed partial class ZabCore
         else
         {
             SendEntries(p);
-            if (p.RoundSent < S.Round) SendPing(p, beats: false);
+            if (p.RoundSent < S.Round) SendPing(p, heartbeats: false);
         }
     }
 
@@ -127,13 +127,13 @@ internal sealed partial class ZabCore
         S.QuorumDeadline = Math.Min(heard, S.CountedNow) + _options.SilenceMicros + 1;
     }
 
-    private void Beat()
+    private void Heartbeat()
     {
-        S.BeatDeadline = S.CountedNow + _options.HeartbeatMicros;
+        S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
         if (S.Role == Role.Leader) StartRound();
         foreach (var p in S.Learners)
         {
-            if (S.Role == Role.Leader && p.State is LearnerState.Streaming or LearnerState.Snapshot) SendPing(p, beats: true);
+            if (S.Role == Role.Leader && p.State is LearnerState.Streaming or LearnerState.Snapshot) SendPing(p, heartbeats: true);
             else InviteLearner(p);
         }
     }

@@ -142,7 +142,7 @@ internal sealed partial class ZabCore : IProtocolCore
         Enter(now, outbox);
         if (S.CountedNow >= S.QuorumDeadline) CheckQuorum();
         if (S.CountedNow >= S.TransferDeadline) GiveTransferUp();
-        if (S.CountedNow >= S.BeatDeadline) Beat();
+        if (S.CountedNow >= S.HeartbeatDeadline) Heartbeat();
         if (S.CountedNow >= S.SilenceDeadline) Look("its leader is silent");
         if (S.CountedNow >= S.InitDeadline) OnInitTimeout();
         if (S.CountedNow >= S.LossDeadline) SendLossQueries();
@@ -155,7 +155,7 @@ internal sealed partial class ZabCore : IProtocolCore
     {
         get
         {
-            long earliest = Math.Min(Math.Min(S.BeatDeadline, S.QuorumDeadline), Math.Min(S.TransferDeadline, S.SilenceDeadline));
+            long earliest = Math.Min(Math.Min(S.HeartbeatDeadline, S.QuorumDeadline), Math.Min(S.TransferDeadline, S.SilenceDeadline));
             earliest = Math.Min(earliest, Math.Min(Math.Min(S.InitDeadline, S.LossDeadline), _election!.NextWake));
             if (earliest == Instant.Never) return Instant.Never;
 

@@ -175,7 +175,7 @@ internal sealed class ZabState
     public long Counter;
 
     public LearnerProgress[] Learners = [];
-    public long BeatDeadline = Instant.Never;
+    public long HeartbeatDeadline = Instant.Never;
     public long QuorumDeadline = Instant.Never;
 
     public ReadRounds Reads = new ZabReads();

@@ -279,13 +279,13 @@ internal sealed partial class GroupHost
     /// <summary>
     /// Gets the heartbeat interval. It stays slow under load, because there may be many partitions, and links detect a dead leader.
     /// </summary>
-    private long BeatMicros
+    private long HeartbeatMicros
     {
         get
         {
-            long beat = _member.Options.Agreement.IdleBeatMicros;
-            Mutants.Swap(Mutant.PartitionsBeatSlowly, ref beat, 400_000);
-            return beat;
+            long heartbeat = _member.Options.Agreement.IdleHeartbeatMicros;
+            Mutants.Swap(Mutant.PartitionsBeatSlowly, ref heartbeat, 400_000);
+            return heartbeat;
         }
     }
 
@@ -295,8 +295,8 @@ internal sealed partial class GroupHost
         var notes = new PartitionEventLog(_io.Notes, $"group {assignment.Group}, partition {assignment.Partition}");
         if (GroupProtocol.FindForGroup(assignment.Protocol, options.Agreement with
             {
-                ElectionTimeoutMicros = Math.Max(options.Agreement.ElectionTimeoutMicros, 6 * BeatMicros),
-                HeartbeatMicros = BeatMicros / 2, // one at each line of the grid, however late the last one left
+                ElectionTimeoutMicros = Math.Max(options.Agreement.ElectionTimeoutMicros, 6 * HeartbeatMicros),
+                HeartbeatMicros = HeartbeatMicros / 2, // one at each line of the grid, however late the last one left
                 IsDurable = options.Agreement.IsDurable && _levels.SurvivesRestart(store), Rotation = assignment.Partition,
                 InflightBytes = _member.PartitionLimits.InflightBytes,
             }) is not { } protocol)
@@ -326,7 +326,7 @@ internal sealed partial class GroupHost
         var machine = _io.Frontends.CreatePartitionMachine();
         var settings = options.Sessions with
         {
-            CheckInvariants = options.Sessions.CheckInvariants || options.CheckInvariants, BeatMicros = BeatMicros,
+            CheckInvariants = options.Sessions.CheckInvariants || options.CheckInvariants, HeartbeatMicros = HeartbeatMicros,
         };
         ulong directory = store.DirectoryOf(assignment.Partition);
         var sessions = new SessionHost(options.Self, directory, store.Identity.Run, settings, machine, frames, _io.Seed, notes)
@@ -353,7 +353,7 @@ internal sealed partial class GroupHost
         foreach (var link in linked.ActiveLinks) membership.OnLinkUp(link.Peer, link.Directory);
         var partition = new Partition(assignment.Partition, sessions, frontend, membership, linked)
         {
-            GridMicros = BeatMicros, Bulkhead = bulkhead,
+            GridMicros = HeartbeatMicros, Bulkhead = bulkhead,
             MayIdle = assignment.Protocol != GroupRow.PrimaryBackup, // its backups are taken out after a shorter silence
         };
         Span<byte> seed = stackalloc byte[8];

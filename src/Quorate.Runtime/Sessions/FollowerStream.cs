@@ -31,7 +31,7 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
 
     public void OnHeartbeat(in Sender from, ref ByteReader r)
     {
-        var heartbeat = Beat.Read(ref r);
+        var heartbeat = SessionHeartbeat.Read(ref r);
         int stale = r.Count(24);
         if (r.Failed || heartbeat.Term != context.Status.Term || from.Id != context.Status.Leader || from.Id == context.Self) return;
         for (int i = 0; i < stale; i++) CloseStale(r.Int64(), r.UInt64(), r.Int64());
@@ -49,7 +49,7 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
     }
 
     /// <summary>Goes back to the first request that the leader lacks, if it echoes a frame that was sent with it or later.</summary>
-    private void RewindIfLost(in Beat heartbeat)
+    private void RewindIfLost(in SessionHeartbeat heartbeat)
     {
         long received = Math.Max(context.IsOwn(heartbeat.Received) ? heartbeat.Received.Number : 0, window.FirstNumber - 1);
         if (!_channelKnown)

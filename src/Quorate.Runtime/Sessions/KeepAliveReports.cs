@@ -57,7 +57,7 @@ internal sealed class KeepAliveReports(SessionContext context, SessionClients cl
         _echoedBy[peer.Value] = 0;
         foreach (var c in clients.Live)
         {
-            long idle = (Number - c.TouchedIn) * 4 * context.Options.BeatMicros;
+            long idle = (Number - c.TouchedIn) * 4 * context.Options.HeartbeatMicros;
             if (c.Session != 0 && !c.InTouched && idle <= c.TimeoutMillis * Instant.MicrosPerMilli) Include(c);
         }
     }

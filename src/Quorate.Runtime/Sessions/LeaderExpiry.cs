@@ -72,7 +72,7 @@ internal sealed class LeaderExpiry(SessionContext context, SessionPrepare prepar
 
     private void ExpireSilent(ref long budget)
     {
-        _nextCheck = context.NowMicros + 4 * context.Options.BeatMicros;
+        _nextCheck = context.NowMicros + 4 * context.Options.HeartbeatMicros;
         reports.RenewAsLeader();
         long extra = 2 * streams.LongestServing;
         long aloneSince = context.Configuration.Members.Length == 1 ? _othersServeUntil : Instant.Never;

@@ -16,7 +16,7 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
     private long _coreWokeAt; // the turn in which the core sends its heartbeats
 
     /// <summary>Gets the fallback time for a heartbeat. The core's own heartbeat comes sooner if there are other members.</summary>
-    public long NextWake => _nextHeartbeat + context.Options.BeatMicros;
+    public long NextWake => _nextHeartbeat + context.Options.HeartbeatMicros;
 
     public void Open(ulong term, HistoryLoss loss)
     {
@@ -215,7 +215,7 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
     /// <summary>Sends heartbeats if they are due: in the same turn as the core's, so that both cost one wakeup and one packet.</summary>
     public void SendHeartbeats()
     {
-        long now = context.NowMicros, interval = context.Options.BeatMicros;
+        long now = context.NowMicros, interval = context.Options.HeartbeatMicros;
         // A member with several partitions runs turns all the time, so it waits for the turn of the core's heartbeat timer.
         if (now < _nextHeartbeat + (window.Share is null ? 0 : _coreWokeAt == now ? -interval / 2 : interval)) return;
         _nextHeartbeat = now + interval * 15 / 16;
@@ -230,7 +230,7 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
         var w = context.Mesh.Begin(member, FrameKind.Session);
         if (w is null) return;
         var stream = streams.GetOrAdd(member);
-        new Beat { Term = prepare.Term, Echo = stream.Echo, ReportEcho = stream.ReportEcho, Received = stream.Received, LowSpace = lowSpace,
+        new SessionHeartbeat { Term = prepare.Term, Echo = stream.Echo, ReportEcho = stream.ReportEcho, Received = stream.Received, LowSpace = lowSpace,
             Closed = !context.MayPrepare }.Write(w);
         w.Int32(stream.StaleConnections.Count);
         foreach (var (session, run, connection) in stream.StaleConnections)

@@ -46,7 +46,7 @@ internal sealed class OrderedSessions(SessionContext context, SessionPrepare pre
         if (leads && _sweeps.IsSweepDue) ProposeSweeps(_sweeps.CollectSweep(), ref budget);
         // In a Byzantine group every member reports how much time has passed.
         if (!(leads || context.NeedsWitnesses) || now < _nextDue) return;
-        _nextDue = now + context.Options.BeatMicros; // items stay due until they are applied; proposing one twice is harmless
+        _nextDue = now + context.Options.HeartbeatMicros; // items stay due until they are applied; proposing one twice is harmless
         ProposeSweeps(_sweeps.CollectDue(leads ? SweepCollector.MaxDuePerTurn : 0), ref budget);
     }
 

@@ -48,7 +48,7 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
         {
             if (context.NowMicros >= _nextProposal)
             {
-                _nextProposal = context.NowMicros + 20 * context.Options.BeatMicros;
+                _nextProposal = context.NowMicros + 20 * context.Options.HeartbeatMicros;
                 var w = new ByteWriter(64);
                 w.Sized(_table.Settings);
                 w.Bytes(Own);

@@ -25,7 +25,7 @@ internal sealed class PulseExchange(SessionContext context, KeepAliveReports rep
     public bool Send()
     {
         if (context.NowMicros < NextPulse) return false;
-        NextPulse = context.NowMicros + 4 * context.Options.BeatMicros;
+        NextPulse = context.NowMicros + 4 * context.Options.HeartbeatMicros;
         reports.BeginReport();
         reports.RenewReported();
         _sentAt[reports.Number % PulsesRemembered] = context.NowMicros;

@@ -20,7 +20,7 @@ internal enum SessionFrame : byte
 }
 
 /// <summary>A leader's session heartbeat (sessions.md §4.3, §6). It is sent only while the leader's prepare stage is open.</summary>
-internal struct Beat
+internal struct SessionHeartbeat
 {
     public ulong Term;
 
@@ -50,12 +50,12 @@ internal struct Beat
         w.Byte(Closed ? (byte)2 : LowSpace ? (byte)1 : (byte)0);
     }
 
-    public static Beat Read(ref ByteReader r)
+    public static SessionHeartbeat Read(ref ByteReader r)
     {
-        var beat = new Beat { Term = r.UInt64(), Echo = r.Int64(), ReportEcho = r.Int64(),
+        var heartbeat = new SessionHeartbeat { Term = r.UInt64(), Echo = r.Int64(), ReportEcho = r.Int64(),
             Received = new StreamPosition(r.UInt64(), r.UInt64(), r.Int64()) };
         byte room = r.Byte();
-        return beat with { LowSpace = room != 0, Closed = room > 1 };
+        return heartbeat with { LowSpace = room != 0, Closed = room > 1 };
     }
 }
 

@@ -232,7 +232,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
         {
             if (_proposals.IsTurnFull) return Now.Micros;
             long wake = Math.Min(_gate.NextWake, OrdersRequests ? _pulses.NextPulse : _prepare.IsOpen ? _leader.NextWake : Instant.Never);
-            return _syncs.Count > 0 ? Math.Min(wake, Now.Micros + _context.Options.BeatMicros) : wake;
+            return _syncs.Count > 0 ? Math.Min(wake, Now.Micros + _context.Options.HeartbeatMicros) : wake;
         }
     }
 

@@ -7,7 +7,7 @@ internal sealed record SessionOptions
     public int StreamWindowBytes { get; init; } = Limits.StreamWindowBytes;
     public long ServeWithoutLeaderMicros { get; init; } = Limits.ServeWithoutLeaderMicros;
     public long MaxApplyLagMicros { get; init; } = Limits.MaxApplyLagMicros;
-    public long BeatMicros { get; init; } = Limits.HeartbeatMicros;
+    public long HeartbeatMicros { get; init; } = Limits.HeartbeatMicros;
 
     /// <summary>Gets the bytes of requests in one frame to the leader. A larger request is sent alone.</summary>
     public int StreamFrameBytes { get; init; } = 256 * 1024;

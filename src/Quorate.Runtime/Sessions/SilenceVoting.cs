@@ -23,7 +23,7 @@ internal sealed class SilenceVoting(SessionContext context, MemberStreams stream
     {
         long now = context.NowMicros;
         if (now < _nextCheck) return;
-        _nextCheck = now + 4 * context.Options.BeatMicros;
+        _nextCheck = now + 4 * context.Options.HeartbeatMicros;
         long extra = context.Configuration.Members.Length == 1 ? 0 : 2 * streams.LongestServing;
         foreach (var s in _table.Sessions)
         {

@@ -40,7 +40,7 @@ internal sealed class SyncWaiters(SessionContext context, SessionProposals propo
     /// </summary>
     public void RequestReadIndex(long framesSent, long frameEchoed)
     {
-        long now = context.NowMicros, timeout = 2 * context.Options.BeatMicros;
+        long now = context.NowMicros, timeout = 2 * context.Options.HeartbeatMicros;
         if (_syncs.Count == 0 || !(_hasUnrequested || now >= _retryAt)) return;
         _hasUnrequested = false;
         _retryAt = now + timeout;
@@ -71,7 +71,7 @@ internal sealed class SyncWaiters(SessionContext context, SessionProposals propo
             }
             else if (s.Proposal == proposal) s.Proposal = 0; // refused, so it is requested again with a new id
         }
-        if (answer != AnswerKind.ReadAt) _retryAt = context.NowMicros + context.Options.BeatMicros;
+        if (answer != AnswerKind.ReadAt) _retryAt = context.NowMicros + context.Options.HeartbeatMicros;
     }
 
     public void AnswerApplied()

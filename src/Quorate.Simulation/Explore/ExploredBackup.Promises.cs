@@ -85,7 +85,7 @@ internal sealed partial class ExploredBackup
         print.Add(Math.Max(0, s.AckedGate.Value - node.Durable.Value));
         print.Add(s.Reads.LastToken);
         print.Add(s.Round);
-        print.Add(s.Leads ? Math.Max(0, s.BeaconDeadline - s.CountedNow) : 0);
+        print.Add(s.Leads ? Math.Max(0, s.HeartbeatDeadline - s.CountedNow) : 0);
         foreach (var r in s.Reads.Forwarded)
         {
             print.Add(r.Proposal);

@@ -90,7 +90,7 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
                 host.Wake(node);
                 break;
             case Deed.Beat:
-                node.Now = Math.Max(node.Now, s!.LastNow + Math.Max(0, s.BeaconDeadline - s.CountedNow));
+                node.Now = Math.Max(node.Now, s!.LastNow + Math.Max(0, s.HeartbeatDeadline - s.CountedNow));
                 host.Wake(node);
                 break;
             case Deed.Propose:

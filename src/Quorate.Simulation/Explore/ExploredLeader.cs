@@ -5,7 +5,7 @@ namespace Quorate.Simulation.Explore;
 /// <see cref="Instant.Never"/> means no deadline.
 /// </summary>
 /// <param name="Silence">When it will have heard no leader for so long that others may ask for its vote.</param>
-internal readonly record struct LeaderView(bool Leads, ClusterConfiguration Configuration, long LastNow, long Judged, long Beat, long Quorum, long Transfer, long Election, long Silence);
+internal readonly record struct LeaderView(bool Leads, ClusterConfiguration Configuration, long LastNow, long Judged, long Heartbeat, long Quorum, long Transfer, long Election, long Silence);
 
 /// <summary>
 /// The steps common to leader-based log protocols: timeouts, heartbeats, commands, reads, link resets, leadership transfers and membership
@@ -57,7 +57,7 @@ internal abstract class ExploredLeader : ExploredProtocol
         if (left[Deed.Reset] > 0)
             foreach (var peer in state.Nodes)
                 if (peer.Id != node.Id) acts.Add(new Act(Deed.Reset, id, peer.Id.Value));
-        if (left[Deed.Beat] > 0 && v.Beat != Instant.Never) acts.Add(new Act(Deed.Beat, id, 0));
+        if (left[Deed.Beat] > 0 && v.Heartbeat != Instant.Never) acts.Add(new Act(Deed.Beat, id, 0));
         if (!v.Leads) return;
         if (left[Deed.Propose] > 0) acts.Add(new Act(Deed.Propose, id, 0));
         if (left[Deed.Transfer] > 0)
@@ -99,7 +99,7 @@ internal abstract class ExploredLeader : ExploredProtocol
                 Reach(node, v, v.Silence); // the next input finds that the time has passed; the timer itself did not fire yet
                 break;
             case Deed.Beat:
-                Reach(node, v, v.Beat);
+                Reach(node, v, v.Heartbeat);
                 host.Wake(node);
                 break;
             case Deed.Propose: host.Propose(node, new Proposal(1, ProposalKind.Command, Payload.Of(CommandOf(node)))); break;

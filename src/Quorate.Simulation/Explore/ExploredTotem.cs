@@ -65,8 +65,8 @@ internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLead
     {
         var (s, ring) = (StateOf(node), RingOf(node));
         long lost = Math.Min(ring.LossDeadline, ring.ConsensusDeadline);
-        long beat = Math.Min(Math.Min(ring.RetransmitDeadline, ring.RestDeadline), Math.Min(ring.JoinDeadline, s.FeedDeadline));
-        return new LeaderView(((TotemCore)node.Core).IsOpen, s.Configuration, ring.LastNow, ring.CountedNow, Beat: beat < lost ? beat : Instant.Never, Quorum: lost, Transfer: s.FetchDeadline, Election: Instant.Never, Silence: Instant.Never);
+        long heartbeat = Math.Min(Math.Min(ring.RetransmitDeadline, ring.RestDeadline), Math.Min(ring.JoinDeadline, s.FeedDeadline));
+        return new LeaderView(((TotemCore)node.Core).IsOpen, s.Configuration, ring.LastNow, ring.CountedNow, Heartbeat: heartbeat < lost ? heartbeat : Instant.Never, Quorum: lost, Transfer: s.FetchDeadline, Election: Instant.Never, Silence: Instant.Never);
     }
 
     protected override void AddTimeouts(ExploredNode node, in LeaderView v, List<Act> acts)

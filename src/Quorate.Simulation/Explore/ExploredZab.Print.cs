@@ -68,7 +68,7 @@ internal sealed partial class ExploredZab
     private void AddTimes(ref Fingerprint print, ExploredNode node, ZabState s)
     {
         long judged = Judged(node, ViewOf(node));
-        foreach (long deadline in (ReadOnlySpan<long>)[s.SilenceDeadline, s.InitDeadline, s.BeatDeadline, s.QuorumDeadline, s.TransferDeadline, s.Doubted.IsNone ? Instant.Never : s.DoubtEnds])
+        foreach (long deadline in (ReadOnlySpan<long>)[s.SilenceDeadline, s.InitDeadline, s.HeartbeatDeadline, s.QuorumDeadline, s.TransferDeadline, s.Doubted.IsNone ? Instant.Never : s.DoubtEnds])
             print.Add(deadline == Instant.Never ? -1 : Math.Max(0, deadline - judged));
     }
 

@@ -39,7 +39,7 @@ internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader
     protected override LeaderView ViewOf(ExploredNode node)
     {
         var s = StateOf(node);
-        return new LeaderView(s.Role == Role.Leader, s.Configuration, s.LastNow, s.CountedNow, s.BeatDeadline, s.QuorumDeadline, s.TransferDeadline, Election: Instant.Never, s.SilenceDeadline);
+        return new LeaderView(s.Role == Role.Leader, s.Configuration, s.LastNow, s.CountedNow, s.HeartbeatDeadline, s.QuorumDeadline, s.TransferDeadline, Election: Instant.Never, s.SilenceDeadline);
     }
 
     protected override byte[] CommandOf(ExploredNode node) => [(byte)StateOf(node).Accepted, (byte)node.Memory.Last];

@@ -48,7 +48,7 @@ internal sealed partial class PbftWorld : IPbftWitness
         MaxUndecidedBytes = 20_000,
         MaxDecisionBytes = (int)_chance.Between(200, 5_000),
         TrailingBytes = _chance.Below(3_000),
-        BeatMicros = 20_000,
+        HeartbeatMicros = 20_000,
         TimeoutMicros = 120_000,
         MaxTimeoutMicros = 480_000,
         ClockSkewMillis = 500,

@@ -26,7 +26,7 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
 
     public PbftStage(PbftOptions? options = null)
     {
-        _options = options ?? new PbftOptions { CheckpointEvery = 4, Window = 8, MaxInFlight = 4, TimeoutMicros = 200_000, MaxTimeoutMicros = 1_600_000, BeatMicros = 25_000, ClockSkewMillis = 500, TrailingBytes = 0 };
+        _options = options ?? new PbftOptions { CheckpointEvery = 4, Window = 8, MaxInFlight = 4, TimeoutMicros = 200_000, MaxTimeoutMicros = 1_600_000, HeartbeatMicros = 25_000, ClockSkewMillis = 500, TrailingBytes = 0 };
         _ghost = new PbftGlobalInvariants(this, !_options.Abstaining);
     }
 
@@ -127,10 +127,10 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
     /// <summary>Everybody's clock goes on, beat by beat, and everything settles in between.</summary>
     private void RunOn(long micros)
     {
-        for (long ran = 0; ran < micros; ran += _options.BeatMicros)
+        for (long ran = 0; ran < micros; ran += _options.HeartbeatMicros)
         {
             foreach (var n in Nodes.ToArray())
-                if (n.Up && !IsQuiet(n)) Step(n, _options.BeatMicros);
+                if (n.Up && !IsQuiet(n)) Step(n, _options.HeartbeatMicros);
             Settle();
         }
     }

@@ -19,7 +19,7 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
     public const string ProxyBuffering = "X-Accel-Buffering";
 
     /// <summary>The keep-alive interval. Without it, a silently broken connection would never be detected.</summary>
-    private static readonly TimeSpan s_quiet = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan s_keepAliveInterval = TimeSpan.FromSeconds(15);
 
     public Task AnswerAsync(HttpContext context) => answers.RunAsync(context, StreamAsync, SendRetryAsync);
 
@@ -67,7 +67,7 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
             byte[] events = ":\n\n"u8.ToArray(); // a comment
             try
             {
-                events = EventsOf(map, await heard.WaitAsync(s_quiet, stop).ConfigureAwait(false));
+                events = EventsOf(map, await heard.WaitAsync(s_keepAliveInterval, stop).ConfigureAwait(false));
                 heard = rows.TakeAsync(stop).AsTask();
             }
             catch (TimeoutException)
