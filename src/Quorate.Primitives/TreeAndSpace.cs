@@ -19,7 +19,7 @@ internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
     /// <param name="own">Functions of users' own primitives, by their kind.</param>
     /// <param name="views">Of the protocol primary-backup.</param>
     /// <param name="limits">The limits of the row store; by default those of the product.</param>
-    public TreeAndSpace(TreeOptions? options = null, IEventLog? eventLog = null, IReadOnlyDictionary<string, OwnFunction>? own = null,
+    public TreeAndSpace(TreeOptions? options = null, IEventLog? eventLog = null, IReadOnlyDictionary<string, CustomFunction>? own = null,
         IViewRules? views = null, SpaceLimits? limits = null)
         : this(new DataTree(options, eventLog), new RowSpace(PrimitiveKinds.All(own, views), limits))
     {

@@ -14,7 +14,7 @@ internal sealed class ConnectedCustom(DataRows rows, string name) : QuorateCusto
         var call = rows.Begin();
         rows.Values.Write(request, call.Bytes);
         call.Arguments.Sized(call.Bytes.Written);
-        await rows.RunAsync(call, (DataOperation)OwnOperation.Ask, "ask", cancellationToken).ConfigureAwait(false);
+        await rows.RunAsync(call, (DataOperation)CustomOperation.Ask, "ask", cancellationToken).ConfigureAwait(false);
         var answer = Read<TAnswer>(call);
         call.Recycle();
         return answer;

@@ -12,7 +12,7 @@ internal static class PrimitiveKinds
 {
     /// <param name="own">Users' own functions, by their kind.</param>
     /// <param name="views">Of the protocol primary-backup; null: no group has it.</param>
-    public static Dictionary<PrimitiveKind, IPrimitive> All(IReadOnlyDictionary<string, OwnFunction>? own = null, IViewRules? views = null)
+    public static Dictionary<PrimitiveKind, IPrimitive> All(IReadOnlyDictionary<string, CustomFunction>? own = null, IViewRules? views = null)
     {
         var data = new KeyedData();
         var work = new WorkQueue();
@@ -38,7 +38,7 @@ internal static class PrimitiveKinds
             [PrimitiveKind.Groups] = new GroupCatalog(views),
         };
         all.Add(PrimitiveKind.Transaction, new Transaction(all));
-        all.Add(PrimitiveKind.Own, new OwnPrimitives(own ?? new Dictionary<string, OwnFunction>()));
+        all.Add(PrimitiveKind.Own, new CustomPrimitives(own ?? new Dictionary<string, CustomFunction>()));
         return all;
     }
 }

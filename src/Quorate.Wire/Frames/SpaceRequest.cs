@@ -35,7 +35,7 @@ internal enum PrimitiveKind : byte
     /// <summary>Atomic changes to several primitives (<see cref="TransactionOperation"/>).</summary>
     Transaction = 18,
 
-    /// <summary>User-defined primitives (<see cref="OwnOperation"/>).</summary>
+    /// <summary>User-defined primitives (<see cref="CustomOperation"/>).</summary>
     Own = 19,
 
     /// <summary>The catalog of partition groups (<see cref="GroupOperation"/>).</summary>

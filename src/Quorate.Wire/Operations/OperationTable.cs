@@ -58,7 +58,7 @@ internal static class OperationTable
             Of(() => Queues(None), PrimitiveKind.Queue);
             Of(Barriers, PrimitiveKind.Barrier);
             Of(Transactions, PrimitiveKind.Transaction);
-            Of(Own, PrimitiveKind.Own);
+            Of(Custom, PrimitiveKind.Own);
             Of(Groups, PrimitiveKind.Groups);
             Of(Peers, PeerLine.Kind);
             Of(Messages, MessageLimits.Kind);
@@ -145,9 +145,9 @@ internal static class OperationTable
             MemberOnly((byte)TransactionOperation.Finished, "finished");
         }
 
-        private void Own()
+        private void Custom()
         {
-            Command((byte)OwnOperation.Ask, "ask", Permission.Write, CapacityNeed.Data, Fenced);
+            Command((byte)CustomOperation.Ask, "ask", Permission.Write, CapacityNeed.Data, Fenced);
             Watch(Permission.Read);
         }
 

@@ -17,7 +17,7 @@ namespace Quorate.Hosting;
 /// Creates a member's state machines and client frontends: the ZooKeeper frontend with its four-letter words, and the typed frontend.
 /// </summary>
 internal sealed class MemberFrontends(FrontendOptions options, TreeAndSpace machine, IEventLog eventLog, TurnClock clock, ProcessMetrics process,
-    IUsers? users = null, IAudit? audit = null, IReadOnlyDictionary<string, OwnFunction>? own = null)
+    IUsers? users = null, IAudit? audit = null, IReadOnlyDictionary<string, CustomFunction>? own = null)
     : IFrontendFactory
 {
     private readonly TypedMetrics _typed = new();

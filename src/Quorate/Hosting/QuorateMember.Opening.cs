@@ -142,10 +142,10 @@ public sealed partial class QuorateMember : IRunnable
         {
             ExtendedTypes = Options.ExtendedTypesEnabled, ContainerMaxNeverUsedMillis = Options.ContainerMaxNeverUsedIntervalMs,
             EnforceQuota = Options.EnforceQuota, IsByzantine = _place is not null,
-        }, _runner.EventLog, OwnKind.Functions(Own), CatalogedViews.Instance);
+        }, _runner.EventLog, CustomKind.Functions(CustomKinds), CatalogedViews.Instance);
         _tree = machine.Tree;
         var process = _recording is { } record ? record.Name("process", new ProcessMetrics(record.Figure)) : new ProcessMetrics();
-        _frontends = new MemberFrontends(frontend, machine, _runner.EventLog, _clock, process, _users, _audit, OwnKind.Functions(Own));
+        _frontends = new MemberFrontends(frontend, machine, _runner.EventLog, _clock, process, _users, _audit, CustomKind.Functions(CustomKinds));
     }
 
     private MemberOptions Settings(FrontendOptions frontend)
@@ -191,7 +191,7 @@ public sealed partial class QuorateMember : IRunnable
     private Recording? OpenRecording()
     {
         if (Options.Record.Length == 0) return null;
-        if (Own.Count > 0) throw new RecordException(
+        if (CustomKinds.Count > 0) throw new RecordException(
             "record: a member with custom primitives cannot be recorded: remove the setting or the primitives");
         try
         {

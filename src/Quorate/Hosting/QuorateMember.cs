@@ -21,7 +21,7 @@ public sealed partial class QuorateMember : IServed
     private readonly MemberRunner _runner;
 
     private readonly Lazy<Task> _starting;
-    private List<OwnKind> _own = [];
+    private List<CustomKind> _customKinds = [];
     private volatile bool _isStarted;
 
     /// <summary>Creates a member without starting it.</summary>
@@ -34,10 +34,10 @@ public sealed partial class QuorateMember : IServed
     }
 
     /// <summary>The application's custom primitives.</summary>
-    internal IReadOnlyList<OwnKind> Own
+    internal IReadOnlyList<CustomKind> CustomKinds
     {
-        get => _own;
-        init => _own = [.. value];
+        get => _customKinds;
+        init => _customKinds = [.. value];
     }
 
     /// <summary>Gets whether a host starts it. Code that waits for it before the host has started then starts it.</summary>
@@ -136,7 +136,7 @@ public sealed partial class QuorateMember : IServed
     public void AddPrimitive<TRequest, TAnswer>(string kind, CustomPrimitive<TRequest, TAnswer> primitive)
     {
         if (_isStarted) throw new InvalidOperationException($"Cannot add the primitive \"{kind}\": the member has been started.");
-        _own.Add(OwnKind.Of(kind, primitive));
+        _customKinds.Add(CustomKind.Of(kind, primitive));
     }
 
     /// <summary>Starts the member unless it has been started, and throws if that has failed.</summary>

@@ -24,7 +24,7 @@ public static class QuorateServices
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<QuorateOptions>, QuorateOptionsCheck>());
         services.TryAddSingleton(provider => new QuorateMember(provider.GetRequiredService<IOptions<QuorateOptions>>().Value, provider.GetRequiredService<ILogger<QuorateMember>>())
         {
-            Own = [.. provider.GetServices<OwnKind>()], IsHosted = true,
+            CustomKinds = [.. provider.GetServices<CustomKind>()], IsHosted = true,
         });
         return AddHosting(services);
     }

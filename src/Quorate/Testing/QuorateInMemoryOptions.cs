@@ -10,7 +10,7 @@ namespace Quorate;
 public sealed class QuorateInMemoryOptions
 {
     private const QuorateGroupState Serving = QuorateGroupState.Serving;
-    private readonly List<OwnKind> _primitives = [];
+    private readonly List<CustomKind> _primitives = [];
 
     /// <summary>
     /// Gets or sets the partition groups that exist from the start, written as in <see cref="QuorateOptions.Groups"/>: "orders=4,cache".
@@ -29,7 +29,7 @@ public sealed class QuorateInMemoryOptions
     /// <summary>Adds a primitive of your own to each member.</summary>
     [Experimental("QUORATE001")]
     public void AddPrimitive<TRequest, TAnswer>(string kind, CustomPrimitive<TRequest, TAnswer> primitive) =>
-        _primitives.Add(OwnKind.Of(kind, primitive));
+        _primitives.Add(CustomKind.Of(kind, primitive));
 
     /// <summary>Creates a member without a disk. Its sessions may be short, or a test of a crash would take seconds.</summary>
     internal QuorateMember CreateMember(QuorateOptions settings, Func<INetwork, Action<Action>, INetwork>? through = null)
@@ -38,7 +38,7 @@ public sealed class QuorateInMemoryOptions
         ConfigureMember?.Invoke(settings);
         return new QuorateMember(settings, LoggerFactory?.CreateLogger<QuorateMember>() ?? (ILogger)NullLogger.Instance)
         {
-            Own = _primitives, NetworkWrapper = through,
+            CustomKinds = _primitives, NetworkWrapper = through,
         };
     }
 

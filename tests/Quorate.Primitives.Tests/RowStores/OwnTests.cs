@@ -5,18 +5,18 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// <summary>Users' own functions, which may differ from member to member (primitives.md §11).</summary>
 public sealed class OwnTests
 {
-    private static TreeAndSpace With(string kind, OwnFunction function) =>
-        new(own: new Dictionary<string, OwnFunction> { [kind] = function });
+    private static TreeAndSpace With(string kind, CustomFunction function) =>
+        new(own: new Dictionary<string, CustomFunction> { [kind] = function });
 
     private static void Ask(Partition partition, string name, Action<Answer> then, byte[]? request = null) =>
-        partition.Send(1, PrimitiveKind.Own, name, (byte)OwnOperation.Ask, w =>
+        partition.Send(1, PrimitiveKind.Own, name, (byte)CustomOperation.Ask, w =>
         {
             default(FenceMark).Write(w);
             w.Sized(request ?? [7]);
         }, then);
 
     /// <summary>Writes what it is asked for beside what its build is.</summary>
-    private static OwnFunction Build(byte build) => (request, rows) =>
+    private static CustomFunction Build(byte build) => (request, rows) =>
     {
         rows.SetValue(request, [build]);
         return [build, .. request];

@@ -16,7 +16,7 @@ public class OperationTableTests
         [typeof(QueueOperation)] = [WorkQueue, PrimitiveKind.Queue],
         [typeof(BarrierOperation)] = [PrimitiveKind.Barrier],
         [typeof(TransactionOperation)] = [Transaction],
-        [typeof(OwnOperation)] = [Own],
+        [typeof(CustomOperation)] = [Own],
         [typeof(GroupOperation)] = [Groups],
         [typeof(PeerOperation)] = [PeerLine.Kind],
         [typeof(MessageOperation)] = [MessageLimits.Kind],

@@ -7,7 +7,7 @@ namespace Quorate.Custom;
 /// of blocking the leader and then each of its successors (primitives.md §11).
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "No wait handle is ever created, so there is nothing to dispose.")]
-internal sealed class OwnThread(string name)
+internal sealed class CustomPrimitiveThread(string name)
 {
     /// <summary>The wait is counted in slices, so that it stretches on a busy machine, where both threads are delayed.</summary>
     private const int Turns = 10, TurnMillis = 10, IdleMillis = 10_000;

@@ -4,19 +4,19 @@ using Quorate.Wire;
 namespace Quorate.Primitives;
 
 /// <summary>Handles one request to a custom primitive. An exception rolls back its changes.</summary>
-internal delegate byte[] OwnFunction(byte[] request, Rows rows);
+internal delegate byte[] CustomFunction(byte[] request, Rows rows);
 
 /// <summary>
 /// Runs custom primitives (primitives.md §11). Their functions run only at the leader, so members with a different build of a primitive, or
 /// without it, still have the same rows.
 /// </summary>
-internal sealed class OwnPrimitives(IReadOnlyDictionary<string, OwnFunction> functions) : IPrimitive
+internal sealed class CustomPrimitives(IReadOnlyDictionary<string, CustomFunction> functions) : IPrimitive
 {
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
         var mark = FenceMark.Read(ref arguments);
         byte[] request = arguments.Sized().ToArray();
-        if ((OwnOperation)operation != OwnOperation.Ask) throw new FunctionException("it can only be asked");
+        if ((CustomOperation)operation != CustomOperation.Ask) throw new FunctionException("it can only be asked");
         if (arguments.Failed) return AnswerCode.Invalid; // the caller reports it
         if (rows.IsFenced(mark)) return AnswerCode.Fenced;
         string kind = KindOf(rows.Name);
@@ -42,7 +42,7 @@ internal sealed class OwnPrimitives(IReadOnlyDictionary<string, OwnFunction> fun
         // Its rows have no owner.
     }
 
-    private static byte[] Run(string kind, OwnFunction function, byte[] request, Rows rows)
+    private static byte[] Run(string kind, CustomFunction function, byte[] request, Rows rows)
     {
         try
         {

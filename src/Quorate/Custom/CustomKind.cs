@@ -5,26 +5,26 @@ using Quorate.Primitives;
 namespace Quorate.Custom;
 
 /// <summary>The registration of a custom primitive under a kind name.</summary>
-internal abstract class OwnKind(string name)
+internal abstract class CustomKind(string name)
 {
     public string Name => name;
 
     [Experimental("QUORATE001")]
-    public static OwnKind Of<TRequest, TAnswer>(string kind, CustomPrimitive<TRequest, TAnswer> primitive)
+    public static CustomKind Of<TRequest, TAnswer>(string kind, CustomPrimitive<TRequest, TAnswer> primitive)
     {
         ArgumentException.ThrowIfNullOrEmpty(kind);
         ArgumentNullException.ThrowIfNull(primitive);
         if (kind.Contains('/', StringComparison.Ordinal)) throw new ArgumentException("The kind must not contain a slash.", nameof(kind));
-        return new OwnKind<TRequest, TAnswer>(kind, primitive);
+        return new CustomKind<TRequest, TAnswer>(kind, primitive);
     }
 
     /// <summary>Creates the function for one member.</summary>
-    public abstract OwnFunction Function();
+    public abstract CustomFunction Function();
 
     /// <summary>Creates the functions by kind. Throws <see cref="ArgumentException"/> if a kind is registered twice.</summary>
-    public static Dictionary<string, OwnFunction> Functions(IEnumerable<OwnKind> kinds)
+    public static Dictionary<string, CustomFunction> Functions(IEnumerable<CustomKind> kinds)
     {
-        var functions = new Dictionary<string, OwnFunction>(StringComparer.Ordinal);
+        var functions = new Dictionary<string, CustomFunction>(StringComparer.Ordinal);
         foreach (var kind in kinds)
             if (!functions.TryAdd(kind.Name, kind.Function()))
                 throw new ArgumentException($"The primitive \"{kind.Name}\" is registered twice.");
@@ -34,25 +34,25 @@ internal abstract class OwnKind(string name)
 
 /// <summary>Adapts a typed custom primitive to the row store: serializes requests and responses, and enforces the time limit.</summary>
 [Experimental("QUORATE001")]
-internal sealed class OwnKind<TRequest, TAnswer>(string name, CustomPrimitive<TRequest, TAnswer> primitive) : OwnKind(name)
+internal sealed class CustomKind<TRequest, TAnswer>(string name, CustomPrimitive<TRequest, TAnswer> primitive) : CustomKind(name)
 {
-    public override OwnFunction Function()
+    public override CustomFunction Function()
     {
-        var thread = new OwnThread($"primitive {Name}");
+        var thread = new CustomPrimitiveThread($"primitive {Name}");
         return (request, rows) => Answer(thread, request, rows);
     }
 
-    private byte[] Answer(OwnThread thread, byte[] request, Rows rows)
+    private byte[] Answer(CustomPrimitiveThread thread, byte[] request, Rows rows)
     {
         if (thread.IsBusy) throw new FunctionException($"an earlier request to the primitive \"{Name}\" has not ended yet at the leader");
-        var seen = new OwnRows(rows);
+        var seen = new CustomRowsAdapter(rows);
         byte[] answer = [];
         ExceptionDispatchInfo? failure = null;
         bool inTime = thread.TryRun(() =>
         {
             try
             {
-                answer = OwnValues.Write(primitive.Answer(OwnValues.Read<TRequest>(request), seen));
+                answer = CustomValues.Write(primitive.Answer(CustomValues.Read<TRequest>(request), seen));
             }
             catch (Exception failed)
             {

@@ -9,7 +9,7 @@ namespace Quorate.Custom;
 /// The rows that a custom primitive sees. The primitive runs on its own thread, and loses access when the member stops waiting for it.
 /// </summary>
 [Experimental("QUORATE001")]
-internal sealed class OwnRows(Rows rows) : CustomRows
+internal sealed class CustomRowsAdapter(Rows rows) : CustomRows
 {
     private readonly Lock _gate = new();
     private bool _isOver;
@@ -20,12 +20,12 @@ internal sealed class OwnRows(Rows rows) : CustomRows
     {
         byte[]? value;
         lock (_gate) value = Reach().TryGet(Encoding.UTF8.GetBytes(key), out var row) ? row.Value.ToArray() : null;
-        return value is null ? default : OwnValues.Read<T>(value);
+        return value is null ? default : CustomValues.Read<T>(value);
     }
 
     public override void Set<T>(string key, T value)
     {
-        byte[] written = OwnValues.Write(value);
+        byte[] written = CustomValues.Write(value);
         lock (_gate) Reach().SetValue(Encoding.UTF8.GetBytes(key), written);
     }
 
@@ -41,7 +41,7 @@ internal sealed class OwnRows(Rows rows) : CustomRows
         while (Next(first, last) is var (key, value))
         {
             last = key;
-            yield return new(Encoding.UTF8.GetString(key), OwnValues.Read<T>(value));
+            yield return new(Encoding.UTF8.GetString(key), CustomValues.Read<T>(value));
         }
     }
 
@@ -65,7 +65,7 @@ internal sealed class OwnRows(Rows rows) : CustomRows
 }
 
 /// <summary>Serializes the values of custom primitives in the .NET client's default format.</summary>
-internal static class OwnValues
+internal static class CustomValues
 {
     private static readonly JsonValues s_json = new(new(System.Text.Json.JsonSerializerDefaults.Web));
 
