@@ -12,7 +12,7 @@ public class CatalogueTests
     public void The_view_says_what_the_rows_say_and_reads_them_when_they_have_changed()
     {
         var ground = new CatalogueGround();
-        var view = new CatalogView(ground.Root.Leader.Space);
+        var view = new CatalogView(ground.Root.Leader.Store);
         Assert.Equal((0L, 0, false), (view.Version, view.Groups.Count, view.IsGone(1)));
         ground.Begin("orders", 2);
         Assert.Equal(ground.Group("orders").Version, view.Groups.Single().Version);
@@ -48,7 +48,7 @@ public class CatalogueTests
         slices.Add(w.Written.ToArray());
         Assert.True(slices.Count > 10);
         var follower = ground.Root.Follower;
-        var view = new CatalogView(follower.Space);
+        var view = new CatalogView(follower.Store);
         var (version, groups) = (view.Version, view.Groups);
         follower.BeginRestore();
         foreach (byte[] slice in slices)
@@ -57,7 +57,7 @@ public class CatalogueTests
             Assert.True(follower.RestoreSlice(slice));
         }
         Assert.True(follower.EndRestore());
-        Assert.Equal(groups.Select(g => g.Name), new CatalogView(follower.Space).Groups.Select(g => g.Name));
+        Assert.Equal(groups.Select(g => g.Name), new CatalogView(follower.Store).Groups.Select(g => g.Name));
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public class CatalogueTests
             Say(client, 2 + i, operations[i], "orders");
             Assert.Contains("only members", Refusal(client, 2 + i), StringComparison.Ordinal);
         }
-        Assert.Equal(GroupState.Wanted, new CatalogView(stage.Leader.Machine.Space).Groups.Single().State);
+        Assert.Equal(GroupState.Wanted, new CatalogView(stage.Leader.Machine.Store).Groups.Single().State);
         Say(client, 9, GroupOperation.Delete, "orders");
         Assert.Equal(AnswerCode.Done, client.AwaitAnswer(9));
     }

@@ -17,7 +17,7 @@ public class LifeTests
         Assert.Equal(AnswerCode.Done, client.AwaitAnswer(number));
     }
 
-    private static bool Has(TypedMember member, byte key) => member.Machine.Space.TryGetRow(PrimitiveKind.Set, "stock"u8, [key], out _);
+    private static bool Has(TypedMember member, byte key) => member.Machine.Store.TryGetRow(PrimitiveKind.Set, "stock"u8, [key], out _);
 
     [Fact]
     public void A_row_goes_when_its_time_is_over_also_under_the_next_leader()

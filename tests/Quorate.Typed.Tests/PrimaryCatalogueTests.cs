@@ -23,7 +23,7 @@ public sealed class PrimaryCatalogueTests
 
     private GroupPartition Partition => _ground.Group("cache").Partitions[0];
 
-    private View Row => View.Decode(CatalogRows.View(_ground.Root.Leader.Space.RowsOf(PrimitiveKind.Groups, "groups"u8), 1))!;
+    private View Row => View.Decode(CatalogRows.View(_ground.Root.Leader.Store.RowsOf(PrimitiveKind.Groups, "groups"u8), 1))!;
 
     private string Holders => string.Join(' ', Partition.Present.Members.Select(m => $"{m.Id.Value}:{m.Directory}"));
 

@@ -79,7 +79,7 @@ public class RulesLevelTests
 
     private static void AssertLevel(TypedStage stage, RulesLevel level) => Assert.All(stage.Members.Where(m => m.Alive), m =>
     {
-        Assert.Equal(level, m.Machine.Space.Level);
+        Assert.Equal(level, m.Machine.Store.Level);
         Assert.Equal(level, m.Member.Store.Identity.Rules);
     });
 }

@@ -140,8 +140,8 @@ internal static class RecoverCommand
     }
 
     private static Survivor Read(FileDisk disk, StorageOptions options, Spoken notes) =>
-        Survivor.Read(disk, options, new TreeAndSpace(views: CatalogedViews.Instance), notes, new GroupReader(
-            static root => new CatalogView(((TreeAndSpace)root).Space), static () => new TreeAndSpace()));
+        Survivor.Read(disk, options, new PartitionStateMachine(views: CatalogedViews.Instance), notes, new GroupReader(
+            static root => new CatalogView(((PartitionStateMachine)root).Store), static () => new PartitionStateMachine()));
 
     /// <summary>Other members that are left: their partitions of groups are read, and their directories stay as they are.</summary>
     private sealed class Others : IDisposable

@@ -12,13 +12,13 @@ internal static class RecoverText
     public static string Found(Survivor survivor)
     {
         var text = new StringBuilder();
-        var state = (TreeAndSpace)survivor.Sessions.Machine;
+        var state = (PartitionStateMachine)survivor.Sessions.Machine;
         string members = string.Join(", ", survivor.Configuration.Members.Select(static m => m.Id.Value));
         text.AppendLine(CultureInfo.InvariantCulture, $"Member {survivor.Self.Value} in {survivor.Storage.DataDirectory}");
         text.AppendLine(CultureInfo.InvariantCulture, $"  cluster     0x{survivor.ClusterId:x}, protocol {survivor.Protocol}, members " +
             $"{members}");
         text.AppendLine(CultureInfo.InvariantCulture,
-            $"  data        {state.Tree.NodeCount:#,0} znodes, {state.Space.Count:#,0} other rows, " +
+            $"  data        {state.Tree.NodeCount:#,0} znodes, {state.Store.Count:#,0} other rows, " +
             $"{survivor.SessionCount:#,0} sessions, up to position {survivor.Position:#,0}");
         text.AppendLine("  last write  " + Time(survivor.LastWriteMillis));
         text.Append("  damage      " + (survivor.Damage.Count == 0 ? "none" : string.Join("\n              ", survivor.Damage)));

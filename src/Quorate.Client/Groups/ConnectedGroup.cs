@@ -139,8 +139,8 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         int bytes = Encoding.UTF8.GetByteCount(name);
-        if (bytes > SpaceRequest.MaxNameBytes)
-            throw new ArgumentException($"The name has {bytes} bytes in UTF-8. The limit is {SpaceRequest.MaxNameBytes}.", nameof(name));
+        if (bytes > PrimitiveRequest.MaxNameBytes)
+            throw new ArgumentException($"The name has {bytes} bytes in UTF-8. The limit is {PrimitiveRequest.MaxNameBytes}.", nameof(name));
         return name;
     }
 }

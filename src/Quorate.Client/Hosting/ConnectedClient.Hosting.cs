@@ -8,7 +8,7 @@ namespace Quorate.Client;
 /// <summary>The parts of the client that hosting and health checks use.</summary>
 internal sealed partial class ConnectedClient
 {
-    public const int MaxNameBytes = SpaceRequest.MaxNameBytes;
+    public const int MaxNameBytes = PrimitiveRequest.MaxNameBytes;
 
     private static readonly TimeSpan s_firstConnection = TimeSpan.FromSeconds(1);
 

@@ -44,7 +44,7 @@ internal static class FenceNames
             throw new ArgumentException($"\"{name}\" is not a fence name. Use a Fence.Name such as \"lock/orders\".", nameof(fence));
         byte[] mark = Encoding.UTF8.GetBytes(line);
         if (head is [_, var group]) mark = [.. Encoding.UTF8.GetBytes(group), FenceName.Separator, .. mark];
-        if (mark.Length <= SpaceRequest.MaxNameBytes) return (kind, line, mark);
+        if (mark.Length <= PrimitiveRequest.MaxNameBytes) return (kind, line, mark);
         throw new ArgumentException($"The {kind} and group names have {mark.Length} bytes: too long for a fence.", nameof(fence));
     }
 }

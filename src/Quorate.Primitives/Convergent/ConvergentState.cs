@@ -16,7 +16,7 @@ namespace Quorate.Primitives.Convergent;
 internal sealed class ConvergentState(long replica, long firstPosition = 1)
 {
     /// <summary>Bytes of the longest key.</summary>
-    public const int MaxKeyBytes = SpaceKeys.MaxKeyBytes;
+    public const int MaxKeyBytes = RowKeys.MaxKeyBytes;
 
     /// <summary>The maximum number of siblings that local writes may leave in an entry.</summary>
     public const int MaxSiblings = 100;
@@ -217,7 +217,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
 
     // ---- Leaves of the tree
 
-    public static int LeafOf(ReadOnlySpan<byte> key) => RowSpace.BucketOf(Hash64.Of(key, 0));
+    public static int LeafOf(ReadOnlySpan<byte> key) => RowStore.BucketOf(Hash64.Of(key, 0));
 
     /// <summary>Returns the entries of a leaf from this key on.</summary>
     public LeafEntries EntriesOf(int leaf, ReadOnlySpan<byte> from) => new(_rows, leaf, from);
@@ -226,7 +226,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     public bool TryFind(ulong hash, out ReadOnlySpan<byte> key, out ReadOnlySpan<byte> siblings)
     {
         key = siblings = default;
-        for (var entries = EntriesOf(RowSpace.BucketOf(hash), []); key.IsEmpty && entries.MoveNext();)
+        for (var entries = EntriesOf(RowStore.BucketOf(hash), []); key.IsEmpty && entries.MoveNext();)
         {
             if (entries.Hash != hash) continue;
             key = entries.Key;
@@ -286,7 +286,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         if (adds) added.Write(_value);
         if (IsCounter(key)) DropReplacedShares();
         ulong before = row == 0 ? 0 : PrintOf(row);
-        int leaf = row == 0 ? LeafOf(key) : RowSpace.BucketOf(_rows[row].Hash);
+        int leaf = row == 0 ? LeafOf(key) : RowStore.BucketOf(_rows[row].Hash);
         if (_value.Length == 0) _rows.Remove(row);
         else if (row != 0) _rows.SetValue(row, _value.Written);
         else row = _rows.Add(key, _value.Written, 0);

@@ -19,7 +19,7 @@ internal ref struct LeafEntries(RowTable rows, int leaf, ReadOnlySpan<byte> from
         do
         {
             _row = rows.AtBucket(_place);
-            if (_row == 0 || RowSpace.BucketOf(Hash) != leaf) return false;
+            if (_row == 0 || RowStore.BucketOf(Hash) != leaf) return false;
             _place = rows.NextInBuckets(_place);
         }
         while (Key.SequenceCompareTo(_from) < 0);

@@ -93,14 +93,14 @@ internal sealed class FenceMarks(Rows own, RowLocks locks)
 
     private Rows Open(Rows asker)
     {
-        own.BeginOwn(asker, SpaceKeys.Fences);
+        own.BeginOwn(asker, RowKeys.Fences);
         return own;
     }
 
     private void EvictIfFull(Rows asker)
     {
         var (evicted, count) = ReadHead(own);
-        if (count < own.SpaceLimits.FenceMarks) count++;
+        if (count < own.StoreLimits.FenceMarks) count++;
         else if (own.TryGetFrom([Age], out var oldest) && own.TryGet(oldest.Value, out var row))
         {
             // A row lock outlives its row, so a locked mark may be evicted. Under the initial rules its transaction still needs it.

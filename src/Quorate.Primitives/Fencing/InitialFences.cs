@@ -15,7 +15,7 @@ internal sealed class InitialFences(FenceMarks marks)
     {
         if (fence.Kind is not (PrimitiveKind.Lock or PrimitiveKind.ReaderWriterLock or PrimitiveKind.Election))
             throw new FunctionException("only what one alone can hold is a fence");
-        if (fence.Token <= 0 || !SpaceKeys.IsName(fence.Name))
+        if (fence.Token <= 0 || !RowKeys.IsName(fence.Name))
             throw new FunctionException("a fence has the name of its line and the token of a grant");
         return fence.Token < (marks.Find(asker, KeyOf(fence))?.Token ?? marks.Evicted(asker).HighestToken);
     }

@@ -19,7 +19,7 @@ internal sealed class IdFloor(RowTable applied)
         // A leader replicates the sum. Without a leader each member computes it, so all must know this rule.
         if (!rows.IsLed && rows.Level < RulesLevel.V1) return long.MinValue;
         uint epoch = FirstEpoch > GroupRow.MinEpochsAhead ? FirstEpoch : 0;
-        if (applied.Find(SpaceKeys.RecoveredEpoch) is not 0 and var row)
+        if (applied.Find(RowKeys.RecoveredEpoch) is not 0 and var row)
             epoch = Math.Max(epoch, BinaryPrimitives.ReadUInt32LittleEndian(applied.Value(row)));
         return epoch == 0 ? long.MinValue : (long)epoch << 32;
     }

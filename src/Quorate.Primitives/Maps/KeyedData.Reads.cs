@@ -52,7 +52,7 @@ internal sealed partial class KeyedData
             if (more) break;
             var value = values ? row.Value : default;
             int bytes = sizeof(int) + row.Key.Length + sizeof(long) + sizeof(int) + value.Length;
-            bool fits = answer.Length - start + bytes < rows.SpaceLimits.PageBytes; // one more byte says whether there are more
+            bool fits = answer.Length - start + bytes < rows.StoreLimits.PageBytes; // one more byte says whether there are more
             more = count == max || (count > 0 && !fits);
             if (more) break;
             answer.Sized(row.Key);

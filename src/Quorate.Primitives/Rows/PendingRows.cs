@@ -35,7 +35,7 @@ internal sealed class PendingRows(RowTable applied)
         public int Row;
         public bool IsNew, Existed;
         public RowChanges What;
-        public SpaceRow Before;
+        public StoredRow Before;
     }
 
     public int Count => _rows.Count;
@@ -56,7 +56,7 @@ internal sealed class PendingRows(RowTable applied)
     }
 
     /// <summary>Checks whether a pending or applied row exists once all pending changes are applied.</summary>
-    public bool IsThere(in SpaceRow row) =>
+    public bool IsThere(in StoredRow row) =>
         (row.Marks & RowMarks.Gone) == 0 && (row.Owner == 0 || _ended.Count == 0 || !_ended.ContainsKey(row.Owner));
 
     /// <summary>Writes a row, replacing its value, owner and expiry.</summary>
@@ -108,7 +108,7 @@ internal sealed class PendingRows(RowTable applied)
         int row = Touch(key);
         SetAside(_rows[row].Value, _rows[row].ValueLength);
         _rows.SetValueAside(row, value);
-        _rows.SetOwner(row, SpaceRow.Orphaned);
+        _rows.SetOwner(row, StoredRow.Orphaned);
     }
 
     /// <summary>Records a prepared session end. The session's rows count as deleted from now on.</summary>

@@ -18,9 +18,9 @@ internal sealed class RowTable : IMeasuredState
     /// <summary>The bytes that a table takes for its first row.</summary>
     private const int FirstBytes = 128 * 1024;
 
-    private readonly StructPool<SpaceRow> _rows = new();
+    private readonly StructPool<StoredRow> _rows = new();
     private readonly ByteSlabs _bytes = new();
-    private readonly HashIndex<SpaceRow> _index;
+    private readonly HashIndex<StoredRow> _index;
     private readonly SortedRows<AllRows> _order;
     private readonly SortedRows<RowsByOwner>? _owned;
     private readonly SortedRows<RowsByExpiry>? _expiring;
@@ -33,7 +33,7 @@ internal sealed class RowTable : IMeasuredState
     /// <param name="findsEnds">Keeps an order by owner, too, and one by time.</param>
     public RowTable(bool findsEnds)
     {
-        _index = new HashIndex<SpaceRow>(_rows);
+        _index = new HashIndex<StoredRow>(_rows);
         _order = new SortedRows<AllRows>(_rows, _bytes);
         if (!findsEnds) return;
         _owned = new SortedRows<RowsByOwner>(_rows, _bytes);
@@ -159,7 +159,7 @@ internal sealed class RowTable : IMeasuredState
         return coordinates ? RowMemory + r.KeyLength + r.ValueLength : 0;
     }
 
-    public ref SpaceRow this[int row] => ref _rows[row];
+    public ref StoredRow this[int row] => ref _rows[row];
 
     public bool IsTaken(int row) => _rows.IsCovered(row) && (_rows[row].Marks & RowMarks.Taken) != 0;
 
@@ -229,7 +229,7 @@ internal sealed class RowTable : IMeasuredState
         int row = _free;
         if (row != 0) _free = _rows[row].Next;
         else row = _rows.Extend();
-        _rows[row] = new SpaceRow
+        _rows[row] = new StoredRow
         {
             Hash = Hash64.Of(key, 0), Key = _bytes.Store(key), KeyLength = key.Length,
             Value = _bytes.Store(value), ValueLength = value.Length,
@@ -237,7 +237,7 @@ internal sealed class RowTable : IMeasuredState
         };
         Index(row);
         Count++;
-        if (SpaceKeys.IsLock(key)) Locks++;
+        if (RowKeys.IsLock(key)) Locks++;
         Bytes += key.Length + value.Length;
         _coordination += CoordinationOf(row);
         return row;
@@ -246,14 +246,14 @@ internal sealed class RowTable : IMeasuredState
     public void Remove(int row)
     {
         ref var r = ref _rows[row];
-        if (SpaceKeys.IsLock(Key(row))) Locks--;
+        if (RowKeys.IsLock(Key(row))) Locks--;
         Unindex(row);
         Bytes -= r.KeyLength + r.ValueLength;
         _coordination -= CoordinationOf(row);
         Count--;
         _bytes.Free(r.Key, r.KeyLength);
         _bytes.Free(r.Value, r.ValueLength);
-        r = new SpaceRow { Next = _free };
+        r = new StoredRow { Next = _free };
         if (_free != 0) _rows[_free].Previous = row;
         _free = row;
     }

@@ -20,10 +20,10 @@ internal sealed class Rows
     private long _rest, _runningMillis, _locksPassed, _locksPassedLast;
     private bool _reads, _isBudgeted, _finishes;
 
-    internal Rows(RowTable applied, PendingRows pending, SpaceLimits limits, RowLocks? locks = null, Fences? fences = null) =>
-        (_applied, _pending, SpaceLimits, Locks, _fences) = (applied, pending, limits, locks, fences);
+    internal Rows(RowTable applied, PendingRows pending, RowStoreLimits limits, RowLocks? locks = null, Fences? fences = null) =>
+        (_applied, _pending, StoreLimits, Locks, _fences) = (applied, pending, limits, locks, fences);
 
-    public SpaceLimits SpaceLimits { get; }
+    public RowStoreLimits StoreLimits { get; }
 
     /// <summary>Gets the floor of the partition's id generators.</summary>
     internal IdFloor IdFloor => _idFloor ??= new IdFloor(_applied);
@@ -81,7 +81,7 @@ internal sealed class Rows
     public RulesLevel Level => !_reads && LevelIn(_pending.Rows) is not RulesLevel.Initial and var raised ? raised : LevelIn(_applied);
 
     internal static RulesLevel LevelIn(RowTable table) =>
-        table.Find(SpaceKeys.WasUsed) is not 0 and var row && table.Value(row) is [var level] ? (RulesLevel)level : RulesLevel.Initial;
+        table.Find(RowKeys.WasUsed) is not 0 and var row && table.Value(row) is [var level] ? (RulesLevel)level : RulesLevel.Initial;
 
     public bool TryGet(scoped ReadOnlySpan<byte> key, out Row row)
     {
@@ -163,7 +163,7 @@ internal sealed class Rows
     {
         SpendChange(key, default);
         _own.Clear();
-        SpaceKeys.WriteDue(_own, Version, Full(key));
+        RowKeys.WriteDue(_own, Version, Full(key));
         _pending.Put(_own.Written, default, 0, RowMarks.None, default, Version);
     }
 
@@ -172,13 +172,13 @@ internal sealed class Rows
     /// in the next command.
     /// </summary>
     public bool HasBudget => _finishes ? FinishHasCapacityFor(0)
-        : _rest > SpaceLimits.RowBudget / 2 && _restBytes > 0 && _locksPassed <= SpaceLimits.RowBudget / 2;
+        : _rest > StoreLimits.RowBudget / 2 && _restBytes > 0 && _locksPassed <= StoreLimits.RowBudget / 2;
 
     /// <summary>Switches the view to another primitive. The call keeps its budget.</summary>
     public void Turn(PrimitiveKind kind, ReadOnlySpan<byte> name)
     {
         _key.Clear();
-        SpaceKeys.WriteScope(_key, kind, name);
+        RowKeys.WriteScope(_key, kind, name);
         _scope = _key.Length;
     }
 
@@ -192,7 +192,7 @@ internal sealed class Rows
     {
         var level = Level;
         TakeBack();
-        if (level > Level) _pending.SetValue(SpaceKeys.WasUsed, [(byte)level], Version);
+        if (level > Level) _pending.SetValue(RowKeys.WasUsed, [(byte)level], Version);
     }
 
     /// <summary>Begins to finish a prepared transaction. It has no budget, and its rows are locked by itself alone.</summary>
@@ -227,7 +227,7 @@ internal sealed class Rows
     /// <summary>Deletes a row whose session ended while it was locked, once its last lock is released.</summary>
     internal void DeleteIfOrphaned(ReadOnlySpan<byte> key)
     {
-        if (Locks!.IsHeld(this, Full(key)) || !TryGet(key, out var row) || row.Owner != SpaceRow.Orphaned) return;
+        if (Locks!.IsHeld(this, Full(key)) || !TryGet(key, out var row) || row.Owner != StoredRow.Orphaned) return;
         _pending.Delete(Full(key), isTold: true);
     }
 
@@ -252,7 +252,7 @@ internal sealed class Rows
         Begin(kind, name);
         (_reads, Session, Number, Version, TimeMillis) = (false, context.Session, number, context.Zxid, context.TimeMillis);
         (_restBytes, IsLed) = (context.MaxBytes / 2, context.ClockMillis != 0);
-        _finishBytes = Math.Min(context.MaxBytes, SpaceLimits.FinishBytes) / 4 * 3; // the rest is for the step that crosses the limit
+        _finishBytes = Math.Min(context.MaxBytes, StoreLimits.FinishBytes) / 4 * 3; // the rest is for the step that crosses the limit
     }
 
     /// <summary>
@@ -286,7 +286,7 @@ internal sealed class Rows
     private void Begin(PrimitiveKind kind, ReadOnlySpan<byte> name)
     {
         Turn(kind, name);
-        (_rest, _isBudgeted, _finishes, IgnoresLocks) = (SpaceLimits.RowBudget, true, false, false);
+        (_rest, _isBudgeted, _finishes, IgnoresLocks) = (StoreLimits.RowBudget, true, false, false);
         _locksPassed = _locksPassedLast = 0;
     }
 
@@ -312,7 +312,7 @@ internal sealed class Rows
         return scan;
     }
 
-    internal bool IsThere(in SpaceRow row) => _reads || _pending.IsThere(row);
+    internal bool IsThere(in StoredRow row) => _reads || _pending.IsThere(row);
 
     internal Row Show(RowTable table, int found)
     {
@@ -341,7 +341,7 @@ internal sealed class Rows
 
     // ---- What one call may cost
 
-    /// <summary>The number of row reads that a change counts as in <see cref="SpaceLimits.RowBudget"/>.</summary>
+    /// <summary>The number of row reads that a change counts as in <see cref="RowStoreLimits.RowBudget"/>.</summary>
     private const int ChangeCost = 10;
 
     /// <summary>The bytes of a written value that count as one unit of <see cref="Work"/>.</summary>
@@ -360,7 +360,7 @@ internal sealed class Rows
         Mutants.Swap(Mutant.ReleasedLocksUncounted, ref count, 0L);
         _locksPassed += _locksPassedLast;
         _locksPassedLast = count;
-        return _reads || !_isBudgeted || _locksPassed <= 2L * SpaceLimits.RowBudget + count;
+        return _reads || !_isBudgeted || _locksPassed <= 2L * StoreLimits.RowBudget + count;
     }
 
     internal void Spend(int cost)
@@ -372,13 +372,13 @@ internal sealed class Rows
 
     /// <summary>A lock's key includes the name of the primitive. An older leader could never release one that exceeds a key.</summary>
     private bool IsLegalLock(ReadOnlySpan<byte> key) =>
-        SpaceKeys.IsLock(Scope) && key.Length <= SpaceKeys.MaxLockKeyBytes && Level >= RulesLevel.V1;
+        RowKeys.IsLock(Scope) && key.Length <= RowKeys.MaxLockKeyBytes && Level >= RulesLevel.V1;
 
     private void SpendChange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         if (_reads) throw new FunctionException("a read changes nothing");
-        if (key.Length > SpaceKeys.MaxKeyBytes && !IsLegalLock(key))
-            throw new FunctionException($"a key may have {SpaceKeys.MaxKeyBytes} bytes, and this one has {key.Length}");
+        if (key.Length > RowKeys.MaxKeyBytes && !IsLegalLock(key))
+            throw new FunctionException($"a key may have {RowKeys.MaxKeyBytes} bytes, and this one has {key.Length}");
         if (value.Length > Limits.MaxEntryBytes) throw new FunctionException("a value is larger than a log entry");
         Spend(ChangeCost);
         _pending.Work += value.Length / BytesPerWork;

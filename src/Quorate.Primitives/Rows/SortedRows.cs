@@ -8,7 +8,7 @@ namespace Quorate.Primitives;
 /// A B+ tree of row numbers, ordered by group and then by key. An inner node stores the first row below each child, so no key is stored
 /// twice. Leaves are doubly linked.
 /// </summary>
-internal sealed class SortedRows<TGroup>(StructPool<SpaceRow> rows, ByteSlabs bytes)
+internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs bytes)
     where TGroup : struct, IRowGroup
 {
     private const int LeafWidth = 64;

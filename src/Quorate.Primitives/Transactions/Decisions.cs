@@ -135,7 +135,7 @@ internal sealed class Decisions(TransactionParts parts)
         long owner = 0;
         Mutants.Swap(Mutant.DecisionForgottenUnfinished, ref isFinished, true);
         Mutants.Swap(Mutant.DecisionEndsWithSession, ref owner, rows.Session);
-        rows.Put(key, value, owner, tellsEnd: isFinished, lifeMillis: isFinished ? rows.SpaceLimits.OutcomeMillis : 0);
+        rows.Put(key, value, owner, tellsEnd: isFinished, lifeMillis: isFinished ? rows.StoreLimits.OutcomeMillis : 0);
     }
 
     /// <summary>Records that a decision has expired.</summary>
@@ -191,7 +191,7 @@ internal sealed class Decisions(TransactionParts parts)
     {
         if (!Deciders.TryGet(rows, id.Session, out long session, out var aborts)) return;
         Span<byte> key = stackalloc byte[IdBytes];
-        if (aborts.Length < rows.SpaceLimits.AbortsPerSession * sizeof(long))
+        if (aborts.Length < rows.StoreLimits.AbortsPerSession * sizeof(long))
         {
             WriteKey(key, id);
             rows.Put(key, record, session);

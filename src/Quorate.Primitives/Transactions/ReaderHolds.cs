@@ -43,7 +43,7 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
             return BytesOf(Decided, rows) < MaxBytes ? true : throw new FunctionException(
                 "cannot decide the transaction: too many outcomes are kept for users without write permission. Try again in ten minutes");
         }
-        var parts = TransactionPart.FirstOf(new SpaceRequest { Operation = (byte)operation, Arguments = arguments });
+        var parts = TransactionPart.FirstOf(new PrimitiveRequest { Operation = (byte)operation, Arguments = arguments });
         var end = parts;
         for (int left = end.Int32(); left > 0 && end.Ok; left--) TransactionPart.Read(ref end);
         long ticket = end.AtEnd ? Reservations.NoTicket : end.Int64();
@@ -66,11 +66,11 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
     {
         if (operation == TransactionOperation.Reserve) return;
         var (what, life) = operation == TransactionOperation.Prepare ? (Prepared, PreparedMillis)
-            : (Decided, rows.SpaceLimits.OutcomeMillis);
+            : (Decided, rows.StoreLimits.OutcomeMillis);
         var r = new ByteReader(arguments);
         Span<byte> bytes = stackalloc byte[sizeof(int)];
         BinaryPrimitives.WriteInt32LittleEndian(bytes, Math.Max(arguments.Length, MinBytes));
-        own.BeginOwn(rows, SpaceKeys.Reservations);
+        own.BeginOwn(rows, RowKeys.Reservations);
         own.Put(Key(stackalloc byte[KeyBytes], what, TransactionId.Read(ref r)), bytes, lifeMillis: life);
     }
 
@@ -78,7 +78,7 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
     public void OnFinished(ByteReader arguments, Rows rows)
     {
         var key = Key(stackalloc byte[KeyBytes], Prepared, TransactionId.Read(ref arguments));
-        own.BeginOwn(rows, SpaceKeys.Reservations);
+        own.BeginOwn(rows, RowKeys.Reservations);
         if (!own.TryGet(key, out _)) return;
         own.Delete(key);
         _finishedAt = rows.ClockMillis;
@@ -88,13 +88,13 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
     public void OnSettled(ByteReader arguments, Rows rows)
     {
         Span<byte> key = stackalloc byte[KeyBytes], decision = stackalloc byte[Decisions.IdBytes];
-        own.BeginOwn(rows, SpaceKeys.Reservations);
+        own.BeginOwn(rows, RowKeys.Reservations);
         for (int left = arguments.Count(KeyBytes - 1); left > 0; left--)
         {
             var id = TransactionId.Read(ref arguments);
             if (!own.TryGet(Key(key, Decided, id), out _)) continue;
             Decisions.WriteKey(decision, id);
-            if (rows.TryGet(decision, out _)) own.SetTtl(key, rows.SpaceLimits.OutcomeMillis);
+            if (rows.TryGet(decision, out _)) own.SetTtl(key, rows.StoreLimits.OutcomeMillis);
             else own.Delete(key);
         }
     }
@@ -112,7 +112,7 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
 
     private int BytesOf(byte what, Rows rows)
     {
-        own.BeginOwn(rows, SpaceKeys.Reservations);
+        own.BeginOwn(rows, RowKeys.Reservations);
         int bytes = 0;
         for (var scan = own.Scan([what]); scan.TryNext(out var row) && row.Key[0] == what;)
             bytes += BinaryPrimitives.ReadInt32LittleEndian(row.Value);

@@ -68,7 +68,7 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     /// <returns>The index of the part, or -1 if the transaction may proceed.</returns>
     public int FindBlockedPart(ByteReader parts, long ticket, Rows rows)
     {
-        own.BeginOwn(rows, SpaceKeys.Reservations);
+        own.BeginOwn(rows, RowKeys.Reservations);
         if (!own.TryGetFrom([Reservation], out var any) || any.Key[0] != Reservation) return -1;
         byte refusals = RefusalsOf(rows.Session);
         if (refusals == MaxRefusals) return -1;
@@ -86,7 +86,7 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     /// <summary>Checks whether any part uses a row that an older transaction has reserved. No session is let pass.</summary>
     public bool IsAnyReserved(ByteReader parts, long ticket, Rows rows)
     {
-        own.BeginOwn(rows, SpaceKeys.Reservations);
+        own.BeginOwn(rows, RowKeys.Reservations);
         _rows.Clear();
         for (int left = parts.Int32(); left > 0 && parts.Ok; left--) AddRows(TransactionPart.Read(ref parts));
         return HasOlder(ticket);
@@ -112,7 +112,7 @@ internal sealed class Reservations(Rows own, RowLocks locks)
         long ticket = r.Int64();
         if (ticket < 0 || _rows.Count is 0 or > TransactionLog.MaxReservedRows)
             throw new FunctionException($"a reservation needs 1 to {TransactionLog.MaxReservedRows} rows and a ticket of 0 or more");
-        own.BeginOwn(rows, SpaceKeys.Reservations);
+        own.BeginOwn(rows, RowKeys.Reservations);
         return ticket;
     }
 

@@ -9,7 +9,7 @@ namespace Quorate.Primitives.Transactions;
 /// read.
 /// <code>
 /// 1, whole key of a row: Bool whether the lock is exclusive; then the id of each holder
-/// 1, <see cref="SpaceKeys.Locks"/>, scope of a work queue: as above, shared by the transactions that add an item to the queue
+/// 1, <see cref="RowKeys.Locks"/>, scope of a work queue: as above, shared by the transactions that add an item to the queue
 /// 2, id: Int64 the session that prepared it; its parts as they came
 /// 3, id: Bool whether it happens; Int32 the steps done. Exists only while finishing takes several log entries
 /// </code>
@@ -60,7 +60,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     public ReadOnlySpan<byte> Next(Rows asker, ReadOnlySpan<byte> from, bool backwards)
     {
         if (!Any(asker) || asker.IgnoresLocks) return default;
-        own.BeginOwn(asker, SpaceKeys.Locks);
+        own.BeginOwn(asker, RowKeys.Locks);
         KeyOf(from);
         var scan = backwards ? own.ScanBack(_key.Written) : own.Scan(_key.Written);
         _bytes.Clear();
@@ -106,7 +106,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     private ReadOnlySpan<byte> AddingKeyOf(Rows asker)
     {
         _bytes.Clear();
-        _bytes.Bytes(SpaceKeys.Locks);
+        _bytes.Bytes(RowKeys.Locks);
         _bytes.Bytes(asker.Scope);
         return _bytes.Written;
     }
@@ -124,17 +124,17 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
 
     public void Prepare(Rows asker, in TransactionId id, ReadOnlySpan<byte> parts)
     {
-        own.BeginOwn(asker, SpaceKeys.Locks);
+        own.BeginOwn(asker, RowKeys.Locks);
         _bytes.Clear();
         _bytes.Int64(asker.Session);
         _bytes.Bytes(parts);
         own.Put(KeyOf(id), _bytes.Written);
-        _bytes.Trim(SpaceKeys.MaxKeyBytes); // each partition would keep its largest transaction
+        _bytes.Trim(RowKeys.MaxKeyBytes); // each partition would keep its largest transaction
     }
 
     public bool TryGet(Rows asker, in TransactionId id, out long session, out ReadOnlySpan<byte> parts)
     {
-        own.BeginOwn(asker, SpaceKeys.Locks);
+        own.BeginOwn(asker, RowKeys.Locks);
         bool isThere = own.TryGet(KeyOf(id), out var row);
         session = isThere ? BinaryPrimitives.ReadInt64LittleEndian(row.Value) : 0;
         parts = isThere ? row.Value[sizeof(long)..] : default;
@@ -143,7 +143,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
 
     public void Forget(Rows asker, in TransactionId id)
     {
-        own.BeginOwn(asker, SpaceKeys.Locks);
+        own.BeginOwn(asker, RowKeys.Locks);
         own.Delete(KeyOf(id));
         if (own.TryGet(KeyOf(id, Progress), out _)) own.Delete(KeyOf(id, Progress));
     }
@@ -151,7 +151,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     /// <summary>Gets how far earlier log entries have finished a transaction, or null if none has begun to.</summary>
     public FinishProgress? ProgressOf(Rows asker, in TransactionId id)
     {
-        own.BeginOwn(asker, SpaceKeys.Locks);
+        own.BeginOwn(asker, RowKeys.Locks);
         if (!own.TryGet(KeyOf(id, Progress), out var row)) return null;
         var r = new ByteReader(row.Value);
         return new FinishProgress(r.Bool(), r.Int32());
@@ -159,7 +159,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
 
     public void SetProgress(Rows asker, in TransactionId id, FinishProgress progress)
     {
-        own.BeginOwn(asker, SpaceKeys.Locks);
+        own.BeginOwn(asker, RowKeys.Locks);
         _value.Clear();
         _value.Bool(progress.IsCommitted);
         _value.Int32(progress.Steps);
@@ -169,7 +169,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     /// <summary>Returns the version of a row's lock, or 0 if the row is not locked.</summary>
     public long VersionOf(Rows asker, ReadOnlySpan<byte> key)
     {
-        own.BeginOwn(asker, SpaceKeys.Locks);
+        own.BeginOwn(asker, RowKeys.Locks);
         return own.TryGet(KeyOf(key), out var row) ? row.Version : 0;
     }
 
@@ -181,7 +181,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     public void KeepRowsOf(Rows asker, long session)
     {
         if (!Any(asker) || TryKeepOwned(asker, session)) return;
-        own.BeginOwn(asker, SpaceKeys.Locks);
+        own.BeginOwn(asker, RowKeys.Locks);
         bool found = own.TryGetFrom([Held], out var row);
         while (found && row.Key[0] == Held)
         {
@@ -214,7 +214,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     public void Collect(Rows asker, long newest, List<TransactionId> into)
     {
         if (!Any(asker)) return;
-        own.BeginOwn(asker, SpaceKeys.Locks);
+        own.BeginOwn(asker, RowKeys.Locks);
         var scan = own.Scan([Prepared]);
         while (into.Count < MaxCollected && scan.TryNext(out var row) && row.Key[0] == Prepared)
             if (row.Version <= newest) into.Add(ReadId(row.Key[1..]));
@@ -224,7 +224,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
 
     private bool TryGet(Rows asker, ReadOnlySpan<byte> key, out bool alone, out ReadOnlySpan<byte> holders)
     {
-        own.BeginOwn(asker, SpaceKeys.Locks);
+        own.BeginOwn(asker, RowKeys.Locks);
         bool isHeld = own.TryGet(KeyOf(key), out var row);
         alone = isHeld && row.Value[0] != 0;
         holders = isHeld ? row.Value[1..] : default;

@@ -92,7 +92,7 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
         bool isItem = IsItem(part);
         if (!isItem && (DataOperation)part.Operation != DataOperation.Change) throw Refusal(part, "no transaction can do this");
         if (!isItem && part.Kind is < PrimitiveKind.Map or > PrimitiveKind.Countdown) throw Refusal(part, "it cannot take part");
-        if (!SpaceKeys.IsName(part.Name)) throw Refusal(part, "this is no name");
+        if (!RowKeys.IsName(part.Name)) throw Refusal(part, "this is no name");
         rows.Turn(part.Kind, part.Name);
         if (isItem) ThrowIfSecond(part, rows);
         _answer.Clear();

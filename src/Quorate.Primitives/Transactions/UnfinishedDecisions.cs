@@ -8,7 +8,7 @@ namespace Quorate.Primitives.Transactions;
 /// each call examines a bounded number of rows, and the next call continues after them.
 /// </summary>
 /// <param name="root">The root's state, which is read as applied.</param>
-internal sealed class UnfinishedDecisions(RowSpace root)
+internal sealed class UnfinishedDecisions(RowStore root)
 {
     /// <summary>The rows that one call examines, in about a millisecond.</summary>
     public const int MaxExamined = 20_000;

@@ -42,7 +42,7 @@ internal sealed class OfflineCatalog(SessionHost root)
     private ByteReader Execute(Action<ByteWriter> arguments)
     {
         var (request, transaction, result) = (new ByteWriter(256), new ByteWriter(256), new ByteWriter(64));
-        request.Int32(SpaceRequest.Marker);
+        request.Int32(PrimitiveRequest.Marker);
         request.Int64(++_requestNumber);
         request.Int64(_requestNumber - 1);
         request.Byte((byte)PrimitiveKind.Groups);

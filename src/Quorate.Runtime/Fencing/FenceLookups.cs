@@ -92,7 +92,7 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
         int partition = r.Int32();
         var kind = (PrimitiveKind)r.Byte();
         var name = r.Sized();
-        if (r.Failed || type != Query || name.Length > SpaceRequest.MaxNameBytes) return false;
+        if (r.Failed || type != Query || name.Length > PrimitiveRequest.MaxNameBytes) return false;
         TryReadFloor(now, partition, kind, name.ToArray(), floor => SendAnswer(from, run, id, floor));
         return true;
     }

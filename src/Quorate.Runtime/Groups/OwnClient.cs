@@ -120,7 +120,7 @@ internal sealed class OwnClient(ISessions sessions, RulesWatch rules)
             var command = _unsent.Dequeue();
             _inFlight.Enqueue(command);
             var w = new ByteWriter(command.Bytes.Length + 24);
-            w.Int32(SpaceRequest.MarkerOf(rules.Level));
+            w.Int32(PrimitiveRequest.MarkerOf(rules.Level));
             w.Int64(command.Number);
             w.Int64(Answered);
             w.Bytes(command.Bytes);

@@ -28,7 +28,7 @@ internal sealed class FenceCluster : IMemberWorld
     public FenceCluster(int members, int maxMarks, string protocol = "raft", ulong seed = 1, Action<string>? line = null)
     {
         var trace = new Trace(line);
-        (_seeds, Protocol, SpaceLimits) = (new Prng(seed), protocol, new SpaceLimits { FenceMarks = maxMarks });
+        (_seeds, Protocol, SpaceLimits) = (new Prng(seed), protocol, new RowStoreLimits { FenceMarks = maxMarks });
         Fabric = new SimFabric(Schedule, seed, trace) { Protocol = protocol };
         Keys = protocol == "pbft" ? new ServedKeys(seed, Schedule) : null;
         _checker = new MemberChecker(trace, Digests);
@@ -44,7 +44,7 @@ internal sealed class FenceCluster : IMemberWorld
     public DigestChecker Digests { get; } = new();
     public string Protocol { get; }
     public ServedKeys? Keys { get; }
-    public SpaceLimits SpaceLimits { get; }
+    public RowStoreLimits SpaceLimits { get; }
     public long SnapshotBytes => 64 * 1024;
     public long TrailingBytes => 32 * 1024;
     public IReadOnlyList<SimMember> Members => _members;

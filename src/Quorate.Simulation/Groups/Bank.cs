@@ -103,7 +103,7 @@ internal sealed class BankUsers
         foreach (int partition in _bank.Partitions)
         {
             if (Leader(members, partition) is not { } sessions) return false;
-            ((TreeAndSpace)sessions.Machine).CollectPrepared(long.MaxValue, _prepared);
+            ((PartitionStateMachine)sessions.Machine).CollectPrepared(long.MaxValue, _prepared);
         }
         members.First(static m => m is { Alive: true, Member.Sessions: { Leading: true, Serving: true } })
             .Member.Groups!.Catalog.CollectDecided(long.MaxValue, _decided);
@@ -123,13 +123,13 @@ internal sealed class BankUsers
 
     public void End(IReadOnlyList<SimMember> members)
     {
-        _bank.Check([.. _bank.Partitions.Select(p => RowOf((TreeAndSpace)Leader(members, p)!.Machine))]);
+        _bank.Check([.. _bank.Partitions.Select(p => RowOf((PartitionStateMachine)Leader(members, p)!.Machine))]);
         foreach (var user in _users) user.Leave();
     }
 
-    private static (long, long) RowOf(TreeAndSpace machine)
+    private static (long, long) RowOf(PartitionStateMachine machine)
     {
-        if (!machine.Space.TryGetRow(PrimitiveKind.Map, Bank.Name, [], out var row)) return (Bank.Each, 0);
+        if (!machine.Store.TryGetRow(PrimitiveKind.Map, Bank.Name, [], out var row)) return (Bank.Each, 0);
         var r = new ByteReader(row.Value);
         return (r.Int64(), r.Int64());
     }

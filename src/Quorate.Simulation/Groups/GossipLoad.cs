@@ -139,7 +139,7 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
     private static bool Has(SimMember member, long key)
     {
         var whole = new ByteWriter(32);
-        SpaceKeys.WriteScope(whole, PrimitiveKind.Map, s_map);
+        RowKeys.WriteScope(whole, PrimitiveKind.Map, s_map);
         whole.Bytes(MapChange.KeyOf(key));
         return ReplicaAt(member) is { } replica && !replica.State.Find(whole.Written).IsEmpty;
     }

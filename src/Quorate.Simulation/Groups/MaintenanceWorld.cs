@@ -148,10 +148,10 @@ internal sealed class MaintenanceWorld
         Cluster.Run(500_000);
         foreach (var member in Cluster.Members)
         {
-            if (member.Member.Groups!.Find(client.Partition)?.Sessions.Machine is not TreeAndSpace machine) continue;
+            if (member.Member.Groups!.Find(client.Partition)?.Sessions.Machine is not PartitionStateMachine machine) continue;
             int found = 0;
             for (long key = firstKey; key < firstKey + 2 * written; key++)
-                if (machine.Space.TryGetRow(PrimitiveKind.Map, map, BitConverter.GetBytes(key), out _)) found++;
+                if (machine.Store.TryGetRow(PrimitiveKind.Map, map, BitConverter.GetBytes(key), out _)) found++;
             if (found < written)
                 throw new BreachException(NothingLost, $"n{member.Number} has {found} of {written} writes of partition {client.Partition}");
         }

@@ -25,8 +25,8 @@ internal sealed class OfflineRecovery : IDisposable
         var options = Survivor.Find(member.Disk, storage.DataDirectory, null)
             with { SegmentBytes = storage.SegmentBytes, MaxEntryBytes = storage.MaxEntryBytes };
         _held = MemberStore.Hold(member.Disk, options);
-        _survivor = Survivor.Read(member.Disk, options, new TreeAndSpace(views: CatalogedViews.Instance), member,
-            new GroupReader(static root => new CatalogView(((TreeAndSpace)root).Space), static () => new TreeAndSpace()));
+        _survivor = Survivor.Read(member.Disk, options, new PartitionStateMachine(views: CatalogedViews.Instance), member,
+            new GroupReader(static root => new CatalogView(((PartitionStateMachine)root).Store), static () => new PartitionStateMachine()));
         _partition = _survivor.Groups!.All.Single(p => p.Row.Number == partition);
     }
 
@@ -36,7 +36,7 @@ internal sealed class OfflineRecovery : IDisposable
     public bool HasFewerVoters => _partition.Copy!.Latest.VoterCount < _partition.Row.Present.VoterCount;
 
     /// <summary>Gets the rows of the copy.</summary>
-    public RowSpace State => ((TreeAndSpace)_partition.Copy!.Sessions.Machine).Space;
+    public RowStore State => ((PartitionStateMachine)_partition.Copy!.Sessions.Machine).Store;
 
     /// <summary>Recovers the partition while the rest of the cluster runs.</summary>
     /// <returns><see langword="false"/> if it was not complete after so many steps.</returns>

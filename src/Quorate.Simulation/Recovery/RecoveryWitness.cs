@@ -39,12 +39,12 @@ internal sealed class RecoveryWitness
     /// <summary>Records what a member has applied before the loss.</summary>
     public void RememberCopy(SimMember member)
     {
-        var space = ((TreeAndSpace)member.Member.Groups!.Find(_partition)!.Sessions.Machine).Space;
+        var space = ((PartitionStateMachine)member.Member.Groups!.Find(_partition)!.Sessions.Machine).Store;
         _applied[member] = _acknowledged.TakeWhile(key => Has(space, key)).Count();
     }
 
     /// <summary>Forgets the writes that the recovered copy does not have.</summary>
-    public void Expect(SimMember member, RowSpace copy)
+    public void Expect(SimMember member, RowStore copy)
     {
         int kept = _acknowledged.TakeWhile(key => Has(copy, key)).Count();
         if (kept < _applied[member])
@@ -62,13 +62,13 @@ internal sealed class RecoveryWitness
         _cluster.Run(500_000);
         foreach (var member in _cluster.Members.Where(static m => m.Alive))
         {
-            if (member.Member.Groups!.Find(_partition)?.Sessions is not { Serving: true, Machine: TreeAndSpace machine }) continue;
-            if (Array.Find(expected, key => !Has(machine.Space, key)) is > 0 and var missing)
+            if (member.Member.Groups!.Find(_partition)?.Sessions is not { Serving: true, Machine: PartitionStateMachine machine }) continue;
+            if (Array.Find(expected, key => !Has(machine.Store, key)) is > 0 and var missing)
                 throw new BreachException("RecoveryKeepsCopy", $"n{member.Number} lacks write {missing}");
         }
     }
 
-    private static bool Has(RowSpace space, long key) => space.TryGetRow(PrimitiveKind.Map, s_map, MapChange.KeyOf(key), out _);
+    private static bool Has(RowStore space, long key) => space.TryGetRow(PrimitiveKind.Map, s_map, MapChange.KeyOf(key), out _);
 
     private IEnumerable<Step> Write(ScriptedCaller caller)
     {

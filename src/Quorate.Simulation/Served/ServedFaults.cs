@@ -25,7 +25,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     /// Typed clients are let in when all members have told that they know their requests, or when one was applied (primitives.md §1).
     /// </summary>
     private bool KnowsTyped =>
-        !world.IsTyped || Machines.Exists(m => m is { Alive: true, Machine.Space.WasUsed: true });
+        !world.IsTyped || Machines.Exists(m => m is { Alive: true, Machine.Store.WasUsed: true });
 
     // Where operators change who votes, the longest log may end in a change that makes the one that is down one of two (seed 249: a
     // removal that reached one log, and whoever else rules by it was left down).

@@ -215,7 +215,7 @@ internal sealed class ServedWorld : IMemberWorld
         {
             _members.Add(new SimMember(this, i, NewClock(), Plan.NewDisk(NextSeed()), NextSeed())
             {
-                SpaceLimits = Limits?.Space ?? SpaceLimits.Default, FrameLimits = Limits?.Frames ?? new(),
+                SpaceLimits = Limits?.Space ?? RowStoreLimits.Default, FrameLimits = Limits?.Frames ?? new(),
                 Memory = Limits?.MemoryOf(i) ?? MemoryLimits.Unlimited, FrameFilter = Limits is null ? null : new FrameWatch(Limits).See,
             });
         }

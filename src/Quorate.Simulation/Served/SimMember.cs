@@ -49,7 +49,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     }
 
     /// <summary>Gets the limits of the rows of all its partitions.</summary>
-    public SpaceLimits SpaceLimits { get; init; } = SpaceLimits.Default;
+    public RowStoreLimits SpaceLimits { get; init; } = RowStoreLimits.Default;
 
     /// <summary>Gets or sets the memory budgets of its next start.</summary>
     public MemoryLimits Memory { get; set; } = MemoryLimits.Unlimited;
@@ -66,11 +66,11 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     public SimNetwork Network { get; }
     public override bool Alive => _member is not null;
     public Member Member => _member!;
-    public TreeAndSpace Machine => (TreeAndSpace)Member.Sessions.Machine;
+    public PartitionStateMachine Machine => (PartitionStateMachine)Member.Sessions.Machine;
 
     /// <summary>Where typed clients are; null: this member does not hold that partition.</summary>
-    public RowSpace? Space => _world.Partition == 0 ? Machine.Space
-        : ((TreeAndSpace?)Member.Groups?.Find(_world.Partition)?.Sessions.Machine)?.Space;
+    public RowStore? Space => _world.Partition == 0 ? Machine.Store
+        : ((PartitionStateMachine?)Member.Groups?.Find(_world.Partition)?.Sessions.Machine)?.Store;
 
     public override MemberStore? Store => _member?.Store;
     public override IProtocolCore? Core => _member?.Host?.Core;
@@ -91,7 +91,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     public override void Note(int level, string text) => _world.OnLogged(this, level, text);
 
     public IStateMachine CreateMachine() =>
-        new TreeAndSpace(new TreeOptions { IsByzantine = _world.Keys is not null }, views: CatalogedViews.Instance,
+        new PartitionStateMachine(new TreeOptions { IsByzantine = _world.Keys is not null }, views: CatalogedViews.Instance,
             limits: SpaceLimits);
 
     /// <summary>Gets or sets a value indicating whether it announces the rules of 0.2.0 at its next start.</summary>
@@ -100,18 +100,18 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     ulong IFrontendFactory.Features => MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels
         | (AnnouncesRules ? MemberFeatures.AllRules : 0) | (_world.WatchesPeers ? MemberFeatures.Messages : 0);
 
-    ICatalog? IFrontendFactory.CatalogOf(IStateMachine machine) => new CatalogView(((TreeAndSpace)machine).Space);
+    ICatalog? IFrontendFactory.CatalogOf(IStateMachine machine) => new CatalogView(((PartitionStateMachine)machine).Store);
 
     void IFrontendFactory.OnBroken(int partition, Exception broken) => _broken.Add((partition, broken));
 
-    IStateMachine IFrontendFactory.CreatePartitionMachine() => new TreeAndSpace(limits: SpaceLimits);
+    IStateMachine IFrontendFactory.CreatePartitionMachine() => new PartitionStateMachine(limits: SpaceLimits);
 
     IGossipGroups? IFrontendFactory.GossipOf(Member member, ICatalog catalog) =>
         Gossip?.Invoke(new MemberGossipHost(member, catalog)) ?? new GossipGroups(member, catalog);
 
     IFrontend IFrontendFactory.CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition)
     {
-        var space = ((TreeAndSpace)machine).Space;
+        var space = ((PartitionStateMachine)machine).Store;
         var frontend = new TypedFrontend(space, sessions, _shares!,
             new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration));
         space.Watcher = new RowWitness(frontend, _world, partition);
@@ -120,12 +120,12 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
 
     public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member)
     {
-        var both = (TreeAndSpace)machine;
+        var both = (PartitionStateMachine)machine;
         var frontend = new ZooKeeperFrontend(both.Tree, sessions,
             new FrontendOptions { TickTimeMillis = 500, MinSessionTimeoutMillis = 1_400, MaxSessionTimeoutMillis = _world.LongestTimeoutMillis(this),
             MaxRequestBytes = 16 * 1024, HandshakeMillis = 3_000, ClientAddress = ClientAddress, Memory = Memory }, this);
-        var typed = new TypedFrontend(both.Space, sessions, frontend.Shares, new ClusterView(member, this));
-        both.Space.Watcher = new RowWitness(typed, _world, 0);
+        var typed = new TypedFrontend(both.Store, sessions, frontend.Shares, new ClusterView(member, this));
+        both.Store.Watcher = new RowWitness(typed, _world, 0);
         _shares = frontend.Shares;
         return new ClientPort(frontend, sessions, (TypedFrames.Magic.ToArray(), typed),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),

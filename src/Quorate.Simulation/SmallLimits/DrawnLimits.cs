@@ -29,7 +29,7 @@ internal sealed class DrawnLimits
     private DrawnLimits(WorldKind world, ulong seed)
     {
         var prng = new Prng(seed ^ 0x11_3175); // its own generator, so that no other choice of the seed depends on these
-        Space = new SpaceLimits
+        Space = new RowStoreLimits
         {
             RowBudget = (int)prng.Between(400, 2_000),
             OutcomeMillis = prng.Between(200, 2_000),
@@ -44,7 +44,7 @@ internal sealed class DrawnLimits
         for (int i = 0; i < _budgets.Length; i++) _budgets[i] = prng.Between(min, min * 3 / 2);
     }
 
-    public SpaceLimits Space { get; }
+    public RowStoreLimits Space { get; }
 
     /// <summary>Gets session options with small frame sizes.</summary>
     public SessionOptions Frames { get; }

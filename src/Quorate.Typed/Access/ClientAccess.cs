@@ -79,7 +79,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     /// Determines whether the client may resume a session. Without this rule a removed user could return as <see cref="IUsers.Anyone"/>,
     /// and keep its locks forever.
     /// </summary>
-    public bool MayResume(RowSpace space, long session) => _user is not { Proof: Proof.None, Rights: var rights }
+    public bool MayResume(RowStore space, long session) => _user is not { Proof: Proof.None, Rights: var rights }
         || !space.Owns(session, (kind, name) => !PermissionRules.MayOwn(rights, kind, name));
 
     public bool MayRead(ReadOnlySpan<byte> name) => gate.Users is null || _user?.Rights.Allows(Right.Read, name) == true;

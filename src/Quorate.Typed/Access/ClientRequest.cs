@@ -53,14 +53,14 @@ internal readonly ref struct ClientRequest
         }
     }
 
-    public static ClientRequest Of(in SpaceRequest command) =>
+    public static ClientRequest Of(in PrimitiveRequest command) =>
         new(RequestPath.Command, command.Kind, command.Name, command.Operation, command.Arguments);
 
     /// <summary>Returns a reader of the count and the parts of a transaction. The count is 0 for any other request.</summary>
     public ByteReader Parts()
     {
         if (Operation?.Has(OperationTraits.HasParts) != true) return new ByteReader("\0\0\0\0"u8);
-        var command = new SpaceRequest { Operation = _code, Arguments = Arguments };
+        var command = new PrimitiveRequest { Operation = _code, Arguments = Arguments };
         var first = TransactionPart.FirstOf(command);
         return new ByteReader(first.Ok ? Arguments[first.Position..] : []);
     }
@@ -90,7 +90,7 @@ internal readonly ref struct ClientRequest
 
     /// <summary>Decodes a name for a message or the audit log. An invalid name can be as long as a frame, so it is cut.</summary>
     public static string Shown(ReadOnlySpan<byte> name) =>
-        Encoding.UTF8.GetString(name[..Math.Min(name.Length, SpaceRequest.MaxNameBytes)]);
+        Encoding.UTF8.GetString(name[..Math.Min(name.Length, PrimitiveRequest.MaxNameBytes)]);
 
     /// <summary>Gets the audit log's <c>transaction</c>: the first two parts of the id that GetIdAsync returns.</summary>
     public string? AuditedTransaction()

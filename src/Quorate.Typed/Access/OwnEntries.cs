@@ -10,7 +10,7 @@ internal static class OwnEntries
     /// Determines whether a command only removes one entry that the session owns. The command must name the entry's version, so it has
     /// no effect if another client replaces the entry first. It must not have a fence, which could raise a mark.
     /// </summary>
-    public static bool IsRemoval(in ClientRequest request, RowSpace space, long session)
+    public static bool IsRemoval(in ClientRequest request, RowStore space, long session)
     {
         if (request.Operation?.Has(OperationTraits.HasChanges) != true) return false;
         var r = new ByteReader(request.Arguments);

@@ -11,7 +11,7 @@ namespace Quorate.Typed;
 /// row has changed. While a snapshot is restored in slices it returns the previous catalog, which remains valid.
 /// </summary>
 /// <param name="space">The rows of the root partition.</param>
-internal sealed class CatalogView(RowSpace space) : ICatalog
+internal sealed class CatalogView(RowStore space) : ICatalog
 {
     private CatalogHead _head = new();
     private IReadOnlyList<GroupRow> _groups = [];

@@ -23,7 +23,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
     /// <summary>Reads the last number of a newly attached session, and charges the responses that it has left unconfirmed.</summary>
     public void LoadSession()
     {
-        var rows = client.Frontend.Space;
+        var rows = client.Frontend.Store;
         LastNumber = rows.LastNumberOf(client.SessionId);
 #if MUTANTS
         if (Mutants.On(Mutant.TypedNumberUnknown)) LastNumber = 0;
@@ -36,7 +36,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
     public void WriteUnconfirmed(long confirmed)
     {
         var into = client.Access.WritesUnreadNames ? new ByteWriter() : client.Out;
-        client.Frontend.Space.WriteUnconfirmed(client.SessionId, confirmed, into);
+        client.Frontend.Store.WriteUnconfirmed(client.SessionId, confirmed, into);
         if (into != client.Out) ConditionAnswer.CopyOthers(into.Written, client.Out);
     }
 
@@ -45,7 +45,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
     {
         var request = client.Frontend.Request;
         request.Clear();
-        request.Int32(SpaceRequest.MarkerOf(client.Frontend.Cluster.Rules.Level));
+        request.Int32(PrimitiveRequest.MarkerOf(client.Frontend.Cluster.Rules.Level));
         long number = r.Int64(), confirmed = r.Int64();
         if (r.Failed || client.IsEndingSession || number <= LastNumber || confirmed >= number) return false;
         LastNumber = number;
@@ -53,16 +53,16 @@ internal sealed class ConnectionCommands(TypedConnection client)
         request.Int64(number);
         request.Int64(_responses.Confirmed); // the replicas have not seen what a refused or postponed command confirmed
         request.Bytes(r.Bytes(r.Remaining));
-        if (!SpaceRequest.TryRead(request.Written, out var command))
+        if (!PrimitiveRequest.TryRead(request.Written, out var command))
         {
             client.RefuseFrame(ClientFrame.Command, number, AnswerCode.Invalid,
-                $"a command needs a kind, a name of 1 to {SpaceRequest.MaxNameBytes} bytes and an operation");
+                $"a command needs a kind, a name of 1 to {PrimitiveRequest.MaxNameBytes} bytes and an operation");
             return true;
         }
         var asked = ClientRequest.Of(command);
         int cost = UnconfirmedResponses.CostOf(asked);
         var denial = client.Access.Authorize(asked);
-        bool releases = denial is not null && OwnEntries.IsRemoval(asked, client.Frontend.Space, client.SessionId);
+        bool releases = denial is not null && OwnEntries.IsRemoval(asked, client.Frontend.Store, client.SessionId);
         if (((releases ? null : denial) ?? CheckLimits(command, asked, request.Length, cost)) is { } refusal)
         {
             client.Access.AuditRefused(asked, refusal);
@@ -80,7 +80,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
     }
 
     /// <summary>Checks an authorized command against the limits of this member.</summary>
-    private Refusal? CheckLimits(in SpaceRequest command, in ClientRequest asked, int bytes, int responseCost)
+    private Refusal? CheckLimits(in PrimitiveRequest command, in ClientRequest asked, int bytes, int responseCost)
     {
         if (CheckGroupCommand(command) is { } outdated) return new(AnswerCode.Invalid, outdated);
         int max = client.Sessions.MaxRequestBytes;
@@ -89,14 +89,14 @@ internal sealed class ConnectionCommands(TypedConnection client)
             return new(AnswerCode.Busy, $"{MaxUnconfirmed} responses are waiting to be confirmed");
         if (CapacityRules.Check(asked, client.Sessions) is { } full) return full;
         bool hasReserve = client.Sessions.HasReserve;
-        if (!hasReserve && AbortRecords.Check(asked, client.Frontend.Space, client.Sessions) is { } noRecord) return noRecord;
+        if (!hasReserve && AbortRecords.Check(asked, client.Frontend.Store, client.Sessions) is { } noRecord) return noRecord;
         if (_responses.Check(responseCost, hasReserve) is { } unconfirmed) return unconfirmed;
         return client.Sessions.HasWindowFor(bytes) ? null
             : new(AnswerCode.Busy, "this member has too many commands in progress");
     }
 
     /// <summary>Checks a command on partition groups against what this member knows of the others.</summary>
-    private string? CheckGroupCommand(in SpaceRequest command)
+    private string? CheckGroupCommand(in PrimitiveRequest command)
     {
         if (command.Kind != PrimitiveKind.Groups) return null;
         if (command.Operation == (byte)GroupOperation.Delete) return CheckForcedDelete(new ByteReader(command.Arguments));
@@ -159,7 +159,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
     private bool AdmitResponse(long number, int bytes)
     {
         if (bytes <= LargeAnswers.KeptBytes) return true;
-        if (client.Frontend.Space.TryFindAnswer(client.SessionId, number, out long kept, out _) && kept == number)
+        if (client.Frontend.Store.TryFindAnswer(client.SessionId, number, out long kept, out _) && kept == number)
         {
             _responses.Correct(number, UnconfirmedResponses.RowBytes + bytes);
             return true;

@@ -183,7 +183,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         if (!_sessions.Serving) RefuseHello(HandshakeResult.NotServing, 1, _sessions.NotServingReason);
         else if (session == 0 && !_sessions.AcceptsSessions) RefuseHello(HandshakeResult.NotServing, 2, ClosingReasons.DiskFull);
         else if (Access.Authenticate() is { } unknownUser) RefuseHello(HandshakeResult.NotAllowed, 2, ClosingReasons.NoUser, unknownUser);
-        else if (session != 0 && !Access.MayResume(Frontend.Space, session)) RefuseResumption();
+        else if (session != 0 && !Access.MayResume(Frontend.Store, session)) RefuseResumption();
         else if (UpgradePendingReason is { } reason) RefuseHello(HandshakeResult.NotYet, 2, ClosingReasons.TypedUnavailable, ": " + reason);
         else if (session == 0 && _sessions.RefuseSession(this, _shares.Limits.Negotiate(timeout), IsOperator) is { } full)
             RefuseHello(HandshakeResult.NotServing, 2, full);
@@ -225,7 +225,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
 #if MUTANTS
             if (Mutants.On(Mutant.TypedBeforeAllKnow)) return null;
 #endif
-            return Frontend.Space.WasUsed ? null : Frontend.Cluster.TypedUnsupportedReason;
+            return Frontend.Store.WasUsed ? null : Frontend.Cluster.TypedUnsupportedReason;
         }
     }
 
@@ -244,7 +244,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
             else RefuseHello(HandshakeResult.UnknownSession, 1, ClosingReasons.UnknownSession);
             return;
         }
-        if (!Access.MayResume(Frontend.Space, result.Session)) // this member's state may have been outdated at the Hello
+        if (!Access.MayResume(Frontend.Store, result.Session)) // this member's state may have been outdated at the Hello
         {
             RefuseResumption();
             return;

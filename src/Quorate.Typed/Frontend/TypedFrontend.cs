@@ -21,9 +21,9 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     /// <param name="sessions">The sessions of the same partition.</param>
     /// <param name="shares">The budgets that are shared with the ZooKeeper frontend, which polls them.</param>
     /// <param name="cluster">What this member knows of the others.</param>
-    public TypedFrontend(RowSpace space, ISessions sessions, ClientShares shares, ICluster cluster)
+    public TypedFrontend(RowStore space, ISessions sessions, ClientShares shares, ICluster cluster)
     {
-        Space = space;
+        Store = space;
         _sessions = sessions;
         Shares = shares;
         Cluster = cluster;
@@ -42,7 +42,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     /// <summary>Gets the counters, which all typed frontends of a member share.</summary>
     public TypedMetrics Metrics { get; init; } = new();
 
-    internal RowSpace Space { get; }
+    internal RowStore Store { get; }
     internal ClientShares Shares { get; }
     internal ICluster Cluster { get; }
 
@@ -98,8 +98,8 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         for (int left = RemovalsPerTurn; left > 0 && _leaving.TryDequeue(out var watch); left--) Watches.Remove(watch);
         if (LockWaits.Count > 0 && _sessions.Serving)
             foreach (var waits in LockWaits.ToArray()) waits.Resume(now.Micros);
-        if (Space.WasUsed) Cluster.LogOutdatedMembers(now);
-        if (Space.WasUsed && Cluster.Rules.InUse < RulesLevel.Latest) Cluster.Rules.OnApplied(Space.Level);
+        if (Store.WasUsed) Cluster.LogOutdatedMembers(now);
+        if (Store.WasUsed && Cluster.Rules.InUse < RulesLevel.Latest) Cluster.Rules.OnApplied(Store.Level);
         if (_addressesVersion != Cluster.AddressesVersion)
         {
             _addressesVersion = Cluster.AddressesVersion;

@@ -270,10 +270,10 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     /// <summary>Reads the key of an authorized request, and checks it against the limits of a group.</summary>
     private Refusal? Validate(GossipFrame frame, in ClientRequest request, ref ByteReader r)
     {
-        if (!SpaceKeys.IsName(request.Name) || request.Kind == default)
-            return new(AnswerCode.Invalid, $"a name has 1 to {SpaceRequest.MaxNameBytes} bytes, and no zero among them");
+        if (!RowKeys.IsName(request.Name) || request.Kind == default)
+            return new(AnswerCode.Invalid, $"a name has 1 to {PrimitiveRequest.MaxNameBytes} bytes, and no zero among them");
         _key.Clear();
-        SpaceKeys.WriteScope(_key, request.Kind, request.Name);
+        RowKeys.WriteScope(_key, request.Kind, request.Name);
         Scope = _key.Length;
         _key.Bytes(r.Sized());
         int cursorBytes = frame == GossipFrame.List ? 1 : 0; // a page begins at the previous page's last key plus a zero byte

@@ -48,7 +48,7 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
     {
         var name = r.Sized();
         var operation = (MessageOperation)r.Byte();
-        if (r.Failed || name.Length is 0 or > SpaceRequest.MaxNameBytes) return false;
+        if (r.Failed || name.Length is 0 or > PrimitiveRequest.MaxNameBytes) return false;
         if (client.Frontend.Cluster.Messages is not { } messenger)
         {
             client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, NotRelayed);

@@ -74,7 +74,7 @@ internal sealed class ConnectionReads(TypedConnection client)
         var join = new ClientRequest(RequestPath.Command, watch.Kind, watch.Name, (byte)WaitQueueOperation.Join, default);
         if (join.Operation?.Has(OperationTraits.HasChanges) != false || client.Access.Authorize(join) is not { } refusal) return null;
         var key = new ByteReader(watch.Arguments).Sized();
-        return client.Frontend.Space.TryGetRow(watch.Kind, watch.Name, key, out var row) && row.Owner == client.SessionId ? refusal : null;
+        return client.Frontend.Store.TryGetRow(watch.Kind, watch.Name, key, out var row) && row.Owner == client.SessionId ? refusal : null;
     }
 
     /// <summary>Requests a read index, unless one that was requested in this turn is still outstanding.</summary>
@@ -143,7 +143,7 @@ internal sealed class ConnectionReads(TypedConnection client)
         if (asked == MessageLimits.Kind) return client.Messages.Handle(id, ref query);
         int start = client.BeginFrame(MemberFrame.Reply, id, client.Sessions.LastZxid);
         int code = client.Out.Length;
-        client.Frontend.Space.Query(r.Bytes(r.Remaining), client.Out, firstVersion);
+        client.Frontend.Store.Query(r.Bytes(r.Remaining), client.Out, firstVersion);
         if (client.Out.Array[code] == (byte)AnswerCode.Unconfirmed)
         {
             byte[] unconfirmed = client.Out.Written[(code + 1)..].ToArray();

@@ -12,7 +12,7 @@ internal static class AbortRecords
     /// Refuses a query for the outcome of a transaction that can still be decided, because answering it stores a record. A client that lost
     /// its session during a commit asks after that session has ended, so it is always answered.
     /// </summary>
-    public static Refusal? Check(in ClientRequest command, RowSpace space, ISessions sessions)
+    public static Refusal? Check(in ClientRequest command, RowStore space, ISessions sessions)
     {
         if (command is not { Kind: PrimitiveKind.Transaction, Operation.Code: (byte)TransactionOperation.Ask }) return null;
         var r = new ByteReader(command.Arguments);

@@ -24,7 +24,7 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
 
     /// <summary>A waiting request.</summary>
     /// <param name="Key">The full key of the row.</param>
-    /// <param name="Lock">The holder of the lock, as returned by <see cref="RowSpace.LockOf"/>.</param>
+    /// <param name="Lock">The holder of the lock, as returned by <see cref="RowStore.LockOf"/>.</param>
     /// <param name="Since">The start of the wait, in monotonic microseconds.</param>
     /// <param name="Command">The command number, or 0 for a read.</param>
     /// <param name="Read">The whole frame of a read.</param>
@@ -45,7 +45,7 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
     private void Add(ReadOnlySpan<byte> key, long command, ReadOnlySpan<byte> read, long since, long firstVersion)
     {
         long version = Math.Min(firstVersion, client.Sessions.LastZxid);
-        var entry = new Entry(key.ToArray(), client.Frontend.Space.LockOf(key), since, command, read.ToArray(), version);
+        var entry = new Entry(key.ToArray(), client.Frontend.Store.LockOf(key), since, command, read.ToArray(), version);
         if (client.Charges.LockBytes + entry.Bytes > MaxBytes || !client.Charges.ChargeWaiting(entry.Bytes))
         {
             Refuse(entry, AnswerCode.Busy, ClientMemory.InputFull);
@@ -73,7 +73,7 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
         {
             if (!client.IsOpen) return;
             if (now - entry.Since >= MaxWaitMicros) RefuseTimedOut(entry);
-            else if (client.Frontend.Space.LockOf(entry.Key) == entry.Lock && entry.Lock != 0 && !BlocksWindow(entry)) Keep(entry);
+            else if (client.Frontend.Store.LockOf(entry.Key) == entry.Lock && entry.Lock != 0 && !BlocksWindow(entry)) Keep(entry);
             else if (entry.Command != 0) client.RefuseFrame(ClientFrame.Command, entry.Command, AnswerCode.Locked, "");
             else if (client.AcceptsFrames) reads.Answer(entry.Read, entry.Since, entry.Version);
             else Refuse(entry, AnswerCode.Busy, "this client has not read its earlier responses");
@@ -89,7 +89,7 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
     /// </summary>
     private bool BlocksWindow(in Entry entry) =>
         entry.Command != 0 && commands.LastNumber - entry.Command >= ConnectionCommands.MaxUnconfirmed * 3 / 4
-        && entry.Key.AsSpan().StartsWith(SpaceKeys.Reservations);
+        && entry.Key.AsSpan().StartsWith(RowKeys.Reservations);
 
     public void Clear()
     {

@@ -92,7 +92,7 @@ internal sealed class ConnectionWatches(FramedConnection client)
 
     private void WriteCurrent(RowWatch watch)
     {
-        bool exists = client.Frontend.Space.TryGetRow(watch.Kind, watch.Name, watch.Key, out var row);
+        bool exists = client.Frontend.Store.TryGetRow(watch.Kind, watch.Name, watch.Key, out var row);
         Write(watch.Id, client.Sessions.LastZxid, exists, row.Version, row.Value);
     }
 

@@ -63,7 +63,7 @@ internal readonly ref struct FenceConfirmation
 
     public void Write(ByteWriter into)
     {
-        into.Int32(SpaceRequest.MarkerOf(RulesLevel.V1));
+        into.Int32(PrimitiveRequest.MarkerOf(RulesLevel.V1));
         into.Int64(Number);
         Fence.Write(into);
         Floor.Write(into);
@@ -75,7 +75,7 @@ internal readonly ref struct FenceConfirmation
     {
         var r = new ByteReader(request);
         read = default;
-        if (r.Int32() != SpaceRequest.MarkerOf(RulesLevel.V1) || r.Int64() != Number) return false;
+        if (r.Int32() != PrimitiveRequest.MarkerOf(RulesLevel.V1) || r.Int64() != Number) return false;
         read = new FenceConfirmation
         {
             Fence = FenceMark.Read(ref r), Floor = FenceFloor.Read(ref r), AskedAt = r.Int64(), Group = r.AtEnd ? null : r.Text(),

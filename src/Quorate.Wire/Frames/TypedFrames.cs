@@ -59,13 +59,13 @@ internal enum ClientFrame : byte
 
     /// <summary>
     /// A write that takes effect once. Int64 number, which increases within the session; Int64 confirmed; then the fields of
-    /// <see cref="SpaceRequest"/> from the kind on. The response is <see cref="MemberFrame.Answer"/> or <see cref="MemberFrame.Refused"/>.
+    /// <see cref="PrimitiveRequest"/> from the kind on. The response is <see cref="MemberFrame.Answer"/> or <see cref="MemberFrame.Refused"/>.
     /// </summary>
     Command = 2,
 
     /// <summary>
     /// A read. Int64 id; Int64 minimum zxid of the answer; Bool whether it must be linearizable; then kind, name, operation and arguments
-    /// as in <see cref="SpaceRequest"/>. The response is <see cref="MemberFrame.Reply"/>, in any order.
+    /// as in <see cref="PrimitiveRequest"/>. The response is <see cref="MemberFrame.Reply"/>, in any order.
     /// </summary>
     Ask = 3,
 

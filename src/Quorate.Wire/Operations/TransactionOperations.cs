@@ -93,7 +93,7 @@ internal readonly ref struct TransactionPart
     }
 
     /// <summary>Returns a reader positioned at the command's count of parts. For a command without parts, the count is 0.</summary>
-    public static ByteReader FirstOf(in SpaceRequest command)
+    public static ByteReader FirstOf(in PrimitiveRequest command)
     {
         var r = new ByteReader(command.Arguments);
         switch ((TransactionOperation)command.Operation)

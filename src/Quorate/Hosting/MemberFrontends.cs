@@ -16,7 +16,7 @@ namespace Quorate.Hosting;
 /// <summary>
 /// Creates a member's state machines and client frontends: the ZooKeeper frontend with its four-letter words, and the typed frontend.
 /// </summary>
-internal sealed class MemberFrontends(FrontendOptions options, TreeAndSpace machine, IEventLog eventLog, TurnClock clock, ProcessMetrics process,
+internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMachine machine, IEventLog eventLog, TurnClock clock, ProcessMetrics process,
     IUsers? users = null, IAudit? audit = null, IReadOnlyDictionary<string, CustomFunction>? own = null)
     : IFrontendFactory
 {
@@ -39,14 +39,14 @@ internal sealed class MemberFrontends(FrontendOptions options, TreeAndSpace mach
     public ulong Features =>
         MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels | MemberFeatures.Messages | MemberFeatures.AllRules;
 
-    public ICatalog? CatalogOf(IStateMachine machine) => new CatalogView(((TreeAndSpace)machine).Space);
+    public ICatalog? CatalogOf(IStateMachine machine) => new CatalogView(((PartitionStateMachine)machine).Store);
 
     public IGossipGroups? GossipOf(Member member, ICatalog catalog) => new GossipGroups(member, catalog);
 
-    public IStateMachine CreatePartitionMachine() => new TreeAndSpace(eventLog: eventLog, own: own);
+    public IStateMachine CreatePartitionMachine() => new PartitionStateMachine(eventLog: eventLog, own: own);
 
     public IFrontend CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition) =>
-        new TypedFrontend(((TreeAndSpace)machine).Space, sessions, Frontend.Shares,
+        new TypedFrontend(((PartitionStateMachine)machine).Store, sessions, Frontend.Shares,
             new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration))
         {
             Gate = _gate, Metrics = _typed,
@@ -54,10 +54,10 @@ internal sealed class MemberFrontends(FrontendOptions options, TreeAndSpace mach
 
     public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member)
     {
-        var both = (TreeAndSpace)machine;
+        var both = (PartitionStateMachine)machine;
         var values = new FourLetterValues(member, sessions, options, clock, process);
         Frontend = new ZooKeeperFrontend(both.Tree, sessions, options, eventLog, values, new EnsembleView(member)) { Audit = audit };
-        var typed = new TypedFrontend(both.Space, sessions, Frontend.Shares, new ClusterView(member, eventLog))
+        var typed = new TypedFrontend(both.Store, sessions, Frontend.Shares, new ClusterView(member, eventLog))
         {
             Gate = _gate, Metrics = _typed,
         };

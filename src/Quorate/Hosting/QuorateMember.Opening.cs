@@ -138,7 +138,7 @@ public sealed partial class QuorateMember : IRunnable
 
     private void OpenFrontends(FrontendOptions frontend)
     {
-        var machine = new TreeAndSpace(new TreeOptions
+        var machine = new PartitionStateMachine(new TreeOptions
         {
             ExtendedTypes = Options.ExtendedTypesEnabled, ContainerMaxNeverUsedMillis = Options.ContainerMaxNeverUsedIntervalMs,
             EnforceQuota = Options.EnforceQuota, IsByzantine = _place is not null,

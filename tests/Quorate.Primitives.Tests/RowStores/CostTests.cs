@@ -7,14 +7,14 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// <summary>What a command costs: nothing that outlives it, and no more in a long line than in a short one.</summary>
 public sealed class CostTests(ITestOutputHelper output) : IApplySink
 {
-    private readonly TreeAndSpace _machine = new();
+    private readonly PartitionStateMachine _machine = new();
     private readonly ByteWriter _request = new(256), _transaction = new(4096), _result = new(4096);
     private long _zxid, _number;
 
     private void Begin(PrimitiveKind kind, byte operation)
     {
         _request.Clear();
-        _request.Int32(SpaceRequest.Marker);
+        _request.Int32(PrimitiveRequest.Marker);
         _request.Int64(++_number);
         _request.Int64(_number - 1);
         _request.Byte((byte)kind);
@@ -96,7 +96,7 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
             new FenceMark().Write(_request);
             _request.Sized(key);
             _result.Clear();
-            _machine.Space.Query(_request.Written, _result);
+            _machine.Store.Query(_request.Written, _result);
             if ((AnswerCode)_result.Written[0] != AnswerCode.Done) throw new InvalidOperationException();
         }
     }

@@ -60,7 +60,7 @@ public sealed class DataModelTests
             _partition.Apply(int.MaxValue);
             int marks = _data.Marks.Count; // each has its place by age, too, and there is a head
             int others = 1 + (_isTimed ? 1 : 0); // that it was used, and the running time
-            Assert.Equal(others + (marks == 0 ? 0 : 1 + 2 * marks), _partition.Leader.Space.Count);
+            Assert.Equal(others + (marks == 0 ? 0 : 1 + 2 * marks), _partition.Leader.Store.Count);
             Assert.Empty(_partition.Watched);
         }
 
@@ -186,7 +186,7 @@ public sealed class DataModelTests
             Assert.Equal(expected, read.Select(r => r.Key));
             Assert.All(read, r => Assert.Equal((_data.Rows[r.Key].Version, _data.Rows[r.Key].Value), (r.Version, r.Value), Same));
             var mark = AnyMark();
-            _partition.Leader.Space.Fences.AnnouncedLevel = static () => RulesLevel.V1;
+            _partition.Leader.Store.Fences.AnnouncedLevel = static () => RulesLevel.V1;
             var present = _data.Rows.ContainsKey(first) ? AnswerCode.Done : AnswerCode.No;
             Assert.Equal(_data.Refusal(mark) ?? present, Get(first, mark));
             var counted = new ByteReader(DataTests.Ask(_partition, PrimitiveKind.Map, Name, DataOperation.Count, w =>

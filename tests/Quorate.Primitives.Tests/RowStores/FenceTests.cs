@@ -91,7 +91,7 @@ public sealed class FenceTests
     [Fact]
     public void At_the_limit_no_mark_is_evicted_and_past_it_the_oldest_is()
     {
-        Assert.Equal(100_000, new SpaceLimits().FenceMarks);
+        Assert.Equal(100_000, new RowStoreLimits().FenceMarks);
         KeepOnly(3);
         foreach (string name in "east@a east@b east@c".Split(' ')) Assert.Equal(AnswerCode.Done, Confirm(name, 7, Held(7)));
         Assert.Equal(AnswerCode.Done, Confirm("east@a", 8, Held(8))); // now it is the newest
@@ -288,8 +288,8 @@ public sealed class FenceTests
 
     private static Partition NewPartition(int maxMarks, bool judgesAtApply = false)
     {
-        var limits = new SpaceLimits { FenceMarks = maxMarks };
-        return new(new TreeAndSpace(limits: limits), new TreeAndSpace(limits: limits)) { Before = 1L << 32, JudgesAtApply = judgesAtApply };
+        var limits = new RowStoreLimits { FenceMarks = maxMarks };
+        return new(new PartitionStateMachine(limits: limits), new PartitionStateMachine(limits: limits)) { Before = 1L << 32, JudgesAtApply = judgesAtApply };
     }
 
     private void KeepOnly(int marks) => _partition = NewPartition(marks);
@@ -367,6 +367,6 @@ public sealed class FenceTests
     {
         _partition.End(1);
         _partition.Settle();
-        return _partition.Leader.Space.Count;
+        return _partition.Leader.Store.Count;
     }
 }

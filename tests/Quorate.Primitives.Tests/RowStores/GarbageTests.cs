@@ -10,7 +10,7 @@ public sealed class GarbageTests
     private static ByteWriter Request(ref Prng prng, long number = 1, bool isData = false)
     {
         var w = new ByteWriter();
-        w.Int32(SpaceRequest.Marker);
+        w.Int32(PrimitiveRequest.Marker);
         w.Int64(number);
         w.Int64(prng.Below(100));
         if (isData) return Data(ref prng, w);
@@ -88,7 +88,7 @@ public sealed class GarbageTests
         partition.Restore(10_000);
         foreach (long session in sessions) partition.End(session);
         partition.Settle();
-        if (!isData) Assert.Equal(1, partition.Leader.Space.Count); // that it was used
+        if (!isData) Assert.Equal(1, partition.Leader.Store.Count); // that it was used
         Assert.True(done > 500 && refused > 5000, $"{done} done, {refused} refused");
     }
 
@@ -105,7 +105,7 @@ public sealed class GarbageTests
         for (int i = 0; i < 20_000; i++)
         {
             answer.Clear();
-            partition.Leader.Space.Query(Spoil(Request(ref prng, isData: i % 2 == 0).Written[20..], ref prng, 0), answer);
+            partition.Leader.Store.Query(Spoil(Request(ref prng, isData: i % 2 == 0).Written[20..], ref prng, 0), answer);
             Assert.True((AnswerCode)answer.Written[0] is <= AnswerCode.Invalid or AnswerCode.Unconfirmed, $"{answer.Written[0]}");
         }
     }
@@ -117,7 +117,7 @@ public sealed class GarbageTests
         int stopped = 0;
         for (int i = 0; i < 2_000; i++)
         {
-            var machine = new RowSpace();
+            var machine = new RowStore();
             ByteWriter transaction = new(), result = new();
             machine.Prepare(new PrepareContext(1, 1, 0, 1 << 20, Zxid: 1), Request(ref prng, isData: i % 2 == 0).Written, transaction);
             try

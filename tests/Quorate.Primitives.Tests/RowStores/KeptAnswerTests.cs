@@ -13,7 +13,7 @@ public sealed class KeptAnswerTests
     private List<long> Kept(long session)
     {
         var w = new ByteWriter();
-        _partition.Follower.Space.WriteUnconfirmed(session, 0, w);
+        _partition.Follower.Store.WriteUnconfirmed(session, 0, w);
         var r = new ByteReader(w.Written);
         var numbers = new List<long>();
         for (int count = r.Int32(); count > 0; count--)
@@ -33,7 +33,7 @@ public sealed class KeptAnswerTests
         for (int i = 0; i < 4; i++) Join(7);
         Join(8);
         _partition.Apply(3);
-        Assert.Equal(3, _partition.Leader.Space.LastNumberOf(7));
+        Assert.Equal(3, _partition.Leader.Store.LastNumberOf(7));
         Assert.Equal([1, 2, 3], Kept(7));
         Join(7, confirmed: 2);
         _partition.Settle();
@@ -41,7 +41,7 @@ public sealed class KeptAnswerTests
         Assert.Equal([1], Kept(8));
         _partition.Restore(50);
         Assert.Equal([3, 4, 5], Kept(7));
-        Assert.Equal(5, _partition.Follower.Space.LastNumberOf(7));
+        Assert.Equal(5, _partition.Follower.Store.LastNumberOf(7));
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class KeptAnswerTests
         _partition.Send(7, PrimitiveKind.Session, "", 0, then: a => Assert.Equal(AnswerCode.Done, a.Code), confirmed: 2);
         _partition.Settle();
         Assert.Empty(Kept(7));
-        Assert.Equal(3, _partition.Leader.Space.LastNumberOf(7));
+        Assert.Equal(3, _partition.Leader.Store.LastNumberOf(7));
     }
 
     [Fact]
@@ -77,8 +77,8 @@ public sealed class KeptAnswerTests
         Join(7);
         _partition.End(7, slice: 1);
         _partition.Settle();
-        Assert.Equal(0, _partition.Leader.Space.LastNumberOf(7));
-        Assert.Equal(1, _partition.Leader.Space.Count); // that it was used
+        Assert.Equal(0, _partition.Leader.Store.LastNumberOf(7));
+        Assert.Equal(1, _partition.Leader.Store.Count); // that it was used
     }
 
     /// <summary>
@@ -87,9 +87,9 @@ public sealed class KeptAnswerTests
     [Fact]
     public void A_transaction_for_another_version_is_skipped()
     {
-        var machine = new TreeAndSpace();
+        var machine = new PartitionStateMachine();
         var (request, transaction, result) = (new ByteWriter(), new ByteWriter(), new ByteWriter());
-        request.Int32(SpaceRequest.Marker);
+        request.Int32(PrimitiveRequest.Marker);
         request.Int64(1);
         request.Int64(0);
         request.Byte((byte)PrimitiveKind.Lock);
@@ -99,6 +99,6 @@ public sealed class KeptAnswerTests
         machine.Prepare(new PrepareContext(1, 7, 0, 1 << 20, Zxid: 41), request.Written, transaction);
         machine.Apply(new ApplyContext(1, 42, 0, 7, true), transaction.Written, _partition, result);
         Assert.Equal(AnswerCode.Busy, (AnswerCode)result.Written[8]);
-        Assert.Equal((0L, 0), (machine.Space.LastNumberOf(7), machine.Space.Count));
+        Assert.Equal((0L, 0), (machine.Store.LastNumberOf(7), machine.Store.Count));
     }
 }

@@ -22,7 +22,7 @@ public sealed class LargeAnswerTests
     private static bool IsKept(Partition partition, long number)
     {
         partition.Settle();
-        return partition.Follower.Space.TryFindAnswer(Session, number, out long found, out _) && found == number;
+        return partition.Follower.Store.TryFindAnswer(Session, number, out long found, out _) && found == number;
     }
 
     [Theory, InlineData(false), InlineData(true)]
@@ -36,7 +36,7 @@ public sealed class LargeAnswerTests
         int heard = 0;
         long failed = Send(partition, DataCondition.IsAbsent, 0, then: answer => heard = answer.Fields.Remaining + 1);
         Assert.False(IsKept(partition, failed));
-        Assert.Equal((LargeAnswers.KeptBytes + 1, failed), (heard, partition.Follower.Space.LastNumberOf(Session)));
+        Assert.Equal((LargeAnswers.KeptBytes + 1, failed), (heard, partition.Follower.Store.LastNumberOf(Session)));
 
         Assert.True(IsKept(partition, Send(partition, DataCondition.Always, 1, changes: 100)));
     }

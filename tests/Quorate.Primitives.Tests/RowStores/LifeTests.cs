@@ -114,10 +114,10 @@ public sealed class LifeTests
     private void Say(byte member, long running)
     {
         var w = new ByteWriter();
-        w.Int32(SpaceRequest.Marker);
-        w.Sized(SpaceKeys.RunningTime);
+        w.Int32(PrimitiveRequest.Marker);
+        w.Sized(RowKeys.RunningTime);
         w.Int64(running);
-        w.Int64(_partition.Leader.Space.WrittenRunning);
+        w.Int64(_partition.Leader.Store.WrittenRunning);
         _partition.Prepare(0, w.Written, member: member);
     }
 
@@ -198,7 +198,7 @@ public sealed class LifeTests
     [Fact]
     public void A_primitive_is_told_that_the_time_of_its_row_is_over()
     {
-        static TreeAndSpace Machine() => new(new DataTree(), new RowSpace(new() { [PrimitiveKind.Map] = new Alarm() }));
+        static PartitionStateMachine Machine() => new(new DataTree(), new RowStore(new() { [PrimitiveKind.Map] = new Alarm() }));
         _partition = new Partition(Machine(), Machine());
         _partition.Send(1, PrimitiveKind.Map, "clock", 7, w => w.Int64(10 * Second));
         _partition.Send(1, PrimitiveKind.Map, "clock", 8, w => w.Int64(Hour));

@@ -64,7 +64,7 @@ public sealed class LineModelTests
             Assert.False(_line.WaitsForNothing, "nobody waits while there is room");
             foreach (long session in _sessions) _partition.End(session);
             _partition.Settle();
-            Assert.Equal(1, _partition.Leader.Space.Count); // that it was used
+            Assert.Equal(1, _partition.Leader.Store.Count); // that it was used
             Assert.Empty(_partition.Watched);
         }
 

@@ -169,7 +169,7 @@ public sealed class LineTests
     [Fact]
     public void Replicas_of_two_releases_have_the_same_rows()
     {
-        var old = new TreeAndSpace(new DataTree(), new RowSpace(new()));
+        var old = new PartitionStateMachine(new DataTree(), new RowStore(new()));
         var partition = new Partition(follower: old);
         for (long session = 1; session < 6; session++)
             partition.Send(session, PrimitiveKind.Lock, Name, (byte)WaitQueueOperation.Join, w => Ask.Join(w));

@@ -57,7 +57,7 @@ public sealed class LockedReadTests
         var partition = new Partition();
         Change(partition, Bob, Set("a", 1));
         Prepare(partition, Ada, s_first, [Set("a", 2)]);
-        Assert.True(partition.Leader.Space.TryGetRow(PrimitiveKind.Map, "m"u8, "a"u8, out var row));
+        Assert.True(partition.Leader.Store.TryGetRow(PrimitiveKind.Map, "m"u8, "a"u8, out var row));
         Assert.Equal(1, BitConverter.ToInt64(row.Value));
     }
 
@@ -89,7 +89,7 @@ public sealed class LockedReadTests
         byte[] answer = Read(partition, since, PrimitiveKind.WorkQueue, "mails", (byte)QueueOperation.Count,
             static w => w.Byte((byte)QueuePart.Items));
         if ((AnswerCode)answer[0] != AnswerCode.Locked) return BitConverter.ToInt64(answer, 1);
-        Assert.NotEqual(0, partition.Leader.Space.LockOf(answer.AsSpan(1)));
+        Assert.NotEqual(0, partition.Leader.Store.LockOf(answer.AsSpan(1)));
         return null;
     }
 
@@ -101,7 +101,7 @@ public sealed class LockedReadTests
         question.Byte(operation);
         default(FenceMark).Write(question);
         rest(question);
-        partition.Leader.Space.Query(question.Written, answer, since);
+        partition.Leader.Store.Query(question.Written, answer, since);
         return answer.Written.ToArray();
     }
 }

@@ -90,7 +90,7 @@ public class MemoryTests
         var partition = new Partition();
         Change(DataAction.Set, 4_000);
         Change(DataAction.Remove, 3_000);
-        var (space, restored, slice) = (partition.Leader.Space, new RowSpace(), new ByteWriter());
+        var (space, restored, slice) = (partition.Leader.Store, new RowStore(), new ByteWriter());
         space.BeginSnapshot();
         restored.BeginRestore();
         for (bool isLast = false; !isLast; slice.Clear())

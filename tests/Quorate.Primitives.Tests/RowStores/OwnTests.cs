@@ -5,7 +5,7 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// <summary>Users' own functions, which may differ from member to member (primitives.md §11).</summary>
 public sealed class OwnTests
 {
-    private static TreeAndSpace With(string kind, CustomFunction function) =>
+    private static PartitionStateMachine With(string kind, CustomFunction function) =>
         new(own: new Dictionary<string, CustomFunction> { [kind] = function });
 
     private static void Ask(Partition partition, string name, Action<Answer> then, byte[]? request = null) =>
@@ -31,9 +31,9 @@ public sealed class OwnTests
         partition.ChangeLeader();
         Ask(partition, "shop/a", a => Assert.Equal([2, 7], a.Fields.Sized().ToArray()));
         partition.Settle();
-        Assert.True(partition.Leader.Space.TryGetRow(PrimitiveKind.Own, "shop/a"u8, [7], out var row));
+        Assert.True(partition.Leader.Store.TryGetRow(PrimitiveKind.Own, "shop/a"u8, [7], out var row));
         Assert.Equal([2], row.Value.ToArray());
-        Assert.False(partition.Leader.Space.TryGetRow(PrimitiveKind.Own, "shop/b"u8, [7], out _));
+        Assert.False(partition.Leader.Store.TryGetRow(PrimitiveKind.Own, "shop/b"u8, [7], out _));
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class OwnTests
         Says("shop/a", "TimeoutException: no rate");
         partition.Settle();
         Assert.Equal(2, answers);
-        Assert.False(partition.Leader.Space.TryGetRow(PrimitiveKind.Own, "shop/a"u8, [1], out _));
+        Assert.False(partition.Leader.Store.TryGetRow(PrimitiveKind.Own, "shop/a"u8, [1], out _));
     }
 
     /// <summary>Every member would run it, and come to rows of its own.</summary>

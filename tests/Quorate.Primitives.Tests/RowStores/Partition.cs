@@ -15,9 +15,9 @@ internal sealed class Partition : IApplySink
 
     public readonly record struct Entry(long Session, byte[]? Transaction, Action<Answer>? Then);
 
-    public Partition(TreeAndSpace? leader = null, TreeAndSpace? follower = null)
+    public Partition(PartitionStateMachine? leader = null, PartitionStateMachine? follower = null)
     {
-        (Leader, Follower) = (leader ?? new TreeAndSpace(), follower ?? new TreeAndSpace());
+        (Leader, Follower) = (leader ?? new PartitionStateMachine(), follower ?? new PartitionStateMachine());
         Watch();
     }
 
@@ -30,8 +30,8 @@ internal sealed class Partition : IApplySink
     /// <summary>Gets or sets the level of rules that commands carry.</summary>
     public RulesLevel Level { get; set; } = RulesLevel.Latest;
 
-    public TreeAndSpace Leader { get; private set; }
-    public TreeAndSpace Follower { get; private set; }
+    public PartitionStateMachine Leader { get; private set; }
+    public PartitionStateMachine Follower { get; private set; }
 
     /// <summary>The last one applied.</summary>
     public long Zxid { get; private set; }
@@ -58,7 +58,7 @@ internal sealed class Partition : IApplySink
     {
         if (number == 0) number = _numbers[session] = _numbers.GetValueOrDefault(session) + 1;
         var w = new ByteWriter();
-        w.Int32(SpaceRequest.MarkerOf(Level));
+        w.Int32(PrimitiveRequest.MarkerOf(Level));
         w.Int64(number);
         w.Int64(confirmed);
         w.Byte((byte)kind);
@@ -117,7 +117,7 @@ internal sealed class Partition : IApplySink
             byte[] other = Apply(Follower, entry, int.MaxValue);
             Assert.Equal(other, result);
             Assert.Equal(Follower.Digest, Leader.Digest);
-            Assert.Equal(0, Leader.Space.Misfits + Leader.Space.Skipped);
+            Assert.Equal(0, Leader.Store.Misfits + Leader.Store.Skipped);
             var answer = new Answer(entry, Zxid, result);
             entry.Then?.Invoke(answer);
             Applied?.Invoke(answer);
@@ -129,7 +129,7 @@ internal sealed class Partition : IApplySink
     {
         do Apply(int.MaxValue);
         while (RunDue() > 0);
-        Assert.Equal(0, Leader.Space.PendingCount);
+        Assert.Equal(0, Leader.Store.PendingCount);
     }
 
     /// <summary>The leader goes: what it prepared and nobody has is lost. The other one leads from here on.</summary>
@@ -160,7 +160,7 @@ internal sealed class Partition : IApplySink
             last = Leader.WriteSnapshotSlice(slice, w);
             slices.Add(w.Written.ToArray());
         }
-        var restored = new TreeAndSpace();
+        var restored = new PartitionStateMachine();
         restored.BeginRestore();
         foreach (byte[] piece in slices) Assert.True(restored.RestoreSlice(piece));
         Assert.True(restored.EndRestore());
@@ -177,7 +177,7 @@ internal sealed class Partition : IApplySink
         w.Byte(operation);
         arguments?.Invoke(w);
         _result.Clear();
-        Leader.Space.Query(w.Written, _result);
+        Leader.Store.Query(w.Written, _result);
         return _result.Written.ToArray();
     }
 
@@ -187,7 +187,7 @@ internal sealed class Partition : IApplySink
 
     private long Foresee() => _foreseen = _log.Count == 0 ? Zxid + 1 : _foreseen + 1;
 
-    private byte[] Apply(TreeAndSpace machine, Entry entry, int slice)
+    private byte[] Apply(PartitionStateMachine machine, Entry entry, int slice)
     {
         _result.Clear();
         var context = new ApplyContext(Zxid, Zxid, TimeMillis, entry.Session, entry.Session != 0);
@@ -198,8 +198,8 @@ internal sealed class Partition : IApplySink
 
     private void Watch()
     {
-        Follower.Space.Watcher = null;
-        Leader.Space.Watcher = new Mirror(Watched);
+        Follower.Store.Watcher = null;
+        Leader.Store.Watcher = new Mirror(Watched);
     }
 
     private sealed class Mirror(SortedDictionary<string, string> rows) : IRowWatcher

@@ -19,7 +19,7 @@ public sealed class ReservationTests
         long ada = first.Fields.Int64(), bob = second.Fields.Int64();
         var waits = Reserve(partition, Bob, bob, "b");
         Assert.Equal(AnswerCode.Locked, waits.Code);
-        Assert.NotEqual(0, partition.Leader.Space.LockOf(waits.Bytes.AsSpan(9)));
+        Assert.NotEqual(0, partition.Leader.Store.LockOf(waits.Bytes.AsSpan(9)));
 
         Assert.False(Run(partition, Bob, bob, "b"));
         Assert.False(Run(partition, Ada, null, "a")); // another transaction of the same client
@@ -31,7 +31,7 @@ public sealed class ReservationTests
         Send(partition, Eve, TransactionOperation.Release, ada, "a", "b"); // not its own
         Assert.False(Run(partition, Bob, bob, "b"));
         Send(partition, Ada, TransactionOperation.Release, ada, "a", "b");
-        Assert.Equal(0, partition.Leader.Space.LockOf(waits.Bytes.AsSpan(9)));
+        Assert.Equal(0, partition.Leader.Store.LockOf(waits.Bytes.AsSpan(9)));
         Assert.Equal(AnswerCode.Done, Reserve(partition, Bob, bob, "b").Code);
         Assert.True(Run(partition, Bob, bob, "b"));
     }

@@ -6,12 +6,12 @@ public class SpaceRowTests
 {
     /// <summary>A million rows are 64 MB: eight bytes more of each would be 8 MB.</summary>
     [Fact]
-    public void A_row_fills_64_bytes() => Assert.Equal(64, Unsafe.SizeOf<SpaceRow>());
+    public void A_row_fills_64_bytes() => Assert.Equal(64, Unsafe.SizeOf<StoredRow>());
 
     [Fact]
     public void Marks_and_the_length_of_the_key_leave_each_other_alone()
     {
-        var row = new SpaceRow { Marks = RowMarks.Taken, KeyLength = Limits.MaxEntryBytes };
+        var row = new StoredRow { Marks = RowMarks.Taken, KeyLength = Limits.MaxEntryBytes };
         row.Marks |= RowMarks.NotifiesOnEnd;
         Assert.Equal((Limits.MaxEntryBytes, RowMarks.Taken | RowMarks.NotifiesOnEnd), (row.KeyLength, row.Marks));
         row.KeyLength = 3;

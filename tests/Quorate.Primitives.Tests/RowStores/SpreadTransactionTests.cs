@@ -21,7 +21,7 @@ public sealed class SpreadTransactionTests
         Assert.Equal(AnswerCode.No, Get(partition, "c"));
         Finish(partition, Ada, s_id, happens: true);
         Assert.Equal((6, 1), (ValueOf(partition, "a"), ValueOf(partition, "b")));
-        Assert.Equal(0, partition.Leader.Space.LockOf([0]));
+        Assert.Equal(0, partition.Leader.Store.LockOf([0]));
     }
 
     [Fact]
@@ -291,7 +291,7 @@ public sealed class SpreadTransactionTests
     }
 
     /// <summary>Creates a root whose catalog has the partitions 1 to 4.</summary>
-    internal static Partition NewRoot(SpaceLimits? limits = null)
+    internal static Partition NewRoot(RowStoreLimits? limits = null)
     {
         var catalogue = new CatalogueGround(limits: limits);
         catalogue.Begin("bank", partitions: 4);
@@ -374,7 +374,7 @@ public sealed class SpreadTransactionTests
     })[0];
 
     internal static long ValueOf(Partition partition, string key) =>
-        partition.Leader.Space.TryGetRow(PrimitiveKind.Map, "m"u8, System.Text.Encoding.ASCII.GetBytes(key), out var row)
+        partition.Leader.Store.TryGetRow(PrimitiveKind.Map, "m"u8, System.Text.Encoding.ASCII.GetBytes(key), out var row)
             ? BinaryPrimitives.ReadInt64LittleEndian(row.Value) : -1;
 
     private static (int Count, bool More) Page(Partition partition, string first, bool backwards)

@@ -11,7 +11,7 @@ public sealed class TransactionLimitTests
 {
     private const long Ada = 7, Bob = 8, Member = 9;
     private static readonly TransactionId s_id = new(Ada, 1);
-    private static readonly SpaceLimits s_small = new() { RowBudget = 1_000, AbortsPerSession = 4 };
+    private static readonly RowStoreLimits s_small = new() { RowBudget = 1_000, AbortsPerSession = 4 };
 
     [Fact]
     public void The_largest_transaction_that_can_be_prepared_can_be_finished()
@@ -25,13 +25,13 @@ public sealed class TransactionLimitTests
     }
 
     [Theory]
-    [InlineData(true, SpaceKeys.MaxKeyBytes, true)]
-    [InlineData(true, SpaceKeys.MaxKeyBytes + 1, false)]
-    [InlineData(false, SpaceKeys.MaxKeyBytes - SpaceRequest.MaxNameBytes - 3, true)]
-    [InlineData(false, SpaceKeys.MaxKeyBytes - SpaceRequest.MaxNameBytes - 2, false)]
+    [InlineData(true, RowKeys.MaxKeyBytes, true)]
+    [InlineData(true, RowKeys.MaxKeyBytes + 1, false)]
+    [InlineData(false, RowKeys.MaxKeyBytes - PrimitiveRequest.MaxNameBytes - 3, true)]
+    [InlineData(false, RowKeys.MaxKeyBytes - PrimitiveRequest.MaxNameBytes - 2, false)]
     public void The_longest_name_and_key_can_be_prepared_once_all_members_are_upgraded(bool isUpgraded, int keyBytes, bool fits)
     {
-        string name = new('n', SpaceRequest.MaxNameBytes);
+        string name = new('n', PrimitiveRequest.MaxNameBytes);
         var set = Set(new string('k', keyBytes), 1);
         var partition = new Partition { Level = isUpgraded ? RulesLevel.V1 : RulesLevel.Initial };
         Assert.Equal(fits ? AnswerCode.Done : AnswerCode.Invalid, Ask(partition, Ada, TransactionOperation.Prepare, w =>
@@ -71,7 +71,7 @@ public sealed class TransactionLimitTests
     public void A_transaction_that_exceeds_one_entry_is_finished_in_several_and_never_seen_in_part(bool happens)
     {
         const int count = 1_500;
-        string name = new('n', SpaceRequest.MaxNameBytes);
+        string name = new('n', PrimitiveRequest.MaxNameBytes);
         var partition = new Partition { Level = RulesLevel.Initial }; // as an older release has left it
         var adds = Sets("k", count).Select(static set => set with { Action = DataAction.Add }).ToArray();
         Assert.Equal(AnswerCode.Done, Ask(partition, Ada, TransactionOperation.Prepare, w =>
@@ -114,7 +114,7 @@ public sealed class TransactionLimitTests
     [Fact]
     public void A_lock_that_was_released_and_taken_by_another_is_not_released_again()
     {
-        var partition = With(new SpaceLimits { FinishBytes = 1 }); // one step per entry
+        var partition = With(new RowStoreLimits { FinishBytes = 1 }); // one step per entry
         Prepare(partition, Ada, s_id, [Set("a", 1), Set("a", 2)]);
         while (Get(partition, "a") == AnswerCode.Locked) Assert.Equal(AnswerCode.No, Finish(partition, Ada, s_id, happens: true));
         Assert.Equal(2, ValueOf(partition, "a"));
@@ -166,7 +166,7 @@ public sealed class TransactionLimitTests
         for (int i = 1; i <= UnfinishedDecisions.MaxExamined; i++) Decide(root, Ada, new(Ada, i), isAsked: true);
         var last = new TransactionId(Ada, UnfinishedDecisions.MaxExamined + 1);
         Decide(root, Ada, last, 2);
-        var unfinished = new UnfinishedDecisions(root.Leader.Space);
+        var unfinished = new UnfinishedDecisions(root.Leader.Store);
         for (int round = 0; round < 2; round++)
         {
             var found = new List<Decided>();
@@ -222,13 +222,13 @@ public sealed class TransactionLimitTests
         Ask(root, Ada, TransactionOperation.Begin);
         Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, [0, 0, -1, .. Enumerable.Range(1, 2 * Decisions.MaxPartitions)]).Code);
         var found = new List<Decided>();
-        new UnfinishedDecisions(root.Leader.Space).Collect(long.MaxValue, found);
+        new UnfinishedDecisions(root.Leader.Store).Collect(long.MaxValue, found);
         Assert.Equal(found.Distinct(), found);
 
         root.Level = RulesLevel.V1;
         ReportFinished(root, 0);
         found.Clear();
-        new UnfinishedDecisions(root.Leader.Space).Collect(long.MaxValue, found);
+        new UnfinishedDecisions(root.Leader.Store).Collect(long.MaxValue, found);
         Assert.Empty(found);
         Assert.Equal(AnswerCode.Done, Ask(root, Bob, TransactionOperation.Ask, s_id.Write).Code);
     }
@@ -241,7 +241,7 @@ public sealed class TransactionLimitTests
         Decide(root, Ada, s_id, 1, 2);
         ReportFinished(root, 99);
         var found = new List<Decided>();
-        new UnfinishedDecisions(root.Leader.Space).Collect(long.MaxValue, found);
+        new UnfinishedDecisions(root.Leader.Store).Collect(long.MaxValue, found);
         Assert.Equal([new(s_id, 1), new(s_id, 2)], found);
     }
 
@@ -252,7 +252,7 @@ public sealed class TransactionLimitTests
         for (int session = 100; session < 200; session++) partition.Send(session, PrimitiveKind.Barrier, "gate",
             (byte)BarrierOperation.Arrive, static w => w.Int32(100));
         partition.Settle();
-        var scan = partition.Leader.Space.RowsOf(PrimitiveKind.Barrier, "gate"u8).Scan([]);
+        var scan = partition.Leader.Store.RowsOf(PrimitiveKind.Barrier, "gate"u8).Scan([]);
         int passed = 0;
         while (scan.TryNext(out var row)) passed += row.Owner != 0 && BitConverter.ToInt64(row.Value) != 0 ? 1 : 0;
         Assert.Equal(100, passed);
@@ -275,12 +275,12 @@ public sealed class TransactionLimitTests
     private static int CountDecisions(Partition root)
     {
         int count = 0;
-        var scan = root.Leader.Space.RowsOf(PrimitiveKind.Transaction, TransactionLog.Key).Scan([]);
+        var scan = root.Leader.Store.RowsOf(PrimitiveKind.Transaction, TransactionLog.Key).Scan([]);
         while (scan.TryNext(out var row) && Decisions.TryReadKey(row.Key, out _)) count++;
         return count;
     }
 
-    private static Partition With(SpaceLimits limits) => new(new TreeAndSpace(limits: limits), new TreeAndSpace(limits: limits));
+    private static Partition With(RowStoreLimits limits) => new(new PartitionStateMachine(limits: limits), new PartitionStateMachine(limits: limits));
 
     private static PlainChange[] Sets(string prefix, int count) => [.. Enumerable.Range(0, count).Select(i => Set($"{prefix}{i}", i))];
 }

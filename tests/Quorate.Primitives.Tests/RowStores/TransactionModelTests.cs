@@ -39,7 +39,7 @@ public sealed class TransactionModelTests
             for (int map = 0; map < 2; map++)
                 for (byte key = 0; key < 3; key++)
                 {
-                    bool isThere = partition.Leader.Space.TryGetRow(PrimitiveKind.Map, Name(map), [key], out var row);
+                    bool isThere = partition.Leader.Store.TryGetRow(PrimitiveKind.Map, Name(map), [key], out var row);
                     var found = isThere ? (BinaryPrimitives.ReadInt64LittleEndian(row.Value), row.Version) : default;
                     Assert.Equal(rows.GetValueOrDefault((map, key)), found);
                 }
@@ -65,7 +65,7 @@ public sealed class TransactionModelTests
         Refused("no transaction can", PrimitiveKind.WorkQueue, (byte)QueueOperation.Complete, []);
         Refused("nothing to change", PrimitiveKind.Map, 1, [0]);
         partition.Settle();
-        Assert.False(partition.Leader.Space.TryGetRow(PrimitiveKind.Map, "stock"u8, [1], out _));
+        Assert.False(partition.Leader.Store.TryGetRow(PrimitiveKind.Map, "stock"u8, [1], out _));
     }
 
     private static byte[] Name(int map) => System.Text.Encoding.UTF8.GetBytes(s_maps[map]);

@@ -15,7 +15,7 @@ public sealed class TransactionWorkTests
     private static readonly TransactionId s_id = new(Ada, 1);
     private readonly Partition _partition = new() { Before = 1L << 32 };
 
-    private long Work => _partition.Leader.Space.RowsOf(PrimitiveKind.Transaction, TransactionLog.Key).Work;
+    private long Work => _partition.Leader.Store.RowsOf(PrimitiveKind.Transaction, TransactionLog.Key).Work;
 
     [Theory, InlineData(true), InlineData(false)]
     public void Preparing_and_finishing_take_constant_work_per_change(bool happens)
@@ -53,7 +53,7 @@ public sealed class TransactionWorkTests
     {
         long removed = 0, before = CommitWithoutApplying();
         _partition.Send(Bob, PrimitiveKind.Map, "m", 1, static w => PlainChange.Write([RemoveAll()], w), a => removed = a.Fields.Int64());
-        Assert.InRange(Work - before, 0, SpaceLimits.Default.RowBudget);
+        Assert.InRange(Work - before, 0, RowStoreLimits.Default.RowBudget);
         _partition.Settle();
         Assert.InRange(removed, 1, Changes);
     }
@@ -65,7 +65,7 @@ public sealed class TransactionWorkTests
         PlainChange[] scans = [.. Enumerable.Repeat(RemoveAll() with { Value = [1] }, Changes)];
         var codes = new List<AnswerCode>();
         _partition.Send(Bob, PrimitiveKind.Map, "m", 1, w => PlainChange.Write(scans, w), answer => codes.Add(answer.Code));
-        Assert.InRange(Work - before, 0, 3 * SpaceLimits.Default.RowBudget);
+        Assert.InRange(Work - before, 0, 3 * RowStoreLimits.Default.RowBudget);
         _partition.Settle();
         _partition.Send(Bob, PrimitiveKind.Map, "m", 1, w => PlainChange.Write(scans, w), answer => codes.Add(answer.Code));
         _partition.Settle();

@@ -32,9 +32,9 @@ public sealed class TreeAndSpaceTests : IApplySink
         return slices;
     }
 
-    private static TreeAndSpace Restored(List<byte[]> slices)
+    private static PartitionStateMachine Restored(List<byte[]> slices)
     {
-        var machine = new TreeAndSpace();
+        var machine = new PartitionStateMachine();
         machine.BeginRestore();
         Assert.All(slices, s => Assert.True(machine.RestoreSlice(s)));
         Assert.True(machine.EndRestore());
@@ -44,7 +44,7 @@ public sealed class TreeAndSpaceTests : IApplySink
     [Fact]
     public void With_an_empty_space_everything_is_the_trees_own()
     {
-        var (tree, both) = (new DataTree(), new TreeAndSpace());
+        var (tree, both) = (new DataTree(), new PartitionStateMachine());
         var maker = new OpMaker(11);
         ByteWriter trees = new(), boths = new();
         for (int i = 1; i <= 1500; i++)
@@ -71,7 +71,7 @@ public sealed class TreeAndSpaceTests : IApplySink
         var restored = Restored(slices);
         Assert.Equal((partition.Leader.Digest, partition.Leader.RowCount), (restored.Digest, restored.RowCount));
         slices.RemoveAt(slices.Count - 2);
-        var half = new TreeAndSpace();
+        var half = new PartitionStateMachine();
         half.BeginRestore();
         Assert.False(slices.TrueForAll(s => half.RestoreSlice(s)) && half.EndRestore());
     }
@@ -93,7 +93,7 @@ public sealed class TreeAndSpaceTests : IApplySink
         var (other, changed) = (Restored(Snapshot(partition.Leader, 300)), new Changed());
         partition.Leader.Watch(changed);
         other.Watch(new Changed());
-        var (restored, w) = (new TreeAndSpace(), new ByteWriter());
+        var (restored, w) = (new PartitionStateMachine(), new ByteWriter());
         restored.Watch(new Changed());
         restored.BeginRestore();
         for (int bucket = 0; bucket < restored.Buckets; bucket++)
@@ -115,7 +115,7 @@ public sealed class TreeAndSpaceTests : IApplySink
                     changed.Buckets.Contains(bucket) || before[bucket].AsSpan().SequenceEqual(BucketOf(partition.Leader, bucket)),
                     $"bucket {bucket} changed unsaid");
 
-        byte[] BucketOf(TreeAndSpace machine, int bucket)
+        byte[] BucketOf(PartitionStateMachine machine, int bucket)
         {
             w.Clear();
             machine.WriteBucket(bucket, w);

@@ -60,7 +60,7 @@ public sealed class ViewTests
         public int Compare(byte[]? x, byte[]? y) => x.AsSpan().SequenceCompareTo(y);
     }
 
-    private static TreeAndSpace Machine() => new(new DataTree(), new RowSpace(new() { [Kind] = new Scribbler() }));
+    private static PartitionStateMachine Machine() => new(new DataTree(), new RowStore(new() { [Kind] = new Scribbler() }));
 
     private readonly SortedDictionary<byte[], Kept> _model = new(new KeyOrder());
     private Prng _prng;

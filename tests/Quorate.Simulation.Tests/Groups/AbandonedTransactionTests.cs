@@ -41,7 +41,7 @@ public class AbandonedTransactionTests
         Assert.InRange(_cluster.Schedule.NowMicros - prepared, 0, LimitMicros);
         foreach (var replica in Replicas())
             for (int i = 0; i < count; i++)
-                Assert.Equal(i % 2 == 0, replica.Space.TryGetRow(PrimitiveKind.Map, "m"u8, BitConverter.GetBytes(i), out _));
+                Assert.Equal(i % 2 == 0, replica.Store.TryGetRow(PrimitiveKind.Map, "m"u8, BitConverter.GetBytes(i), out _));
         _cluster.RunUntil(() => Unfinished() == 0, "the root has no unfinished decision");
     }
 
@@ -74,24 +74,24 @@ public class AbandonedTransactionTests
             w.Int32(77);
             w.Int32(0);
         });
-        Assert.Equal(2, Unfinished(root.Space));
+        Assert.Equal(2, Unfinished(root.Store));
         cluster.NewClient().Send(Root, TransactionOperation.Begin, static _ => { }, static (_, _) => { });
-        cluster.RunUntil(() => Unfinished(root.Space) == 0, "the decision is finished");
+        cluster.RunUntil(() => Unfinished(root.Store) == 0, "the decision is finished");
     }
 
-    private static void Store(TreeAndSpace root, TransactionOperation operation, Action<ByteWriter> arguments)
+    private static void Store(PartitionStateMachine root, TransactionOperation operation, Action<ByteWriter> arguments)
     {
         ByteWriter request = new(), entry = new();
-        request.Int32(SpaceRequest.MarkerOf(RulesLevel.Initial));
+        request.Int32(PrimitiveRequest.MarkerOf(RulesLevel.Initial));
         request.Int64((long)operation);
         request.Int64(0);
         request.Byte((byte)PrimitiveKind.Transaction);
         request.Text(TransactionLog.Name);
         request.Byte((byte)operation);
         arguments(request);
-        root.Space.Prepare(new PrepareContext(0, 1, 0, 1 << 20, Zxid: 1), request.Written, entry);
-        root.Space.Apply(new ApplyContext { Zxid = 1 }, entry.Written, new ByteWriter());
-        root.Space.ResetPending();
+        root.Store.Prepare(new PrepareContext(0, 1, 0, 1 << 20, Zxid: 1), request.Written, entry);
+        root.Store.Apply(new ApplyContext { Zxid = 1 }, entry.Written, new ByteWriter());
+        root.Store.ResetPending();
     }
 
     private void Begin(string protocol)
@@ -147,12 +147,12 @@ public class AbandonedTransactionTests
 
     private void AwaitAnswers() => _cluster.RunUntil(() => _open == 0, "all commands are answered");
 
-    private IEnumerable<TreeAndSpace> Replicas() =>
-        _cluster.Members.SelectMany(static m => m.Member.Groups!.All).Select(static p => (TreeAndSpace)p.Sessions.Machine);
+    private IEnumerable<PartitionStateMachine> Replicas() =>
+        _cluster.Members.SelectMany(static m => m.Member.Groups!.All).Select(static p => (PartitionStateMachine)p.Sessions.Machine);
 
-    private int Unfinished() => Unfinished(_cluster.Members[0].Machine.Space);
+    private int Unfinished() => Unfinished(_cluster.Members[0].Machine.Store);
 
-    private static int Unfinished(RowSpace root)
+    private static int Unfinished(RowStore root)
     {
         var found = new List<Decided>();
         new UnfinishedDecisions(root).Collect(long.MaxValue, found);

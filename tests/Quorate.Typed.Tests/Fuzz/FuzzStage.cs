@@ -166,25 +166,25 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
         for (int i = 0; i < bytes.Length; i++) bytes[i] = (byte)_chance.Next();
     }
 
-    public IStateMachine CreateMachine() => new TreeAndSpace();
+    public IStateMachine CreateMachine() => new PartitionStateMachine();
 
-    public IStateMachine CreatePartitionMachine() => new TreeAndSpace();
+    public IStateMachine CreatePartitionMachine() => new PartitionStateMachine();
 
-    public ICatalog? CatalogOf(IStateMachine machine) => new CatalogView(((TreeAndSpace)machine).Space);
+    public ICatalog? CatalogOf(IStateMachine machine) => new CatalogView(((PartitionStateMachine)machine).Store);
 
     public IGossipGroups? GossipOf(Member member, ICatalog catalog) => new GossipGroups(member, catalog);
 
     public void OnBroken(int partition, Exception broken) => Assert.Fail($"partition {partition} failed: {broken}");
 
     public IFrontend CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition) =>
-        new TypedFrontend(((TreeAndSpace)machine).Space, sessions, _shares!,
+        new TypedFrontend(((PartitionStateMachine)machine).Store, sessions, _shares!,
             new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration));
 
     public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member)
     {
-        var both = (TreeAndSpace)machine;
+        var both = (PartitionStateMachine)machine;
         var face = new ZooKeeperFrontend(both.Tree, sessions, new FrontendOptions(), this);
-        var typed = new TypedFrontend(both.Space, sessions, _shares = face.Shares, new ClusterView(member, this));
+        var typed = new TypedFrontend(both.Store, sessions, _shares = face.Shares, new ClusterView(member, this));
         return new ClientPort(face, sessions, (TypedFrames.Magic.ToArray(), typed),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
             (GossipWire.Magic.ToArray(), new GossipFrontend(member, typed.Gate, face.Shares)));

@@ -13,8 +13,8 @@ internal sealed class Truth : IRowWatcher
 
     public Truth(TypedMember member)
     {
-        _next = member.Machine.Space.Watcher!;
-        member.Machine.Space.Watcher = this;
+        _next = member.Machine.Store.Watcher!;
+        member.Machine.Store.Watcher = this;
     }
 
     public long LastVersion => _changes.Count > 0 ? _changes[^1].Version : 0;

@@ -33,7 +33,7 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSourc
     {
         _gate = gate ?? new AccessGate();
         _isWhole = gate is not null;
-        Machine = new(new DataTree(), new RowSpace(_isWhole ? PrimitiveKinds.All() : Primitives()));
+        Machine = new(new DataTree(), new RowStore(_isWhole ? PrimitiveKinds.All() : Primitives()));
         Id = id;
         Limits = limits;
         _knowsTyped = knowsTyped;
@@ -60,7 +60,7 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSourc
     public byte Id { get; }
     public Member Member { get; }
     public ServingLimits Limits { get; }
-    public TreeAndSpace Machine { get; }
+    public PartitionStateMachine Machine { get; }
     public ZooKeeperFrontend ZooKeeper { get; private set; } = null!;
     public TypedFrontend Face { get; private set; } = null!;
     public string Address => _clients.Address;
@@ -114,7 +114,7 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSourc
 
     public ulong Features => _knowsTyped ? MemberFeatures.Typed | MemberFeatures.AllRules : 0;
 
-    public ICatalog? CatalogOf(IStateMachine machine) => _isWhole ? new CatalogView(Machine.Space) : null;
+    public ICatalog? CatalogOf(IStateMachine machine) => _isWhole ? new CatalogView(Machine.Store) : null;
 
     public IGossipGroups? GossipOf(Member member, ICatalog catalog) => new GossipGroups(member, catalog);
 
@@ -125,7 +125,7 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSourc
             MaxClientCnxns = Limits.MaxClientCnxns, MaxAheadBytes = Limits.MaxAheadBytes, MaxParkedBytes = Limits.MaxParkedBytes,
             Memory = Limits.Memory,
         }, this);
-        Face = new TypedFrontend(Machine.Space, sessions, ZooKeeper.Shares, new ClusterView(member, this))
+        Face = new TypedFrontend(Machine.Store, sessions, ZooKeeper.Shares, new ClusterView(member, this))
         {
             Recent = Recent, Gate = _gate,
         };

@@ -37,12 +37,12 @@ internal sealed class WorkChecker
         foreach (var kind in QueueUser.Kinds)
         {
             w.Append("; ").Append(kind).Append(':');
-            var rows = member.Machine.Space.RowsOf(kind, QueueUser.Name);
+            var rows = member.Machine.Store.RowsOf(kind, QueueUser.Name);
             for (bool any = rows.TryGetFrom([], out var row); any; any = rows.TryGetAfter(row.Key, out row))
                 w.Append(' ').Append((QueueRow)row.Key[0]).Append(' ').Append(Convert.ToHexString(row.Key[1..])).Append('=')
                     .Append(Convert.ToHexString(row.Value));
         }
-        return w.Append(member.Machine.Space.HasDue(long.MaxValue) ? "; rows are due" : "; no row is due").ToString();
+        return w.Append(member.Machine.Store.HasDue(long.MaxValue) ? "; rows are due" : "; no row is due").ToString();
     }
 
     /// <summary>At the end, when no session lives any more.</summary>
@@ -54,7 +54,7 @@ internal sealed class WorkChecker
         Barrier.Check();
         Countdown.Check();
         Transfers.Check();
-        if (member.Machine.Space.RowsOf(PrimitiveKind.Barrier, BarrierUser.Gate).TryGetFrom([], out var row))
+        if (member.Machine.Store.RowsOf(PrimitiveKind.Barrier, BarrierUser.Gate).TryGetFrom([], out var row))
             throw new BreachException("SessionsEnd", $"the barrier has a row, and no session lives: {Convert.ToHexString(row.Key)}");
     }
 }

@@ -4,15 +4,15 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Tests.RowStores.Groups;
 
 /// <summary>The catalogue in a partition of two members, and those who use it.</summary>
-internal sealed class CatalogueGround(IViewRules? views = null, SpaceLimits? limits = null)
+internal sealed class CatalogueGround(IViewRules? views = null, RowStoreLimits? limits = null)
 {
-    public Partition Root { get; } = new(new TreeAndSpace(views: views, limits: limits), new TreeAndSpace(views: views, limits: limits));
+    public Partition Root { get; } = new(new PartitionStateMachine(views: views, limits: limits), new PartitionStateMachine(views: views, limits: limits));
 
-    public CatalogHead Head => CatalogRows.Head(Root.Leader.Space.RowsOf(PrimitiveKind.Groups, "groups"u8));
+    public CatalogHead Head => CatalogRows.Head(Root.Leader.Store.RowsOf(PrimitiveKind.Groups, "groups"u8));
 
     public GroupRow Group(string name) => All.Single(g => g.Name == name);
 
-    public List<GroupRow> All => CatalogRows.All(Root.Leader.Space.RowsOf(PrimitiveKind.Groups, "groups"u8));
+    public List<GroupRow> All => CatalogRows.All(Root.Leader.Store.RowsOf(PrimitiveKind.Groups, "groups"u8));
 
     /// <summary>Three voters, whose directories are their numbers.</summary>
     public static ClusterConfiguration Three { get; } =

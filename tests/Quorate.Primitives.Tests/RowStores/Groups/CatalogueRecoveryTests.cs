@@ -87,7 +87,7 @@ public sealed class CatalogueRecoveryTests
     public void Recovery_reads_the_epochs_of_more_deleted_groups_than_the_row_budget_allows()
     {
         const int Budget = 200, Highest = 900_000;
-        var ground = new CatalogueGround(limits: new SpaceLimits { RowBudget = Budget });
+        var ground = new CatalogueGround(limits: new RowStoreLimits { RowBudget = Budget });
         for (int i = 0; i <= Budget; i++)
         {
             string name = $"g{1000 + i}";

@@ -114,7 +114,7 @@ public sealed class BarrierModelTests
         {
             var r = new ByteReader(request);
             r.Int32();
-            SpaceKeys.TrySplit(SpaceKeys.OfDue(r.Sized()), out _, out _, out var key);
+            RowKeys.TrySplit(RowKeys.OfDue(r.Sized()), out _, out _, out var key);
             if (key.Length > 1)
             {
                 long session = System.Buffers.Binary.BinaryPrimitives.ReadInt64BigEndian(key[1..]);
@@ -138,7 +138,7 @@ public sealed class BarrierModelTests
                 key[0] = 2;
                 System.Buffers.Binary.BinaryPrimitives.WriteInt64BigEndian(key.AsSpan(1), arrival.Session);
                 System.Buffers.Binary.BinaryPrimitives.WriteInt64BigEndian(key.AsSpan(9), arrival.Number);
-                Assert.True(_partition.Leader.Space.TryGetRow(PrimitiveKind.Barrier, "gate"u8, key, out var row));
+                Assert.True(_partition.Leader.Store.TryGetRow(PrimitiveKind.Barrier, "gate"u8, key, out var row));
                 Assert.Equal(arrival.Phase, new ByteReader(row.Value).Int64());
             }
         }

@@ -31,7 +31,7 @@ public sealed class CountdownModelTests
                 if (i % 100 == 99) partition.End(session);
             }
             partition.Settle();
-            Assert.True(partition.Leader.Space.TryGetRow(PrimitiveKind.Countdown, "start"u8, default, out var found));
+            Assert.True(partition.Leader.Store.TryGetRow(PrimitiveKind.Countdown, "start"u8, default, out var found));
             Assert.Equal(row, CountdownRow.Read(found.Value));
 
             void Send(long who, CountdownOperation operation, long count) =>

@@ -256,8 +256,8 @@ public sealed class WorkQueueModelTests
             var r = new ByteReader(request);
             r.Int32();
             var due = r.Sized();
-            if (due.SequenceEqual(SpaceKeys.RunningTime)) FindExpired();
-            else if (SpaceKeys.TrySplit(SpaceKeys.OfDue(due), out _, out _, out var key))
+            if (due.SequenceEqual(RowKeys.RunningTime)) FindExpired();
+            else if (RowKeys.TrySplit(RowKeys.OfDue(due), out _, out _, out var key))
             {
                 if (key[0] == (byte)QueueRow.Head && key[1] == (byte)QueuePart.Room) _queue.LetIn(zxid);
                 if (key[0] == (byte)QueueRow.Delayed) _queue.TellDelay(QueueKeys.NumberOf(key), zxid);
@@ -299,7 +299,7 @@ public sealed class WorkQueueModelTests
             return key;
         }
 
-        private bool IsThere(byte[] key) => _partition.Leader.Space.TryGetRow(PrimitiveKind.WorkQueue, "mails"u8, key, out _);
+        private bool IsThere(byte[] key) => _partition.Leader.Store.TryGetRow(PrimitiveKind.WorkQueue, "mails"u8, key, out _);
 
         /// <summary>After each entry: every taker's row says what it should, and as many items are there as should.</summary>
         private void Check(Answer answer)
@@ -312,7 +312,7 @@ public sealed class WorkQueueModelTests
             foreach (var adder in _queue.Adders.Where(a => !a.HasEnded))
             {
                 byte[] key = TakerKey(adder.Session, adder.Number);
-                Assert.True(_partition.Leader.Space.TryGetRow(PrimitiveKind.WorkQueue, "mails"u8, key, out var row));
+                Assert.True(_partition.Leader.Store.TryGetRow(PrimitiveKind.WorkQueue, "mails"u8, key, out var row));
                 Assert.Equal(adder.Token, new ByteReader(row.Value).Int64());
                 if (adder.Token != 0) Saw("let in");
             }
@@ -327,7 +327,7 @@ public sealed class WorkQueueModelTests
             }
             foreach (var taker in _queue.Takers.Where(t => !t.HasEnded))
             {
-                Assert.True(_partition.Leader.Space.TryGetRow(PrimitiveKind.WorkQueue, "mails"u8, TakerKey(taker), out var row));
+                Assert.True(_partition.Leader.Store.TryGetRow(PrimitiveKind.WorkQueue, "mails"u8, TakerKey(taker), out var row));
                 var r = new ByteReader(row.Value);
                 Compare(taker, TakenItem.Read(ref r));
             }

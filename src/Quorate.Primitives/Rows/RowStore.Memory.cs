@@ -3,7 +3,7 @@ using Quorate.Wire;
 namespace Quorate.Primitives;
 
 /// <summary>Reports and compacts the memory of the row store.</summary>
-internal sealed partial class RowSpace : IMeasuredState
+internal sealed partial class RowStore : IMeasuredState
 {
     private static ReadOnlySpan<PrimitiveKind> KindsWithBuffers =>
         [PrimitiveKind.Queue, PrimitiveKind.Topic, PrimitiveKind.Log, PrimitiveKind.Transaction];

@@ -1,10 +1,10 @@
 namespace Quorate.Primitives;
 
 /// <summary>
-/// Interleaves the snapshot slices of the tree and the row store. The store's slices begin with <see cref="RowSpace.SliceMark"/>, which is
+/// Interleaves the snapshot slices of the tree and the row store. The store's slices begin with <see cref="RowStore.SliceMark"/>, which is
 /// never the number of a tree row.
 /// </summary>
-internal sealed partial class TreeAndSpace
+internal sealed partial class PartitionStateMachine
 {
     /// <summary>Rows that were written before their change wait here for a piece of their own, at most so many bytes.</summary>
     private const int MaxAhead = 256 * 1024;
@@ -15,39 +15,39 @@ internal sealed partial class TreeAndSpace
     {
         _treeWritten = false;
         tree.BeginSnapshot(firstSlice);
-        Space.BeginSnapshot();
+        Store.BeginSnapshot();
     }
 
     public bool WriteSnapshotSlice(int bytes, ByteWriter into)
     {
-        if (!_treeWritten && Space.AheadBytes < MaxAhead)
+        if (!_treeWritten && Store.AheadBytes < MaxAhead)
         {
             _treeWritten = tree.WriteSnapshotSlice(bytes, into);
-            return _treeWritten && !Space.IsSnapshotting;
+            return _treeWritten && !Store.IsSnapshotting;
         }
-        return Space.WriteSnapshotSlice(bytes, into) && _treeWritten;
+        return Store.WriteSnapshotSlice(bytes, into) && _treeWritten;
     }
 
     public void AbandonSnapshot()
     {
         tree.AbandonSnapshot();
-        Space.AbandonSnapshot();
+        Store.AbandonSnapshot();
     }
 
     public void BeginRestore()
     {
         _treeEnded = false;
         tree.BeginRestore();
-        Space.BeginRestore();
+        Store.BeginRestore();
     }
 
     public bool RestoreSlice(ReadOnlySpan<byte> slice)
     {
         var r = new ByteReader(slice);
-        while (r.Int32() == RowSpace.SliceMark && r.Ok)
+        while (r.Int32() == RowStore.SliceMark && r.Ok)
         {
             var piece = r.Sized();
-            if (r.Failed || !Space.RestoreSlice(piece)) return false;
+            if (r.Failed || !Store.RestoreSlice(piece)) return false;
             if (r.AtEnd) return true;
             slice = r.Bytes(r.Remaining);
             r = new ByteReader(slice);
@@ -55,5 +55,5 @@ internal sealed partial class TreeAndSpace
         return tree.RestoreSlice(slice);
     }
 
-    public bool EndRestore() => tree.EndRestore() && Space.EndRestore();
+    public bool EndRestore() => tree.EndRestore() && Store.EndRestore();
 }

@@ -3,7 +3,7 @@ namespace Quorate.Primitives;
 /// <summary>
 /// Groups rows into buckets by key hash, which a quorum certifies (pbft.md §17 H5). The index exists only while there is a watcher.
 /// </summary>
-internal sealed partial class RowSpace
+internal sealed partial class RowStore
 {
     private const int BucketShift = 64 - 14; // as many as the tree has
     private IBucketWatcher? _bucketWatcher;

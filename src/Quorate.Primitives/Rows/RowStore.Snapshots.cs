@@ -8,7 +8,7 @@ namespace Quorate.Primitives;
 /// Rows are written with full keys and restored in any order. The store's slices begin with <see cref="SliceMark"/>, where the tree's have
 /// a row number; an empty store writes none.
 /// </summary>
-internal sealed partial class RowSpace
+internal sealed partial class RowStore
 {
     internal const int SliceMark = -1;
     private const int RowBytes = 41;

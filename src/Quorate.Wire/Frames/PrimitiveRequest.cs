@@ -46,7 +46,7 @@ internal enum PrimitiveKind : byte
 /// A typed client's command in the form in which members order it: <see cref="Marker"/>; Int64 number; Int64 confirmed; Byte kind; Text
 /// name; Byte operation; arguments.
 /// </summary>
-internal readonly ref struct SpaceRequest
+internal readonly ref struct PrimitiveRequest
 {
     /// <summary>
     /// Takes the position of the length in a ZooKeeper request, so that a release without typed primitives rejects the command.
@@ -76,7 +76,7 @@ internal readonly ref struct SpaceRequest
     /// <summary>
     /// Parses a marker followed by the fields of a <see cref="ClientFrame.Command"/>, or returns false if they are malformed.
     /// </summary>
-    public static bool TryRead(ReadOnlySpan<byte> request, out SpaceRequest read)
+    public static bool TryRead(ReadOnlySpan<byte> request, out PrimitiveRequest read)
     {
         var r = new ByteReader(request);
         int marker = r.Int32();
@@ -84,7 +84,7 @@ internal readonly ref struct SpaceRequest
         var kind = (PrimitiveKind)r.Byte();
         var name = r.Sized();
         byte operation = r.Byte();
-        read = new SpaceRequest
+        read = new PrimitiveRequest
         {
             Number = number, Confirmed = confirmed, Kind = kind, Name = name, Operation = operation, Arguments = r.Bytes(r.Remaining),
             Level = (RulesLevel)(Marker - marker),

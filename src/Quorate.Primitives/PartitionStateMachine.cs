@@ -8,7 +8,7 @@ namespace Quorate.Primitives;
 /// The state machine of a partition: the ZooKeeper tree and the row store of typed primitives, in one log. The first bytes of a request
 /// select one of them. While the row store is empty, digest, snapshots and transactions are byte for byte those of the tree.
 /// </summary>
-internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
+internal sealed partial class PartitionStateMachine(DataTree tree, RowStore space)
     : IStateMachine, ISlicedMachine, ISweepingMachine, ISettledMachine, INumberingMachine, IPreparingMachine, IFencingMachine,
         IIdIssuingMachine
 {
@@ -19,19 +19,19 @@ internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
     /// <param name="own">Functions of users' own primitives, by their kind.</param>
     /// <param name="views">Of the protocol primary-backup.</param>
     /// <param name="limits">The limits of the row store; by default those of the product.</param>
-    public TreeAndSpace(TreeOptions? options = null, IEventLog? eventLog = null, IReadOnlyDictionary<string, CustomFunction>? own = null,
-        IViewRules? views = null, SpaceLimits? limits = null)
-        : this(new DataTree(options, eventLog), new RowSpace(PrimitiveKinds.All(own, views), limits))
+    public PartitionStateMachine(TreeOptions? options = null, IEventLog? eventLog = null, IReadOnlyDictionary<string, CustomFunction>? own = null,
+        IViewRules? views = null, RowStoreLimits? limits = null)
+        : this(new DataTree(options, eventLog), new RowStore(PrimitiveKinds.All(own, views), limits))
     {
     }
 
     public DataTree Tree => tree;
 
-    public RowSpace Space { get; } = space;
+    public RowStore Store { get; } = space;
 
     public void Prepare(in PrepareContext context, ReadOnlySpan<byte> request, ByteWriter transaction)
     {
-        if (SpaceRequest.Is(request)) Space.Prepare(context, request, transaction);
+        if (PrimitiveRequest.Is(request)) Store.Prepare(context, request, transaction);
         else tree.Prepare(context, request, transaction);
     }
 
@@ -40,25 +40,25 @@ internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
     public bool PrepareSessionEnd(long sequence, long session, int max)
     {
         if (!tree.PrepareSessionEnd(sequence, session, max)) return false;
-        Space.PrepareSessionEnd(sequence, session);
+        Store.PrepareSessionEnd(sequence, session);
         return true;
     }
 
     public void ReleasePending(long sequence)
     {
         tree.ReleasePending(sequence);
-        Space.ReleasePending(sequence);
+        Store.ReleasePending(sequence);
     }
 
     public void ResetPending()
     {
         tree.ResetPending();
-        Space.ResetPending();
+        Store.ResetPending();
     }
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, IApplySink sink, ByteWriter result)
     {
-        if (transaction.Length > 0 && transaction[0] == RowSpace.TransactionMark) Space.Apply(context, transaction, result);
+        if (transaction.Length > 0 && transaction[0] == RowStore.TransactionMark) Store.Apply(context, transaction, result);
         else tree.Apply(context, transaction, sink, result);
     }
 
@@ -72,15 +72,15 @@ internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
             _treeEnded = tree.ApplySessionEnd(context, session, sink, max);
             if (!_treeEnded) return false;
         }
-        _treeEnded = !Space.ApplySessionEnd(context, session, max);
+        _treeEnded = !Store.ApplySessionEnd(context, session, max);
         return !_treeEnded;
     }
 
-    public ulong Digest => unchecked(tree.Digest + Space.Digest);
+    public ulong Digest => unchecked(tree.Digest + Store.Digest);
 
-    public long EncodedBytes => tree.EncodedBytes + Space.EncodedBytes;
+    public long EncodedBytes => tree.EncodedBytes + Store.EncodedBytes;
 
-    public long RowCount => tree.RowCount + Space.Count;
+    public long RowCount => tree.RowCount + Store.Count;
 
     public byte[] Settings => tree.Settings;
 
@@ -89,22 +89,22 @@ internal sealed partial class TreeAndSpace(DataTree tree, RowSpace space)
     /// <summary>Skips the tree's numbers. Versions and generated ids in the row store follow the epoch instead.</summary>
     public void SkipNumbers(int count) => tree.SkipNumbers(count);
 
-    public void SetFirstEpoch(uint epoch) => Space.SetFirstEpoch(epoch);
+    public void SetFirstEpoch(uint epoch) => Store.SetFirstEpoch(epoch);
 
-    public void RecordRecovery(uint epoch) => Space.RecordRecovery(epoch);
+    public void RecordRecovery(uint epoch) => Store.RecordRecovery(epoch);
 
     public void CollectSweep(long timeMillis, int max, List<byte[]> requests) => tree.CollectSweep(timeMillis, max, requests);
 
-    public bool HasDue(long clockMillis) => Space.HasDue(clockMillis);
+    public bool HasDue(long clockMillis) => Store.HasDue(clockMillis);
 
-    public void CollectDue(int max, List<byte[]> requests) => Space.CollectDue(max, requests);
+    public void CollectDue(int max, List<byte[]> requests) => Store.CollectDue(max, requests);
 
-    public bool HasPrepared => Space.HasPrepared;
+    public bool HasPrepared => Store.HasPrepared;
 
-    public void CollectPrepared(long newest, List<TransactionId> into) => Space.CollectPrepared(newest, into);
+    public void CollectPrepared(long newest, List<TransactionId> into) => Store.CollectPrepared(newest, into);
 
     public FenceFloor FloorOf(PrimitiveKind kind, ReadOnlySpan<byte> name, long applied) =>
-        WaitQueueFloor.Of(Space.RowsOf(kind, name), applied + 1);
+        WaitQueueFloor.Of(Store.RowsOf(kind, name), applied + 1);
 
-    public bool IsPrepared(in TransactionId id) => Space.IsPrepared(id);
+    public bool IsPrepared(in TransactionId id) => Store.IsPrepared(id);
 }

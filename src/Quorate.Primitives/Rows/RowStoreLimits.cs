@@ -1,12 +1,12 @@
 namespace Quorate.Primitives;
 
 /// <summary>
-/// Holds the limits of one <see cref="RowSpace"/>. The product always uses <see cref="Default"/>; simulations and tests choose small values
+/// Holds the limits of one <see cref="RowStore"/>. The product always uses <see cref="Default"/>; simulations and tests choose small values
 /// to reach the limits. All replicas of a partition must have the same values.
 /// </summary>
-internal sealed record SpaceLimits
+internal sealed record RowStoreLimits
 {
-    public static SpaceLimits Default { get; } = new();
+    public static RowStoreLimits Default { get; } = new();
 
     /// <summary>Gets the number of rows that one client request may read, where a change counts as ten.</summary>
     public int RowBudget { get; init; } = 100_000;

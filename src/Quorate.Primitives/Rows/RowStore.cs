@@ -10,7 +10,7 @@ namespace Quorate.Primitives;
 /// Stores the state of all typed primitives as rows ordered by kind, name and key (README.md). This file has the state and the queries that
 /// a frontend runs at the member's applied position.
 /// </summary>
-internal sealed partial class RowSpace
+internal sealed partial class RowStore
 {
     private readonly RowTable _rows = new(findsEnds: true);
     private readonly PendingRows _pending;
@@ -26,9 +26,9 @@ internal sealed partial class RowSpace
 
     /// <param name="primitives">The functions of each kind; by default those of this release.</param>
     /// <param name="limits">The limits; by default those of the product.</param>
-    public RowSpace(Dictionary<PrimitiveKind, IPrimitive>? primitives = null, SpaceLimits? limits = null)
+    public RowStore(Dictionary<PrimitiveKind, IPrimitive>? primitives = null, RowStoreLimits? limits = null)
     {
-        limits ??= SpaceLimits.Default;
+        limits ??= RowStoreLimits.Default;
         _primitives = primitives ?? PrimitiveKinds.All();
         _pending = new PendingRows(_rows);
         _locks = new RowLocks(new Rows(_rows, _pending, limits), _rows, _pending);
@@ -74,7 +74,7 @@ internal sealed partial class RowSpace
         byte operation = r.Byte();
         int start = answer.Length;
         answer.Byte((byte)AnswerCode.Done);
-        string? refusal = r.Failed || !SpaceKeys.IsName(name) ? NoRequest : !_primitives.ContainsKey(kind) ? UnknownKind : null;
+        string? refusal = r.Failed || !RowKeys.IsName(name) ? NoRequest : !_primitives.ContainsKey(kind) ? UnknownKind : null;
         try
         {
             if (refusal is null)
@@ -114,7 +114,7 @@ internal sealed partial class RowSpace
         for (var place = _rows.SeekOwned(session); _rows.AtOwned(place) is not 0 and var row; place = _rows.NextOwned(place))
         {
             if (_rows[row].Owner != session) break;
-            if (SpaceKeys.TrySplit(_rows.Key(row), out var kind, out var name, out _) && match(kind, name)) return true;
+            if (RowKeys.TrySplit(_rows.Key(row), out var kind, out var name, out _) && match(kind, name)) return true;
         }
         return false;
     }
@@ -123,7 +123,7 @@ internal sealed partial class RowSpace
     public bool TryGetRow(PrimitiveKind kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key, out Row row)
     {
         row = default;
-        if (!SpaceKeys.IsName(name)) return false;
+        if (!RowKeys.IsName(name)) return false;
         return RowsOf(kind, name).TryGet(key, out row);
     }
 
@@ -133,7 +133,7 @@ internal sealed partial class RowSpace
     /// <param name="key">The whole key of a locked row, or of a reservation.</param>
     public long LockOf(ReadOnlySpan<byte> key)
     {
-        if (!key.StartsWith(SpaceKeys.Reservations)) return LockVersionOf(key);
+        if (!key.StartsWith(RowKeys.Reservations)) return LockVersionOf(key);
         return _rows.Find(key) is not 0 and var reservation ? _rows[reservation].Created : 0;
     }
 
@@ -159,8 +159,8 @@ internal sealed partial class RowSpace
     /// <summary>The number of the session's last command that took effect, as applied here; 0 when none did.</summary>
     public long LastNumberOf(long session)
     {
-        Span<byte> key = stackalloc byte[SpaceKeys.SessionBytes];
-        SpaceKeys.WriteSession(key, session);
+        Span<byte> key = stackalloc byte[RowKeys.SessionBytes];
+        RowKeys.WriteSession(key, session);
         int row = _rows.Find(key);
         return row == 0 ? 0 : BinaryPrimitives.ReadInt64LittleEndian(_rows.Value(row));
     }
@@ -173,11 +173,11 @@ internal sealed partial class RowSpace
     {
         int at = into.Length, count = 0;
         into.Int32(0);
-        Span<byte> key = stackalloc byte[SpaceKeys.AnswerBytes];
-        SpaceKeys.WriteAnswer(key, session, Math.Max(confirmed, 0) + 1);
+        Span<byte> key = stackalloc byte[RowKeys.AnswerBytes];
+        RowKeys.WriteAnswer(key, session, Math.Max(confirmed, 0) + 1);
         for (var place = _rows.Seek(key); _rows.At(place) is not 0 and var row; place = _rows.Next(place))
         {
-            if (!SpaceKeys.IsAnswerOf(_rows.Key(row), session, out long number)) break;
+            if (!RowKeys.IsAnswerOf(_rows.Key(row), session, out long number)) break;
             into.Int64(number);
             into.Int64(_rows[row].Version);
             into.Sized(_rows.Value(row));
@@ -189,11 +189,11 @@ internal sealed partial class RowSpace
     /// <summary>Finds the first answer that is kept for a session's command with this number or a higher one.</summary>
     public bool TryFindAnswer(long session, long from, out long number, out int bytes)
     {
-        Span<byte> key = stackalloc byte[SpaceKeys.AnswerBytes];
-        SpaceKeys.WriteAnswer(key, session, from);
+        Span<byte> key = stackalloc byte[RowKeys.AnswerBytes];
+        RowKeys.WriteAnswer(key, session, from);
         int row = _rows.At(_rows.Seek(key));
         (number, bytes) = (0, row == 0 ? 0 : _rows[row].ValueLength);
-        return row != 0 && SpaceKeys.IsAnswerOf(_rows.Key(row), session, out number);
+        return row != 0 && RowKeys.IsAnswerOf(_rows.Key(row), session, out number);
     }
 
     /// <summary>Gets the rows of one primitive as applied here, for the member's own work: without a budget, and ignoring locks.</summary>

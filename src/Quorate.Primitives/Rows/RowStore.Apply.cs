@@ -7,7 +7,7 @@ namespace Quorate.Primitives;
 /// <summary>
 /// Applies prepared changes, which cannot fail. No primitive's code runs here, so members of different releases produce the same rows.
 /// </summary>
-internal sealed partial class RowSpace
+internal sealed partial class RowStore
 {
     /// <summary>Gets the number of transactions that all members skipped because they were prepared for a different version.</summary>
     internal long Skipped { get; private set; }
@@ -26,7 +26,7 @@ internal sealed partial class RowSpace
         var scope = r.Sized();
         bool counts = version == context.Zxid, waits = version == Waits, changes = !r.AtEnd;
         Mutants.Swap(Mutant.SpaceVersionUnchecked, ref counts, true);
-        if (counts && !WasUsed) Insert(SpaceKeys.WasUsed, default, context.Zxid, context.Zxid, 0, RowMarks.None);
+        if (counts && !WasUsed) Insert(RowKeys.WasUsed, default, context.Zxid, context.Zxid, 0, RowMarks.None);
         while (counts && !r.AtEnd && r.Ok) ApplyChange(context.Zxid, scope, ref r);
         if (r.Failed)
             throw new InvariantException("Space.Transaction", $"index {context.Index}: {transaction.Length} bytes are no transaction");
@@ -47,9 +47,9 @@ internal sealed partial class RowSpace
         long version = (long)epoch << 32;
         Span<byte> value = stackalloc byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32LittleEndian(value, epoch);
-        if (!WasUsed) Insert(SpaceKeys.WasUsed, default, version, version, 0, RowMarks.None);
-        if (_rows.Find(SpaceKeys.RecoveredEpoch) is not 0 and var earlier) Remove(earlier, version);
-        Insert(SpaceKeys.RecoveredEpoch, value, version, version, 0, RowMarks.None);
+        if (!WasUsed) Insert(RowKeys.WasUsed, default, version, version, 0, RowMarks.None);
+        if (_rows.Find(RowKeys.RecoveredEpoch) is not 0 and var earlier) Remove(earlier, version);
+        Insert(RowKeys.RecoveredEpoch, value, version, version, 0, RowMarks.None);
     }
 
     private void Skip()
@@ -85,7 +85,7 @@ internal sealed partial class RowSpace
     {
         BeforeChange(row);
         _digest -= PrintOf(row);
-        _rows.SetOwner(row, SpaceRow.Orphaned);
+        _rows.SetOwner(row, StoredRow.Orphaned);
         _digest += PrintOf(row);
     }
 
@@ -96,7 +96,7 @@ internal sealed partial class RowSpace
         Mutants.Swap(Mutant.SpaceEndUntold, ref tells, false);
         if (!tells) return;
         _due.Clear();
-        SpaceKeys.WriteDue(_due, version, _rows.Key(row));
+        RowKeys.WriteDue(_due, version, _rows.Key(row));
         Insert(_due.Written, _rows.Value(row), version, _rows[row].Created, 0, RowMarks.None);
     }
 
@@ -171,7 +171,7 @@ internal sealed partial class RowSpace
 
     private void NotifyWatcher(ReadOnlySpan<byte> full, long version, bool isThere, ReadOnlySpan<byte> value)
     {
-        if (Watcher is null || !SpaceKeys.TrySplit(full, out var kind, out var name, out var key)) return;
+        if (Watcher is null || !RowKeys.TrySplit(full, out var kind, out var name, out var key)) return;
         Watcher.Changed(new RowChange { Kind = kind, Name = name, Key = key, Version = version, IsThere = isThere, Value = value });
     }
 
@@ -183,8 +183,8 @@ internal sealed partial class RowSpace
     {
         int owned = _rows.FirstOwned(session);
         if (owned != 0) return owned;
-        Span<byte> key = stackalloc byte[SpaceKeys.SessionBytes];
-        SpaceKeys.WriteSession(key, session);
+        Span<byte> key = stackalloc byte[RowKeys.SessionBytes];
+        RowKeys.WriteSession(key, session);
         int kept = _rows.At(_rows.Seek(key));
         return kept != 0 && _rows.Key(kept).StartsWith(key) ? kept : 0;
     }
@@ -201,7 +201,7 @@ internal sealed partial class RowSpace
             count = 0;
             for (var place = _rows.Seek(firstKey); count < batch.Length && _rows.At(place) is not 0 and var row; place = _rows.Next(place))
             {
-                if (!SpaceKeys.IsAnswerOf(_rows.Key(row), context.Session, out long kept) || kept > confirmed) break;
+                if (!RowKeys.IsAnswerOf(_rows.Key(row), context.Session, out long kept) || kept > confirmed) break;
                 batch[count++] = row;
             }
             foreach (int row in batch[..count]) Remove(row, context.Zxid);
@@ -210,19 +210,19 @@ internal sealed partial class RowSpace
 
     private void Keep(in ApplyContext context, long number, long confirmed, ReadOnlySpan<byte> answer)
     {
-        Span<byte> key = stackalloc byte[SpaceKeys.AnswerBytes];
-        SpaceKeys.WriteAnswer(key, context.Session, 0);
+        Span<byte> key = stackalloc byte[RowKeys.AnswerBytes];
+        RowKeys.WriteAnswer(key, context.Session, 0);
         RemoveConfirmed(context, key, confirmed);
         if (number <= 0) return;
         Span<byte> last = stackalloc byte[8];
         BinaryPrimitives.WriteInt64LittleEndian(last, number);
-        int session = _rows.Find(key[..SpaceKeys.SessionBytes]);
-        if (session == 0) Insert(key[..SpaceKeys.SessionBytes], last, context.Zxid, context.Zxid, 0, RowMarks.None);
+        int session = _rows.Find(key[..RowKeys.SessionBytes]);
+        if (session == 0) Insert(key[..RowKeys.SessionBytes], last, context.Zxid, context.Zxid, 0, RowMarks.None);
         else Change(session, RowChanges.Value, last, context.Zxid, 0, RowMarks.None);
         bool isKept = !answer.IsEmpty; // otherwise it only confirmed, or can be repeated
         Mutants.Swap(Mutant.SpaceAnswerNotKept, ref isKept, false);
         if (!isKept) return;
-        SpaceKeys.WriteAnswer(key, context.Session, number);
+        RowKeys.WriteAnswer(key, context.Session, number);
         Insert(key, answer, context.Zxid, context.Zxid, 0, RowMarks.None);
     }
 }

@@ -4,33 +4,33 @@ namespace Quorate.Primitives;
 /// Exposes the state as buckets that are identical on all replicas, for Byzantine groups. In a bucket, the store's rows follow the tree's,
 /// after a length that no tree row has. Direct clients, which are identified by their keys, query the tree.
 /// </summary>
-internal sealed partial class TreeAndSpace : IBucketedMachine, IDirectMachine
+internal sealed partial class PartitionStateMachine : IBucketedMachine, IDirectMachine
 {
     public int Buckets => tree.Buckets;
 
-    public long BucketBytes => tree.BucketBytes + Space.EncodedBytes;
+    public long BucketBytes => tree.BucketBytes + Store.EncodedBytes;
 
     public void Watch(IBucketWatcher watcher)
     {
         tree.Watch(watcher);
-        Space.Watch(watcher);
+        Store.Watch(watcher);
     }
 
     public void WriteBucket(int bucket, ByteWriter into)
     {
         tree.WriteBucket(bucket, into);
-        Space.WriteBucket(bucket, into);
+        Store.WriteBucket(bucket, into);
     }
 
     public void RestoreBucket(ReadOnlySpan<byte> rows)
     {
         var r = new ByteReader(rows);
         int trees = 0;
-        while (!r.AtEnd && r.Int32() is var length && length != RowSpace.SliceMark && r.Bytes(length).Length == length && r.Ok)
+        while (!r.AtEnd && r.Int32() is var length && length != RowStore.SliceMark && r.Bytes(length).Length == length && r.Ok)
             trees = r.Position;
         var rest = new ByteReader(rows[trees..]);
-        bool isSpaces = rest.Int32() == RowSpace.SliceMark && rest.Ok;
-        if (isSpaces) Space.RestoreBucket(rest.Bytes(rest.Remaining));
+        bool isSpaces = rest.Int32() == RowStore.SliceMark && rest.Ok;
+        if (isSpaces) Store.RestoreBucket(rest.Bytes(rest.Remaining));
         else trees = rows.Length;
         if (trees > 0) tree.RestoreBucket(rows[..trees]);
     }

@@ -6,7 +6,7 @@ namespace Quorate.Primitives;
 /// <summary>
 /// The in-memory form of a row. Its key and value are in slabs, so it has no references for the garbage collector to scan.
 /// </summary>
-internal struct SpaceRow : IHashed
+internal struct StoredRow : IHashed
 {
     /// <summary>Of the key: it finds the row, and begins its print.</summary>
     public ulong Hash;
@@ -108,33 +108,33 @@ internal readonly record struct RowExpiry(long AtMillis, long TtlMillis);
 /// <summary>Selects the primary sort key of an order. Rows in the same group are ordered by key.</summary>
 internal interface IRowGroup
 {
-    static abstract long Of(in SpaceRow row);
+    static abstract long Of(in StoredRow row);
 }
 
 /// <summary>Orders rows by key alone.</summary>
 internal readonly struct AllRows : IRowGroup
 {
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static long Of(in SpaceRow row) => 0;
+    public static long Of(in StoredRow row) => 0;
 }
 
 /// <summary>Orders rows by owning session.</summary>
 internal readonly struct RowsByOwner : IRowGroup
 {
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static long Of(in SpaceRow row) => row.Owner;
+    public static long Of(in StoredRow row) => row.Owner;
 }
 
 /// <summary>Orders rows by expiry.</summary>
 internal readonly struct RowsByExpiry : IRowGroup
 {
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static long Of(in SpaceRow row) => row.ExpiresAt;
+    public static long Of(in StoredRow row) => row.ExpiresAt;
 }
 
 /// <summary>Orders rows by the bucket of their key hash.</summary>
 internal readonly struct RowsByBucket : IRowGroup
 {
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static long Of(in SpaceRow row) => RowSpace.BucketOf(row.Hash);
+    public static long Of(in StoredRow row) => RowStore.BucketOf(row.Hash);
 }

@@ -14,7 +14,7 @@ namespace Quorate.Primitives;
 /// Owner or New; Int64 when it ends and Int64 its time to live with End
 /// </code>
 /// </summary>
-internal sealed partial class RowSpace
+internal sealed partial class RowStore
 {
     /// <summary>The version that marks a postponed transaction.</summary>
     private const long Waits = -1;
@@ -49,7 +49,7 @@ internal sealed partial class RowSpace
             End(context, FenceConfirmation.Number, 0, default, transaction);
             return;
         }
-        bool isRequest = SpaceRequest.TryRead(request, out var command);
+        bool isRequest = PrimitiveRequest.TryRead(request, out var command);
         long number = command.Number;
         if (!isRequest) Refuse(NoRequest);
         else if (number <= LastTakenOf(context.Session))
@@ -61,21 +61,21 @@ internal sealed partial class RowSpace
         End(context, isRequest ? number : 0, command.Confirmed, default, transaction);
     }
 
-    private void PrepareCommand(in PrepareContext context, in SpaceRequest command)
+    private void PrepareCommand(in PrepareContext context, in PrimitiveRequest command)
     {
         Run(context, command);
         // No transaction locks this row, so the client's member tells it at once to send the command again.
         if (!_waits && _view.IsLed && _pending.RequestBytes == 0 && !_largeAnswers.TryAdd(context.Sequence, _answer.Length))
-            Postpone([(byte)AnswerCode.Locked, .. SpaceKeys.WasUsed]);
+            Postpone([(byte)AnswerCode.Locked, .. RowKeys.WasUsed]);
         if (!_waits) Take(context, command.Number);
     }
 
-    private void Run(in PrepareContext context, in SpaceRequest command)
+    private void Run(in PrepareContext context, in PrimitiveRequest command)
     {
         if (command.Kind == PrimitiveKind.Session) return; // it only confirms, and nothing is kept of it
-        if (!SpaceKeys.IsName(command.Name) || !_primitives.TryGetValue(command.Kind, out var primitive))
+        if (!RowKeys.IsName(command.Name) || !_primitives.TryGetValue(command.Kind, out var primitive))
         {
-            Refuse(SpaceKeys.IsName(command.Name) ? UnknownKind : NoRequest);
+            Refuse(RowKeys.IsName(command.Name) ? UnknownKind : NoRequest);
             return;
         }
         _view.BeginCommand(context, command.Kind, command.Name, command.Number, TtlStart(context));
@@ -124,7 +124,7 @@ internal sealed partial class RowSpace
     private void RaiseLevel(RulesLevel level, long version)
     {
         // The first test spares a lookup in the usual case.
-        if (level > Level && level > _view.Level) _pending.SetValue(SpaceKeys.WasUsed, [(byte)level], version);
+        if (level > Level && level > _view.Level) _pending.SetValue(RowKeys.WasUsed, [(byte)level], version);
     }
 
     /// <summary>Takes back what the request changed and leaves its number free, so that the client can send it again.</summary>
@@ -237,7 +237,7 @@ internal sealed partial class RowSpace
         for (var place = FirstDue(); max > 0 && _rows.At(place) is var row && IsDue(row); place = _rows.Next(place), max--)
         {
             var w = new ByteWriter(128);
-            w.Int32(SpaceRequest.Marker);
+            w.Int32(PrimitiveRequest.Marker);
             w.Sized(_rows.Key(row));
             requests.Add(w.Written.ToArray());
         }
@@ -245,13 +245,13 @@ internal sealed partial class RowSpace
 
     private SortedRows<AllRows>.Place FirstDue()
     {
-        if (_dueTaken.Length == 0) return _rows.Seek(SpaceKeys.FirstDue);
+        if (_dueTaken.Length == 0) return _rows.Seek(RowKeys.FirstDue);
         var place = _rows.Seek(_dueTaken.Written);
         int row = _rows.At(place);
         return row != 0 && _rows.Key(row).SequenceEqual(_dueTaken.Written) ? _rows.Next(place) : place;
     }
 
-    private bool IsDue(int row) => row != 0 && SpaceKeys.IsDue(_rows.Key(row));
+    private bool IsDue(int row) => row != 0 && RowKeys.IsDue(_rows.Key(row));
 
     /// <summary>
     /// Runs the function of a row that ended. Returns the row's key on the due list; empty when that was done already, or is about to be.
@@ -261,16 +261,16 @@ internal sealed partial class RowSpace
         var r = new ByteReader(request);
         r.Int32();
         var due = r.Sized();
-        if (r.Ok && due.SequenceEqual(SpaceKeys.RunningTime))
+        if (r.Ok && due.SequenceEqual(RowKeys.RunningTime))
         {
             PrepareTime(context, asked: r.Int64(), before: r.Int64());
             return default;
         }
-        int row = r.Ok && SpaceKeys.IsDue(due) ? _rows.Find(due) : 0;
+        int row = r.Ok && RowKeys.IsDue(due) ? _rows.Find(due) : 0;
         if (row == 0 || _pending.Rows.Find(due) != 0) return default;
         _dueTaken.Clear();
         _dueTaken.Bytes(due);
-        SpaceKeys.TrySplit(SpaceKeys.OfDue(due), out var kind, out var name, out var key);
+        RowKeys.TrySplit(RowKeys.OfDue(due), out var kind, out var name, out var key);
         if (!_primitives.TryGetValue(kind, out var primitive)) return default; // a newer release's: its next leader does it
         _view.BeginCommand(context, kind, name, 0, TtlStart(context));
         _view.LiftBudget(); // a refusal would drop the work for good

@@ -7,13 +7,13 @@ namespace Quorate.Primitives;
 /// Encodes the keys of the row store. A primitive's key is its kind, its name, a zero byte and the key within it, so each primitive is one
 /// contiguous range and names are ordered (a name contains no zero). Internal rows begin with a zero. Numbers in keys are big-endian.
 /// </summary>
-internal static class SpaceKeys
+internal static class RowKeys
 {
     /// <summary>Bytes of the longest key within a primitive.</summary>
     public const int MaxKeyBytes = 4 * 1024;
 
     /// <summary>Bytes of the longest key below <see cref="Locks"/>: a tag, and the kind, name, zero and key of the locked row.</summary>
-    public const int MaxLockKeyBytes = 1 + 1 + SpaceRequest.MaxNameBytes + 1 + MaxKeyBytes;
+    public const int MaxLockKeyBytes = 1 + 1 + PrimitiveRequest.MaxNameBytes + 1 + MaxKeyBytes;
 
     private const byte Own = 0, Used = 0, Due = 1, Session = 2, Fence = 3, Time = 4, Lock = 5, Reservation = 9, Recovery = 16,
         Family = 17;
@@ -41,7 +41,7 @@ internal static class SpaceKeys
 
     public static bool IsLock(ReadOnlySpan<byte> key) => key is [Own, Lock, ..];
 
-    public static bool IsName(ReadOnlySpan<byte> name) => name.Length is > 0 and <= SpaceRequest.MaxNameBytes && !name.Contains((byte)0);
+    public static bool IsName(ReadOnlySpan<byte> name) => name.Length is > 0 and <= PrimitiveRequest.MaxNameBytes && !name.Contains((byte)0);
 
     /// <summary>What all keys of a primitive begin with.</summary>
     public static void WriteScope(ByteWriter into, PrimitiveKind kind, ReadOnlySpan<byte> name)

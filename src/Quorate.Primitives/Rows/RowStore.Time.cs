@@ -10,7 +10,7 @@ namespace Quorate.Primitives;
 /// that runs background tasks advances in small steps each second. With Byzantine members, each reports its count, and the value advances
 /// only as far as at least one correct member has counted.
 /// </summary>
-internal sealed partial class RowSpace
+internal sealed partial class RowStore
 {
     private const long WriteMillis = 30_000, StepMillis = 1_000;
 
@@ -37,7 +37,7 @@ internal sealed partial class RowSpace
     /// <summary>Some row will go by itself.</summary>
     internal bool HasExpiringRows => _rows.AtExpiring(_rows.FirstExpiring) != 0;
 
-    internal long WrittenRunning => _rows.Find(SpaceKeys.RunningTime) is not 0 and var row
+    internal long WrittenRunning => _rows.Find(RowKeys.RunningTime) is not 0 and var row
         ? BinaryPrimitives.ReadInt64LittleEndian(_rows.Value(row)) : 0;
 
     /// <summary>
@@ -61,7 +61,7 @@ internal sealed partial class RowSpace
     private long LastReservedAt()
     {
         long last = 0;
-        byte[] prefix = [.. SpaceKeys.Reservations, Transactions.Reservations.Reservation];
+        byte[] prefix = [.. RowKeys.Reservations, Transactions.Reservations.Reservation];
         for (var at = _rows.Seek(prefix); _rows.At(at) is not 0 and var row && _rows.Key(row).StartsWith(prefix); at = _rows.Next(at))
             last = Math.Max(last, _rows[row].ExpiresAt - _rows[row].Ttl);
         return last;
@@ -109,8 +109,8 @@ internal sealed partial class RowSpace
     {
         (_asked, _askedBefore) = (_now, WrittenRunning);
         var w = new ByteWriter(32);
-        w.Int32(SpaceRequest.Marker);
-        w.Sized(SpaceKeys.RunningTime);
+        w.Int32(PrimitiveRequest.Marker);
+        w.Sized(RowKeys.RunningTime);
         w.Int64(_now.Running);
         w.Int64(WrittenRunning);
         return w.Written.ToArray();
@@ -171,7 +171,7 @@ internal sealed partial class RowSpace
     {
         bool isEnabled = _isLed || _view.Level >= RulesLevel.V1;
         Mutants.Swap(Mutant.OutcomeForgottenLate, ref isEnabled, false);
-        if (!isEnabled || !SpaceKeys.TrySplit(_rows.Key(row), out var kind, out var name, out var key)) return;
+        if (!isEnabled || !RowKeys.TrySplit(_rows.Key(row), out var kind, out var name, out var key)) return;
         if (kind != PrimitiveKind.Transaction || (_rows[row].Marks & RowMarks.NotifiesOnEnd) == 0) return;
         _view.BeginCommand(context, kind, name, 0, 0);
         Transactions.Decisions.Forget(new Row { Key = key, Created = _rows[row].Created }, _view);
@@ -196,7 +196,7 @@ internal sealed partial class RowSpace
             word[0] = _timeReports[i].Member;
             BinaryPrimitives.WriteInt64LittleEndian(word[1..], _timeReports[i].Running);
         }
-        _pending.Put(SpaceKeys.RunningTime, value, 0, RowMarks.None, default, context.Zxid);
+        _pending.Put(RowKeys.RunningTime, value, 0, RowMarks.None, default, context.Zxid);
     }
 
     private readonly List<(byte Member, long Running)> _timeReports = []; // of the request that is looked at
@@ -211,7 +211,7 @@ internal sealed partial class RowSpace
         int witnesses = context.Witnesses;
         Mutants.Swap(Mutant.LifeEndedByOneThatLies, ref witnesses, 1);
         if (witnesses == 1) return asked;
-        if (_rows.Find(SpaceKeys.RunningTime) is not 0 and var row)
+        if (_rows.Find(RowKeys.RunningTime) is not 0 and var row)
             for (var said = _rows.Value(row)[TimeBytes..]; said.Length >= TimeReportBytes; said = said[TimeReportBytes..])
                 if (said[0] != context.Member) _timeReports.Add((said[0], BinaryPrimitives.ReadInt64LittleEndian(said[1..])));
         _timeReports.Add((context.Member, asked));

@@ -1,0 +1,11 @@
+namespace Quorate.Primitives;
+
+/// <summary>Reports and compacts the memory of both state machines.</summary>
+internal sealed partial class PartitionStateMachine : IMeasuredState
+{
+    public MemoryUse Memory => tree.Memory + Store.Memory;
+
+    public bool Compact() => tree.Compact() || Store.Compact();
+
+    public void TrimBuffers(int max) => Store.TrimBuffers(max);
+}
