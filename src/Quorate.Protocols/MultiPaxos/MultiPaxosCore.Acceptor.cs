@@ -31,7 +31,7 @@ internal sealed partial class MultiPaxosCore
             }
             BecomeFollower(ReplicaId.None, "a higher ballot");
             PromiseTo(m.Ballot);
-            if (!from.Old) LetStand();
+            if (!from.Old) YieldToCandidate();
         }
         SendPromise(from.Id, m);
     }

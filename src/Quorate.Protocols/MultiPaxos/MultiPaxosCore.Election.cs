@@ -30,13 +30,13 @@ internal sealed partial class MultiPaxosCore
     }
 
     /// <summary>Somebody else stands: he gets time to finish, and no more. One who fails again and again must not hold up the only one who reaches enough.</summary>
-    private void LetStand()
+    private void YieldToCandidate()
     {
         long min = S.CountedNow + _options.ElectionTimeoutMicros / 2 + S.Chance.Below(_options.ElectionSpreadMicros);
         if (S.SelfVotes) S.ElectionDeadline = S.ElectionDeadline == Instant.Never ? min : Math.Max(S.ElectionDeadline, min);
     }
 
-    private bool MayStand => S.SelfVotes && !S.BaseLost && !S.Retiring;
+    private bool MayCampaign => S.SelfVotes && !S.BaseLost && !S.Retiring;
 
     private void BecomeFollower(ReplicaId leader, string reason)
     {
@@ -78,7 +78,7 @@ internal sealed partial class MultiPaxosCore
     {
         if (S.Role == Role.Leader) S.ElectionDeadline = Instant.Never;
         else if (Leased(S.Self, Ballot.None)) S.ElectionDeadline = S.CountedNow + S.LeasedUntil - S.LastNow; // its own acceptor gave its word, too
-        else if (MayStand) BecomePreCandidate();
+        else if (MayCampaign) BecomePreCandidate();
         else ArmElection();
     }
 
@@ -107,7 +107,7 @@ internal sealed partial class MultiPaxosCore
         _out.Log("asks before it stands, for round", NextBallot.Round);
         S.Answers.Add(new Answer(S.Self, S.Directory, true)); // promises nothing, so it needs no disk
         SendToVoters(new PrePrepare(NextBallot), Ticket.None);
-        StandIfConnected();
+        CampaignIfConnected();
     }
 
     /// <summary>A leader was heard within the least time-out; a leader counts itself heard while it hears a quorum. The leader that asks by itself leads no more.</summary>
@@ -136,11 +136,11 @@ internal sealed partial class MultiPaxosCore
         bool behind = !TakeKnown(m.Promised, m.Chosen);
         if (S.Ruling != ruling)
         {
-            StandAnew();
+            CampaignAgain();
             return;
         }
         Count(new Answer(from.Id, from.Directory, m.Granted, behind && m.Feeds ? m.Chosen.Index : 0));
-        if (m.Granted) StandIfConnected();
+        if (m.Granted) CampaignIfConnected();
         else GiveUpIfHopeless();
     }
 
@@ -157,7 +157,7 @@ internal sealed partial class MultiPaxosCore
     }
 
     /// <summary>It reaches enough to be elected and enough to decide. What others know as chosen and it lacks, it learns first: a snapshot may take long, and no ballot is raised meanwhile.</summary>
-    private void StandIfConnected()
+    private void CampaignIfConnected()
     {
         if (S.Role != Role.PreCandidate || !Reaches(new AnswerValues(S, true))) return;
         Answer ahead = default;
@@ -182,9 +182,9 @@ internal sealed partial class MultiPaxosCore
     }
 
     /// <summary>Another configuration rules than the one whose quorums were asked.</summary>
-    private void StandAnew()
+    private void CampaignAgain()
     {
-        if (MayStand) BecomePreCandidate();
+        if (MayCampaign) BecomePreCandidate();
         else BecomeFollower(ReplicaId.None, "no voter");
     }
 
@@ -334,7 +334,7 @@ internal sealed partial class MultiPaxosCore
 
     private void OnHandOver(Sender from, HandOver m)
     {
-        if (m.Ballot != S.Promised || m.Ballot.Owner != from.Id || from.Old || S.Role == Role.Leader || !MayStand || S.Mark.Count > 0) return;
+        if (m.Ballot != S.Promised || m.Ballot.Owner != from.Id || from.Old || S.Role == Role.Leader || !MayCampaign || S.Mark.Count > 0) return;
         BecomeCandidate(m.Ballot);
     }
 }

@@ -115,7 +115,7 @@ internal sealed partial class MultiPaxosCore
         if (S.ChangeProposal != 0) _out.Answer(S.ChangeProposal, AnswerKind.Done);
         S.ChangeProposal = 0;
         foreach (var p in S.Peers) SendHeartbeat(p);
-        if (MayStand)
+        if (MayCampaign)
         {
             GiveLeadershipUp();
             BecomeCandidate(Ballot.None);

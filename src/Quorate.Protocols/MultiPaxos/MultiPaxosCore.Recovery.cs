@@ -98,7 +98,7 @@ internal sealed partial class MultiPaxosCore
             if (IsComplete(r) && !TakeKnown(S.Promised, r.Chosen) && r.Feeds && r.Chosen.Index > (ahead?.Chosen.Index ?? 0)) ahead = r;
         if (S.Ruling != ruling)
         {
-            StandAnew();
+            CampaignAgain();
             return;
         }
         // What somebody knows as chosen he need not report any more: his word counts where this replica knows as much.
@@ -210,7 +210,7 @@ internal sealed partial class MultiPaxosCore
         if (chosen ? !TakeChosen(m) : !TakeAccepted(m)) return;
         ArmElection(); // it gets on
         if (S.Role == Role.Candidate) LeadIfPromised();
-        else StandIfConnected();
+        else CampaignIfConnected();
     }
 
     /// <summary>What the sender knows as chosen. False: this was no use, or other quorums rule now.</summary>
@@ -227,7 +227,7 @@ internal sealed partial class MultiPaxosCore
         DeliverTo(last);
         DeliverKnown();
         if (S.Ruling == ruling) return S.Role != Role.Follower;
-        StandAnew();
+        CampaignAgain();
         return false;
     }
 

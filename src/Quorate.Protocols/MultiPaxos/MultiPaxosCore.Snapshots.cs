@@ -97,7 +97,7 @@ internal sealed partial class MultiPaxosCore
         {
             if (m.Ballot > S.Promised) PromiseTo(m.Ballot);
             TakeSnapshot(m);
-            if (S.Role is Role.Candidate or Role.PreCandidate) StandAnew();
+            if (S.Role is Role.Candidate or Role.PreCandidate) CampaignAgain();
         }
         AnswerInstall(from.Id, S.Chosen, tooOld: S.BaseLost);
     }

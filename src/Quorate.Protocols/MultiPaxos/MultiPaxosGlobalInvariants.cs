@@ -28,7 +28,7 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
 
     private readonly record struct Decision(ulong Ballot, Value Value);
 
-    private Dictionary<ulong, ConfigurationAt> _stood = []; // by ballot: under whose quorums it is counted
+    private Dictionary<ulong, ConfigurationAt> _campaigns = []; // by ballot: under whose quorums it is counted
     private SortedSet<ulong> _led = [];
     private List<Proposal[]> _slots = [];
     private List<Decision> _chosen = []; // Ballot 0: not yet
@@ -36,7 +36,7 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
 
     /// <summary>The same history, to go on by itself: for worlds that are explored in every direction.</summary>
     public MultiPaxosGlobalInvariants Copy() =>
-        new(witness) { _stood = new(_stood), _led = new(_led), _slots = [.. _slots], _chosen = [.. _chosen], _delivered = [.. _delivered], DeliveredLast = DeliveredLast, HighestLed = HighestLed };
+        new(witness) { _campaigns = new(_campaigns), _led = new(_led), _slots = [.. _slots], _chosen = [.. _chosen], _delivered = [.. _delivered], DeliveredLast = DeliveredLast, HighestLed = HighestLed };
 
     /// <summary>The highest slot that was ever delivered anywhere.</summary>
     public long DeliveredLast { get; private set; }
@@ -67,15 +67,15 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
     // ---- Ballots
 
     /// <summary>A step left a replica standing or leading. True when it leads a ballot that it did not lead before.</summary>
-    public bool Stands(MultiPaxosState s)
+    public bool OnCampaign(MultiPaxosState s)
     {
         ulong ballot = s.Promised.Term;
         if (witness.DurablePromise(s.Self).Term < ballot) return false; // a crash may still undo it: nobody has heard of it yet
-        if (!_stood.TryAdd(ballot, s.RulingAt) && s.Role == Role.Candidate)
-            Invariant.That(_stood[ballot].Index == s.Ruling, "QuorumsMeet", $"{s.Self} stands in {s.Promised} under the configuration at {s.Ruling}, it began under {_stood[ballot].Index}");
+        if (!_campaigns.TryAdd(ballot, s.RulingAt) && s.Role == Role.Candidate)
+            Invariant.That(_campaigns[ballot].Index == s.Ruling, "QuorumsMeet", $"{s.Self} stands in {s.Promised} under the configuration at {s.Ruling}, it began under {_campaigns[ballot].Index}");
         if (s.Role != Role.Leader || !_led.Add(ballot)) return false;
         HighestLed = s.Promised > HighestLed ? s.Promised : HighestLed;
-        Invariant.That(QuorumSystem.Reached(_stood[ballot].Configuration, QuorumPhase.Election, new DurablePromises(witness, ballot)) >= 1, "PromiseDurable", $"{s.Self} leads {s.Promised} without a quorum of durable promises"); // P1a
+        Invariant.That(QuorumSystem.Reached(_campaigns[ballot].Configuration, QuorumPhase.Election, new DurablePromises(witness, ballot)) >= 1, "PromiseDurable", $"{s.Self} leads {s.Promised} without a quorum of durable promises"); // P1a
         for (long slot = s.Log.First; slot <= Math.Min(s.Tip, _chosen.Count); slot++)
             if (DecisionAt(slot) is { Ballot: > 0 } decision && decision.Ballot < ballot && s.Log.TryTermOf(slot, out ulong stamp) && Find(slot, stamp) is not null) Agrees(slot, stamp, "P2c", s.Self); // PMS §2.2; what this very step writes Written looks at
         return true;
@@ -115,7 +115,7 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
         proposal = proposal with { Votes = [.. proposal.Votes, new Voter(id, directory)] };
         var proposals = _slots[(int)slot];
         _slots[(int)slot] = Array.ConvertAll(proposals, p => p.Ballot == ballot ? proposal : p);
-        if (!_stood.TryGetValue(ballot, out var at) || QuorumSystem.Reached(at.Configuration, QuorumPhase.Write, new Votes(proposal)) < 1) return;
+        if (!_campaigns.TryGetValue(ballot, out var at) || QuorumSystem.Reached(at.Configuration, QuorumPhase.Write, new Votes(proposal)) < 1) return;
         while (_chosen.Count < slot) _chosen.Add(default);
         var decision = _chosen[(int)slot - 1];
         if (decision.Ballot == 0 || ballot < decision.Ballot) _chosen[(int)slot - 1] = new Decision(ballot, proposal.Value);

@@ -23,7 +23,7 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>It may campaign: it is electable by its own log's configurations, nothing of its log is damaged, it is not about to stop.</summary>
-    private bool MayStand => S.Electable && S.Mark.Count == 0 && !S.Retiring
+    private bool MayCampaign => S.Electable && S.Mark.Count == 0 && !S.Retiring
 #if MUTANTS
         || (Mutants.On(Mutant.MarkedStands) && S.Electable) || (Mutants.On(Mutant.NonVoterCampaigns) && S.Mark.Count == 0 && !S.Retiring)
 #endif
@@ -68,7 +68,7 @@ internal sealed partial class RaftCore
             S.ElectionDeadline = Instant.Never;
             return;
         }
-        if (MayStand)
+        if (MayCampaign)
         {
             BecomePreCandidate();
             return;
@@ -434,7 +434,7 @@ internal sealed partial class RaftCore
     private void OnTimeoutNow(Sender from, TimeoutNow m)
     {
         if (AdoptIfHigher(m.Term)) return;
-        if (m.Term != S.Term || from.Old || S.Role == Role.Leader || !MayStand) return; // a removed replica must not campaign on it (raft.md §9.4)
+        if (m.Term != S.Term || from.Old || S.Role == Role.Leader || !MayCampaign) return; // a removed replica must not campaign on it (raft.md §9.4)
         BecomeCandidate(true);
     }
 }

@@ -33,7 +33,7 @@ internal sealed class LearnerProgress(ReplicaId id, ulong directory) : PeerWindo
     public bool Promised;
 
     /// <summary>Whether the learner could lead.</summary>
-    public bool Stands;
+    public bool CanLead;
 
     /// <summary>
     /// Whether the learner votes in an active configuration. Voters receive proposals; observers receive only committed entries.

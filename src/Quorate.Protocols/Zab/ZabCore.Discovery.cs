@@ -9,7 +9,7 @@ namespace Quorate.Protocols.Zab;
 internal sealed partial class ZabCore
 {
     /// <summary>May lead: a voter of weight that knows whose quorums it needs, nothing of its log is damaged, it is not about to stop.</summary>
-    private bool MayStand => S.SelfVotes && S.Outgoing is null or { VoterCount: > 0 } && (S.Mark.Count == 0
+    private bool MayCampaign => S.SelfVotes && S.Outgoing is null or { VoterCount: > 0 } && (S.Mark.Count == 0
 #if MUTANTS
         || Mutants.On(Mutant.ZabMarkedStands)
 #endif
@@ -33,9 +33,9 @@ internal sealed partial class ZabCore
         else if (!S.SoleVoter)
         {
             S.InitDeadline = S.CountedNow + _options.SilenceMicros;
-            Decided(_election!.Look(S.CountedNow, MayStand ? new Vote(S.Self, S.DurableEnd) : Vote.None, Electors(), _out));
+            Decided(_election!.Look(S.CountedNow, MayCampaign ? new Vote(S.Self, S.DurableEnd) : Vote.None, Electors(), _out));
         }
-        else if (MayStand) Prospect("it is alone");
+        else if (MayCampaign) Prospect("it is alone");
     }
 
     /// <summary>
@@ -44,7 +44,7 @@ internal sealed partial class ZabCore
     /// </summary>
     private void OnInitTimeout()
     {
-        if (S.Phase == ZabPhase.Looking && _election!.Leaning.Leader == S.Self && MayStand)
+        if (S.Phase == ZabPhase.Looking && _election!.Leaning.Leader == S.Self && MayCampaign)
         {
             Rules.Reached(Rule.ZabCalledUnelected);
             Prospect("it heard of nobody better");
@@ -57,7 +57,7 @@ internal sealed partial class ZabCore
     {
         if (vote.Leader.IsNone) return;
         if (vote.Leader != S.Self) TurnTo(vote);
-        else if (MayStand) Prospect("it was elected");
+        else if (MayCampaign) Prospect("it was elected");
         else Look("it may not lead");
     }
 
@@ -135,7 +135,7 @@ internal sealed partial class ZabCore
         {
             S.Early.RemoveAll(e => e.Id == from.Id);
             S.Early.Add(new EarlyCEpoch(from.Id, from.Directory, m, S.CountedNow));
-            if (MayStand && S.Reached(QuorumPhase.Election, new EarlyValues(S)) >= 1) Prospect("a quorum turned to it");
+            if (MayCampaign && S.Reached(QuorumPhase.Election, new EarlyValues(S)) >= 1) Prospect("a quorum turned to it");
             return;
         }
         if (S.Role == Role.Follower)
@@ -162,8 +162,8 @@ internal sealed partial class ZabCore
     private void TakeCEpoch(LearnerProgress p, CEpoch m)
     {
         if (S.Role != Role.Candidate || S.Phase != ZabPhase.Discovery) return;
-        p.Stands = m.Stands;
-        if (YieldToWhoIsAhead(p.Id, p.Stands, m.End) || !m.Turns) return;
+        p.CanLead = m.Stands;
+        if (YieldToWhoIsAhead(p.Id, p.CanLead, m.End) || !m.Turns) return;
         p.Turned = true;
         if (!S.Frozen) return;
         if (m.Accepted > S.Accepted) ChooseHigherEpoch();
@@ -213,7 +213,7 @@ internal sealed partial class ZabCore
             SendEntries(p);
             return;
         }
-        if (YieldToWhoIsAhead(p.Id, p.Stands, m.End)) return;
+        if (YieldToWhoIsAhead(p.Id, p.CanLead, m.End)) return;
         bool counts = m.Answer == EpochAnswer.Promised && !S.End.IsBehind(m.End);
         Rules.Reached(Rule.ZabUncountedAck, !counts);
 #if MUTANTS
@@ -266,7 +266,7 @@ internal sealed partial class ZabCore
     {
         long committed = Math.Max(S.ActivatedTicket <= S.Durable ? S.Activated : 0, S.Log.BeginIndex);
         S.Log.TryTermOf(committed, out ulong epoch);
-        _out.Send(to, new CEpoch(S.Run, S.Accepted, S.End, new LogEnd(epoch, committed), turns, MayStand));
+        _out.Send(to, new CEpoch(S.Run, S.Accepted, S.End, new LogEnd(epoch, committed), turns, MayCampaign));
     }
 
     /// <summary>A prospective leader calls, or says that it is there still.</summary>
@@ -380,7 +380,7 @@ internal sealed partial class ZabCore
     {
         if (S.Role != Role.Follower || S.Leader != from.Id || (S.Opened ? m.Epoch != S.Accepted : m.Epoch != 0 && m.Epoch != S.Accepted)) return;
         if (m.To != S.Self) TurnTo(new Vote(m.To, S.LeaderEnd));
-        else if (MayStand) Prospect("it was designated");
+        else if (MayCampaign) Prospect("it was designated");
         else Look("it was designated and may not lead");
     }
 

@@ -49,7 +49,7 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
                 case EventKind.Started: all.Started(node.Id, e.Index); break;
                 case EventKind.Appended: all.Written(node.Id, e.Index, e.Term, e.Entry.Kind, e.Entry.Payload.Checksum); break;
                 case EventKind.Recorded: all.Voted(node.Id, node.Id.Value, e.Index, e.Term); break;
-                case EventKind.Leads: all.Stands(StateOf(node)); break;
+                case EventKind.Leads: all.OnCampaign(StateOf(node)); break;
                 case EventKind.Delivered: all.Delivered(node.Id, e.Index, e.Entry.Kind, e.Entry.Payload.Checksum); break;
                 case EventKind.Installed: all.Installed(node.Id, new SnapshotIdentity(e.Index, e.Term, 0)); break;
                 case EventKind.Left: all.OnSend(node.Id, node.Id.Value, step.Left[left++].Message); break;

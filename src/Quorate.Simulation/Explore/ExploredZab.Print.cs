@@ -89,7 +89,7 @@ internal sealed partial class ExploredZab
         }
         foreach (var p in s.Learners)
         {
-            print.Add((ulong)p.Id.Value | (ulong)p.State << 8 | (p.Turned ? 1UL << 16 : 0) | (p.GotNewEpoch ? 1UL << 17 : 0) | (p.Promised ? 1UL << 18 : 0) | (p.Stands ? 1UL << 19 : 0)
+            print.Add((ulong)p.Id.Value | (ulong)p.State << 8 | (p.Turned ? 1UL << 16 : 0) | (p.GotNewEpoch ? 1UL << 17 : 0) | (p.Promised ? 1UL << 18 : 0) | (p.CanLead ? 1UL << 19 : 0)
                 | (p.Votes ? 1UL << 20 : 0) | (p.Leaving ? 1UL << 21 : 0) | (p.Opened ? 1UL << 22 : 0) | (p.Careful ? 1UL << 23 : 0) | (p.Delayed ? 1UL << 24 : 0));
             print.Add(p.Run);
             print.Add(p.Attempt);

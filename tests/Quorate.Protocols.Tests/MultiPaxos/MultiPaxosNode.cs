@@ -65,7 +65,7 @@ internal sealed class MultiPaxosNode(ReplicaId id, ulong directory, MultiPaxosOp
     {
         var s = Core.State;
         Invariant.That(s.Chosen == Delivered || s.BaseLost, "DeliverInOrder", $"{Id}: chosen {s.Chosen}, delivered {Delivered}");
-        if (s.Role is Role.Candidate or Role.Leader && theatre.Ghost.Stands(s)) theatre.Led(this);
+        if (s.Role is Role.Candidate or Role.Leader && theatre.Ghost.OnCampaign(s)) theatre.Led(this);
     }
 
     public override string ToString()

@@ -131,7 +131,7 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
             seen.Permitted = state.MayServeUntil;
             Permitted(node, state.Promised, seen.Permitted - _options.ServeWithoutLeaderMicros);
         }
-        if (state.Role is not (Role.Candidate or Role.Leader) || !_all.Stands(state)) return;
+        if (state.Role is not (Role.Candidate or Role.Leader) || !_all.OnCampaign(state)) return;
         OnLed(state);
         World.OnNewLeader();
     }
