@@ -34,7 +34,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     private readonly SocketNetwork _network;
     private readonly FileDisk _disk;
     private readonly CommitTurn _turn;
-    private readonly Strand _strand;
+    private readonly EventLoop _eventLoop;
     private readonly Certificates? _certificates;
     private readonly Timer? _certificateTimer;
     private readonly HashSet<int> _resources;
@@ -72,12 +72,12 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
             throw;
         }
         _logTask = Task.Run(() => new EventLogWriter(options.Logger, _turn.Self.Value).DrainAsync(_eventLog));
-        _strand = new Strand(_network, _turn, _eventLog, "quorate-commit")
+        _eventLoop = new EventLoop(_network, _turn, _eventLog, "quorate-commit")
         {
             Ended = OnEnded,
             IsStarting = true, // no sessions depend on this loop, so slow turns are not logged
         };
-        _turn.Closed = _strand.Stop;
+        _turn.Closed = _eventLoop.Stop;
         if (_certificates is not null) _certificateTimer = new Timer(_ => _certificates.Look(), null, s_certificateCheckInterval, s_certificateCheckInterval);
     }
 
@@ -97,7 +97,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
         if (options.Validate() is { } wrong) throw new QuorateConfigurationException(wrong);
         var commit = new TwoPhaseCommit(options);
         commit._turn.Start(BootClock.Now());
-        commit._strand.Start();
+        commit._eventLoop.Start();
         return commit;
     }
 
@@ -134,7 +134,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
             throw new QuorateOutcomeUnknownException($"Transaction {transaction} was already submitted for commit, or is too old.");
         var answer = new TaskCompletionSource<(AnswerKind Kind, string? Reason)>(TaskCreationOptions.RunContinuationsAsynchronously);
         var request = new CommitRequest(id, [.. all.Select(static r => new ReplicaId((byte)r))]);
-        _strand.Post(() => _turn.Commit(request, (kind, reason) => answer.TrySetResult((kind, reason))));
+        _eventLoop.Post(() => _turn.Commit(request, (kind, reason) => answer.TrySetResult((kind, reason))));
         await Task.WhenAny(answer.Task, _ended.Task).WaitAsync(cancellationToken).ConfigureAwait(false);
         if (!answer.Task.IsCompleted)
             throw new QuorateOutcomeUnknownException($"This process stopped before the outcome of {transaction} was known.");
@@ -150,7 +150,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     /// <summary>Stops this instance. Prepared transactions stay prepared until the next start.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (!_ended.Task.IsCompleted) _strand.Post(_turn.BeginClose);
+        if (!_ended.Task.IsCompleted) _eventLoop.Post(_turn.BeginClose);
         await _ended.Task.ConfigureAwait(false);
         await _logTask.ConfigureAwait(false);
     }

@@ -59,7 +59,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     private SocketNetwork? _network;
     private FileDisk? _disk;
     private MemberTurn? _turn;
-    private Strand? _strand;
+    private EventLoop? _eventLoop;
     private Timer? _tickTimer;
     private Task _logTask = Task.CompletedTask;
     private long _began;
@@ -158,7 +158,7 @@ internal sealed class MemberRunner : IAsyncDisposable
             throw;
         }
         Lifecycle.Opened(_disk!.BootId);
-        _strand!.Start();
+        _eventLoop!.Start();
         _tickTimer = new Timer(_ => Tick(), null, s_tickInterval, s_tickInterval);
     }
 
@@ -169,8 +169,8 @@ internal sealed class MemberRunner : IAsyncDisposable
         _turn = _kind.Open();
         _turn.Served = _serving.SetResult;
         _turn.BecameReady = _ready.SetResult;
-        _strand = new Strand(_network, _turn, EventLog, "quorate-" + Options.Id.ToString(CultureInfo.InvariantCulture)) { Ended = OnEnded };
-        _turn.Strand = _strand;
+        _eventLoop = new EventLoop(_network, _turn, EventLog, "quorate-" + Options.Id.ToString(CultureInfo.InvariantCulture)) { Ended = OnEnded };
+        _turn.EventLoop = _eventLoop;
         _turn.Member.Start(BootClock.Now());
         _kind.Started();
     }
@@ -184,13 +184,13 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// <summary>Flushes pending writes and stops the member. Idempotent.</summary>
     public async Task StopAsync()
     {
-        if (_strand is null)
+        if (_eventLoop is null)
         {
             _ended.TrySetResult(null);
             return;
         }
         Lifecycle.Stopping("asked to");
-        if (_turn is { Ended: false } turn) _strand.Post(turn.Retire);
+        if (_turn is { Ended: false } turn) _eventLoop.Post(turn.Retire);
         await _ended.Task.ConfigureAwait(false);
         await _logTask.ConfigureAwait(false);
     }
@@ -207,9 +207,9 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// <exception cref="QuorateException">The member is not running.</exception>
     public void Post(Action<Member> query, Action<Exception> failed)
     {
-        if (_strand is null || _turn is null) throw new QuorateException("the member does not run");
+        if (_eventLoop is null || _turn is null) throw new QuorateException("the member does not run");
         var turn = _turn;
-        _strand.Post(() =>
+        _eventLoop.Post(() =>
         {
             try
             {
@@ -224,7 +224,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     }
 
     /// <summary>Runs an action at the start of the event loop's next turn, even if the member has stopped. Thread-safe.</summary>
-    public void Post(Action action) => _strand!.Post(action);
+    public void Post(Action action) => _eventLoop!.Post(action);
 
     /// <summary>
     /// Runs a query on the event loop, which may answer in a later turn. If the member stops or the timeout expires first, the result is
@@ -271,7 +271,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         directory.Undo(_disk);
         _disk?.Dispose();
         _network?.Dispose();
-        _strand = null;
+        _eventLoop = null;
         EventLog.End();
         _logTask.GetAwaiter().GetResult(); // flushes the log before the error is reported
     }

@@ -18,7 +18,7 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
 
     public Member Member => member;
 
-    public Strand? Strand
+    public EventLoop? EventLoop
     {
         get;
         set
@@ -104,7 +104,7 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
         Recording?.End(failed?.Message ?? "asked to"); // the shutdown that follows is not recorded
         member.Dispose();
         Volatile.Write(ref _metrics, _metrics with { Serving = false });
-        Strand!.Stop();
+        EventLoop!.Stop();
     }
 
     private void Publish(Instant now)
@@ -114,7 +114,7 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
         bool hasChanged = serving != _metrics.Serving || caughtUp != _metrics.CaughtUp;
         if (now.Micros < _nextMetrics && !hasChanged) return;
         _nextMetrics = now.Micros + MetricsIntervalMicros;
-        var watch = Strand!.Watch;
+        var watch = EventLoop!.Watch;
         Volatile.Write(ref _metrics, source.Collect(now) with
         {
             AtMicros = now.Micros, Serving = serving, SlowTurns = watch.SlowTurns, LongestTurnMicros = watch.LongestMicros,
@@ -124,7 +124,7 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
         if (Served is { } served)
         {
             Served = null;
-            Strand.IsStarting = false;
+            EventLoop.IsStarting = false;
             served();
         }
         if (!caughtUp || BecameReady is not { } becameReady) return;

@@ -13,13 +13,13 @@ public sealed class MeshOnSocketsTests
             Network = kind == "epoll" ? new EpollNetwork(Notes) : new ManagedNetwork(Notes);
             Mesh = new Mesh(Network, Notes, new MeshIdentity(new ReplicaId(id), 100UL + id, 1, 5), this);
             Address = Mesh.Listen("127.0.0.1:0");
-            Strand = new Strand(Network, this, Notes);
+            Strand = new EventLoop(Network, this, Notes);
         }
 
         public Notes Notes { get; } = new();
         public SocketNetwork Network { get; }
         public Mesh Mesh { get; }
-        public Strand Strand { get; }
+        public EventLoop Strand { get; }
         public string Address { get; }
         public long Beats;
         public long BodyBytes;

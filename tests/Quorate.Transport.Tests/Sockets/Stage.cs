@@ -55,13 +55,13 @@ internal sealed class Stage : IDisposable
     public Stage(string kind)
     {
         Network = kind == "epoll" ? new EpollNetwork(Notes) : new ManagedNetwork(Notes);
-        Strand = new Strand(Network, Pumped, Notes);
+        Strand = new EventLoop(Network, Pumped, Notes);
     }
 
     public Notes Notes { get; } = new();
     public Pumped Pumped { get; } = new();
     public SocketNetwork Network { get; }
-    public Strand Strand { get; }
+    public EventLoop Strand { get; }
 
     /// <summary>Both sides where both exist.</summary>
     public static TheoryData<string> Kinds => OperatingSystem.IsLinux() ? ["epoll", "managed"] : ["managed"];

@@ -17,7 +17,7 @@ internal sealed class ClientWorld : IPollable, IEventLog, IDisposable
     public const string Root = "/chaos";
 
     private readonly List<Actor> _actors = [];
-    private readonly Strand _strand;
+    private readonly EventLoop _eventLoop;
     private readonly Tally _tally;
     private readonly string[] _servers;
     private Prng _prng;
@@ -31,13 +31,13 @@ internal sealed class ClientWorld : IPollable, IEventLog, IDisposable
         _servers = [.. Enumerable.Range(0, ensemble.Count).Select(i => ensemble.ProxiedClientOf(i).ToString())];
         var network = SocketNetwork.ForThisPlatform(this);
         Network = network;
-        _strand = new Strand(network, this, this, "clients");
+        _eventLoop = new EventLoop(network, this, this, "clients");
         Steward = new Steward(this, [.. Enumerable.Range(0, ensemble.Count).Select(i => ensemble.ClientOf(i).ToString())]);
         _actors.Add(Steward);
         Registers = new KeySpace(6, 300, "/r/", Steward);
         Flags = new KeySpace(3, 300, null, Steward);
         Parents = new KeySpace(1, 1_000, "/seq/", Steward);
-        _strand.Start();
+        _eventLoop.Start();
     }
 
     public INetwork Network { get; }
@@ -65,15 +65,15 @@ internal sealed class ClientWorld : IPollable, IEventLog, IDisposable
     public Tally Tally => _tally;
 
     /// <summary>From any thread.</summary>
-    public void Do(Action action) => _strand.Post(action);
+    public void Do(Action action) => _eventLoop.Post(action);
 
     /// <summary>From any thread but the strand: waits for the answer.</summary>
     public T Ask<T>(Func<T> query)
     {
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _strand.Post(() => answer.SetResult(query()));
+        _eventLoop.Post(() => answer.SetResult(query()));
         while (!answer.Task.Wait(100))
-            if (_strand.Failure is { } failure) throw new CommandException($"the clients' event loop failed: {failure}", 1);
+            if (_eventLoop.Failure is { } failure) throw new CommandException($"the clients' event loop failed: {failure}", 1);
         return answer.Task.Result;
     }
 
@@ -123,7 +123,7 @@ internal sealed class ClientWorld : IPollable, IEventLog, IDisposable
         if (level >= 3) Console.Error.WriteLine("clients: " + text);
     }
 
-    public void Dispose() => _strand.Dispose();
+    public void Dispose() => _eventLoop.Dispose();
 
     public static string LockPath(int number) => Root + "/locks/" + number.ToString(CultureInfo.InvariantCulture);
 

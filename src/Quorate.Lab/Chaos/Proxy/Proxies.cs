@@ -18,7 +18,7 @@ internal sealed record Route(int Port, int From, int To, int Target, int DialsMi
 internal sealed class Proxies : IPollable, IEventLog, IDisposable
 {
     private readonly List<Pipe> _pipes = [];
-    private readonly Strand _strand;
+    private readonly EventLoop _eventLoop;
     private readonly Func<ReadOnlySpan<byte>, int>? _whoDials;
 
     public Proxies(int members, IReadOnlyList<Route> routes, Func<ReadOnlySpan<byte>, int>? whoDials)
@@ -28,8 +28,8 @@ internal sealed class Proxies : IPollable, IEventLog, IDisposable
         var network = SocketNetwork.ForThisPlatform(this);
         Network = network;
         foreach (var route in routes) network.Listen(Text(route.Port), down => Accept(route, down));
-        _strand = new Strand(network, this, this, "proxies");
-        _strand.Start();
+        _eventLoop = new EventLoop(network, this, this, "proxies");
+        _eventLoop.Start();
     }
 
     public INetwork Network { get; }
@@ -39,13 +39,13 @@ internal sealed class Proxies : IPollable, IEventLog, IDisposable
     public long Now { get; private set; }
 
     /// <summary>What ended it, when something did.</summary>
-    public Exception? Failure => _strand.Failure;
+    public Exception? Failure => _eventLoop.Failure;
 
     /// <summary>From any thread: at the beginning of the next turn.</summary>
-    public void Do(Action<LinkTable> change) => _strand.Post(() => change(Links));
+    public void Do(Action<LinkTable> change) => _eventLoop.Post(() => change(Links));
 
     /// <summary>Cuts what stands between two places, both ways; a member's place against 0: all of its clients.</summary>
-    public void Cut(int one, int other) => _strand.Post(() =>
+    public void Cut(int one, int other) => _eventLoop.Post(() =>
     {
         foreach (var pipe in _pipes)
             if ((pipe.From == one && pipe.To == other) || (pipe.From == other && pipe.To == one)) pipe.Cut();
@@ -69,7 +69,7 @@ internal sealed class Proxies : IPollable, IEventLog, IDisposable
         if (level >= 3) Console.Error.WriteLine("proxies: " + text);
     }
 
-    public void Dispose() => _strand.Dispose();
+    public void Dispose() => _eventLoop.Dispose();
 
     private Pipe Accept(Route route, Connection down)
     {

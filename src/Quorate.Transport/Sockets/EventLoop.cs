@@ -15,7 +15,7 @@ internal interface IPollable
 /// within the turn's budget; calls Poll; and sends once per connection. The loop blocks while idle. During Poll, the member calls
 /// FlushPeers between stepping its cores and writing its journal.
 /// </summary>
-internal sealed class Strand : IDisposable
+internal sealed class EventLoop : IDisposable
 {
     private const long LogIntervalMicros = 1_000_000;
 
@@ -33,7 +33,7 @@ internal sealed class Strand : IDisposable
     private long _slowLoggedAt, _emptySince;
     private int _slowUnlogged, _empty;
 
-    public Strand(SocketNetwork network, IPollable pollable, IEventLog eventLog, string name = "quorate-strand")
+    public EventLoop(SocketNetwork network, IPollable pollable, IEventLog eventLog, string name = "quorate-strand")
     {
         _network = network;
         _pollable = pollable;
