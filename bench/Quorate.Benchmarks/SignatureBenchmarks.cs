@@ -11,7 +11,7 @@ public class SignatureBenchmarks
 {
     private readonly string _directory = Path.Join(Path.GetTempPath(), "quorate-bench-" + Path.GetRandomFileName());
     private ThreadKeys _keys = null!;
-    private Claim _claim;
+    private SignatureClaim _claim;
     private ulong _number;
 
     [GlobalSetup]
@@ -22,7 +22,7 @@ public class SignatureBenchmarks
         var known = new KnownKeys();
         known.Add(self, key.Public);
         _keys = new ThreadKeys(key, self, known, new VerifiedClaims());
-        _claim = new Claim(self, new Digest(1, 2, 3, 4), _keys.Sign(new Digest(1, 2, 3, 4)));
+        _claim = new SignatureClaim(self, new Digest(1, 2, 3, 4), _keys.Sign(new Digest(1, 2, 3, 4)));
     }
 
     [GlobalCleanup]

@@ -11,7 +11,7 @@ namespace Quorate.AspNetCore;
 /// Stores Data Protection keys as XML, one map entry per key. Its methods are synchronous, and are called by a server's first requests,
 /// when every pool thread may be waiting for the keys.
 /// </summary>
-internal sealed class KeyRepository(SeatMap map)
+internal sealed class KeyRepository(BlockingMap map)
 #if NET9_0_OR_GREATER
     : IDeletableXmlRepository
 #else

@@ -18,7 +18,7 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(5), s_optionalWait = TimeSpan.FromSeconds(1.5);
     private readonly MapConfigurationSource _source;
-    private readonly CancellationTokenSource _over = new();
+    private readonly CancellationTokenSource _disposal = new();
     private readonly ConnectedClient _client;
     private HashSet<string> _reported = [];
     private bool _isFollowing;
@@ -42,13 +42,13 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
             throw;
         }
         _isFollowing = true;
-        _ = FollowAsync(_over.Token);
+        _ = FollowAsync(_disposal.Token);
     }
 
     public void Dispose()
     {
-        if (_over.IsCancellationRequested) return;
-        _over.Cancel();
+        if (_disposal.IsCancellationRequested) return;
+        _disposal.Cancel();
         _client.Dispose();
     }
 
@@ -59,7 +59,7 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
         var timeout = _source.IsOptional ? s_optionalWait : _client.OperationTimeout ?? _client.SessionTimeout;
         try
         {
-            var map = new SeatMap(_client, GroupRow.DefaultName, _source.Map, timeout);
+            var map = new BlockingMap(_client, GroupRow.DefaultName, _source.Map, timeout);
             var entries = Blocking.Run(() => map.ReadAllAsync(default));
             return entries.Count > 0 || _source.IsOptional ? entries.Select(static e => KeyValuePair.Create(e.Key, e.Value))
                 : throw new QuorateConfigurationException(
@@ -85,7 +85,7 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
         {
             try
             {
-                await foreach (var entries in map.FollowAsync(over).ConfigureAwait(false)) Take(SettingsOf(entries));
+                await foreach (var entries in map.FollowAsync(over).ConfigureAwait(false)) Apply(SettingsOf(entries));
             }
             catch (Exception) when (over.IsCancellationRequested)
             {
@@ -110,7 +110,7 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
         return settings;
     }
 
-    private void Take(Dictionary<string, string?> settings)
+    private void Apply(Dictionary<string, string?> settings)
     {
         var before = Data;
         if (settings.Count == before.Count && settings.All(s => before.TryGetValue(s.Key, out string? value) && value == s.Value)) return;

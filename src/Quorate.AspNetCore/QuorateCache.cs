@@ -5,7 +5,7 @@ using Quorate.Client;
 namespace Quorate.AspNetCore;
 
 /// <summary>Implements .NET's distributed cache interfaces over a map whose entries have a time to live.</summary>
-internal sealed class QuorateCache(SeatMap map)
+internal sealed class QuorateCache(BlockingMap map)
 #if NET9_0_OR_GREATER
     : IBufferDistributedCache
 #else
@@ -32,10 +32,10 @@ internal sealed class QuorateCache(SeatMap map)
     }
 
     public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
-        Blocking.Run(() => WriteAsync(key, Whole(value), options, default));
+        Blocking.Run(() => WriteAsync(key, AsSequence(value), options, default));
 
     public Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default) =>
-        WriteAsync(key, Whole(value), options, token);
+        WriteAsync(key, AsSequence(value), options, token);
 
     public void Set(string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options) =>
         Blocking.Run(() => WriteAsync(key, value, options, default));
@@ -53,7 +53,7 @@ internal sealed class QuorateCache(SeatMap map)
 
     public Task RemoveAsync(string key, CancellationToken token = default) => map.RemoveAsync(key, token);
 
-    private static ReadOnlySequence<byte> Whole(byte[] value)
+    private static ReadOnlySequence<byte> AsSequence(byte[] value)
     {
         ArgumentNullException.ThrowIfNull(value);
         return new ReadOnlySequence<byte>(value);
@@ -68,7 +68,7 @@ internal sealed class QuorateCache(SeatMap map)
     {
         var found = await map.FindAsync(key, cancellationToken).ConfigureAwait(false);
         if (found is null) return null;
-        var life = CacheExpiration.Read(SeatMap.ValueOf(found, out long version), out var value) ?? throw new QuorateException(
+        var life = CacheExpiration.Read(BlockingMap.ValueOf(found, out long version), out var value) ?? throw new QuorateException(
             $"Cannot read the entry \"{key}\" of {map}: it was not written by this cache. Give the cache a map of its own.");
         bool isOver = life.IsExpired(DateTimeOffset.UtcNow, out long left);
         if (!isOver) into?.Write(value);

@@ -15,5 +15,5 @@ public sealed class QuorateCacheOptions
     /// Gets or sets the time after which a call fails. Once no member has served for that long, calls fail at once. The default is one
     /// second.
     /// </summary>
-    public TimeSpan Timeout { get; set; } = SeatMap.DefaultTimeout;
+    public TimeSpan Timeout { get; set; } = BlockingMap.DefaultTimeout;
 }

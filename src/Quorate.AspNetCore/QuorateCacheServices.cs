@@ -38,7 +38,7 @@ public static class QuorateCacheServiceCollectionExtensions
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.Timeout, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Timeout, TimeSpan.FromDays(1));
         return services.AddSingleton<IDistributedCache>(provider =>
-            new QuorateCache(new SeatMap(provider.FindQuorate(), options.Group, options.Map, options.Timeout)));
+            new QuorateCache(new BlockingMap(provider.FindQuorate(), options.Group, options.Map, options.Timeout)));
     }
 
     internal static QuorateClient FindQuorate(this IServiceProvider provider) => provider.GetService<QuorateClient>()

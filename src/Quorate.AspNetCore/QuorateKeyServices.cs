@@ -23,7 +23,7 @@ public static class QuorateDataProtectionBuilderExtensions
         ArgumentException.ThrowIfNullOrEmpty(map);
         builder.Services.AddSingleton<IConfigureOptions<KeyManagementOptions>>(provider => new ConfigureOptions<KeyManagementOptions>(
             options => options.XmlRepository = new KeyRepository(
-                new SeatMap(provider.FindQuorate(), GroupRow.DefaultName, map, SeatMap.DefaultTimeout))));
+                new BlockingMap(provider.FindQuorate(), GroupRow.DefaultName, map, BlockingMap.DefaultTimeout))));
         return builder;
     }
 }

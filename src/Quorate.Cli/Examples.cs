@@ -53,10 +53,10 @@ internal static class Examples
         "quorate map list" => ["quorate map list settings", "quorate map list settings --prefix eu/ --json"],
         "quorate map watch" => ["quorate map watch settings", "quorate map watch settings --json | while read -r change; do ./load; done"],
         "quorate counter" or "quorate counter add" => ["quorate counter add visits", "quorate counter add visits 10"],
-        _ => OfWord(path[(path.LastIndexOf(' ') + 1)..]),
+        _ => OfCommandName(path[(path.LastIndexOf(' ') + 1)..]),
     };
 
-    private static string[] OfWord(string command) => command switch
+    private static string[] OfCommandName(string command) => command switch
     {
         "serve" =>
         [

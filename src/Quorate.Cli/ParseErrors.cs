@@ -8,15 +8,15 @@ namespace Quorate.Cli;
 internal static partial class ParseErrors
 {
     /// <summary>Returns whether only the subcommand is missing, in which case help is shown instead of an error.</summary>
-    public static bool IsQuestion(ParseResult parsed) =>
+    public static bool IsCommandMissing(ParseResult parsed) =>
         parsed.Errors.All(e => e.Message.StartsWith("Required command", StringComparison.Ordinal));
 
-    public static string Say(ParseResult parsed)
+    public static string Describe(ParseResult parsed)
     {
         if (SwallowedOption(parsed) is { } swallowed) return swallowed;
         var error = parsed.Errors.FirstOrDefault(e => e.Message.StartsWith("Unrecognized", StringComparison.Ordinal)) ?? parsed.Errors[0];
         if (Unknown().Match(error.Message) is { Success: true } unknown)
-            return SayUnknown(parsed.CommandResult.Command, unknown.Groups["value"].Value);
+            return DescribeUnknown(parsed.CommandResult.Command, unknown.Groups["value"].Value);
         string about = Program.NameOf(parsed.CommandResult);
         if (about == "quorate members add") return $"expected a member ID followed by its peer address: {Examples.Of(about)[0]}";
         var match = NoNumber().Match(error.Message);
@@ -34,7 +34,7 @@ internal static partial class ParseErrors
         return null;
     }
 
-    private static string SayUnknown(Command command, string typed)
+    private static string DescribeUnknown(Command command, string typed)
     {
         bool isOption = typed.StartsWith('-');
         if (!isOption && command.Subcommands.Count == 0) return $"unexpected argument '{typed}'";

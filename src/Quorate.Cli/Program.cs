@@ -23,7 +23,7 @@ namespace Quorate.Cli;
 /// </summary>
 internal static class Program
 {
-    public const int Wrong = 2;
+    public const int UsageError = 2;
 
     public static int Main(string[] args)
     {
@@ -37,13 +37,13 @@ internal static class Program
         var version = new Option<bool>("--version") { Description = "Show the version", Action = new ShowVersion() };
         var root = new Command("quorate", "Distributed coordination for .NET: embed it, run it, or point your ZooKeeper clients at it.")
         {
-            new HelpOption(), version, ServeCommand.Make(), DevCommand.Make(), StatusCommand.Make(), MembersCommand.Make(),
-                GroupsCommand.Make(),
-                LockCommand.Make(), HolderCommand.Make(), MapCommand.Make(), CounterCommand.Make(), GossipCommand.Make(),
+            new HelpOption(), version, ServeCommand.Create(), DevCommand.Create(), StatusCommand.Create(), MembersCommand.Create(),
+                GroupsCommand.Create(),
+                LockCommand.Create(), HolderCommand.Create(), MapCommand.Create(), CounterCommand.Create(), GossipCommand.Create(),
                 MessageCommands.Publish(), MessageCommands.Subscribe(),
-                ShellCommand.Make(),
-                RingCommand.Make(), KeysCommand.Make(), UserCommand.Make(), SettingsCommand.Make(), TransferCommand.Make(), RecoverCommand.Make(), BenchCommand.Make(),
-                SimCommand.Make(), ExploreCommand.Make(), ChaosCommand.Make(), ReplayCommand.Make(),
+                ShellCommand.Create(),
+                RingCommand.Create(), KeysCommand.Create(), UserCommand.Create(), SettingsCommand.Create(), TransferCommand.Create(), RecoverCommand.Create(), BenchCommand.Create(),
+                SimCommand.Create(), ExploreCommand.Create(), ChaosCommand.Create(), ReplayCommand.Create(),
         };
         return WithExamples(root);
     }
@@ -53,7 +53,7 @@ internal static class Program
         Environment.GetEnvironmentVariable(EnvironmentSettings.StackTrace) is { Length: > 0 } ? unexpected.ToString()
         : $"{unexpected.Message.ReplaceLineEndings(" ")} ({unexpected.GetType().Name}; {EnvironmentSettings.StackTrace}=1 shows where)";
 
-    internal static int Fail(string message, int code = Wrong)
+    internal static int Fail(string message, int code = UsageError)
     {
         Console.Error.WriteLine("quorate: " + message);
         return code;
@@ -82,8 +82,8 @@ internal static class Program
         var parsed = root.Parse(args, how);
         if (parsed.Errors.Count > 0 && parsed.Action is not (HelpWithExample or ShowVersion))
         {
-            if (ParseErrors.IsQuestion(parsed)) parsed = root.Parse([.. args, "--help"], how);
-            else return Fail($"{ParseErrors.Say(parsed)} (see: {NameOf(parsed.CommandResult)} --help)");
+            if (ParseErrors.IsCommandMissing(parsed)) parsed = root.Parse([.. args, "--help"], how);
+            else return Fail($"{ParseErrors.Describe(parsed)} (see: {NameOf(parsed.CommandResult)} --help)");
         }
         return parsed.Invoke(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
     }

@@ -17,15 +17,15 @@ internal sealed partial class ConnectedClient
     private readonly ConcurrentDictionary<string, ConnectedGroup> _groups = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The connections to gossip groups, by their names. Guarded by itself.</summary>
-    private readonly Dictionary<string, GossipLine> _lines = [];
+    private readonly Dictionary<string, GossipClientConnection> _gossipConnections = [];
 
     /// <summary>The sessions by partition number. Guarded by itself.</summary>
-    private readonly Dictionary<int, ClientThread> _partitions = [];
+    private readonly Dictionary<int, PartitionSession> _partitions = [];
 
     private volatile bool _isClosed;
 
     /// <summary>Gets whether the client was disposed or stopped by an internal error.</summary>
-    public bool IsOver => _isClosed || Thread.IsOver;
+    public bool HasEnded => _isClosed || Root.HasEnded;
 
     public long TimeoutMicros => (long)_options.SessionTimeout.TotalMicroseconds;
 
@@ -61,50 +61,50 @@ internal sealed partial class ConnectedClient
     }
 
     /// <summary>Gets the connection to a gossip group, which is created by its first call.</summary>
-    public GossipLine LineOf(string group)
+    public GossipClientConnection GetGossipConnection(string group)
     {
-        lock (_lines)
+        lock (_gossipConnections)
         {
             if (_isClosed) throw Closed();
-            if (_lines.TryGetValue(group, out var known)) return known;
-            var settings = SettingsOf(_options.ConnectionString.Split(','), partition: 0, root: Thread.Core.Servers);
-            return _lines[group] = new GossipLine(this, _options, settings, group);
+            if (_gossipConnections.TryGetValue(group, out var known)) return known;
+            var settings = SettingsOf(_options.ConnectionString.Split(','), partition: 0, root: Root.Core.Servers);
+            return _gossipConnections[group] = new GossipClientConnection(this, _options, settings, group);
         }
     }
 
     /// <summary>Gives up all sessions of this client as if they had timed out, and completes when the members have ended them.</summary>
     public async Task ExpireSessionsAsync(CancellationToken cancellationToken)
     {
-        ClientThread[] all;
-        lock (_partitions) all = [Thread, .. _partitions.Values];
+        PartitionSession[] all;
+        lock (_partitions) all = [Root, .. _partitions.Values];
         await Task.WhenAll(all.Select(thread => SessionExpiry.RunAsync(thread, cancellationToken))).ConfigureAwait(false);
     }
 
     /// <summary>Gets a partition's session, or null if the partition was never used.</summary>
-    public ClientThread? Find(int partition)
+    public PartitionSession? Find(int partition)
     {
         lock (_partitions) return _partitions.GetValueOrDefault(partition);
     }
 
     /// <summary>Gets or opens a partition's session. Returns null if the client is closed. Called only on the root's thread.</summary>
-    public ClientThread? Open(int partition)
+    public PartitionSession? Open(int partition)
     {
         lock (_partitions)
         {
             if (_isClosed) return null;
             if (_partitions.TryGetValue(partition, out var known)) return known;
-            int[] over = [.. _partitions.Where(static p => p.Value.IsOver).Select(static p => p.Key)]; // of deleted groups
+            int[] over = [.. _partitions.Where(static p => p.Value.HasEnded).Select(static p => p.Key)]; // of deleted groups
             foreach (int number in over) _partitions.Remove(number);
-            return _partitions[partition] = Begin(Thread.Core.Servers.All, partition);
+            return _partitions[partition] = Begin(Root.Core.Servers.All, partition);
         }
     }
 
     private async Task ClosePartitionsAsync()
     {
         Task[] lines;
-        lock (_lines) lines = [.. _lines.Values.Select(static line => line.CloseAsync())];
+        lock (_gossipConnections) lines = [.. _gossipConnections.Values.Select(static line => line.CloseAsync())];
         await Task.WhenAll(lines).ConfigureAwait(false);
-        ClientThread[] open;
+        PartitionSession[] open;
         lock (_partitions) open = [.. _partitions.Values];
         foreach (var one in open) one.TryPost(static at => at.Core.Close());
         foreach (var one in open) await one.Ended.ConfigureAwait(false);
@@ -121,8 +121,8 @@ internal sealed partial class ConnectedClient
         }
     }
 
-    private ClientThread Begin(IReadOnlyList<string> servers, int partition) =>
-        new(SettingsOf(servers, partition, partition == 0 ? null : Thread.Core.Servers), Log, _options.Tls, _options.Through);
+    private PartitionSession Begin(IReadOnlyList<string> servers, int partition) =>
+        new(SettingsOf(servers, partition, partition == 0 ? null : Root.Core.Servers), Log, _options.Tls, _options.WrapNetwork);
 
     /// <param name="root">The addresses of the root's core, or <see langword="null"/> for the settings of that core itself.</param>
     private ClientSettings SettingsOf(IReadOnlyList<string> servers, int partition, ServerList? root) => new()

@@ -14,15 +14,15 @@ internal sealed partial class ConnectedClient : QuorateClient
         Values = new ValueFormat(options);
         Log = new ClientLog(options.LoggerFactory);
         Losses = new LossNotifier(Log);
-        Thread = Begin(options.ConnectionString.Split(','), partition: 0);
-        Own = new ConnectedGroup(this);
-        Transactions = new SpreadTransactions(this);
+        Root = Begin(options.ConnectionString.Split(','), partition: 0);
+        DefaultGroup = new ConnectedGroup(this);
+        Transactions = new CrossPartitionTransactions(this);
     }
 
     /// <summary>Gets the session with the root partition.</summary>
-    public ClientThread Thread { get; }
+    public PartitionSession Root { get; }
 
-    public SpreadTransactions Transactions { get; }
+    public CrossPartitionTransactions Transactions { get; }
 
     public ReservationGate Reservations { get; } = new();
 
@@ -41,31 +41,31 @@ internal sealed partial class ConnectedClient : QuorateClient
     public ReadConsistency Reads => _options.Reads;
 
     public override Task ConnectAsync(CancellationToken cancellationToken = default) =>
-        ServedCall.WaitAsync(Own.Of(Name), cancellationToken);
+        ConnectWait.WaitAsync(DefaultGroup.PartitionOf(Name), cancellationToken);
 
     public override async ValueTask DisposeAsync()
     {
         await Transactions.DrainAsync().ConfigureAwait(false);
         _isClosed = true;
-        Thread.TryPost(static root => root.Core.Close());
+        Root.TryPost(static root => root.Core.Close());
         await ClosePartitionsAsync().ConfigureAwait(false);
-        await Thread.Ended.ConfigureAwait(false);
+        await Root.Ended.ConfigureAwait(false);
         if (Member is not null) await Member.DisposeAsync().ConfigureAwait(false);
         await Log.FlushAsync().ConfigureAwait(false);
         await base.DisposeAsync().ConfigureAwait(false);
     }
 
-    public static Exception Broken(Exception failure) =>
+    public static Exception InternalError(Exception failure) =>
         new QuorateException("The client stopped because of an internal error. Please report it, and create a new client.", failure);
 
-    public Exception Closed() => Thread.Failure is { } failure ? Broken(failure)
+    public Exception Closed() => Root.Failure is { } failure ? InternalError(failure)
         : new ObjectDisposedException(nameof(QuorateClient), "The client was disposed. Keep one client until the application stops.");
 
     /// <summary>Creates the exception for a call that ended without an answer.</summary>
     public Exception Unavailable(string reason)
     {
-        if (Thread.Core.IsClosed) return Closed();
-        if (Thread.Core.LoginError is { Length: > 0 } denied) return NotAllowed(denied);
+        if (Root.Core.IsClosed) return Closed();
+        if (Root.Core.LoginError is { Length: > 0 } denied) return NotAllowed(denied);
         return NoAnswer("", SessionTimeout, reason);
     }
 

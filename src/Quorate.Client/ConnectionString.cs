@@ -104,7 +104,7 @@ internal static partial class ConnectionString
         // Messages and the log show other values, so a password must not end up in one.
         if (!Secret().IsMatch(name) && MisplacedPassword().IsMatch(value))
             throw new QuorateConfigurationException("The connection string needs a semicolon before its password option.");
-        if (tls.Take(name, value)) return true;
+        if (tls.TrySet(name, value)) return true;
         if (name.Equals(nameof(options.ClientName), StringComparison.OrdinalIgnoreCase)) options.ClientName = value;
         else if (name.Equals(nameof(options.User), StringComparison.OrdinalIgnoreCase)) options.User = value;
         else if (name.Equals(nameof(options.Password), StringComparison.OrdinalIgnoreCase)) options.Password = value;

@@ -78,7 +78,7 @@ public sealed class QuorateClientOptions
     public ILoggerFactory? LoggerFactory { get; set; }
 
     /// <summary>Gets or sets a wrapper around the client's network, with which tests cut links.</summary>
-    internal Func<INetwork, Action<Action>, INetwork>? Through { get; set; }
+    internal Func<INetwork, Action<Action>, INetwork>? WrapNetwork { get; set; }
 
     /// <summary>Gets or sets whether the client is left out of membership listings, as internal clients are.</summary>
     internal bool IsHidden { get; set; }

@@ -86,7 +86,7 @@ internal static class Telemetry
             {
                 { "db.system.name", "quorate" }, { "db.operation.name", operation }, { "db.namespace", client.GroupName },
             };
-            string server = client.At?.Core.Server ?? "";
+            string server = client.Session?.Core.Server ?? "";
             int colon = server.LastIndexOf(':');
             if (colon > 0 && int.TryParse(server.AsSpan(colon + 1), CultureInfo.InvariantCulture, out int port))
             {

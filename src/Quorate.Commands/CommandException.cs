@@ -9,7 +9,7 @@ internal sealed class CommandException(string message, int code = 2) : Exception
     public int Code { get; } = code;
 
     /// <summary>Refuses a value of an option that is none of those allowed.</summary>
-    public static void Unless(IReadOnlyList<string> allowed, string option, string value)
+    public static void ThrowIfNotAllowed(IReadOnlyList<string> allowed, string option, string value)
     {
         if (!allowed.Contains(value)) throw new CommandException($"{option}: '{value}' is not allowed; it must be {string.Join(" or ", allowed)}");
     }

@@ -38,11 +38,11 @@ internal sealed class TlsFlags
     public SslClientAuthenticationOptions? Of(ParseResult parsed)
     {
         var given = new TlsOptions();
-        if (parsed.GetValue(_tls)) given.Take("tls", "true");
-        given.Take("tlsAuthority", parsed.GetValue(_authority) ?? "");
-        given.Take("tlsCertificate", parsed.GetValue(_certificate) ?? "");
-        given.Take("tlsKey", parsed.GetValue(_key) ?? "");
-        given.Take("tlsPassword", parsed.GetValue(_password) ?? "");
+        if (parsed.GetValue(_tls)) given.TrySet("tls", "true");
+        given.TrySet("tlsAuthority", parsed.GetValue(_authority) ?? "");
+        given.TrySet("tlsCertificate", parsed.GetValue(_certificate) ?? "");
+        given.TrySet("tlsKey", parsed.GetValue(_key) ?? "");
+        given.TrySet("tlsPassword", parsed.GetValue(_password) ?? "");
         var options = new QuorateClientOptions();
         try
         {

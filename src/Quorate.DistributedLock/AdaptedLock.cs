@@ -5,29 +5,29 @@ namespace Quorate.DistributedLock;
 /// <summary>Adapts a <see cref="QuorateLock"/> to <see cref="IDistributedLock"/>.</summary>
 internal sealed class AdaptedLock(QuorateLock inner) : IDistributedLock
 {
-    private readonly Entrance _entrance = new(inner.Name, async (timeout, cancellationToken) => timeout is { } time
+    private readonly LockAcquirer _acquirer = new(inner.Name, async (timeout, cancellationToken) => timeout is { } time
         ? await inner.TryAcquireAsync(time, cancellationToken).ConfigureAwait(false)
         : await inner.AcquireAsync(cancellationToken).ConfigureAwait(false));
 
     public string Name => inner.Name;
 
     public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        _entrance.Try(timeout, cancellationToken);
+        _acquirer.Try(timeout, cancellationToken);
 
     public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        _entrance.Enter(timeout, cancellationToken);
+        _acquirer.Enter(timeout, cancellationToken);
 
     public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(
-        TimeSpan timeout = default, CancellationToken cancellationToken = default) => _entrance.TryAsync(timeout, cancellationToken);
+        TimeSpan timeout = default, CancellationToken cancellationToken = default) => _acquirer.TryAsync(timeout, cancellationToken);
 
     public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(
-        TimeSpan? timeout = null, CancellationToken cancellationToken = default) => _entrance.EnterAsync(timeout, cancellationToken);
+        TimeSpan? timeout = null, CancellationToken cancellationToken = default) => _acquirer.EnterAsync(timeout, cancellationToken);
 }
 
 /// <summary>Adapts a <see cref="QuorateSemaphore"/> to <see cref="IDistributedSemaphore"/>.</summary>
 internal sealed class AdaptedSemaphore(QuorateSemaphore inner, int maxCount) : IDistributedSemaphore
 {
-    private readonly Entrance _entrance = new(inner.Name, async (timeout, cancellationToken) => timeout is { } time
+    private readonly LockAcquirer _acquirer = new(inner.Name, async (timeout, cancellationToken) => timeout is { } time
         ? await inner.TryAcquireAsync(time, cancellationToken).ConfigureAwait(false)
         : await inner.AcquireAsync(cancellationToken).ConfigureAwait(false));
 
@@ -36,14 +36,14 @@ internal sealed class AdaptedSemaphore(QuorateSemaphore inner, int maxCount) : I
     public int MaxCount => maxCount;
 
     public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        _entrance.Try(timeout, cancellationToken);
+        _acquirer.Try(timeout, cancellationToken);
 
     public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        _entrance.Enter(timeout, cancellationToken);
+        _acquirer.Enter(timeout, cancellationToken);
 
     public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(
-        TimeSpan timeout = default, CancellationToken cancellationToken = default) => _entrance.TryAsync(timeout, cancellationToken);
+        TimeSpan timeout = default, CancellationToken cancellationToken = default) => _acquirer.TryAsync(timeout, cancellationToken);
 
     public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(
-        TimeSpan? timeout = null, CancellationToken cancellationToken = default) => _entrance.EnterAsync(timeout, cancellationToken);
+        TimeSpan? timeout = null, CancellationToken cancellationToken = default) => _acquirer.EnterAsync(timeout, cancellationToken);
 }

@@ -5,11 +5,11 @@ namespace Quorate.DistributedLock;
 /// <summary>Adapts a <see cref="QuorateReaderWriterLock"/> to <see cref="IDistributedReaderWriterLock"/>.</summary>
 internal sealed class AdaptedReaderWriterLock(QuorateReaderWriterLock inner) : IDistributedReaderWriterLock
 {
-    private readonly Entrance _readers = new(inner.Name, async (timeout, cancellationToken) => timeout is { } time
+    private readonly LockAcquirer _readers = new(inner.Name, async (timeout, cancellationToken) => timeout is { } time
         ? await inner.TryAcquireReadLockAsync(time, cancellationToken).ConfigureAwait(false)
         : await inner.AcquireReadLockAsync(cancellationToken).ConfigureAwait(false));
 
-    private readonly Entrance _writers = new(inner.Name, async (timeout, cancellationToken) => timeout is { } time
+    private readonly LockAcquirer _writers = new(inner.Name, async (timeout, cancellationToken) => timeout is { } time
         ? await inner.TryAcquireWriteLockAsync(time, cancellationToken).ConfigureAwait(false)
         : await inner.AcquireWriteLockAsync(cancellationToken).ConfigureAwait(false));
 

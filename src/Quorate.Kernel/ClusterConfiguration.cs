@@ -50,7 +50,7 @@ internal sealed class ClusterConfiguration
     /// <summary>Gets the empty configuration, which a replica has before bootstrap.</summary>
     public static ClusterConfiguration None { get; } = new([]);
 
-    private const byte Plain = 1, Ruled = 2, Keyed = 3;
+    private const byte PlainFormat = 1, QuorumFormat = 2, KeyedFormat = 3;
 
     public ClusterConfiguration(IEnumerable<ConfiguredMember> members, IEnumerable<ConfiguredMember>? outgoing = null, QuorumRule rule = default)
     {
@@ -92,10 +92,10 @@ internal sealed class ClusterConfiguration
     {
         // Unweighted majorities keep the original format.
         bool ruled = Rule != default || Members.Concat(Outgoing).Any(m => m.Weight != 1 || m.Zone != 0), keyed = Members.Concat(Outgoing).Any(m => !m.Key.IsNone);
-        byte format = keyed ? Keyed : ruled ? Ruled : Plain;
+        byte format = keyed ? KeyedFormat : ruled ? QuorumFormat : PlainFormat;
         var w = new ByteWriter(64);
         w.Byte(format);
-        if (format != Plain)
+        if (format != PlainFormat)
         {
             w.Byte((byte)Rule.Kind);
             w.Byte(Rule.Election);
@@ -111,8 +111,8 @@ internal sealed class ClusterConfiguration
     {
         var r = new ByteReader(bytes);
         byte format = r.Byte();
-        if (format is not (Plain or Ruled or Keyed)) return null;
-        var rule = format != Plain ? new QuorumRule((QuorumKind)r.Byte(), r.Byte(), r.Byte()) : default;
+        if (format is not (PlainFormat or QuorumFormat or KeyedFormat)) return null;
+        var rule = format != PlainFormat ? new QuorumRule((QuorumKind)r.Byte(), r.Byte(), r.Byte()) : default;
         var members = Read(ref r, format);
         var outgoing = Read(ref r, format);
         return r.Ok && r.AtEnd && rule.Kind <= QuorumKind.Byzantine ? new ClusterConfiguration(members, outgoing, rule) : null;
@@ -129,10 +129,10 @@ internal sealed class ClusterConfiguration
             w.UInt64(m.Directory);
             w.Byte((byte)((m.Voter ? 1 : 0) | (m.Returning ? 2 : 0)));
             w.Text(m.Address);
-            if (format == Plain) continue;
+            if (format == PlainFormat) continue;
             w.Byte(m.Weight);
             w.Byte(m.Zone);
-            if (format == Keyed) w.Bytes(m.Key.ToBytes());
+            if (format == KeyedFormat) w.Bytes(m.Key.ToBytes());
         }
     }
 
@@ -146,8 +146,8 @@ internal sealed class ClusterConfiguration
             int flags = r.Byte();
             string address = r.Text();
             var member = new ConfiguredMember(id, directory, (flags & 1) != 0, address, (flags & 2) != 0);
-            if (format != Plain) member = member with { Weight = r.Byte(), Zone = r.Byte() };
-            if (format == Keyed && r.Bytes(PublicKey.Bytes) is { Length: PublicKey.Bytes } key) member = member with { Key = PublicKey.Of(key) };
+            if (format != PlainFormat) member = member with { Weight = r.Byte(), Zone = r.Byte() };
+            if (format == KeyedFormat && r.Bytes(PublicKey.Bytes) is { Length: PublicKey.Bytes } key) member = member with { Key = PublicKey.Of(key) };
             members[i] = member;
         }
         return members;

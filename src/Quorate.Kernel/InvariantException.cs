@@ -27,12 +27,12 @@ internal static class Invariant
     /// Throws unless <paramref name="holds"/>. The message is formatted only on failure, so hot paths pay only for the condition.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static void That(bool holds, string name, [InterpolatedStringHandlerArgument(nameof(holds))] BrokenPromiseText detail)
+    public static void That(bool holds, string name, [InterpolatedStringHandlerArgument(nameof(holds))] InvariantMessageHandler detail)
     {
         if (!holds) Break(name, detail);
     }
 
-    private static void Break(string name, BrokenPromiseText detail) => throw new InvariantException(name, detail.ToString());
+    private static void Break(string name, InvariantMessageHandler detail) => throw new InvariantException(name, detail.ToString());
 }
 
 /// <summary>
@@ -40,12 +40,12 @@ internal static class Invariant
 /// frame.
 /// </summary>
 [InterpolatedStringHandler]
-internal readonly struct BrokenPromiseText
+internal readonly struct InvariantMessageHandler
 {
     private readonly StringBuilder? _text;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public BrokenPromiseText(int literalLength, int formattedCount, bool holds, out bool needed)
+    public InvariantMessageHandler(int literalLength, int formattedCount, bool holds, out bool needed)
     {
         needed = !holds;
         _text = holds ? null : new StringBuilder(literalLength + formattedCount * 8);

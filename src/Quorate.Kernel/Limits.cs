@@ -52,7 +52,7 @@ internal static class Limits
     public const long ReceiveRetryMicros = 1_000_000;
 
     /// <summary>Consecutive turns on a link for partitions with clients before another partition gets one (partitions.md §5).</summary>
-    public const int PressingInARow = 4;
+    public const int MaxConsecutivePriorityTurns = 4;
 
     /// <summary>Maximum microseconds of a local pause that count toward the timeouts of other members (DESIGN §3, Time).</summary>
     public const long MaxCountedGapMicros = 200_000;
@@ -172,7 +172,7 @@ internal static class Limits
     public const int RegisterRescanReads = 64;
 
     /// <summary>Maximum delay in microseconds between attempts of a register group to readmit a member.</summary>
-    public const long GroupLookPauseMicros = 10_000_000;
+    public const long GroupRejoinPauseMicros = 10_000_000;
 
     /// <summary>Number of slots between PBFT checkpoints (C99 §4.3).</summary>
     public const int PbftCheckpointEvery = 128;

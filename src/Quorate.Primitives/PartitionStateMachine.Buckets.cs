@@ -35,7 +35,7 @@ internal sealed partial class PartitionStateMachine : IBucketedMachine, IDirectM
         if (trees > 0) tree.RestoreBucket(rows[..trees]);
     }
 
-    public void BeginNobodys(ByteWriter request) => tree.BeginNobodys(request);
+    public void BeginAnonymousRequest(ByteWriter request) => tree.BeginAnonymousRequest(request);
 
     public void Answer(in PublicKey asker, ReadOnlySpan<byte> query, ByteWriter answer) => tree.Answer(asker, query, answer);
 

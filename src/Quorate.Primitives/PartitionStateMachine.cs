@@ -9,7 +9,7 @@ namespace Quorate.Primitives;
 /// select one of them. While the row store is empty, digest, snapshots and transactions are byte for byte those of the tree.
 /// </summary>
 internal sealed partial class PartitionStateMachine(DataTree tree, RowStore space)
-    : IStateMachine, ISlicedMachine, ISweepingMachine, ISettledMachine, INumberingMachine, IPreparingMachine, IFencingMachine,
+    : IStateMachine, ISlicedMachine, ISweepingMachine, IConfigurableMachine, INumberingMachine, IPreparingMachine, IFencingMachine,
         IIdIssuingMachine
 {
     private bool _treeEnded;
@@ -84,7 +84,7 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
 
     public byte[] Settings => tree.Settings;
 
-    public bool Settle(ReadOnlySpan<byte> settings) => tree.Settle(settings);
+    public bool ApplySettings(ReadOnlySpan<byte> settings) => tree.ApplySettings(settings);
 
     /// <summary>Skips the tree's numbers. Versions and generated ids in the row store follow the epoch instead.</summary>
     public void SkipNumbers(int count) => tree.SkipNumbers(count);

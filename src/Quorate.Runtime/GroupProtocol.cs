@@ -132,7 +132,7 @@ internal sealed record GroupProtocol(string Name, Func<IProtocolCore> MakeCore, 
         : new GroupProtocol(name, () => new PrimaryBackupCore(new PrimaryBackupOptions
         {
             ServeWithoutLeaderMicros = options.ServeWithoutLeaderMicros, MaxEntryBytes = options.MaxEntryBytes,
-            TrailingBytes = options.TrailingBytes, Keeps = options.IsDurable,
+            TrailingBytes = options.TrailingBytes, IsDurable = options.IsDurable,
             MaxInflightBytes = options.InflightBytes, MaxAppendBytes = options.AppendBytes,
         }), () => new PrimaryBackupCodec());
 

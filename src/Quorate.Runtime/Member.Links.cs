@@ -34,12 +34,12 @@ internal sealed partial class Member : IMeshHandler
                 return _bootstrap.OnFrame(from, body, _kind.Configuration);
             case FrameKind.Facts when _facts is not null:
                 if (!_facts.OnFrame(from, body)) return false;
-                _copies!.OnFacts(from, _now);
+                _staleDirectories!.OnFacts(from, _now);
                 if (_facts.Of(from.Id) is not { } fact) return true;
                 _memory?.OnReport(from.Id, fact.Memory);
                 _kind.OnFacts(from.Id, fact);
                 return true;
-            case FrameKind.Protocol or FrameKind.Session or FrameKind.Partition when _copies?.IsOlder(from.Id) == true: return true;
+            case FrameKind.Protocol or FrameKind.Session or FrameKind.Partition when _staleDirectories?.IsOlder(from.Id) == true: return true;
             default: return _kind.OnFrame(_now, from, kind, body);
         }
     }
@@ -48,7 +48,7 @@ internal sealed partial class Member : IMeshHandler
 
     public void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length)
     {
-        if (_copies?.IsOlder(from.Id) == true) return;
+        if (_staleDirectories?.IsOlder(from.Id) == true) return;
         var partition = _receiving[from.Id.Value] = _kind.PartitionOf(PeerFrames.PartitionOf(ref header));
         partition?.Guarded(new BodyPart(from, header) { Now = _now, Length = length }, static (p, body) => p.OnBulkBegin(body), true);
     }
@@ -62,7 +62,7 @@ internal sealed partial class Member : IMeshHandler
     public long BulkBacklog(ReplicaId from) =>
         _receiving[from.Value]?.Guarded(from, static (p, id) => p.Host?.BulkBacklog(id) ?? 0, 0L) ?? 0;
 
-    public string? AttendanceWith(ReplicaId peer) => VoterReachability.With(peer, _kind.Configuration, _options.Self, _mesh!);
+    public string? DescribeQuorum(ReplicaId peer) => VoterReachability.With(peer, _kind.Configuration, _options.Self, _mesh!);
 
     public bool Admits(ReplicaId peer, ulong directory) => _kind.Admits(peer, directory);
 }

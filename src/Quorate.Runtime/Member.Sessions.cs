@@ -8,7 +8,7 @@ namespace Quorate.Runtime;
 /// <summary>The services of a member whose root has sessions. Register groups and rings do not have them.</summary>
 internal sealed partial class Member
 {
-    private RulesWatch? _rules;
+    private RulesMonitor? _rules;
     private Health.HealthMonitor? _health;
 
     private SessionMember Root => (SessionMember)_kind;
@@ -27,7 +27,7 @@ internal sealed partial class Member
     public PeerLoads Loads => Root.Loads;
 
     /// <summary>Gets the level of replicated rules that this member may use.</summary>
-    public RulesWatch Rules => _rules ??= new RulesWatch(this);
+    public RulesMonitor Rules => _rules ??= new RulesMonitor(this);
 
     /// <summary>Gets the readiness of this member and its view of the cluster's redundancy.</summary>
     public Health.HealthMonitor Health => _health ??= new Health.HealthMonitor(this);
@@ -43,7 +43,7 @@ internal sealed partial class Member
     }
 
     /// <summary>Gets the failure detector, or <see langword="null"/> if it is disabled. Its results are only hints.</summary>
-    public PeerWatch? Peers => Root.Peers;
+    public FailureDetectorHost? Peers => Root.Peers;
 
     /// <summary>Gets the router of client messages, or <see langword="null"/> if it is disabled.</summary>
     public Messages.Messenger? Messages => Root.Messages;

@@ -28,7 +28,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     // These are null in a member that needs no bootstrap, because it keeps no history either.
     private Bootstrap.ClusterBootstrap? _bootstrap;
     private PeerFacts? _facts;
-    private CopyWatch? _copies;
+    private StaleDirectoryDetector? _staleDirectories;
     private Instant _now;
     private long _wakeAsked;
     private DiskException? _unsaved;
@@ -60,7 +60,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     public PeerFacts Facts => _facts!;
 
     /// <summary>Gets the detector of data directories that were restored from an older copy.</summary>
-    public CopyWatch Copies => _copies!;
+    public StaleDirectoryDetector StaleDirectories => _staleDirectories!;
 
     /// <summary>Gets the root's replica, or <see langword="null"/> before bootstrap.</summary>
     public ReplicaHost? Host => _kind.Host;
@@ -98,7 +98,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         _wasFormed = identity.Formed;
         if (_wasFormed && stored?.ValidateProtocol(_options.Protocol.Name) is { } other) throw new StorageRefusal(other);
         var recorded = _wasFormed ? _kind.Recorded(_store, stored) : null;
-        var place = OwnPlace.Of(_options.Storage, _options.ListedAddress, _options.PeerAddress, recorded);
+        var place = LocalEndpoint.Of(_options.Storage, _options.ListedAddress, _options.PeerAddress, recorded);
         ulong cluster = _wasFormed ? identity.ClusterId : _kind.UnformedCluster;
         _mesh = new Mesh(_options.Peers ?? Network, Notes,
             new MeshIdentity(_options.Self, identity.Directory, identity.Run, cluster, 1, place.Address, _options.HttpAddress), this,
@@ -126,12 +126,12 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     private void StartFacts(PeerFact own)
     {
         _facts = new PeerFacts(_mesh!, own with { Labels = _options.Labels, HttpLogin = _options.HttpLogin });
-        _facts.Copies = _copies = new CopyWatch(_kind.State as SessionHost, _store!, Seed, _facts, Notes, own.ProcessNonce)
+        _facts.StaleDirectories = _staleDirectories = new StaleDirectoryDetector(_kind.State as SessionHost, _store!, Seed, _facts, Notes, own.ProcessNonce)
         {
             KnownByDirectory = _options.Storage.Prepared,
         };
-        if (!_wasFormed) _copies.BeginAtOnce();
-        if (Host?.Recorded is { } present) _copies.Know(present.Configuration);
+        if (!_wasFormed) _staleDirectories.BeginAtOnce();
+        if (Host?.Recorded is { } present) _staleDirectories.Know(present.Configuration);
     }
 
     /// <summary>
@@ -163,7 +163,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         else
         {
             _kind.BeginTurn(now);
-            _unsaved = _copies?.Poll(now, host, _kind.Newest);
+            _unsaved = _staleDirectories?.Poll(now, host, _kind.Newest);
             if (_unsaved is not null) return Instant.Never; // an older copy
             _kind.Poll(now);
             _memory?.Poll(now);
@@ -179,7 +179,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         {
             long wake = Math.Min(_mesh!.NextWake, _kind.NextWake);
             if (_bootstrap is not null) wake = Math.Min(wake, _bootstrap.NextWake);
-            if (Host is not null && _copies is not null) wake = Math.Min(wake, _copies.NextWake);
+            if (Host is not null && _staleDirectories is not null) wake = Math.Min(wake, _staleDirectories.NextWake);
             if (_memory is not null) wake = Math.Min(wake, _memory.NextWake);
             return Math.Min(wake, _store!.NextWake);
         }
@@ -221,7 +221,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     /// <summary>
     /// Drops cached log entries, except those that current followers still need, before the flight recorder captures the member.
     /// </summary>
-    internal void Lighten() => _store?.Journal.Lighten(LightBytes);
+    internal void TrimCaches() => _store?.Journal.TrimCache(LightBytes);
 
     bool IBootstrapStore.Save(ulong clusterId, ReadOnlySpan<byte> list, bool formed)
     {

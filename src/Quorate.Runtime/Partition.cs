@@ -79,7 +79,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     /// Gets a value indicating whether a link event, frame, client request, host message or disk completion has occurred since the last
     /// turn. This is the only place that decides it, for the root and for all other partitions.
     /// </summary>
-    private bool NeedsPoll => _needsPoll || sessions.IsCalled || Host!.NeedsPoll;
+    private bool NeedsPoll => _needsPoll || sessions.HasNewRequests || Host!.NeedsPoll;
 
     /// <summary>
     /// Determines whether the partition has work or a deadline. Idle partitions therefore add nothing to the cost of a turn.
@@ -97,7 +97,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
 
     public void Poll(Instant now)
     {
-        _needsPoll = sessions.IsCalled = false;
+        _needsPoll = sessions.HasNewRequests = false;
         _polledAt = now.Micros;
         _linksNotified = _linksNotified || linked.TryNotifyLinks(now, Host!);
         Host!.Poll(now);
@@ -118,7 +118,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     {
         bool isUnused = sessions.Table.Sessions.Count == 0;
         Mutants.Swap(Mutant.RestsWithClients, ref isUnused, true);
-        return MayIdle && isUnused && IsSettled && now.Micros - sessions.LeadsSince > SettleMicros;
+        return MayIdle && isUnused && IsSettled && now.Micros - sessions.LeaderSince > SettleMicros;
     }
 
     /// <summary>Rounds a deadline of the root up to the next grid line, if that is at most half an interval away.</summary>
@@ -199,7 +199,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     /// <summary>
     /// Gets a value indicating whether this is an idle leader. Most frames then only acknowledge a heartbeat and need no turn.
     /// </summary>
-    private bool IsSettled => sessions.IsSettled && Host is { Status.Role: Role.Leader, HasPendingWork: false };
+    private bool IsSettled => sessions.IsIdleLeader && Host is { Status.Role: Role.Leader, HasPendingWork: false };
 
     /// <summary>
     /// Tells the core that reports to the leader may have been lost with the link, before another frame in this turn causes an

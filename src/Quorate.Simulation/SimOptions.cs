@@ -78,7 +78,7 @@ internal sealed record SimOptions
     public Shrink.WorldRecord? Record { get; init; }
 
     /// <summary>Records the timeline. It does not affect the run.</summary>
-    public Picture.Story? Story { get; init; }
+    public Picture.RunTimeline? Timeline { get; init; }
 
 #if MUTANTS
     /// <summary>The planted bug to enable.</summary>
@@ -112,7 +112,7 @@ internal sealed record SimOutcome(ulong Seed, ulong Hash, string? Broken, string
     public SmallLimits.LimitKinds Reached { get; init; }
 
     /// <summary>The messages received in each role, or null if they were not recorded.</summary>
-    public Sightings? Seen { get; init; }
+    public MessageCoverage? Seen { get; init; }
 
 #if MUTANTS
     /// <summary>The numbered rules that were reached (<see cref="Rule"/>), a bit each.</summary>

@@ -40,7 +40,7 @@ internal static class SimRun
     {
         var world = new CoreWorld(seed, options);
         var (broken, detail) = Watch(world.Run);
-        if (broken is not null) options.Story?.Happens("faults", Picture.Moment.Breach, world.Schedule.NowMicros, detail);
+        if (broken is not null) options.Timeline?.Happens("faults", Picture.TimelineMarkKind.Breach, world.Schedule.NowMicros, detail);
         return new SimOutcome(seed, world.Trace.Hash, broken, detail, world.Schedule.NowMicros, world.Schedule.Steps, world.Operations, 0, world.Faults.Total, world.Faults) { Seen = world.Seen };
     }
 
@@ -48,7 +48,7 @@ internal static class SimRun
     {
         var world = new CasWorld(seed, options);
         var (broken, detail) = Watch(world.Run);
-        if (broken is not null) options.Story?.Happens("faults", Picture.Moment.Breach, world.Schedule.NowMicros, detail);
+        if (broken is not null) options.Timeline?.Happens("faults", Picture.TimelineMarkKind.Breach, world.Schedule.NowMicros, detail);
         return new SimOutcome(seed, world.Trace.Hash, broken, detail, world.Schedule.NowMicros, world.Schedule.Steps, world.Operations, world.Undecided, world.Faults.Total, world.Faults);
     }
 
@@ -56,7 +56,7 @@ internal static class SimRun
     {
         var world = new PbftWorld(seed, options);
         var (broken, detail) = Watch(world.Run);
-        if (broken is not null) options.Story?.Happens("faults", Picture.Moment.Breach, world.Schedule.NowMicros, detail);
+        if (broken is not null) options.Timeline?.Happens("faults", Picture.TimelineMarkKind.Breach, world.Schedule.NowMicros, detail);
         return new SimOutcome(seed, world.Trace.Hash, broken, detail, world.Schedule.NowMicros, world.Schedule.Steps, world.Answers + world.FastReads, 0, world.Faults.Total, world.Faults);
     }
 
@@ -64,7 +64,7 @@ internal static class SimRun
     {
         var world = new SwimWorld(seed, options);
         var (broken, detail) = Watch(world.Run);
-        if (broken is not null) options.Story?.Happens("faults", Picture.Moment.Breach, world.Schedule.NowMicros, detail);
+        if (broken is not null) options.Timeline?.Happens("faults", Picture.TimelineMarkKind.Breach, world.Schedule.NowMicros, detail);
         return new SimOutcome(seed, world.Trace.Hash, broken, detail, world.Schedule.NowMicros, world.Schedule.Steps, world.Events, 0,
             world.Faults.Total, world.Faults);
     }
@@ -90,7 +90,7 @@ internal static class SimRun
     {
         var world = new TreeWorld(seed, options);
         var (broken, detail) = Watch(world.Run);
-        if (broken is not null) options.Story?.Happens("faults", Picture.Moment.Breach, world.Schedule.NowMicros, detail);
+        if (broken is not null) options.Timeline?.Happens("faults", Picture.TimelineMarkKind.Breach, world.Schedule.NowMicros, detail);
         return new SimOutcome(seed, world.Trace.Hash, broken, detail, world.Schedule.NowMicros, world.Schedule.Steps,
             world.Oracle.Deliveries, 0, world.Faults.Total, world.Faults);
     }
@@ -99,7 +99,7 @@ internal static class SimRun
     {
         var world = new ServedWorld(seed, options);
         var (broken, detail) = Watch(world.Run);
-        if (broken is not null) options.Story?.Happens("faults", Picture.Moment.Breach, world.Schedule.NowMicros, detail);
+        if (broken is not null) options.Timeline?.Happens("faults", Picture.TimelineMarkKind.Breach, world.Schedule.NowMicros, detail);
         return new SimOutcome(seed, world.Trace.Hash, broken, detail, world.Schedule.NowMicros, world.Schedule.Steps, world.Operations, world.Data.Stats.Undecided, world.Faults.Total, world.Faults)
         {
             Reached = world.Limits?.Reached ?? default,

@@ -6,20 +6,20 @@ namespace Quorate.Simulation;
 /// </summary>
 internal sealed class Trace(Action<string>? line)
 {
-    private Fingerprint _print;
+    private Fingerprint _fingerprint;
     private readonly Action<string>? _line = line;
 
     /// <summary>What a picture is made of, when one is wanted.</summary>
-    public Picture.Story? Story { get; init; }
+    public Picture.RunTimeline? Timeline { get; init; }
 
     public bool Verbose => _line is not null;
 
-    public ulong Hash => _print.Value;
+    public ulong Hash => _fingerprint.Value;
 
     /// <summary>Lines of the last moments before a breach are worth more than none: kept when not verbose, too, is nothing; replay the seed instead.</summary>
     public void Add(long micros, byte kind, long a, long b)
     {
-        _print.Add(micros * 256 + kind, a, b);
+        _fingerprint.Add(micros * 256 + kind, a, b);
     }
 
     public void Line(long micros, string who, string what) =>

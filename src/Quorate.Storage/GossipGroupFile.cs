@@ -9,7 +9,7 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, IEventLog event
     private const ulong Magic = 0x3150_5353_4F47_5551; // "QUGOSSP1"
     private const long RetryMicros = 1_000_000;
 
-    private ReplaceFile? _saving;
+    private ReplaceFileWork? _saving;
     private bool _isUnsaved;
     private long _retryAt;
 
@@ -53,7 +53,7 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, IEventLog event
     }
 
     /// <summary>Returns false if the finished work is not this file's.</summary>
-    internal bool Take(DiskWork work, Instant now)
+    internal bool Complete(DiskWork work, Instant now)
     {
         if (work != _saving) return false;
         _saving = null;
@@ -76,7 +76,7 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, IEventLog event
             w.UInt32(epoch);
         }
         w.PatchUInt32(0, Crc32C.Of(w.Written[sizeof(uint)..]));
-        (_saving, _isUnsaved) = (new ReplaceFile(folder, FilePath, w.Written.ToArray()), false);
+        (_saving, _isUnsaved) = (new ReplaceFileWork(folder, FilePath, w.Written.ToArray()), false);
         disk.Submit(DiskQueue.Reads, _saving);
     }
 

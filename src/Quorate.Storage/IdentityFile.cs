@@ -78,7 +78,7 @@ internal sealed class IdentityFile : IDisposable
 
     /// <summary>Reads the identity of a data directory without changing it, or returns null if there is none.</summary>
     /// <exception cref="StorageRefusal">The identity cannot be read.</exception>
-    public static IdentityFile? Look(IDisk disk, string dataDirectory, StorageLevel level)
+    public static IdentityFile? Inspect(IDisk disk, string dataDirectory, StorageLevel level)
     {
         string path = StorePaths.Identity(StorePaths.Root(new StorageOptions { DataDirectory = dataDirectory, Self = ReplicaId.None,
             Level = level }));
@@ -105,7 +105,7 @@ internal sealed class IdentityFile : IDisposable
         var identity = new IdentityFile(file) { Self = options.Self, Level = options.Level, BootId = disk.BootId };
         try
         {
-            identity.Draw(source);
+            identity.GenerateIds(source);
             identity.SaveBoth();
             disk.Rename(part, path);
             disk.SyncDirectory(root);
@@ -143,7 +143,7 @@ internal sealed class IdentityFile : IDisposable
         }
     }
 
-    internal void RaiseRun(string bootId)
+    internal void IncrementRun(string bootId)
     {
         if (Run > 0 && BootId != bootId) Run += DirectoryIds.OneLoss;
         Run++;
@@ -159,7 +159,7 @@ internal sealed class IdentityFile : IDisposable
     }
 
     /// <summary>Chooses a random run, because at level memory the previous one is unknown (DESIGN §3).</summary>
-    internal void DrawRun(IRandomSource source)
+    internal void RandomizeRun(IRandomSource source)
     {
         Span<byte> bytes = stackalloc byte[8];
         source.Fill(bytes);
@@ -175,9 +175,9 @@ internal sealed class IdentityFile : IDisposable
     }
 
     /// <summary>Generates a new directory id and key, which disowns the votes and entries of the old journal (§2.1, §5).</summary>
-    internal void DrawAnew(IRandomSource source)
+    internal void Regenerate(IRandomSource source)
     {
-        Draw(source);
+        GenerateIds(source);
         SaveBoth();
     }
 
@@ -199,7 +199,7 @@ internal sealed class IdentityFile : IDisposable
         SaveBoth();
     }
 
-    private void Draw(IRandomSource source)
+    private void GenerateIds(IRandomSource source)
     {
         Span<byte> bytes = stackalloc byte[8];
         do
@@ -223,11 +223,11 @@ internal sealed class IdentityFile : IDisposable
     }
 
     /// <summary>Captures the identity for a background write. No other field may change until that completes.</summary>
-    internal SaveIdentity BeginSave(string path)
+    internal SaveIdentityWork BeginSave(string path)
     {
         _sequence++;
         Render();
-        return new SaveIdentity(path, [.. _slot], Seen.Version);
+        return new SaveIdentityWork(path, [.. _slot], Seen.Version);
     }
 
     private void WriteSlot(int slot)

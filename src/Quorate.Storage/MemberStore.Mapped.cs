@@ -18,7 +18,7 @@ internal sealed partial class MemberStore
     /// <summary>Gets the arguments with which this store was opened.</summary>
     private (StorageOptions Options, IRandomSource Seed) Opening { get; init; }
 
-    private string MappedRoot => StorePaths.MappedBeside(_root, Path.GetFileName(Folder));
+    private string MappedRoot => StorePaths.MappedRoot(_root, Path.GetFileName(Folder));
 
     private string MappedMark => StorePaths.MappedMark(Folder);
 
@@ -30,7 +30,7 @@ internal sealed partial class MemberStore
         if (Mapped is not null) return Mapped;
         RemoveMapped();
         _disk.CreateDirectory(MappedRoot);
-        var disk = new UnsyncedDisk(_disk) { IsGiven = true };
+        var disk = new UnsyncedDisk(_disk) { IsShared = true };
         _disk.CreateDirectory(MappedFolder);
         new SaveAssignmentsWork(MappedFolder, new ReplicaAssignments().Encode(), version: 0).Run(disk);
         var identity = IdentityFile.Create(disk, MappedRoot, StorePaths.Identity(MappedRoot), MappedOptions, Opening.Seed);
@@ -44,7 +44,7 @@ internal sealed partial class MemberStore
         {
             _eventLog.Log(LogEvent.Damage, 3, "this member's data at storage level mapped was written by an earlier build, and will be "
                 + "restored from other members");
-            foreach (string file in FilesBeside(_disk, _root, "")) _disk.Delete(file);
+            foreach (string file in MappedFiles(_disk, _root, "")) _disk.Delete(file);
             _disk.Delete(StorePaths.FormerMappedMark(_root));
             return false;
         }
@@ -54,7 +54,7 @@ internal sealed partial class MemberStore
             RemoveMapped();
             return true;
         }
-        var disk = new UnsyncedDisk(_disk) { IsGiven = true };
+        var disk = new UnsyncedDisk(_disk) { IsShared = true };
         try
         {
             if (ReadMappedIdentity(disk) is { } identity) Mapped = Recover(disk, identity, isNew: false);
@@ -88,8 +88,8 @@ internal sealed partial class MemberStore
 
     private StorageOptions MappedOptions => Opening.Options with
     {
-        Level = StorageLevel.Mapped, Beside = (Identity.Mapped, Identity.Run), Prepared = false, OwnRecords = false,
-        EntriesAreVotes = false, IsAlone = null, MayBeginAnew = null,
+        Level = StorageLevel.Mapped, DerivedIdentity = (Identity.Mapped, Identity.Run), Prepared = false, HasUnreplicatedRecords = false,
+        EntriesAreVotes = false, IsSoleVoter = null, MayResetDirectory = null,
     };
 
     private MemberStore Recover(UnsyncedDisk disk, IdentityFile identity, bool isNew)
@@ -110,10 +110,10 @@ internal sealed partial class MemberStore
     }
 
     /// <summary>Forwards finished work that belongs to the companion store.</summary>
-    private bool GiveMapped(DiskWork work)
+    private bool ForwardToMapped(DiskWork work)
     {
-        if (_mappedDisk is null || !UnsyncedDisk.IsOne(work)) return false;
-        _mappedDisk.Give(work);
+        if (_mappedDisk is null || !UnsyncedDisk.Owns(work)) return false;
+        _mappedDisk.PostCompletion(work);
         return true;
     }
 
@@ -135,14 +135,14 @@ internal sealed partial class MemberStore
     /// <summary>Deletes an obsolete companion store. The marker is deleted last, so an interrupted start repeats this.</summary>
     private void RemoveMapped()
     {
-        foreach (string file in FilesBeside(_disk, _root, Path.GetFileName(Folder))) _disk.Delete(file);
+        foreach (string file in MappedFiles(_disk, _root, Path.GetFileName(Folder))) _disk.Delete(file);
         if (_disk.Exists(MappedMark)) _disk.Delete(MappedMark);
     }
 
     /// <summary>Lists the files of the companion store of a directory id.</summary>
-    private static string[] FilesBeside(IDisk disk, string root, string folderName)
+    private static string[] MappedFiles(IDisk disk, string root, string folderName)
     {
-        string beside = StorePaths.MappedBeside(root, folderName);
+        string beside = StorePaths.MappedRoot(root, folderName);
         return [.. disk.ListDirectories(beside).Select(name => Path.Join(beside, name)).Append(beside)
             .SelectMany(folder => disk.List(folder).Select(file => Path.Join(folder, file)))];
     }

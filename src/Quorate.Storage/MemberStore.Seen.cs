@@ -3,17 +3,17 @@ namespace Quorate.Storage;
 /// <summary>Saves the progress of the other members' directories in the background, one write at a time.</summary>
 internal sealed partial class MemberStore
 {
-    private SaveIdentity? _saving;
+    private SaveIdentityWork? _saving;
     private DiskException? _unsaved;
 
     /// <summary>
     /// Abandons the directory id, whose promises can no longer be relied on, so that the next start uses a new one (storage.md §2.1).
     /// Returns false while a write is in progress; the caller must retry.
     /// </summary>
-    public bool TryGiveDirectoryUp(IRandomSource source)
+    public bool TryAbandonDirectory(IRandomSource source)
     {
         if (_saving is not null) return false;
-        Identity.DrawAnew(source);
+        Identity.Regenerate(source);
         return true;
     }
 
@@ -24,7 +24,7 @@ internal sealed partial class MemberStore
         _disk.Submit(DiskQueue.Reads, _saving); // nothing else is written there, and a snapshot does not hold it up
     }
 
-    private bool TakeSaved(DiskWork work)
+    private bool CompleteIdentitySave(DiskWork work)
     {
         if (work != _saving) return false;
         _saving = null;
@@ -33,7 +33,7 @@ internal sealed partial class MemberStore
             _unsaved = failure;
             _eventLog.Log(LogEvent.DiskFailed, 3, $"the identity could not be written: {failure.Message}; this member stops");
         }
-        else Identity.Seen.Saved = ((SaveIdentity)work).Version;
+        else Identity.Seen.Saved = ((SaveIdentityWork)work).Version;
         return true;
     }
 }

@@ -45,7 +45,7 @@ internal sealed partial class MemberStore
         var identity = IdentityFile.Create(disk, root, path, options, source);
         try
         {
-            identity.RaiseRun(disk.BootId);
+            identity.IncrementRun(disk.BootId);
             return Recover(disk, root, null, options, identity, source, eventLog, fresh: true);
         }
         catch
@@ -57,11 +57,11 @@ internal sealed partial class MemberStore
 
     /// <summary>Replaces the current store with the closed successor.</summary>
     /// <returns>The path of the former identity. Renaming it back restores the former store.</returns>
-    public static string Succeed(IDisk disk, StorageOptions options)
+    public static string ActivateSuccessor(IDisk disk, StorageOptions options)
     {
         string root = StorePaths.Root(options), present = StorePaths.Identity(root);
         disk = AtLevel(disk, options.Level);
-        var former = IdentityFile.Look(disk, options.DataDirectory, options.Level)!;
+        var former = IdentityFile.Inspect(disk, options.DataDirectory, options.Level)!;
         string kept = StorePaths.FormerIdentity(root, Path.GetFileName(StorePaths.Folder(root, former.Directory)));
         // First copy the former identity durably. A single rename then switches to the successor.
         Copy(disk, present, kept);
@@ -78,7 +78,7 @@ internal sealed partial class MemberStore
         using (var attempt = IdentityFile.Open(disk, path)) directory = attempt?.Directory ?? 0;
         string folder = StorePaths.Folder(root, directory);
         if (directory != 0)
-            foreach (string file in FilesBeside(disk, root, Path.GetFileName(folder))) disk.Delete(file);
+            foreach (string file in MappedFiles(disk, root, Path.GetFileName(folder))) disk.Delete(file);
         foreach (string name in directory == 0 ? [] : disk.List(folder)) disk.Delete(Path.Join(folder, name));
         disk.Delete(path);
     }

@@ -63,7 +63,7 @@ internal sealed partial class MemberStore : IDisposable
         var store = OpenAlone(disk, options, source, eventLog);
         try
         {
-            if (options.Beside is not null || store.TryReopenMapped()) return store;
+            if (options.DerivedIdentity is not null || store.TryReopenMapped()) return store;
             store.Identity.CountLoss();
             store.RemoveMapped();
         }
@@ -91,7 +91,7 @@ internal sealed partial class MemberStore : IDisposable
             var identity = OpenIdentity(disk, root, options, source, out bool fresh);
             try
             {
-                if (fresh && options.Beside is null) LogOtherLevel(given, options, eventLog);
+                if (fresh && options.DerivedIdentity is null) LogOtherLevel(given, options, eventLog);
                 return Recover(disk, root, held, options, identity, source, eventLog, fresh);
             }
             catch
@@ -175,19 +175,19 @@ internal sealed partial class MemberStore : IDisposable
     /// Gets the error with which a sole voter stops, because no peer can repair its damage (§2.4). Returns null if the partition is
     /// undamaged.
     /// </summary>
-    public StorageRefusal? RefusalAlone(int partition)
+    public StorageRefusal? SoleVoterRefusal(int partition)
     {
         foreach (var d in Damage)
-            if (d.Partition == partition || d.Partition < 0) return partition == 0 ? Alone(d) : AloneInGroup(d);
+            if (d.Partition == partition || d.Partition < 0) return partition == 0 ? SoleVoterError(d) : SoleReplicaError(d);
         return null;
     }
 
-    private static StorageRefusal AloneInGroup(StorageDamage d) =>
-        new($"{d.What}: file {d.File}, offset {d.Offset}. No other member has this partition. Delete its group and create it again, " +
+    private static StorageRefusal SoleReplicaError(StorageDamage d) =>
+        new($"{d.Description}: file {d.File}, offset {d.Offset}. No other member has this partition. Delete its group and create it again, " +
             "or restore this member's entire data directory from a backup");
 
-    private static StorageRefusal Alone(StorageDamage d) =>
-        new($"{d.What}: file {d.File}, offset {d.Offset}. This member is the only voter, so there is no other copy. "
+    private static StorageRefusal SoleVoterError(StorageDamage d) =>
+        new($"{d.Description}: file {d.File}, offset {d.Offset}. This member is the only voter, so there is no other copy. "
             + $"Restore {d.File} from a backup and start again, or start with an empty data directory and lose all data");
 
     /// <summary>Deletes the journals of abandoned directory ids, once the member has caught up and votes again (§2.1).</summary>
@@ -200,8 +200,8 @@ internal sealed partial class MemberStore : IDisposable
             string folder = Path.Join(_root, name);
             string[] files = [.. _disk.List(folder).Select(file => Path.Join(folder, file))];
             if (files.Length == 0) continue;
-            foreach (string file in FilesBeside(_disk, _root, name).Concat(files))
-                _disk.Submit(DiskQueue.Background, new RemoveFile(file, null)); // whole segments: not while clients wait
+            foreach (string file in MappedFiles(_disk, _root, name).Concat(files))
+                _disk.Submit(DiskQueue.Background, new RemoveFileWork(file, null)); // whole segments: not while clients wait
             _eventLog.Log(LogEvent.DataDirectory, 1, $"the old journal in {folder} is no longer needed: removing its {files.Length} files");
         }
     }
@@ -218,8 +218,8 @@ internal sealed partial class MemberStore : IDisposable
     private void TakeCompletions()
     {
         while (_disk.TryComplete(out var work))
-            if (!GiveMapped(work) && !Journal.Take(work) && !TakeSaved(work) && !CompleteAssignments(work)
-                && _gossipGroups?.Take(work, _now) != true) Snapshots.Take(work);
+            if (!ForwardToMapped(work) && !Journal.Complete(work) && !CompleteIdentitySave(work) && !CompleteAssignments(work)
+                && _gossipGroups?.Complete(work, _now) != true) Snapshots.Complete(work);
         Mapped?.TakeCompletions();
     }
 
@@ -243,7 +243,7 @@ internal sealed partial class MemberStore : IDisposable
     /// <summary>
     /// Creates the error for a member with a <see cref="StorageOptions.Prepared"/> identity, which cannot rejoin under a new directory id.
     /// </summary>
-    private static StorageRefusal Forgotten(string reason) =>
+    private static StorageRefusal LostPromisesError(string reason) =>
         new($"{reason}: this member has lost its votes and promises, so it cannot rejoin under the same identity. "
             + "Create a new key in an empty directory, and replace this member with the new one");
 
@@ -262,16 +262,16 @@ internal sealed partial class MemberStore : IDisposable
     private static IdentityFile OpenIdentity(IDisk disk, string root, StorageOptions options, IRandomSource source, out bool fresh)
     {
         fresh = !disk.Exists(StorePaths.Identity(root));
-        if (fresh && options.Prepared) throw Forgotten($"{options.DataDirectory} holds no identity");
+        if (fresh && options.Prepared) throw LostPromisesError($"{options.DataDirectory} holds no identity");
         if (fresh)
         {
             // Without an identity, the owner and the promises of existing segments and snapshots are unknown (§6.1).
             foreach (string name in disk.ListDirectories(root))
                 if (disk.List(Path.Join(root, name)).Length > 0) throw new StorageRefusal($"{root} holds a journal but no identity; restore {StorePaths.Identity(root)}, or empty {options.DataDirectory}");
             var made = IdentityFile.Create(disk, root, StorePaths.Identity(root), options, source);
-            if (options.Beside is { } own) made.TakeFrom(own);
-            else if (options.Level == StorageLevel.Memory) made.DrawRun(source);
-            else made.RaiseRun(disk.BootId);
+            if (options.DerivedIdentity is { } own) made.TakeFrom(own);
+            else if (options.Level == StorageLevel.Memory) made.RandomizeRun(source);
+            else made.IncrementRun(disk.BootId);
             return made;
         }
         var identity = IdentityFile.Load(disk, root, options);
@@ -281,12 +281,12 @@ internal sealed partial class MemberStore : IDisposable
             if (options.Prepared)
             {
                 identity.Dispose();
-                throw Forgotten("the machine was down, and storage level mapped does not survive that");
+                throw LostPromisesError("the machine was down, and storage level mapped does not survive that");
             }
-            identity.DrawAnew(source);
+            identity.Regenerate(source);
             fresh = true;
         }
-        identity.RaiseRun(disk.BootId);
+        identity.IncrementRun(disk.BootId);
         return identity;
     }
 
@@ -302,10 +302,10 @@ internal sealed partial class MemberStore : IDisposable
         recovery.Read(identity.Begun);
         if (recovery.Unknown.Count > 0)
         {
-            if (options.Beside is null) CheckLoss(recovery, recovery.Unknown, options, identity, eventLog);
+            if (options.DerivedIdentity is null) CheckLoss(recovery, recovery.Unknown, options, identity, eventLog);
             recovery.CloseFiles();
-            if (options.Beside is not null) throw new StorageRefusal(recovery.Unknown[0].ToString());
-            identity.DrawAnew(source);
+            if (options.DerivedIdentity is not null) throw new StorageRefusal(recovery.Unknown[0].ToString());
+            identity.Regenerate(source);
             return Recover(disk, root, held, options, identity, source, eventLog, fresh: true, assignments);
         }
         foreach (string warning in recovery.Warnings) eventLog.Log(LogEvent.Damage, 2, warning);
@@ -316,20 +316,20 @@ internal sealed partial class MemberStore : IDisposable
         recovery.MakeDurable();
         journal.Load(recovery);
         snapshots.Choose(recovery.Damage, assignments);
-        if (options.OwnRecords && recovery.Damage.Count > 0)
+        if (options.HasUnreplicatedRecords && recovery.Damage.Count > 0)
         {
             journal.Dispose();
             snapshots.Dispose();
             CheckLoss(recovery, recovery.Damage, options, identity, eventLog);
-            identity.DrawAnew(source);
+            identity.Regenerate(source);
             return Recover(disk, root, held, options, identity, source, eventLog, fresh: true, assignments);
         }
-        if (recovery.Damage.Count > 0 && options.IsAlone?.Invoke(new LostJournal(recovery.Damage, Known(recovery), identity)) == true)
+        if (recovery.Damage.Count > 0 && options.IsSoleVoter?.Invoke(new LostJournal(recovery.Damage, Known(recovery), identity)) == true)
         {
             // Refuse before the opening records the mark, so that restoring the file from a backup repairs the member.
             journal.Dispose();
             snapshots.Dispose();
-            throw Alone(recovery.Damage[0]);
+            throw SoleVoterError(recovery.Damage[0]);
         }
         foreach (var d in recovery.Damage) eventLog.Log(LogEvent.Damage, 3, d.ToString());
         journal.WriteOpening(recovery);
@@ -350,7 +350,7 @@ internal sealed partial class MemberStore : IDisposable
         if (options.Prepared)
         {
             recovery.CloseFiles();
-            throw Forgotten($"{lost[0].What}: file {lost[0].File}, offset {lost[0].Offset}");
+            throw LostPromisesError($"{lost[0].Description}: file {lost[0].File}, offset {lost[0].Offset}");
         }
         var known = Known(recovery);
         bool othersSuffice = recovery.Partitions.Count > 0;
@@ -361,20 +361,20 @@ internal sealed partial class MemberStore : IDisposable
             bool self = p.Facts.Latest?.Find(options.Self) is { Voter: true };
             if (voters - (self ? 1 : 0) < voters / 2 + 1) othersSuffice = false;
         }
-        bool may = options.MayBeginAnew?.Invoke(new LostJournal(lost, known, identity)) ?? othersSuffice;
+        bool may = options.MayResetDirectory?.Invoke(new LostJournal(lost, known, identity)) ?? othersSuffice;
         var first = lost[0];
         Rules.Reached(Rule.BegunAnew, may);
         Rules.Reached(Rule.RefusedUnknownDamage, !may);
         if (!may)
         {
             recovery.CloseFiles();
-            throw new StorageRefusal($"{first.What}: file {first.File}, offset {first.Offset}. "
+            throw new StorageRefusal($"{first.Description}: file {first.File}, offset {first.Offset}. "
                 + "The lost content is unknown, and the other voters are not a quorum, so it cannot be recovered. "
                 + $"Restore {first.File} from a backup and start again, or start with an empty data directory");
         }
         foreach (var d in lost) eventLog.Log(LogEvent.Damage, 3, d.ToString());
         eventLog.Log(LogEvent.Damage, 3,
-            $"the journal lost data {(options.OwnRecords ? "that no other member has" : "of unknown content")}: "
+            $"the journal lost data {(options.HasUnreplicatedRecords ? "that no other member has" : "of unknown content")}: "
             + "this member generates a new directory id and rejoins as a learner; its old files are kept until it has caught up");
     }
 

@@ -141,7 +141,7 @@ internal sealed class ReplicaAssignments
 }
 
 /// <summary>Writes one version of the replica assignments.</summary>
-internal sealed class SaveAssignmentsWork(string folder, byte[] bytes, long version) : ReplaceFile(folder, StorePaths.Assignments(folder), bytes)
+internal sealed class SaveAssignmentsWork(string folder, byte[] bytes, long version) : ReplaceFileWork(folder, StorePaths.Assignments(folder), bytes)
 {
     public long Version { get; } = version;
 }

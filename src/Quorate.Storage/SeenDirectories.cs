@@ -59,7 +59,7 @@ internal sealed class SeenDirectories
 }
 
 /// <summary>Writes both slots of the identity, one after the other, outside the event loop (storage.md §6.1).</summary>
-internal sealed class SaveIdentity(string path, byte[] slot, long version) : DiskWork
+internal sealed class SaveIdentityWork(string path, byte[] slot, long version) : DiskWork
 {
     public long Version { get; } = version;
 

@@ -56,13 +56,13 @@ internal sealed record StorageOptions
     /// Gets the function that decides whether a member may rejoin under a new directory id after a loss of unknown content (§2.1). By
     /// default it may if the other voters are a majority in every partition's last known configuration.
     /// </summary>
-    public Func<LostJournal, bool>? MayBeginAnew { get; init; }
+    public Func<LostJournal, bool>? MayResetDirectory { get; init; }
 
     /// <summary>
     /// Gets whether the store holds data that no peer can repair, such as a register's promises and votes. Any damage is then treated as a
     /// loss of unknown content (§2.1).
     /// </summary>
-    public bool OwnRecords { get; init; }
+    public bool HasUnreplicatedRecords { get; init; }
 
     /// <summary>
     /// Gets whether the identity was created by <see cref="MemberStore.Prepare"/> and is known to the other members. A data directory
@@ -74,13 +74,13 @@ internal sealed record StorageOptions
     /// Gets the directory id and run of a memory or mapped companion store, which derive from those of the main store (partitions.md §4.6).
     /// If null, they are generated.
     /// </summary>
-    public (ulong Directory, ulong Run)? Beside { get; init; }
+    public (ulong Directory, ulong Run)? DerivedIdentity { get; init; }
 
     /// <summary>
     /// Gets the function that decides whether this member is the only voter of a damaged partition, and must stop before writing anything
     /// (§2.4). By default it is not.
     /// </summary>
-    public Func<LostJournal, bool>? IsAlone { get; init; }
+    public Func<LostJournal, bool>? IsSoleVoter { get; init; }
 }
 
 /// <summary>
@@ -97,13 +97,13 @@ internal sealed class StorageRefusal(string message) : Exception(message);
 /// <param name="Partition">The affected partition, or -1 if unknown.</param>
 /// <param name="First">The first damaged index, or 0 if unknown.</param>
 /// <param name="Last">The last damaged index, or 0 if unknown.</param>
-/// <param name="What">A one-line description.</param>
-internal sealed record StorageDamage(string File, long Offset, int Partition, long First, long Last, string What)
+/// <param name="Description">A one-line description.</param>
+internal sealed record StorageDamage(string File, long Offset, int Partition, long First, long Last, string Description)
 {
-    public override string ToString() => $"{What} (file {File}, offset {Offset})";
+    public override string ToString() => $"{Description} (file {File}, offset {Offset})";
 }
 
-/// <summary>Describes a damaged journal for <see cref="StorageOptions.MayBeginAnew"/> and <see cref="StorageOptions.IsAlone"/>.</summary>
+/// <summary>Describes a damaged journal for <see cref="StorageOptions.MayResetDirectory"/> and <see cref="StorageOptions.IsSoleVoter"/>.</summary>
 /// <param name="Damage">The damage, by file and offset.</param>
 /// <param name="Configurations">The last readable configuration of each partition.</param>
 /// <param name="Identity">The identity, which holds the bootstrap state.</param>

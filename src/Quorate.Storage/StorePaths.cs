@@ -39,7 +39,7 @@ internal static class StorePaths
     public static string FormerIdentity(string root, string folderName) => Identity(root) + "." + folderName;
 
     /// <summary>Gets the root of the companion store at level mapped.</summary>
-    public static string MappedBeside(string root, string folderName) => Path.Join(root + ".mapped", folderName);
+    public static string MappedRoot(string root, string folderName) => Path.Join(root + ".mapped", folderName);
 
     public static string MappedMark(string folder) => Path.Join(folder, "mapped");
 

@@ -90,7 +90,7 @@ internal sealed class BulkSender
     /// <summary>Prefers transfers that clients are waiting for, without starving the others (partitions.md §5).</summary>
     private IBulkSource TakeNext()
     {
-        int at = _passed < Limits.PressingInARow ? Math.Max(0, _waiting.FindIndex(static source => source.IsPressing)) : 0;
+        int at = _passed < Limits.MaxConsecutivePriorityTurns ? Math.Max(0, _waiting.FindIndex(static source => source.HasPriority)) : 0;
         Mutants.Swap(Mutant.SnapshotsAsTheyCame, ref at, 0);
         _passed = at == 0 ? 0 : _passed + 1;
         var next = _waiting[at];

@@ -42,23 +42,23 @@ internal sealed partial class Mesh
         if (peer.DownAt == Instant.Never) peer.DownAt = _now;
         long due = peer.DownAt + (peer.WasUp ? LinkLimits.GoneMicros : LinkLimits.AbsentMicros);
         if (_now < due) WakeAt(due);
-        else if (peer.DownReason.Length > 0 && _handler.AttendanceWith(peer.Id) is { } attendance)
+        else if (peer.DownReason.Length > 0 && _handler.DescribeQuorum(peer.Id) is { } attendance)
         {
             string what = !peer.WasUp ? "cannot be reached" : peer.LoggedGone ? "is still gone" : "is gone";
-            string line = $"{peer.Name} ({peer.DownAddress}) {what}: {peer.DownReason}{Behind(attendance)}";
+            string line = $"{peer.Name} ({peer.DownAddress}) {what}: {peer.DownReason}{Suffix(attendance)}";
             if (_eventLog.Log(LogEvent.MemberGone, 2, peer.Name, $"{peer.DownAddress}: {peer.DownReason}", line)) peer.LoggedGone = true;
         }
     }
 
-    private static string Behind(string? attendance) => string.IsNullOrEmpty(attendance) ? "" : "; " + attendance;
+    private static string Suffix(string? attendance) => string.IsNullOrEmpty(attendance) ? "" : "; " + attendance;
 
-    private void ThereAgain(Peer peer)
+    private void OnReconnected(Peer peer)
     {
         if (peer.LoggedGone)
         {
             string what = peer.WasUp ? $"is back after {(_now - peer.DownAt + 500_000) / 1_000_000} s" : "is now reachable";
             _eventLog.Log(LogEvent.MemberLinked, 1, peer.Name, what,
-                $"{peer.Name} ({peer.Address}) {what}{Behind(_handler.AttendanceWith(peer.Id))}");
+                $"{peer.Name} ({peer.Address}) {what}{Suffix(_handler.DescribeQuorum(peer.Id))}");
         }
         _eventLog.Forget(peer.Name);
         peer.WasUp = true;

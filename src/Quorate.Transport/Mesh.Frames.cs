@@ -75,7 +75,7 @@ internal sealed partial class Mesh
         {
             SetDownReason(peer, dial.Stage == LinkStage.Connecting ? LinkReasons.NoAnswer : "it accepts the connection but does not answer");
             DropOutgoing(peer);
-            Later(peer);
+            ScheduleRedial(peer);
         }
         if (peer.Out == null && _now >= peer.RedialAt) Dial(peer);
         if (peer.Out is { Stage: not LinkStage.Established } pending) WakeAt(pending.Deadline);

@@ -19,13 +19,13 @@ internal sealed partial class Mesh
             SetDownReason(peer, refused.Message);
             link.Stage = LinkStage.Closed;
             peer.Out = null;
-            Later(peer);
+            ScheduleRedial(peer);
         }
     }
 
-    private void Later(Peer peer)
+    private void ScheduleRedial(Peer peer)
     {
-        if (peer.Failures > 0) peer.Address = NextPlace(peer);
+        if (peer.Failures > 0) peer.Address = NextAddress(peer);
         if (peer.Address == null) return;
         long wait = Math.Min(LinkLimits.MaxRedialMicros, LinkLimits.MinRedialMicros << Math.Min(peer.Failures++, 10));
         peer.RedialAt = _now + Math.Min(LinkLimits.MaxRedialMicros, _jitter.Between(wait * 3 / 4, wait * 5 / 4));
@@ -36,15 +36,15 @@ internal sealed partial class Mesh
     /// Gets the next address to try: the peer's other listed addresses, then the one that it advertises while it is connected to this
     /// member.
     /// </summary>
-    private string? NextPlace(Peer peer)
+    private string? NextAddress(Peer peer)
     {
         int at = Array.IndexOf(peer.Listed, peer.Address);
         if (at + 1 < peer.Listed.Length) return peer.Listed[at + 1];
-        return Told(peer) is { } told && Array.IndexOf(peer.Listed, told) < 0 ? told : peer.Listed.Length == 0 ? null : peer.Listed[0];
+        return AdvertisedAddress(peer) is { } told && Array.IndexOf(peer.Listed, told) < 0 ? told : peer.Listed.Length == 0 ? null : peer.Listed[0];
     }
 
     /// <summary>Gets the address that a connected peer of this cluster advertises, or null.</summary>
-    private string? Told(Peer peer) =>
+    private string? AdvertisedAddress(Peer peer) =>
         peer.In?.RemoteHandshake is { Cluster: not 0, Address.Length: > 0 } theirs && theirs.Cluster == _identity.ClusterId ? theirs.Address : null;
 
     internal void SendHello(OutgoingLink link, Connection connection)
@@ -84,7 +84,7 @@ internal sealed partial class Mesh
         SetDownReason(peer, wrong);
         DropOutgoing(peer);
         peer.Failures = 10;
-        Later(peer);
+        ScheduleRedial(peer);
     }
 
     private void Establish(OutgoingLink link, in HandshakeMessage theirs)
@@ -97,7 +97,7 @@ internal sealed partial class Mesh
         peer.Failures = 0;
         peer.PingAt = _now + LinkLimits.PingMicros;
         peer.UnansweredSince = Instant.Never;
-        ThereAgain(peer);
+        OnReconnected(peer);
         _nextWake = Peer.Soon;
         NotifyUp(peer);
     }
@@ -112,7 +112,7 @@ internal sealed partial class Mesh
         }
         DropOutgoing(peer);
         peer.Failures = 10;
-        Later(peer);
+        ScheduleRedial(peer);
         _nextWake = Peer.Soon;
     }
 
@@ -175,7 +175,7 @@ internal sealed partial class Mesh
     private void Admit(IncomingLink link)
     {
         var theirs = link.RemoteHandshake;
-        var peer = Known(theirs.Id);
+        var peer = GetOrAddPeer(theirs.Id);
         if (peer.In is { } before && before.Sender.Directory == theirs.Directory && before.Run == theirs.Run && before.Sender.Link >= theirs.Link)
         {
             BreakIncoming(link, null);                      // an older dial of the same run that was accepted late
@@ -225,7 +225,7 @@ internal sealed partial class Mesh
     private void DialBack(Peer peer, in HandshakeMessage theirs)
     {
         if (Array.IndexOf(peer.Listed, theirs.Address) >= 0) peer.Address = theirs.Address;
-        peer.Address ??= Told(peer);
+        peer.Address ??= AdvertisedAddress(peer);
         if (peer.Address == null) return;
         _nextWake = Peer.Soon;
         if (peer.Out is { Stage: LinkStage.Established } link)
@@ -263,14 +263,14 @@ internal sealed partial class Mesh
             SetDownReason(link.Peer, complaint);
         }
         DropOutgoing(link.Peer);
-        Later(link.Peer);
+        ScheduleRedial(link.Peer);
     }
 
     internal void OutgoingClosed(OutgoingLink link, string reason)
     {
         SetDownReason(link.Peer, reason);
         Detach(link);
-        Later(link.Peer);
+        ScheduleRedial(link.Peer);
     }
 
     private void DropOutgoing(Peer peer)

@@ -65,7 +65,7 @@ internal sealed partial class Mesh
     /// <summary>Sends the response that authenticates this member. The dialer's first valid frame then authenticates the dialer.</summary>
     private void SendSealedWelcome(ILinkKeys keys, IncomingLink link, CardQuery card)
     {
-        Known(card.Id).Card = card;
+        GetOrAddPeer(card.Id).Card = card;
         var output = link.Connection.Output;
         int start = Frame.Begin(output, FrameKind.SealedWelcome), from = output.Length;
         WriteSealed(output, LocalHandshake(card.Id, ++_answers), keys);

@@ -64,7 +64,7 @@ internal sealed partial class Mesh
             var peer = _peers[i];
             if (peer.In is { } link && !_handler.Admits(peer.Id, link.Sender.Directory)) BreakOffIncoming(link);
             bool replaced = peer.Out is { Stage: LinkStage.Established } to && !_handler.Admits(peer.Id, to.Directory);
-            string[] listed = PlacesOf(peer.Id, peers);
+            string[] listed = AddressesOf(peer.Id, peers);
             if (listed.AsSpan().SequenceEqual(peer.Listed) && !replaced) continue;
             peer.Listed = listed;
             string? address = listed.Length == 0 ? null : listed[0];
@@ -79,15 +79,15 @@ internal sealed partial class Mesh
             if (id == _identity.Self) continue;
             Invariant.That(id.Value is > 0 and < 255, "PeerId", "ids are 1 to 254");
             if (_byId[id.Value] != null) continue;
-            var peer = Known(id);
-            peer.Listed = PlacesOf(id, peers);
+            var peer = GetOrAddPeer(id);
+            peer.Listed = AddressesOf(id, peers);
             peer.Address = address;
             peer.RedialAt = Peer.Soon;
         }
         _nextWake = Peer.Soon;
     }
 
-    private string[] PlacesOf(ReplicaId id, IReadOnlyList<(ReplicaId Id, string Address)> peers) => id == _identity.Self ? [] : [.. peers.Where(p => p.Id == id).Select(p => p.Address)];
+    private string[] AddressesOf(ReplicaId id, IReadOnlyList<(ReplicaId Id, string Address)> peers) => id == _identity.Self ? [] : [.. peers.Where(p => p.Id == id).Select(p => p.Address)];
 
     /// <summary>Sets the cluster id after bootstrap. Existing links stay, because their peers had no cluster or this one.</summary>
     public void Formed(ulong clusterId) => _identity = _identity with { ClusterId = clusterId };
@@ -156,7 +156,7 @@ internal sealed partial class Mesh
     /// </summary>
     public void QueueBulk(ReplicaId to, IBulkSource source)
     {
-        Known(to).Sending.Add(source);
+        GetOrAddPeer(to).Sending.Add(source);
         _nextWake = Peer.Soon;
     }
 
@@ -201,7 +201,7 @@ internal sealed partial class Mesh
 
     private void WakeAt(long micros) => _nextWake = Math.Min(_nextWake, micros);
 
-    private Peer Known(ReplicaId id)
+    private Peer GetOrAddPeer(ReplicaId id)
     {
         var peer = _byId[id.Value];
         if (peer != null) return peer;

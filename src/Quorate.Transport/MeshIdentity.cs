@@ -46,7 +46,7 @@ internal interface IMeshHandler
     /// Describes how many members are reachable and whether they form a quorum, for the log line about a peer. Returns an empty string if
     /// that is unknown, or null if the peer is not a member and should not be logged.
     /// </summary>
-    string? AttendanceWith(ReplicaId peer) => "";
+    string? DescribeQuorum(ReplicaId peer) => "";
 
     /// <summary>
     /// Determines whether a peer's directory id is the known one. This matters in groups with keys, where a replaced member still has its
@@ -64,7 +64,7 @@ internal interface IBulkSource
     long Length { get; }
 
     /// <summary>Gets whether clients are waiting for this transfer, which gives it priority.</summary>
-    bool IsPressing => false;
+    bool HasPriority => false;
 
     /// <summary>Called before the header and length are read. Returns false if there is nothing to send any more.</summary>
     bool TryBegin() => true;

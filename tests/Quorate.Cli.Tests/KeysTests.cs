@@ -63,8 +63,8 @@ public class KeysTests
     {
         using var directory = new TemporaryDirectory();
         Commands.LocalCluster Cluster(params string[] sets) => new(4, directory.Path, 2181, 7101, 8080, ["protocol=pbft", .. sets]);
-        Assert.Contains("rotateEvery: 'x'", Assert.Throws<CommandException>(Cluster("rotateEvery=x").MakeKeys).Message, StringComparison.Ordinal);
-        Cluster("rotateEvery=1000", "fastReads=true").MakeKeys();
+        Assert.Contains("rotateEvery: 'x'", Assert.Throws<CommandException>(Cluster("rotateEvery=x").CreateKeys).Message, StringComparison.Ordinal);
+        Cluster("rotateEvery=1000", "fastReads=true").CreateKeys();
         string text = File.ReadAllText(Cluster().KeysFile);
         var group = KeysFile.Parse(text, "pbft", out _)!;
         Assert.Equal((1000, true, text), (group.Rules.RotateEvery, group.Rules.FastReads, KeysFile.Write(group)));
@@ -74,8 +74,8 @@ public class KeysTests
         var without = KeysFile.Parse(text.Replace("rotateEvery=1000\n", ""), "pbft", out _)!;
         Assert.NotEqual((group.Domain(0), group.Formed.ClusterId), (without.Domain(0), without.Formed.ClusterId));
         Assert.Equal(without.Domain(0), KeysFile.Parse(text.Replace("1000", "0"), "pbft", out _)!.Domain(0));
-        Cluster().MakeKeys();
-        Assert.Contains("formed without it", Assert.Throws<CommandException>(Cluster("rotateEvery=7").MakeKeys).Message, StringComparison.Ordinal);
+        Cluster().CreateKeys();
+        Assert.Contains("formed without it", Assert.Throws<CommandException>(Cluster("rotateEvery=7").CreateKeys).Message, StringComparison.Ordinal);
         foreach (string wrong in new[] { "rotateEvery=x", "rotateEvery=-1", "rotate=3", "fastReads=1" })
         {
             Assert.Null(KeysFile.Parse(wrong + "\n" + text, "pbft", out string reason));
@@ -130,11 +130,11 @@ public class KeysTests
         using var directory = new TemporaryDirectory();
         string file = Path.Combine(directory.Path, "group.keys");
         QuorateOptions Of(int id, int data) => new() { Id = id, Protocol = "pbft", Keys = file, Data = DataOf(directory, data) };
-        string Refused(int id, int data) => Assert.ThrowsAny<Exception>(() => Hosting.KeyedPlace.Open(Of(id, data))).Message;
+        string Refused(int id, int data) => Assert.ThrowsAny<Exception>(() => Hosting.KeyedIdentity.Open(Of(id, data))).Message;
         var members = Enumerable.Range(1, 4).Select(id => Shell.NewMember.Create((byte)id, DataOf(directory, id), "disk", new Address("127.0.0.1", 7100 + id))).ToArray();
         Assert.Contains(file, Refused(1, 1), StringComparison.Ordinal);
         File.WriteAllLines(file, members.Select(KeysFile.LineOf));
-        var place = Hosting.KeyedPlace.Open(Of(3, 3));
+        var place = Hosting.KeyedIdentity.Open(Of(3, 3));
         Assert.Equal((members[2].Key, members[2].Directory), (place.Key.Public, place.Self.Directory));
         Assert.Contains("no line for member 5", Refused(5, 1), StringComparison.Ordinal);
         Assert.Contains("a key for member 1 that does not match", Refused(1, 2), StringComparison.Ordinal);
@@ -148,18 +148,18 @@ public class KeysTests
     {
         using var directory = new TemporaryDirectory();
         Commands.LocalCluster Cluster(string protocol) => new(4, directory.Path, 2181, 7101, 8080, ["protocol=" + protocol]);
-        Cluster("raft").MakeKeys();
+        Cluster("raft").CreateKeys();
         Assert.False(File.Exists(Cluster("raft").KeysFile));
-        Cluster("pbft").Empty(); // nothing is there yet
-        Cluster("pbft").MakeKeys();
+        Cluster("pbft").DeleteData(); // nothing is there yet
+        Cluster("pbft").CreateKeys();
         string keys = File.ReadAllText(Cluster("pbft").KeysFile);
-        for (int id = 1; id <= 4; id++) Assert.Equal(id, Hosting.KeyedPlace.Open(new QuorateOptions { Id = id, Protocol = "pbft", Keys = Cluster("pbft").KeysFile, Data = Cluster("pbft").DataOf(id - 1) }).Self.Id.Value);
-        Cluster("pbft").MakeKeys();
+        for (int id = 1; id <= 4; id++) Assert.Equal(id, Hosting.KeyedIdentity.Open(new QuorateOptions { Id = id, Protocol = "pbft", Keys = Cluster("pbft").KeysFile, Data = Cluster("pbft").DataOf(id - 1) }).Self.Id.Value);
+        Cluster("pbft").CreateKeys();
         Assert.Equal(keys, File.ReadAllText(Cluster("pbft").KeysFile));
         File.Delete(Cluster("pbft").KeysFile);
-        Assert.Contains("--fresh", Assert.Throws<CommandException>(Cluster("pbft").MakeKeys).Message, StringComparison.Ordinal);
-        Cluster("pbft").Empty();
-        Cluster("pbft").MakeKeys();
+        Assert.Contains("--fresh", Assert.Throws<CommandException>(Cluster("pbft").CreateKeys).Message, StringComparison.Ordinal);
+        Cluster("pbft").DeleteData();
+        Cluster("pbft").CreateKeys();
         Assert.NotEqual(keys, File.ReadAllText(Cluster("pbft").KeysFile));
     }
 

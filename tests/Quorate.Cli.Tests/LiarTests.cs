@@ -32,7 +32,7 @@ public sealed class LiarTests : IDisposable
     {
         string keys = Path.Join(_root, "group.keys");
         int peer = LocalCluster.FreePorts(Members).Peer;
-        LocalKeys.Make(keys, Members, "disk", i => Path.Join(_root, i.ToString(CultureInfo.InvariantCulture)),
+        LocalKeys.Create(keys, Members, "disk", i => Path.Join(_root, i.ToString(CultureInfo.InvariantCulture)),
             i => new Address("127.0.0.1", peer + i), rules);
         var members = Enumerable.Range(0, Members).Select(i => new QuorateMember(new QuorateOptions
         {
@@ -97,7 +97,7 @@ public sealed class LiarTests : IDisposable
         using var keys = new ClientKeys(group);
         using var member = new DirectMember(server, keys, group, 1);
         byte[] body = new ClientOperation(1, DirectOperation.Open(10_000, 0), keys.Public).Encode();
-        member.Ask(new ClientRequest(new Envelope(EnvelopeKind.Direct, keys.Public.Number, Digest.Of(body), body, new byte[64]), false));
+        member.Send(new ClientRequest(new Envelope(EnvelopeKind.Direct, keys.Public.Number, Digest.Of(body), body, new byte[64]), false));
         member.Flush();
         Assert.True(Record.Exception(member.Receive) is IOException or SocketException { SocketErrorCode: SocketError.ConnectionReset });
     }

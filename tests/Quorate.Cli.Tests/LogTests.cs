@@ -86,14 +86,14 @@ public partial class LogTests
     {
         using var directory = new TemporaryDirectory();
         var first = new RunningFile(directory.Path, "boot 1");
-        Assert.Null(first.Before);
+        Assert.Null(first.PreviousRun);
         Assert.Null(first.Write());
-        Assert.StartsWith("it was killed, or it crashed (process ", new RunningFile(directory.Path, "boot 1").Before,
+        Assert.StartsWith("it was killed, or it crashed (process ", new RunningFile(directory.Path, "boot 1").PreviousRun,
             StringComparison.Ordinal);
-        Assert.StartsWith("the machine went down or was restarted (process ", new RunningFile(directory.Path, "boot 2").Before,
+        Assert.StartsWith("the machine went down or was restarted (process ", new RunningFile(directory.Path, "boot 2").PreviousRun,
             StringComparison.Ordinal);
         first.Remove();
-        Assert.Null(new RunningFile(directory.Path, "boot 2").Before);
+        Assert.Null(new RunningFile(directory.Path, "boot 2").PreviousRun);
     }
 
     private sealed class Kept : ILoggerProvider

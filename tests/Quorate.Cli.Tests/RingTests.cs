@@ -46,7 +46,7 @@ public partial class RingTests
     }
 
     [Fact]
-    public void A_message_looks_like_nothing_else() => Assert.Equal("2: a·-- ring·[2J", RingCommand.Words(new RingLine("message", "1-0-1", From: 2, Text: "a\n-- ring\u001b[2J")));
+    public void A_message_looks_like_nothing_else() => Assert.Equal("2: a·-- ring·[2J", RingCommand.Format(new RingLine("message", "1-0-1", From: 2, Text: "a\n-- ring\u001b[2J")));
 
     [Fact]
     public void A_member_with_a_tree_is_no_ring()

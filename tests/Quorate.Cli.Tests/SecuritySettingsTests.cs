@@ -61,8 +61,8 @@ public sealed partial class SecuritySettingsTests : IDisposable
         Assert.Empty(SecuritySettings.TlsWarnings(Read("tlsCertificate=c", "tlsAuthority=a", "secureClientPort=1")));
         var members = Read("tlsCertificate=c", "tlsAuthority=a", "tlsMembers=yes");
         Assert.Empty(SecuritySettings.TlsWarnings(members));
-        Assert.Equal("a", members.TlsFilesOfMembers!.Authority);
-        Assert.Null(Read("tlsMembers=no").TlsFilesOfMembers);
+        Assert.Equal("a", members.PeerTlsFiles!.Authority);
+        Assert.Null(Read("tlsMembers=no").PeerTlsFiles);
     }
 
     [Theory]

@@ -52,7 +52,7 @@ public class SettingsTests
     {
         foreach (var p in typeof(QuorateOptions).GetProperties().Where(p => p.CanWrite)) Assert.NotNull(Settings.Find(p.Name));
         Assert.Equal("4lw.commands.whitelist", Settings.Find("FourLetterWords")!.Name);
-        Assert.Equal(Settings.All.Count, Settings.All.Select(s => SettingValues.Letters(s.Name)).Distinct().Count());
+        Assert.Equal(Settings.All.Count, Settings.All.Select(s => SettingValues.Normalize(s.Name)).Distinct().Count());
     }
 
     [Theory]

@@ -44,7 +44,7 @@ public class SimTests
         {
             Shrink = (_, _, _, _) => throws ? throw new InvalidOperationException("the shrinker broke") : null,
         };
-        var hunt = new SimHunt(5, 9, new SimWorlds("raft", "core"), new SimOptions { FaultMicros = 100_000 }, failures, CancellationToken.None)
+        var hunt = new SimBatch(5, 9, new SimWorlds("raft", "core"), new SimOptions { FaultMicros = 100_000 }, failures, CancellationToken.None)
         {
             RunOne = (seed, options) => SimRun.Run(seed, options) is var outcome && seed is 6 or 7 ? outcome with { Broken = "Sake", Detail = "Sake: for the test's" } : SimRun.Run(seed, options),
         };
@@ -62,7 +62,7 @@ public class SimTests
     public void What_is_stopped_early_says_what_was_left()
     {
         using var stop = new CancellationTokenSource();
-        var hunt = new SimHunt(0, 1_000, new SimWorlds("raft", "core"), new SimOptions { FaultMicros = 100_000 }, new SimFailures(new DirectoryInfo("none"), 0, stop.Token), stop.Token)
+        var hunt = new SimBatch(0, 1_000, new SimWorlds("raft", "core"), new SimOptions { FaultMicros = 100_000 }, new SimFailures(new DirectoryInfo("none"), 0, stop.Token), stop.Token)
         {
             RunOne = (seed, options) =>
             {
@@ -81,7 +81,7 @@ public class SimTests
         using var directory = new TemporaryDirectory();
         string file = Path.Combine(directory.Path, "small.txt"), picture = Path.Combine(directory.Path, "small.html");
         var script = new WorldScript { Faults = [new ScriptedFault(20_000, "power-cut", ["n1"], 7)], Clients = new() { [1] = [1, 2, 3] }, CalmNetwork = true };
-        File.WriteAllText(file, new WorldPlay(42, new SimOptions { FaultMicros = 100_000, Script = script }, null).Write("a page: a sentence"));
+        File.WriteAllText(file, new SeededScenario(42, new SimOptions { FaultMicros = 100_000, Script = script }, null).Write("a page: a sentence"));
         var (code, output, _) = Command.Run("sim", "--scenario", file, "--picture", picture);
         Assert.Equal(0, code);
         Assert.Contains("at 0.020000 power-cut n1 chance=7\n", output, StringComparison.Ordinal);

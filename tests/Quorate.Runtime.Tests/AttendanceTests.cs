@@ -12,9 +12,9 @@ public class AttendanceTests
         stage.StartAll(1, 2, 3, 4, 5);
         stage.Street.Until(() => stage.HasLeader && stage.Residents.TrueForAll(r => r.Member.Sessions.Serving));
         var first = stage.Residents[0].Member;
-        string? Told() => first.AttendanceWith(new ReplicaId(2));
+        string? Told() => first.DescribeQuorum(new ReplicaId(2));
         Assert.Equal("5 of 5 are reachable", Told());
-        Assert.Null(first.AttendanceWith(new ReplicaId(9)));
+        Assert.Null(first.DescribeQuorum(new ReplicaId(9)));
         string[] expected =
             ["4 of 5 are reachable, another failure can be tolerated",
             "3 of 5 are reachable, another failure would lose the quorum",

@@ -28,8 +28,8 @@ public class ClaimTests
         core.Receive(new Instant(micros, micros / 1000), new Sender(new ReplicaId(leader), 100UL + leader, 1),
             new Append { Term = term, PrevIndex = 0, PrevTerm = 0, Last = 0, Commit = 0, Round = micros, ProvenMicros = 0, ProvenRun = 0 }, outbox);
         AppendReply? reply = null;
-        foreach (ref readonly var v in outbox.Verbs)
-            if (v.Kind == VerbKind.Send && v.Message is AppendReply r) reply = r;
+        foreach (ref readonly var v in outbox.Actions)
+            if (v.Kind == OutboxActionKind.Send && v.Message is AppendReply r) reply = r;
         Assert.NotNull(reply);
         return reply.SentMicros;
     }

@@ -46,7 +46,7 @@ public class LagStories
         {
             var next = new ConfiguredMember(new ReplicaId(4), 1000 + change, true, "m4:1", Key: stage.Mint.New());
             foreach (var host in hosts.Take(2)) host.Approve(next, default, static (isTaken, why) => Assert.True(isTaken, why));
-            stage.Street.Until(() => hosts.TrueForAll(h => ((PbftCore)h.Core).State.Ruler.Number == change));
+            stage.Street.Until(() => hosts.TrueForAll(h => ((PbftCore)h.Core).State.Electorate.Number == change));
         }
         Assert.All(hosts, static host => Assert.Equal([0U, 1, 2, 3, 4], host.Describe().Later.Select(static e => e.Number)));
     }

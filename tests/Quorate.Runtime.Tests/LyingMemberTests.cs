@@ -261,7 +261,7 @@ public sealed class LyingMemberTests
         long session = Open(Honest, 7);
         Vote(Liar, 1, session, silent: true);
         var others = _sessions.Configuration;
-        _sessions.Adopt(others.With(new ConfiguredMember(new ReplicaId(Liar), 999, true, "m4:1")));
+        _sessions.ApplyConfiguration(others.With(new ConfiguredMember(new ReplicaId(Liar), 999, true, "m4:1")));
         Vote(2, 1, session, silent: true);
         Vote(Here, 1, session, silent: true);
         Assert.NotNull(_sessions.Table.Find(session));

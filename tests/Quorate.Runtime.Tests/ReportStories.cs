@@ -14,7 +14,7 @@ public class ReportStories
         public override void BeforeApply() { }
         public override void OnApplied(long zxid, ReadOnlySpan<byte> result) { }
         public override void OnSynced(long token) { }
-        public override void HangUp(string reason) { }
+        public override void Disconnect(string reason) { }
     }
 
     private static void TouchOften(SessionNode at, SessionClient as_, int count)
@@ -31,7 +31,7 @@ public class ReportStories
         var client = stage.Welcome(stage[2]);
         TouchOften(stage[2], client, 600_000);
         int before = stage[1].Received.GetValueOrDefault(SessionFrame.Report);
-        stage.Street.Until(() => stage[2].Sessions.UnechoedTouches == 0, 500);
+        stage.Street.Until(() => stage[2].Sessions.PendingKeepAlives == 0, 500);
         Assert.True(stage[1].Received[SessionFrame.Report] - before >= 10);
         Assert.Null(client.HungUp);
     }
@@ -56,7 +56,7 @@ public class ReportStories
         stage.Street.Run(2000);
         Assert.Null(client.HungUp);
         Assert.Equal(0, stage.Count(CommandKind.Expire));
-        Assert.Equal(0, stage[2].Sessions.UnechoedTouches);
+        Assert.Equal(0, stage[2].Sessions.PendingKeepAlives);
         stage.Street.Until(() => client.HungUp is not null, 500);
     }
 
@@ -71,9 +71,9 @@ public class ReportStories
         int parts = 0;
         stage[1].Loses = f => f == SessionFrame.Report && ++parts % 2 == 0; // some parts of each report
         stage.Street.Run(200);
-        Assert.Equal(150_000, stage[2].Sessions.UnechoedTouches);
+        Assert.Equal(150_000, stage[2].Sessions.PendingKeepAlives);
         stage[1].Loses = null;
-        stage.Street.Until(() => stage[2].Sessions.UnechoedTouches == 0, 200);
+        stage.Street.Until(() => stage[2].Sessions.PendingKeepAlives == 0, 200);
     }
 
     /// <summary>1 25,000 clients moved from B to C, and B does not learn of it. 2 All touch at B: one beat names 10,000 of them. 3 All are closed, the last as well as the first.</summary>
@@ -86,7 +86,7 @@ public class ReportStories
         foreach (var client in stayed) client.Touch();
         stage.Street.Until(() => stayed.TrueForAll(c => c.HungUp is not null), 1000);
         Assert.True(stage[2].Sessions.Serving);
-        stage.Street.Until(() => stage[2].Sessions.UnechoedTouches == 0, 1000);
+        stage.Street.Until(() => stage[2].Sessions.PendingKeepAlives == 0, 1000);
     }
 
     /// <summary>1 25,000 clients touch at B and leave it for C. 2 Nobody is left at B to be closed: a verdict for each of them, again and again, would fill every beat and hold back the echo of all touches.</summary>
@@ -101,7 +101,7 @@ public class ReportStories
             client.Touch();
             client.Leave();
         }
-        stage.Street.Until(() => stage[2].Sessions.UnechoedTouches == 0, 1000);
+        stage.Street.Until(() => stage[2].Sessions.PendingKeepAlives == 0, 1000);
         Assert.All(moved, c => Assert.Null(c.HungUp));
     }
 
@@ -132,9 +132,9 @@ public class ReportStories
         {
             stage[1].Mesh.AfterGap();
             stage.Street.Run(1);
-            Assert.Equal(1, stage[2].Sessions.UnechoedTouches);
+            Assert.Equal(1, stage[2].Sessions.PendingKeepAlives);
         }
-        stage.Street.Until(() => stage[2].Sessions.UnechoedTouches == 0, 200);
+        stage.Street.Until(() => stage[2].Sessions.PendingKeepAlives == 0, 200);
     }
 
     /// <summary>1 A member has applied the open of a session, the leader has not. 2 It reports a touch. 3 A leader that lags must not say "close it": it knows less than the reporter (sessions.md §6.2).</summary>
@@ -148,9 +148,9 @@ public class ReportStories
         client.Touch();
         stage.Street.Run(300);
         Assert.Null(client.HungUp);
-        Assert.Equal(1, stage[2].Sessions.UnechoedTouches);
+        Assert.Equal(1, stage[2].Sessions.PendingKeepAlives);
         stage[1].HeldAt = long.MaxValue;
-        stage.Street.Until(() => stage[2].Sessions.UnechoedTouches == 0);
+        stage.Street.Until(() => stage[2].Sessions.PendingKeepAlives == 0);
         Assert.Null(client.HungUp);
     }
 

@@ -21,7 +21,7 @@ public class RingStories
 
         public PlainResident Resident { get; }
         public Door Door => Resident.Door;
-        public Deliveries Deliveries => _ring.Deliveries;
+        public RingDeliveries Deliveries => _ring.Deliveries;
         public List<string> Heard { get; } = [];
         public string Ring => string.Join(' ', Deliveries.Ring?.Members ?? []);
 

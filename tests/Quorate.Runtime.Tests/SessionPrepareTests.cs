@@ -90,7 +90,7 @@ public class SessionPrepareTests
         var session = _table.Add(1, 4000, 9, new Attachment(1, Run, 10));
         Take(CommandKind.Attach, 1, session.Id, 11, Handshake(9));
         Take(CommandKind.Empty, 2, 0, 0);
-        _prepare.Applied();                 // the attach is in the state now
+        _prepare.OnApplied();                 // the attach is in the state now
         session.Attached = new Attachment(1, Run, 11);
         Assert.Equal(1, _machine.Released);
         Assert.Equal(CommandKind.Write, Take(CommandKind.Write, 3, session.Id, 11));
@@ -116,7 +116,7 @@ public class SessionPrepareTests
         const long epoch = 5L << 32, next = 6L << 32;
         Assert.Equal([epoch + 2, epoch + 4, next + 1, next + 3], _machine.Foreseen);
 
-        for (int i = 0; i < 6; i++) _prepare.Applied();
+        for (int i = 0; i < 6; i++) _prepare.OnApplied();
         Assert.Equal(next + 4, Sweep()); // what is prepared counts, not what is applied
         _prepare.Open(6);
         _table.OpenTerm(9, true);

@@ -110,7 +110,7 @@ public class SurvivorTests : IEventLog
         store.Identity.Save(formed.ClusterId, formed.Encode(), formed: true);
         var box = new Outbox();
         box.PersistAppend(1, 2, entries);
-        store.Journal.Partition(0).Gather(box.Verbs[0], box.EntriesOf(box.Verbs[0]));
+        store.Journal.Partition(0).Gather(box.Actions[0], box.EntriesOf(box.Actions[0]));
         store.BeginClose();
         for (long now = 1; !store.IsClosed; now += 1_000)
         {

@@ -27,7 +27,7 @@ public class AllocationTests
                 stored = new SnapshotIdentity(index - 2048, 1, 0);
                 box.PersistLogBegin(index - 2048, 1, stored);
             }
-            foreach (ref readonly var v in box.Verbs) g.Log.Gather(v, box.EntriesOf(v));
+            foreach (ref readonly var v in box.Actions) g.Log.Gather(v, box.EntriesOf(v));
             box.Clear();
             g.Now += 50;
             g.Store.Poll(new Instant(g.Now, 0));

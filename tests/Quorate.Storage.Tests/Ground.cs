@@ -116,7 +116,7 @@ internal sealed class Ground : IDisposable
     public void Hand(int partition = 0)
     {
         var box = Box(partition);
-        foreach (ref readonly var v in box.Verbs) Store.Journal.Partition(partition).Gather(v, box.EntriesOf(v));
+        foreach (ref readonly var v in box.Actions) Store.Journal.Partition(partition).Gather(v, box.EntriesOf(v));
         box.Clear();
     }
 

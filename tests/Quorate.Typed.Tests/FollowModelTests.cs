@@ -58,7 +58,7 @@ public class FollowModelTests
         foreach (var follow in follows) client.Core.Follows.Resume(follow);
         stage.Street.Run(2_000);
         foreach (var follow in follows) Judge(seed, follow, truth);
-        return (client.CutCount, follows.Sum(f => f.List));
+        return (client.CutCount, follows.Sum(f => f.ListNumber));
     }
 
     /// <summary>A member that follows hears nothing of the leader for a moment, and goes on to serve.</summary>

@@ -64,12 +64,12 @@ public class FollowTests
         var client = stage.Connect();
         long before = client.Changed(1, "M", ("a", "1"));
         client.Changed(2, "M", ("a", "2"));
-        Assert.False(stage[1].Recent.IsOn);
+        Assert.False(stage[1].Recent.IsEnabled);
         client.Follow(1, version: before);
         var (version, goesOn) = client.AwaitFollowing(1);
         Assert.False(goesOn);
         Assert.True(version > before);
-        Assert.True(stage[1].Recent.IsOn);
+        Assert.True(stage[1].Recent.IsEnabled);
     }
 
     /// <summary>S's end deletes more rows than one turn does: they are one version all the same, for whoever follows.</summary>

@@ -30,9 +30,9 @@ public class ManyFollowsTests
             }
             byte[] key = Bound();
             found.Clear();
-            tree.FindHolding(key, found);
-            Assert.Equal(all.Count(r => r.Holds(key)), found.Count);
-            Assert.True(found.TrueForAll(r => r.Holds(key)));
+            tree.FindContaining(key, found);
+            Assert.Equal(all.Count(r => r.Contains(key)), found.Count);
+            Assert.True(found.TrueForAll(r => r.Contains(key)));
             Assert.Equal(all.Count, tree.Count);
         }
 
@@ -44,7 +44,7 @@ public class ManyFollowsTests
     {
         var (tree, found) = (new RangeTree(), new List<FollowedRange>());
         for (int i = 0; i < 65_536; i++) tree.Add(new FollowedRange([], KeyOf(4 * i), KeyOf(4 * i + 2)));
-        for (int i = 0; i < 1_000; i++) tree.FindHolding(KeyOf(261 * i), found);
+        for (int i = 0; i < 1_000; i++) tree.FindContaining(KeyOf(261 * i), found);
         Assert.Equal(500, found.Count);
         Assert.InRange(tree.Visited, 1_000, 1_000 * 24);
     }
@@ -97,5 +97,5 @@ public class ManyFollowsTests
     }
 
     private static RowChange Change(long version, int valueBytes) =>
-        new() { Kind = PrimitiveKind.Map, Name = "M"u8, Key = "k"u8, Value = new byte[valueBytes], Version = version, IsThere = true };
+        new() { Kind = PrimitiveKind.Map, Name = "M"u8, Key = "k"u8, Value = new byte[valueBytes], Version = version, Exists = true };
 }

@@ -131,7 +131,7 @@ public sealed class PrimaryCatalogueTests
     [Fact]
     public void Where_answers_do_not_wait_a_new_primary_says_that_some_may_be_lost()
     {
-        byte[] row = CatalogedViews.Instance.Found(CatalogueGround.Three, isAsynchronous: true);
+        byte[] row = CatalogedViews.Instance.CreateInitial(CatalogueGround.Three, isAsynchronous: true);
         ulong Next(ViewRequestKind kind, ReplicaIncarnation by, ReplicaIncarnation of, params ReplicaIncarnation[] silent)
         {
             var now = View.Decode(row)!;

@@ -129,7 +129,7 @@ public sealed class BackPressureTests
         for (int heard = 0; heard < clients.Count; turns++)
         {
             var now = clients.Where(c => c.Connection.Flushed).ToList();
-            Assert.InRange(now.Count, 0, TurnShare.MaxSends);
+            Assert.InRange(now.Count, 0, TurnBudget.MaxSends);
             foreach (var c in now) Assert.Equal("1(/v)", c.Heard());
             heard += now.Count;
             world.Turn();

@@ -95,7 +95,7 @@ public sealed class ClosingTests
     {
         var world = new FaceWorld();
         for (int i = 0; i < 1204; i++) world.Connect($"10.0.0.{i % 3}:{1000 + i}");
-        world.Face.HangUpAll("this member does not serve");
+        world.Face.DisconnectAll("this member does not serve");
         Assert.Equal(
             "1 1,204 clients were disconnected: this member does not serve: 10.0.0.0:1000 (session 0x100000000000001), "
             + "10.0.0.1:1001 (session 0x100000000000002), 10.0.0.2:1002 (session 0x100000000000003) and 1,201 more",

@@ -38,7 +38,7 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
     /// <returns>The number that was taken.</returns>
     public async Task<long> TakeAsync(Func<long, long> choose)
     {
-        long until = ClientClock.Micros() + (long)SeatMap.DefaultTimeout.TotalMicroseconds;
+        long until = ClientClock.Micros() + (long)BlockingMap.DefaultTimeout.TotalMicroseconds;
         var entry = _known; // the write fails if this is outdated
         for (bool isFresh = false; ; isFresh = true)
         {

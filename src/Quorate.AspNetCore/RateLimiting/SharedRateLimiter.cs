@@ -19,7 +19,7 @@ internal sealed class SharedRateLimiter : RateLimiter
     private readonly LinkedList<Waiter> _queue = [];
 
     private readonly long _createdAt = ClientClock.Micros();
-    private long _queued, _granted, _refused;
+    private long _queued, _granted, _rejected;
     private int _running;
     private bool _isServingQueue;
     private volatile bool _isDisposed;
@@ -49,7 +49,7 @@ internal sealed class SharedRateLimiter : RateLimiter
         CurrentAvailablePermits = Math.Min(_supply.Held + _bucket.Tokens, _options.TokenLimit),
         CurrentQueuedCount = Volatile.Read(ref _queued),
         TotalSuccessfulLeases = Volatile.Read(ref _granted),
-        TotalFailedLeases = Volatile.Read(ref _refused),
+        TotalFailedLeases = Volatile.Read(ref _rejected),
     };
 
     /// <summary>Blocks for a round trip if it must. An attempt never throws for an outage: the middleware then asks again.</summary>
@@ -58,7 +58,7 @@ internal sealed class SharedRateLimiter : RateLimiter
         Check(permitCount);
         var outage = _outage == RateLimiterOutage.Throw ? RateLimiterOutage.Reject : _outage;
         var lease = MustQueue(permitCount) ? null : Blocking.Run(() => TakeAsync(permitCount, outage));
-        return Count(lease ?? Refusal(permitCount));
+        return Count(lease ?? Rejection(permitCount));
     }
 
     protected override ValueTask<RateLimitLease> AcquireAsyncCore(int permitCount, CancellationToken cancellationToken)
@@ -100,7 +100,7 @@ internal sealed class SharedRateLimiter : RateLimiter
     private bool MustQueue(int permits) =>
         permits > 0 && Volatile.Read(ref _queued) > 0 && _options.QueueProcessingOrder == QueueProcessingOrder.OldestFirst;
 
-    private SharedLease Refusal(int permits)
+    private SharedLease Rejection(int permits)
     {
         var wait = _bucket.TimeUntil(Math.Max(permits, 1) + Volatile.Read(ref _queued) - _supply.Held);
         return new SharedLease(wait > TimeSpan.Zero ? wait : _options.ReplenishmentPeriod);
@@ -108,7 +108,7 @@ internal sealed class SharedRateLimiter : RateLimiter
 
     private SharedLease Count(SharedLease lease)
     {
-        Interlocked.Increment(ref lease.IsAcquired ? ref _granted : ref _refused);
+        Interlocked.Increment(ref lease.IsAcquired ? ref _granted : ref _rejected);
         return lease;
     }
 
@@ -136,7 +136,7 @@ internal sealed class SharedRateLimiter : RateLimiter
     {
         if (!MustQueue(permits) && await TakeAsync(permits, _outage).ConfigureAwait(false) is { } lease) return Count(lease);
         var waiting = new LinkedListNode<Waiter>(new Waiter(permits));
-        if (!TryEnqueue(waiting)) return Count(Refusal(permits));
+        if (!TryEnqueue(waiting)) return Count(Rejection(permits));
         using var canceling = cancellationToken.UnsafeRegister((_, token) =>
         {
             if (TryDequeue(waiting)) waiting.Value.TrySetCanceled(token);
@@ -152,7 +152,7 @@ internal sealed class SharedRateLimiter : RateLimiter
         lock (_gate)
         {
             if (_isDisposed || weight + (isOldestFirst ? _queued : 0) > _options.QueueLimit) return false;
-            while (_queued + weight > _options.QueueLimit) TryAnswer(_queue.Last!, Refusal(_queue.Last!.Value.Permits));
+            while (_queued + weight > _options.QueueLimit) TryAnswer(_queue.Last!, Rejection(_queue.Last!.Value.Permits));
             if (isOldestFirst) _queue.AddLast(waiting);
             else _queue.AddFirst(waiting);
             _queued += weight;

@@ -15,7 +15,7 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
     public static readonly TimeSpan PrefetchLifetime = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The last so many tokens are never taken ahead, unless more than that are added per second.</summary>
-    private const int Exact = 1_000;
+    private const int ExactReserve = 1_000;
 
     private readonly Lock _gate = new();
 
@@ -23,8 +23,8 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
     private readonly SemaphoreSlim _blockingTurn = new(1), _awaitingTurn = new(1);
 
     private readonly LinkedList<int> _wanted = [];
-    private readonly bool _refillsFast = options.TokensPerPeriod / options.ReplenishmentPeriod.TotalSeconds > Exact;
-    private long _held, _ahead, _fetchedAt;
+    private readonly bool _refillsFast = options.TokensPerPeriod / options.ReplenishmentPeriod.TotalSeconds > ExactReserve;
+    private long _held, _prefetch, _fetchedAt;
     private bool _isReturning;
 
     public long Held => Volatile.Read(ref _held);
@@ -33,10 +33,10 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
     public async Task<bool> TryTakeAsync(int tokens)
     {
         if (TryDecide(tokens) is { } known) return known;
-        var turn = Blocking.IsOn ? _blockingTurn : _awaitingTurn;
+        var turn = Blocking.IsActive ? _blockingTurn : _awaitingTurn;
         LinkedListNode<int> wanted;
         lock (_gate) wanted = _wanted.AddLast(tokens);
-        if (Blocking.IsOn) turn.Wait();
+        if (Blocking.IsActive) turn.Wait();
         else await turn.WaitAsync().ConfigureAwait(false);
         try
         {
@@ -87,8 +87,8 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
         int[] others;
         lock (_gate)
         {
-            _ahead = now - _fetchedAt < PrefetchLifetime.TotalMicroseconds / 2 ? Math.Min(2 * _ahead + 1, options.TokenLimit) : _ahead / 4;
-            (own, _held, ahead, others, _fetchedAt) = (_held, 0, _ahead, [.. _wanted], now);
+            _prefetch = now - _fetchedAt < PrefetchLifetime.TotalMicroseconds / 2 ? Math.Min(2 * _prefetch + 1, options.TokenLimit) : _prefetch / 4;
+            (own, _held, ahead, others, _fetchedAt) = (_held, 0, _prefetch, [.. _wanted], now);
         }
         try
         {
@@ -109,7 +109,7 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
         if (needed > there || needed == 0) return 0;
         foreach (int other in others)
             if (needed + other <= there) needed += other;
-        return needed + Math.Clamp((there - needed - (_refillsFast ? 0 : Exact)) / 16, 0, ahead);
+        return needed + Math.Clamp((there - needed - (_refillsFast ? 0 : ExactReserve)) / 16, 0, ahead);
     }
 
     private async Task ReturnLaterAsync()

@@ -6,7 +6,7 @@ namespace Quorate.Cli.Data;
 /// <summary>Implements <c>quorate counter add</c>.</summary>
 internal static class CounterCommand
 {
-    public static Command Make()
+    public static Command Create()
     {
         var name = new Argument<string>("NAME") { Description = "Name of the counter" };
         var amount = new Argument<long>("N") { Description = "Amount to add; 0 only reads the value", DefaultValueFactory = _ => 1 };
@@ -15,13 +15,13 @@ internal static class CounterCommand
         {
             name, amount,
         };
-        var talking = new Talking(add, hasGroup: true);
-        talking.SetCalls(add, new TimeoutOption(add), async (parsed, client, cancelled) =>
+        var options = new ClientCommandOptions(add, hasGroup: true);
+        options.SetAction(add, new TimeoutOption(add), async (parsed, client, cancelled) =>
         {
-            var counter = talking.GroupOf(parsed, client).GetCounter(parsed.GetValue(name)!);
+            var counter = options.GroupOf(parsed, client).GetCounter(parsed.GetValue(name)!);
             long by = parsed.GetValue(amount);
             long value = await (by == 0 ? counter.GetAsync(cancelled) : counter.AddAsync(by, cancelled)).ConfigureAwait(false);
-            if (talking.IsJson(parsed)) Shown.Line(json => json.WriteNumber("value", value));
+            if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteNumber("value", value));
             else Console.WriteLine(value.ToString(CultureInfo.InvariantCulture));
             return 0;
         });

@@ -9,7 +9,7 @@ namespace Quorate.Cli.Data;
 /// <summary>Implements <c>quorate gossip</c>, which accesses the maps and counters of gossip groups.</summary>
 internal static class GossipCommand
 {
-    public static Command Make() => new("gossip",
+    public static Command Create() => new("gossip",
         "Read and write eventually consistent data. Every member accepts reads and writes, even during a network partition. Create a "
             + "group first with `quorate groups create NAME --protocol gossip`.")
     {
@@ -29,7 +29,7 @@ internal static class GossipCommand
         var command = new Command("put", "Set the value of an entry. It replaces all values that the responding member has for the key.")
             { name, key, value };
         var keyType = MapCommand.AddKeyType(command, "string");
-        return Do(command, async (group, parsed, _, cancelled) =>
+        return WithAction(command, async (group, parsed, _, cancelled) =>
         {
             byte[] given = JsonText.Of(parsed.GetValue(value)!);
             await MapOf(group, parsed, name, keyType).PutAsync(parsed.GetValue(key)!, given, null, cancelled)
@@ -48,14 +48,14 @@ internal static class GossipCommand
             name, key,
         };
         var keyType = MapCommand.AddKeyType(command, "string");
-        return Do(command, async (group, parsed, json, cancelled) =>
+        return WithAction(command, async (group, parsed, json, cancelled) =>
         {
             string asked = parsed.GetValue(key)!;
             var seen = await MapOf(group, parsed, name, keyType).SeeAsync(asked, cancelled).ConfigureAwait(false);
-            if (seen is null) return Talking.None;
+            if (seen is null) return ClientCommandOptions.NotFound;
             if (json) Show(asked, seen);
             else
-                foreach (byte[] one in seen.Values) Shown.Value(one);
+                foreach (byte[] one in seen.Values) DataOutput.WriteValue(one);
             return 0;
         });
     }
@@ -65,7 +65,7 @@ internal static class GossipCommand
         Argument<string> name = Name("Name of the map"), key = Key();
         var command = new Command("remove", "Remove an entry. A value that is written concurrently is kept.") { name, key };
         var keyType = MapCommand.AddKeyType(command, "string");
-        return Do(command, async (group, parsed, _, cancelled) =>
+        return WithAction(command, async (group, parsed, _, cancelled) =>
         {
             await MapOf(group, parsed, name, keyType).RemoveAsync(parsed.GetValue(key)!, null, cancelled)
                 .ConfigureAwait(false);
@@ -78,13 +78,13 @@ internal static class GossipCommand
         var name = Name("Name of the map");
         var command = new Command("list", "List the entries that one member has. Each line contains a key, a tab and one value.") { name };
         var keyType = MapCommand.AddKeyType(command, "string");
-        return Do(command, async (group, parsed, json, cancelled) =>
+        return WithAction(command, async (group, parsed, json, cancelled) =>
         {
             var map = MapOf(group, parsed, name, keyType);
             await foreach (var (key, seen) in map.SeeAllAsync(cancelled).ConfigureAwait(false))
                 if (json) Show(key, seen);
                 else
-                    foreach (byte[] one in seen.Values) Console.WriteLine(Shown.Entry(new(key, one, 0)));
+                    foreach (byte[] one in seen.Values) Console.WriteLine(DataOutput.FormatEntry(new(key, one, 0)));
             return 0;
         });
     }
@@ -99,10 +99,10 @@ internal static class GossipCommand
             name,
         };
         var keyType = MapCommand.AddKeyType(command, "string");
-        var talking = new Talking(command, hasGroup: true);
-        command.SetAction(parsed => talking.RunAsync(parsed, async client =>
+        var options = new ClientCommandOptions(command, hasGroup: true);
+        command.SetAction(parsed => options.RunAsync(parsed, async client =>
         {
-            var (group, json) = (talking.GossipOf(parsed, client), talking.IsJson(parsed));
+            var (group, json) = (options.GossipOf(parsed, client), options.IsJson(parsed));
             using var interrupt = new Interrupt();
             try
             {
@@ -110,9 +110,9 @@ internal static class GossipCommand
                     .ConfigureAwait(false))
                 {
                     if (json) Show(key, seen);
-                    else if (seen is null) Console.WriteLine(Shown.Tame(key));
+                    else if (seen is null) Console.WriteLine(DataOutput.Sanitize(key));
                     else
-                        foreach (byte[] one in seen.Values) Console.WriteLine(Shown.Entry(new(key, one, 0)));
+                        foreach (byte[] one in seen.Values) Console.WriteLine(DataOutput.FormatEntry(new(key, one, 0)));
                 }
             }
             catch (OperationCanceledException) when (interrupt.Token.IsCancellationRequested)
@@ -129,12 +129,12 @@ internal static class GossipCommand
         var name = Name("Name of the counter");
         var amount = new Argument<long>("N") { Description = "Amount to add; 0 only reads the value", DefaultValueFactory = _ => 1 };
         var command = new Command("count", "Add to a counter and print its total as one member sees it.") { name, amount };
-        return Do(command, async (group, parsed, json, cancelled) =>
+        return WithAction(command, async (group, parsed, json, cancelled) =>
         {
             var counter = group.GetCounter(parsed.GetValue(name)!);
             long added = parsed.GetValue(amount);
             long sum = await (added == 0 ? counter.SeeAsync(cancelled) : counter.AddAsync(added, cancelled)).ConfigureAwait(false);
-            if (json) Shown.Line(line => line.WriteNumber("value", sum));
+            if (json) DataOutput.WriteLine(line => line.WriteNumber("value", sum));
             else Console.WriteLine(sum.ToString(CultureInfo.InvariantCulture));
             return 0;
         });
@@ -145,7 +145,7 @@ internal static class GossipCommand
         QuorateGossip group, ParseResult parsed, Argument<string> name, Option<string?> keyType) =>
         ((ConnectedGossip)group).GetMap<string, byte[]>(parsed.GetValue(name)!, TextKeys.Of(parsed.GetValue(keyType) ?? "string"));
 
-    private static void Show(string key, Seen<byte[]>? seen) => Shown.Line(line =>
+    private static void Show(string key, Seen<byte[]>? seen) => DataOutput.WriteLine(line =>
     {
         line.WriteString("key", key);
         line.WriteStartArray("values");
@@ -163,11 +163,11 @@ internal static class GossipCommand
         line.WriteEndArray();
     });
 
-    private static Command Do(Command command, Func<QuorateGossip, ParseResult, bool, CancellationToken, Task<int>> work)
+    private static Command WithAction(Command command, Func<QuorateGossip, ParseResult, bool, CancellationToken, Task<int>> work)
     {
-        var talking = new Talking(command, hasGroup: true);
-        talking.SetCalls(command, new TimeoutOption(command),
-            (parsed, client, cancelled) => work(talking.GossipOf(parsed, client), parsed, talking.IsJson(parsed), cancelled));
+        var options = new ClientCommandOptions(command, hasGroup: true);
+        options.SetAction(command, new TimeoutOption(command),
+            (parsed, client, cancelled) => work(options.GossipOf(parsed, client), parsed, options.IsJson(parsed), cancelled));
         return command;
     }
 }

@@ -13,38 +13,38 @@ namespace Quorate.Cli.Data;
 internal static class GroupsCommand
 {
     /// <summary>How long to wait for a group before reporting that it is slow.</summary>
-    private static readonly TimeSpan s_usual = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_reportDelay = TimeSpan.FromSeconds(2);
 
     private static readonly string[] s_levels = [GroupRow.Disk, GroupRow.Mapped, GroupRow.Memory];
     private static readonly string[] s_modes = [.. Enum.GetValues<QuorateReplication>().Select(GroupJson.NameOf)];
 
-    public static Command Make()
+    public static Command Create()
     {
         var command = new Command("groups", "List and manage partition groups. The built-in group `default` is not listed.");
-        var talking = new Talking(command, isRecursive: true);
+        var options = new ClientCommandOptions(command, isRecursive: true);
         var timeout = new TimeoutOption(
             command, "Exit with 1 after this time; default: no limit for create and set, otherwise 10", isRecursive: true);
-        command.Subcommands.Add(Create(talking, timeout));
-        command.Subcommands.Add(GroupsSetCommand.Make(talking, timeout, Name()));
-        command.Subcommands.Add(Delete(talking, timeout));
-        command.Subcommands.Add(Balance(talking, timeout));
-        command.Subcommands.Add(Promote(talking, timeout));
-        talking.SetCalls(command, timeout, async (parsed, client, cancelled) =>
+        command.Subcommands.Add(CreateGroup(options, timeout));
+        command.Subcommands.Add(GroupsSetCommand.Create(options, timeout, Name()));
+        command.Subcommands.Add(Delete(options, timeout));
+        command.Subcommands.Add(Balance(options, timeout));
+        command.Subcommands.Add(Promote(options, timeout));
+        options.SetAction(command, timeout, async (parsed, client, cancelled) =>
         {
             var listed = await ((ConnectedGroups)client.Groups).ListWithHealthAsync(cancelled).ConfigureAwait(false);
-            var groups = await Task.WhenAll(listed.Select(g => LookAsync(client, g))).WaitAsync(cancelled).ConfigureAwait(false);
-            if (!talking.IsJson(parsed)) Show(groups);
-            else foreach (var group in groups) Shown.Line(json => GroupJson.Write(json, group));
+            var groups = await Task.WhenAll(listed.Select(g => CheckPartitionsAsync(client, g))).WaitAsync(cancelled).ConfigureAwait(false);
+            if (!options.IsJson(parsed)) Show(groups);
+            else foreach (var group in groups) DataOutput.WriteLine(json => GroupJson.Write(json, group));
             return 0;
         });
         return command;
     }
 
     /// <summary>Adds the number of unresponsive partitions to a group's status, which the catalog cannot know.</summary>
-    private static async Task<QuorateGroupView> LookAsync(QuorateClient client, QuorateGroupView group)
+    private static async Task<QuorateGroupView> CheckPartitionsAsync(QuorateClient client, QuorateGroupView group)
     {
         if (group.State != QuorateGroupState.Serving) return group;
-        int silent = await ((ConnectedGroups)client.Groups).CountSilentAsync(group, s_usual).ConfigureAwait(false);
+        int silent = await ((ConnectedGroups)client.Groups).CountUnavailableAsync(group, s_reportDelay).ConfigureAwait(false);
         return silent == 0 ? group : group with
         {
             Trouble = $"{Text(silent)} of {Text(group.Partitions)} partitions {(silent == 1 ? "does" : "do")} not serve"
@@ -55,7 +55,7 @@ internal static class GroupsCommand
     private static Argument<string> Name() =>
         new("NAME") { Description = "Name of the group", CustomParser = static given => given.Tokens[0].Value.Trim() };
 
-    private static Command Create(Talking talking, TimeoutOption timeout)
+    private static Command CreateGroup(ClientCommandOptions options, TimeoutOption timeout)
     {
         var name = Name();
         var usual = new QuorateGroupOptions();
@@ -94,7 +94,7 @@ internal static class GroupsCommand
         {
             name, partitions, replicas, protocol, storage, label, replication,
         };
-        command.SetAction(parsed => timeout.Run(parsed, cancelled => talking.RunAsync(parsed, async client =>
+        command.SetAction(parsed => timeout.Run(parsed, cancelled => options.RunAsync(parsed, async client =>
         {
             string wanted = parsed.GetValue(name)!;
             if (parsed.GetValue(replicas) is < 1) throw new CommandException("--replicas: must be more than 0");
@@ -109,10 +109,10 @@ internal static class GroupsCommand
                 Labels = LabelsOf(parsed.GetValue(label) ?? []),
                 Replication = isAsynchronous ? QuorateReplication.Asynchronous : QuorateReplication.Synchronous,
             }, cancelled).ConfigureAwait(false);
-            if (isAsynchronous) Console.Error.WriteLine(MayLose);
-            if (!talking.IsJson(parsed)) Console.WriteLine($"created group {wanted}");
+            if (isAsynchronous) Console.Error.WriteLine(DataLossWarning);
+            if (!options.IsJson(parsed)) Console.WriteLine($"created group {wanted}");
             else foreach (var group in await client.Groups.ListAsync(cancelled).ConfigureAwait(false))
-                if (group.Name == wanted) Shown.Line(json => GroupJson.Write(json, group));
+                if (group.Name == wanted) DataOutput.WriteLine(json => GroupJson.Write(json, group));
             return 0;
         }), () => $"group {parsed.GetValue(name)} is not available yet"));
         return command;
@@ -124,7 +124,7 @@ internal static class GroupsCommand
         return Labels.Parse(text, isChoice: true, out string reason) is null ? throw new CommandException("--label: " + reason) : text;
     }
 
-    private const string MayLose = "warning: with asynchronous replication, a primary failure may lose up to 10,000 acknowledged writes, "
+    private const string DataLossWarning = "warning: with asynchronous replication, a primary failure may lose up to 10,000 acknowledged writes, "
         + "and loses every lock and session of that partition. Two clients may then briefly hold the same lock: use fencing tokens, which "
         + "are never reused";
 
@@ -135,7 +135,7 @@ internal static class GroupsCommand
         var made = client.Groups.CreateAsync(name, options, cancelled);
         try
         {
-            await ReportWhileAsync(made, () => WaitsForAsync(client, name, cancelled), cancelled).ConfigureAwait(false);
+            await ReportWhileAsync(made, () => DescribeProgressAsync(client, name, cancelled), cancelled).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -148,7 +148,7 @@ internal static class GroupsCommand
     /// <summary>Waits for a change. If it takes long, prints what it waits for whenever that differs.</summary>
     public static async Task ReportWhileAsync(Task change, Func<Task<string>> describe, CancellationToken cancelled)
     {
-        for (string said = ""; await Task.WhenAny(change, Task.Delay(s_usual, cancelled)).ConfigureAwait(false) != change;)
+        for (string said = ""; await Task.WhenAny(change, Task.Delay(s_reportDelay, cancelled)).ConfigureAwait(false) != change;)
         {
             if (cancelled.IsCancellationRequested) break;
             string waits = await describe().ConfigureAwait(false);
@@ -157,11 +157,11 @@ internal static class GroupsCommand
         await change.ConfigureAwait(false);
     }
 
-    private static async Task<string> WaitsForAsync(QuorateClient client, string name, CancellationToken cancelled)
+    private static async Task<string> DescribeProgressAsync(QuorateClient client, string name, CancellationToken cancelled)
     {
         var groups = await client.Groups.ListAsync(cancelled).ConfigureAwait(false);
         var group = groups.FirstOrDefault(g => g.Name == name);
-        string trouble = group is { Trouble.Length: > 0 } ? ": " + Shown.Tame(group.Trouble) : "";
+        string trouble = group is { Trouble.Length: > 0 } ? ": " + DataOutput.Sanitize(group.Trouble) : "";
         return group?.State switch
         {
             null => $"waiting for the members to register the group {name}",
@@ -172,7 +172,7 @@ internal static class GroupsCommand
         };
     }
 
-    private static Command Delete(Talking talking, TimeoutOption timeout)
+    private static Command Delete(ClientCommandOptions options, TimeoutOption timeout)
     {
         var name = Name();
         var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation" };
@@ -182,35 +182,35 @@ internal static class GroupsCommand
         };
         var command = new Command("delete", "Delete a group and all of its data. Exits with 3 if the group does not exist.")
             { name, force, yes };
-        talking.SetCalls(command, timeout, async (parsed, client, cancelled) =>
+        options.SetAction(command, timeout, async (parsed, client, cancelled) =>
         {
             string given = parsed.GetValue(name)!;
             var group = (await client.Groups.ListAsync(cancelled).ConfigureAwait(false)).FirstOrDefault(g => g.Name == given);
             bool isForced = parsed.GetValue(force);
-            if (group is not null && !parsed.GetValue(yes) && !IsAgreed(group, isForced)) throw new CommandException("nothing was deleted");
+            if (group is not null && !parsed.GetValue(yes) && !Confirm(group, isForced)) throw new CommandException("nothing was deleted");
             bool isDone = await client.Groups.DeleteAsync(given, isForced, cancelled).ConfigureAwait(false);
-            if (!isDone) return Program.Fail($"group {given} does not exist", Talking.None);
-            if (talking.IsJson(parsed)) Shown.Line(json => json.WriteBoolean("deleted", true));
+            if (!isDone) return Program.Fail($"group {given} does not exist", ClientCommandOptions.NotFound);
+            if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteBoolean("deleted", true));
             else Console.WriteLine($"deleted group {given}; the name can be reused once quorate groups no longer lists it");
             return 0;
         });
         return command;
     }
 
-    private static Command Balance(Talking talking, TimeoutOption timeout)
+    private static Command Balance(ClientCommandOptions options, TimeoutOption timeout)
     {
         var command = new Command("balance", "Rebalance replicas across members. Use it after adding members or changing their labels.");
-        talking.SetCalls(command, timeout, async (parsed, client, cancelled) =>
+        options.SetAction(command, timeout, async (parsed, client, cancelled) =>
         {
             await client.Groups.BalanceAsync(cancelled).ConfigureAwait(false);
-            if (talking.IsJson(parsed)) Shown.Line(json => json.WriteBoolean("balances", true));
+            if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteBoolean("balances", true));
             else Console.WriteLine("rebalancing started; run quorate groups to see where the replicas are");
             return 0;
         });
         return command;
     }
 
-    private static Command Promote(Talking talking, TimeoutOption timeout)
+    private static Command Promote(ClientCommandOptions options, TimeoutOption timeout)
     {
         var name = Name();
         var partition = new Option<int>("--partition")
@@ -224,7 +224,7 @@ internal static class GroupsCommand
         {
             name, partition, member, yes,
         };
-        talking.SetCalls(command, timeout, async (parsed, client, cancelled) =>
+        options.SetAction(command, timeout, async (parsed, client, cancelled) =>
         {
             string group = parsed.GetValue(name)!;
             int number = parsed.GetValue(partition), next = parsed.GetValue(member);
@@ -232,10 +232,10 @@ internal static class GroupsCommand
             string lost = $"All acknowledged writes to partition {number} of {group} that member {next} does not have will be lost, as "
                 + $"will every lock and session in it. The members that have those writes must be stopped, and their data is discarded if "
                 + $"they return";
-            if (!parsed.GetValue(yes) && !IsAgreed(lost, "nothing was changed"))
+            if (!parsed.GetValue(yes) && !Confirm(lost, "nothing was changed"))
                 throw new CommandException("nothing was changed");
             await client.Groups.PromoteAsync(group, number, next, cancelled).ConfigureAwait(false);
-            if (talking.IsJson(parsed)) Shown.Line(json => json.WriteBoolean("promoted", true));
+            if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteBoolean("promoted", true));
             else Console.WriteLine($"member {next} is the primary of partition {number}. It accepts clients once all earlier sessions "
                 + $"have expired");
             return 0;
@@ -243,12 +243,12 @@ internal static class GroupsCommand
         return command;
     }
 
-    private static bool IsAgreed(QuorateGroupView group, bool isForced) =>
-        IsAgreed($"All data in group {group.Name} will be deleted, and clients will lose the locks that they hold in it"
+    private static bool Confirm(QuorateGroupView group, bool isForced) =>
+        Confirm($"All data in group {group.Name} will be deleted, and clients will lose the locks that they hold in it"
             + (isForced ? ". Its unreachable members must be stopped: otherwise their clients and those of a new group with this name may "
                 + "hold the same lock" : ""), "nothing was deleted");
 
-    private static bool IsAgreed(string what, string otherwise)
+    private static bool Confirm(string what, string otherwise)
     {
         if (Console.IsInputRedirected) throw new CommandException($"{otherwise}: pass --yes to confirm");
         Console.Write($"{what}. Continue? (yes/no) ");
@@ -270,7 +270,7 @@ internal static class GroupsCommand
             string[] row =
             [
                 g.Name, ProtocolOf(g), g.Storage, Text(g.Partitions), g.Replicas == 0 ? "" : Text(g.Replicas), on,
-                WordOf(g.State), Shown.Tame(g.Trouble),
+                StateName(g.State), DataOutput.Sanitize(g.Trouble),
             ];
             table.AddRow(row.Select(text => new Text(text)));
         }
@@ -280,7 +280,7 @@ internal static class GroupsCommand
     private static string ProtocolOf(QuorateGroupView group) =>
         group.Replication == QuorateReplication.Asynchronous ? $"{group.Protocol}, asynchronous" : group.Protocol;
 
-    private static string WordOf(QuorateGroupState state) => state switch
+    private static string StateName(QuorateGroupState state) => state switch
     {
         QuorateGroupState.Serving => "serving",
         QuorateGroupState.Deleting => "deleting",

@@ -9,7 +9,7 @@ internal static class GroupsSetCommand
 {
     private const string Default = "default";
 
-    public static Command Make(Talking talking, TimeoutOption timeout, Argument<string> name)
+    public static Command Create(ClientCommandOptions options, TimeoutOption timeout, Argument<string> name)
     {
         var replicas = new Option<string>("--replicas")
         {
@@ -20,15 +20,15 @@ internal static class GroupsSetCommand
         {
             name, replicas,
         };
-        command.SetAction(parsed => timeout.Run(parsed, cancelled => talking.RunAsync(parsed, async client =>
+        command.SetAction(parsed => timeout.Run(parsed, cancelled => options.RunAsync(parsed, async client =>
         {
             string group = parsed.GetValue(name)!;
             int count = CountOf(parsed.GetValue(replicas)!.Trim());
             // A call with a token waits through any outage, so an unreachable cluster must be reported first.
             await client.ConnectAsync(CancellationToken.None).WaitAsync(cancelled).ConfigureAwait(false);
             var change = client.Groups.SetReplicasAsync(group, count, cancelled);
-            await GroupsCommand.ReportWhileAsync(change, () => WaitsForAsync(client, group, cancelled), cancelled).ConfigureAwait(false);
-            if (talking.IsJson(parsed)) Shown.Line(json => json.WriteNumber("replicas", count));
+            await GroupsCommand.ReportWhileAsync(change, () => DescribeProgressAsync(client, group, cancelled), cancelled).ConfigureAwait(false);
+            if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteNumber("replicas", count));
             else if (count == 0) Console.WriteLine($"the group {group} follows the cluster size, up to 3 replicas");
             else Console.WriteLine($"the group {group} has {count} {(count == 1 ? "replica" : "replicas")}");
             return 0;
@@ -40,9 +40,9 @@ internal static class GroupsSetCommand
         : int.TryParse(given, NumberStyles.None, CultureInfo.InvariantCulture, out int count) && count > 0 ? count
         : throw new CommandException($"--replicas: '{given}' is neither a number above 0 nor {Default}");
 
-    private static async Task<string> WaitsForAsync(QuorateClient client, string name, CancellationToken cancelled)
+    private static async Task<string> DescribeProgressAsync(QuorateClient client, string name, CancellationToken cancelled)
     {
         var group = (await client.Groups.ListAsync(cancelled).ConfigureAwait(false)).FirstOrDefault(g => g.Name == name);
-        return $"waiting for the partitions of {name}" + (group is { Trouble.Length: > 0 } ? ": " + Shown.Tame(group.Trouble) : "");
+        return $"waiting for the partitions of {name}" + (group is { Trouble.Length: > 0 } ? ": " + DataOutput.Sanitize(group.Trouble) : "");
     }
 }

@@ -11,7 +11,7 @@ internal static class LockCommand
 
     private const double MaxSeconds = 1e9;
 
-    public static Command Make()
+    public static Command Create()
     {
         var name = new Argument<string>("NAME") { Description = "Name of the lock" };
         var words = new Argument<string[]>("COMMAND")
@@ -30,14 +30,14 @@ internal static class LockCommand
         {
             name, words, wait,
         };
-        var talking = new Talking(command, hasJson: false, hasGroup: true);
+        var options = new ClientCommandOptions(command, hasJson: false, hasGroup: true);
         command.SetAction(parsed => Interrupt.Run(cancelled =>
         {
             double? seconds = parsed.GetValue(wait);
             if (seconds is not (null or (>= 0 and <= MaxSeconds))) throw new CommandException("--wait: must be a number of seconds");
-            return talking.RunAsync(parsed, client =>
+            return options.RunAsync(parsed, client =>
             {
-                var wanted = talking.GroupOf(parsed, client).GetLock(parsed.GetValue(name)!);
+                var wanted = options.GroupOf(parsed, client).GetLock(parsed.GetValue(name)!);
                 return RunAsync(client, wanted, seconds, parsed.GetValue(words)!, cancelled);
             }, Failed);
         }));

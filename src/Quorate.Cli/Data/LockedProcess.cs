@@ -29,18 +29,18 @@ internal static class LockedProcess
             throw new CommandException($"{words[0]}: {no.Message}", no.NativeErrorCode == NoSuchFile ? NotFound : NotStarted);
         }
         // Ctrl-C reaches the command by itself, from the terminal.
-        using var term = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => Tell(process, Signals.Term));
-        using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, _ => Tell(process, Signals.HangUp));
+        using var term = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => SendSignal(process, Signals.Term));
+        using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, _ => SendSignal(process, Signals.HangUp));
         // A graceful stop would let it keep running while the next holder starts.
         using var lost = grant.Lost.Register(() => Kill(process));
         await process.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
         return process.ExitCode;
     }
 
-    private static void Tell(Process process, int signal)
+    private static void SendSignal(Process process, int signal)
     {
         if (OperatingSystem.IsWindows()) Kill(process);
-        else if (!process.HasExited) ProcessTree.Tell(process.Id, signal);
+        else if (!process.HasExited) ProcessTree.SendSignal(process.Id, signal);
     }
 
     /// <summary>Kills the process and all of its descendants.</summary>

@@ -10,7 +10,7 @@ internal static class MapCommand
     private const string KeyType = "--key-type", RecordedType = "the type that the map has recorded, or string";
     private const string ValueText = "Value as JSON; anything else is stored as a string (5 is a number, '\"5\"' is a string)";
 
-    public static Command Make() =>
+    public static Command Create() =>
         new("map", "Read, write and watch a sorted map.") { Put(), Get(), Remove(), List(), Watch() };
 
     private static Argument<string> Name() => new("NAME") { Description = "Name of the map" };
@@ -35,25 +35,25 @@ internal static class MapCommand
     {
         Argument<string> name = Name(), key = Key(), value = new("VALUE") { Description = ValueText };
         var life = new Option<string?>("--ttl") { Description = "Time to live of the entry, such as 30s, 5m, 2h or 7d", HelpName = "TIME" };
-        life.Validators.Add(static given => LifeOf(given.Tokens[^1].Value)); // before a member is asked
+        life.Validators.Add(static given => ParseTimeToLive(given.Tokens[^1].Value)); // before a member is asked
         var command = new Command("put", "Create or replace an entry and print its new version.")
         {
             name, key, value, life,
         };
-        return Do(command, name, async (map, parsed, json, cancelled) =>
+        return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
             string entry = parsed.GetValue(key)!;
             byte[] given = JsonText.Of(parsed.GetValue(value)!);
             string version = EntryJson.VersionOf(await (parsed.GetValue(life) is { } text
-                ? map.All.SetAsync(entry, given, LifeOf(text), cancelled) : map.All.SetAsync(entry, given, cancelled))
+                ? map.All.SetAsync(entry, given, ParseTimeToLive(text), cancelled) : map.All.SetAsync(entry, given, cancelled))
                 .ConfigureAwait(false));
-            if (json) Shown.Line(line => line.WriteString("version", version));
+            if (json) DataOutput.WriteLine(line => line.WriteString("version", version));
             else Console.WriteLine(version);
             return 0;
         });
     }
 
-    private static TimeSpan LifeOf(string text) => Spans.Parse(text)
+    private static TimeSpan ParseTimeToLive(string text) => QueryDurations.Parse(text)
         ?? throw new CommandException($"--ttl: '{text}' is not allowed; it must be a duration such as {Durations.Examples}");
 
     private static Command Get()
@@ -64,12 +64,12 @@ internal static class MapCommand
         {
             name, key,
         };
-        return Do(command, name, async (map, parsed, json, cancelled) =>
+        return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
             string asked = parsed.GetValue(key)!;
-            if (await map.All.GetAsync(asked, cancelled).ConfigureAwait(false) is not { } entry) return Missing(map, asked);
-            if (json) Shown.Line(line => EntryJson.Write(line, entry));
-            else Shown.Value(entry.Value);
+            if (await map.All.GetAsync(asked, cancelled).ConfigureAwait(false) is not { } entry) return KeyNotFound(map, asked);
+            if (json) DataOutput.WriteLine(line => EntryJson.Write(line, entry));
+            else DataOutput.WriteValue(entry.Value);
             return 0;
         });
     }
@@ -78,11 +78,11 @@ internal static class MapCommand
     {
         Argument<string> name = Name(), key = Key();
         var command = new Command("remove", "Remove an entry. Exits with 3 if the key does not exist.") { name, key };
-        return Do(command, name, async (map, parsed, json, cancelled) =>
+        return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
             bool removed = await map.All.RemoveAsync(parsed.GetValue(key)!, cancelled).ConfigureAwait(false);
-            if (json) Shown.Line(line => line.WriteBoolean("removed", removed));
-            return removed ? 0 : Missing(map, parsed.GetValue(key)!);
+            if (json) DataOutput.WriteLine(line => line.WriteBoolean("removed", removed));
+            return removed ? 0 : KeyNotFound(map, parsed.GetValue(key)!);
         });
     }
 
@@ -91,11 +91,11 @@ internal static class MapCommand
         var name = Name();
         var prefix = Prefix();
         var command = new Command("list", "List the entries of a map. Each line contains a key, a tab and a value.") { name, prefix };
-        return Do(command, name, async (map, parsed, json, cancelled) =>
+        return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
             await foreach (var entry in map.Part(parsed.GetValue(prefix)!).ReadAllAsync(cancelled).ConfigureAwait(false))
-                if (json) Shown.Line(line => EntryJson.Write(line, entry));
-                else Console.WriteLine(Shown.Entry(entry));
+                if (json) DataOutput.WriteLine(line => EntryJson.Write(line, entry));
+                else Console.WriteLine(DataOutput.FormatEntry(entry));
             return 0;
         });
     }
@@ -110,15 +110,15 @@ internal static class MapCommand
         {
             name, prefix,
         };
-        var talking = new Talking(command, hasGroup: true);
+        var options = new ClientCommandOptions(command, hasGroup: true);
         var keyType = AddKeyType(command, RecordedType);
-        command.SetAction(parsed => talking.RunAsync(parsed, async client =>
+        command.SetAction(parsed => options.RunAsync(parsed, async client =>
         {
             // A watch waits through outages, so this reports an unreachable cluster first.
             var map = await TextMap.OpenAsync(
-                talking.GroupOf(parsed, client), parsed.GetValue(name)!, parsed.GetValue(keyType) ?? "", KeyType, default)
+                options.GroupOf(parsed, client), parsed.GetValue(name)!, parsed.GetValue(keyType) ?? "", KeyType, default)
                 .ConfigureAwait(false);
-            return await WatchAsync(map.Part(parsed.GetValue(prefix)!), talking.IsJson(parsed)).ConfigureAwait(false);
+            return await WatchAsync(map.Part(parsed.GetValue(prefix)!), options.IsJson(parsed)).ConfigureAwait(false);
         }).GetAwaiter().GetResult());
         return command;
     }
@@ -130,8 +130,8 @@ internal static class MapCommand
         try
         {
             await foreach (var change in map.WatchAsync(interrupt.Token).ConfigureAwait(false))
-                if (json) Shown.Line(line => EntryJson.Write(line, change));
-                else Console.WriteLine(change.Entry is { } entry ? Shown.Entry(entry) : Shown.Tame(change.Key));
+                if (json) DataOutput.WriteLine(line => EntryJson.Write(line, change));
+                else Console.WriteLine(change.Entry is { } entry ? DataOutput.FormatEntry(entry) : DataOutput.Sanitize(change.Key));
         }
         catch (OperationCanceledException) when (interrupt.Token.IsCancellationRequested)
         {
@@ -143,20 +143,20 @@ internal static class MapCommand
     /// <param name="command">Gets the options and what it does.</param>
     /// <param name="name">Which map.</param>
     /// <param name="work">Answers with the exit code.</param>
-    private static Command Do(Command command, Argument<string> name, Func<TextMap, ParseResult, bool, CancellationToken, Task<int>> work)
+    private static Command WithAction(Command command, Argument<string> name, Func<TextMap, ParseResult, bool, CancellationToken, Task<int>> work)
     {
-        var talking = new Talking(command, hasGroup: true);
+        var options = new ClientCommandOptions(command, hasGroup: true);
         var keyType = AddKeyType(command, RecordedType);
-        talking.SetCalls(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
+        options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             var map = await TextMap.OpenAsync(
-                talking.GroupOf(parsed, client), parsed.GetValue(name)!, parsed.GetValue(keyType) ?? "", KeyType, cancelled)
+                options.GroupOf(parsed, client), parsed.GetValue(name)!, parsed.GetValue(keyType) ?? "", KeyType, cancelled)
                 .ConfigureAwait(false);
-            return await work(map, parsed, talking.IsJson(parsed), cancelled).ConfigureAwait(false);
+            return await work(map, parsed, options.IsJson(parsed), cancelled).ConfigureAwait(false);
         });
         return command;
     }
 
-    private static int Missing(TextMap map, string key) =>
-        Program.Fail($"key {key} does not exist in map {map.Rows.Name}", Talking.None);
+    private static int KeyNotFound(TextMap map, string key) =>
+        Program.Fail($"key {key} does not exist in map {map.Rows.Name}", ClientCommandOptions.NotFound);
 }

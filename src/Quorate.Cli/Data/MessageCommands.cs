@@ -24,8 +24,8 @@ internal static class MessageCommands
         {
             topic, message, one, to,
         };
-        var talking = new Talking(command, hasJson: false);
-        talking.SetCalls(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
+        var options = new ClientCommandOptions(command, hasJson: false);
+        options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             string name = parsed.GetValue(topic)!;
             byte[] value = JsonText.Of(parsed.GetValue(message)!);
@@ -43,15 +43,15 @@ internal static class MessageCommands
         var command = new Command("subscribe",
             "Print the messages published to a topic. Strings are printed without quotes, other values as JSON. Continues through outages "
                 + "until you press Ctrl-C.") { topic };
-        var talking = new Talking(command);
-        command.SetAction(parsed => talking.RunAsync(parsed, async client =>
+        var options = new ClientCommandOptions(command);
+        command.SetAction(parsed => options.RunAsync(parsed, async client =>
         {
             await client.ConnectAsync().ConfigureAwait(false); // reports an unreachable cluster at once
             using var interrupt = new Interrupt();
             try
             {
                 var messages = await client.Messages.SubscribeAsync<byte[]>(parsed.GetValue(topic)!, interrupt.Token).ConfigureAwait(false);
-                await foreach (var message in messages.ConfigureAwait(false)) Show(message, talking.IsJson(parsed));
+                await foreach (var message in messages.ConfigureAwait(false)) Show(message, options.IsJson(parsed));
             }
             catch (OperationCanceledException) when (interrupt.Token.IsCancellationRequested)
             {
@@ -70,10 +70,10 @@ internal static class MessageCommands
         {
             if (message.Missed > 0)
                 Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"quorate: {message.Missed} messages were lost"));
-            Shown.Value(message.Value);
+            DataOutput.WriteValue(message.Value);
             return;
         }
-        Shown.Line(line =>
+        DataOutput.WriteLine(line =>
         {
             JsonText.WriteValue(line, message.Value);
             line.WriteString("time", message.Time.ToString("O", CultureInfo.InvariantCulture));

@@ -9,7 +9,7 @@ internal static class ProcessTree
     /// <summary>
     /// Signals the whole tree, because a shell that exits leaves its children running. Descendants are found on Linux only.
     /// </summary>
-    public static void Tell(int process, int signal)
+    public static void SendSignal(int process, int signal)
     {
         foreach (int one in Of(process)) Signals.Send(one, signal);
     }

@@ -10,7 +10,7 @@ namespace Quorate.Cli.Dev;
 /// <summary>Implements <c>quorate dev</c>, which runs a local cluster of child processes with a combined log.</summary>
 internal static class DevCommand
 {
-    public static Command Make()
+    public static Command Create()
     {
         var nodes = new Option<int?>("--nodes") { Description = "Number of members, 1 to 9; default: 3, or 4 with pbft", HelpName = "N" };
         var fresh = new Option<bool>("--fresh") { Description = "Delete existing data before starting" };
@@ -51,14 +51,14 @@ internal static class DevCommand
                 if (parsed.GetValue(port) < 1 || parsed.GetValue(port) + count - 1 > 65535)
                     throw new CommandException($"{port.Name}: {parsed.GetValue(port).ToString(CultureInfo.InvariantCulture)} is not the "
                         + $"start of a valid range of {count.ToString(CultureInfo.InvariantCulture)} ports");
-            string[] sets = [.. how == "raft" ? [] : new[] { "protocol=" + how }, .. (parsed.GetValue(set) ?? []).Select(AsNamed)];
+            string[] sets = [.. how == "raft" ? [] : new[] { "protocol=" + how }, .. (parsed.GetValue(set) ?? []).Select(NormalizeSetting)];
             if (sets.Any(s => s is "totem=agreed" or "totem=safe")) sets = ["storage=memory", .. sets]; // a ring alone keeps nothing
             var cluster = new LocalCluster(count, Path.GetFullPath(parsed.GetValue(data)!), parsed.GetValue(zookeeper), parsed.GetValue(peer), parsed.GetValue(http), sets);
             if (LocalKeys.AreNeededBy(how)
                 && (new QuorateOptions { Protocol = how, Keys = cluster.KeysFile }.Check() ?? KeyedGroup.RefusalOf(count)) is { } refusal)
                 throw new CommandException(refusal);
-            if (parsed.GetValue(fresh)) cluster.Empty();
-            cluster.MakeKeys();
+            if (parsed.GetValue(fresh)) cluster.DeleteData();
+            cluster.CreateKeys();
             using var log = new DevLog(count);
             return await DevSession.RunAsync(cluster, log, cancelled).ConfigureAwait(false);
         }));
@@ -66,7 +66,7 @@ internal static class DevCommand
     }
 
     /// <summary>Normalizes NAME=VALUE to the spelling of the settings table. Rules of a pbft group are returned unchanged.</summary>
-    private static string AsNamed(string set)
+    private static string NormalizeSetting(string set)
     {
         var given = ServeSettings.Parse(set);
         if (Settings.Find(given.Name) is not { } setting) return set;

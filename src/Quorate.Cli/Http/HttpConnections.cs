@@ -65,7 +65,7 @@ internal sealed class HttpConnections(Action<string> warn)
         {
             Warn();
             context.Response.Headers.Connection = "close";
-            await Reply.RefuseAsync(context, 503, $"{MaxBusy} HTTP requests are in progress: nothing happened; try again")
+            await Reply.ErrorAsync(context, 503, $"{MaxBusy} HTTP requests are in progress: nothing happened; try again")
                 .ConfigureAwait(false);
             return;
         }

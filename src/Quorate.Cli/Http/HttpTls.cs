@@ -14,14 +14,14 @@ internal sealed class HttpTls(Certificates certificates)
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Wraps a connection in TLS. A failed handshake closes the connection without a log entry.</summary>
-    public ConnectionDelegate Before(ConnectionDelegate next) => async connection =>
+    public ConnectionDelegate Wrap(ConnectionDelegate next) => async connection =>
     {
         var plain = connection.Transport;
         using var timeout = new CancellationTokenSource(s_timeout);
         SslStream stream;
         try
         {
-            stream = await TlsHandshake.AcceptAsync(new Wire(plain), certificates, AskedCertificate.None,
+            stream = await TlsHandshake.AcceptAsync(new DuplexPipeStream(plain), certificates, ClientCertificatePolicy.None,
                 timeout.Token).ConfigureAwait(false);
         }
         catch (TlsException)
@@ -29,8 +29,8 @@ internal sealed class HttpTls(Certificates certificates)
             return;
         }
         await using var closing = stream.ConfigureAwait(false);
-        connection.Features.Set<ITlsConnectionFeature>(new Shown());
-        connection.Transport = new Pair(PipeReader.Create(stream), PipeWriter.Create(stream));
+        connection.Features.Set<ITlsConnectionFeature>(new HttpsFeature());
+        connection.Transport = new DuplexPipe(PipeReader.Create(stream), PipeWriter.Create(stream));
         try
         {
             await next(connection).ConfigureAwait(false);
@@ -42,17 +42,17 @@ internal sealed class HttpTls(Certificates certificates)
     };
 
     /// <summary>Marks requests as HTTPS. Client certificates are not requested.</summary>
-    private sealed class Shown : ITlsConnectionFeature
+    private sealed class HttpsFeature : ITlsConnectionFeature
     {
         public X509Certificate2? ClientCertificate { get; set; }
 
         public Task<X509Certificate2?> GetClientCertificateAsync(CancellationToken cancellationToken) => Task.FromResult(ClientCertificate);
     }
 
-    private sealed record Pair(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+    private sealed record DuplexPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
     /// <summary>Adapts a duplex pipe to the stream that TLS requires.</summary>
-    private sealed class Wire(IDuplexPipe pipes) : Stream
+    private sealed class DuplexPipeStream(IDuplexPipe pipes) : Stream
     {
         private readonly Stream _in = pipes.Input.AsStream(leaveOpen: true), _out = pipes.Output.AsStream(leaveOpen: true);
 

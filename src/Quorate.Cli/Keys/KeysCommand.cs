@@ -11,7 +11,7 @@ internal static class KeysCommand
     /// <summary>Members of one machine are dialled next to one another, where `quorate dev` puts them.</summary>
     public const int FirstPeerPort = 7101;
 
-    public static Command Make() =>
+    public static Command Create() =>
         new("keys", "Generate keys for the members of a pbft cluster.") { New() };
 
     private static Command New()

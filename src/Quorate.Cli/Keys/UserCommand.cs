@@ -10,7 +10,7 @@ namespace Quorate.Cli.Keys;
 /// <summary>`quorate user add` and `quorate user remove` edit the file that `serve --users` reads.</summary>
 internal static class UserCommand
 {
-    public static Command Make() =>
+    public static Command Create() =>
         new("user", "Manage users and their permissions. They apply to locks, maps and other typed primitives (`serve --users FILE`).")
             { Add(), Remove() };
 
@@ -77,7 +77,7 @@ internal static class UserCommand
         if (user.Length == 0 || user.Any(c => char.IsWhiteSpace(c) || c == '#'))
             throw new CommandException($"NAME: '{user}' must be one word without #");
         if (user == UsersFile.Member) throw new CommandException($"NAME: '{user}' is reserved for the member itself: choose another name");
-        return byCertificate ? UserLine.ByCertificate : user == IUsers.Anyone ? UserLine.Nobody : UserLine.SecretOf(Password(user));
+        return byCertificate ? UserLine.ByCertificate : user == IUsers.Anyone ? UserLine.NoSecret : UserLine.SecretOf(Password(user));
     }
 
     private static string[] Prefixes(string option, string? text)

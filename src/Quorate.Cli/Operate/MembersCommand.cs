@@ -16,19 +16,19 @@ internal static class MembersCommand
 {
     private const string Members = "/api/members/";
 
-    public static Command Make()
+    public static Command Create()
     {
         var command = new Command("members",
             "List members and clients, or change the membership. You can contact any member; changes are forwarded to the leader, if the "
                 + "protocol has one.");
-        var http = new AskingOptions(command, recursive: true);
+        var http = new HttpCommandOptions(command, recursive: true);
         var json = new Option<bool>("--json") { Description = "Print JSON instead of a table" };
         command.Options.Add(json);
         command.SetAction(parsed => List(http.Of(parsed), parsed.GetValue(json)));
         command.Subcommands.Add(Add(http));
-        command.Subcommands.Add(OfOne("promote", "Promote a learner that has caught up to a voter.", http));
+        command.Subcommands.Add(CommandWithId("promote", "Promote a learner that has caught up to a voter.", http));
         command.Subcommands.Add(Remove(http));
-        command.Subcommands.Add(OfOne("keep", "Cancel a removal that is still moving replicas. The member can hold replicas again.", http));
+        command.Subcommands.Add(CommandWithId("keep", "Cancel a removal that is still moving replicas. The member can hold replicas again.", http));
         command.Subcommands.Add(Voters(http));
         command.Subcommands.Add(Approve(http));
         command.Subcommands.Add(Keys(http));
@@ -36,9 +36,9 @@ internal static class MembersCommand
         return command;
     }
 
-    private static int List(Asking asking, bool json) => Interrupt.Run(async _ =>
+    private static int List(HttpTargets targets, bool json) => Interrupt.Run(async _ =>
     {
-        string text = await Member.ReadAsync(asking, "/api/members").ConfigureAwait(false);
+        string text = await MemberHttpClient.ReadAsync(targets, "/api/members").ConfigureAwait(false);
         if (json)
         {
             Console.Write(text);
@@ -61,16 +61,16 @@ internal static class MembersCommand
     });
 
     /// <summary>Posts a request and prints "done".</summary>
-    public static int Do(Asking asking, string path) => Interrupt.Run(async _ =>
+    public static int Post(HttpTargets targets, string path) => Interrupt.Run(async _ =>
     {
-        await Member.DoAsync(asking, path).ConfigureAwait(false);
+        await MemberHttpClient.PostToLeaderAsync(targets, path).ConfigureAwait(false);
         Console.WriteLine("done");
         return 0;
     });
 
     private static Argument<int> Id() => new("ID") { Description = "Member ID" };
 
-    private static Command Add(AskingOptions http)
+    private static Command Add(HttpCommandOptions http)
     {
         var id = Id();
         var address = new Argument<string>("HOST:PORT") { Description = "Peer address of the new member" };
@@ -81,20 +81,20 @@ internal static class MembersCommand
         {
             string number = IdText(parsed.GetValue(id)), where = parsed.GetValue(address)!;
             if (Address.Parse(where, out string reason) is null) throw new CommandException($"'{where}' is not HOST:PORT: {reason}");
-            return Do(http.Of(parsed), $"{Members}add?id={number}&address={Uri.EscapeDataString(where)}");
+            return Post(http.Of(parsed), $"{Members}add?id={number}&address={Uri.EscapeDataString(where)}");
         });
         return command;
     }
 
-    private static Command OfOne(string name, string about, AskingOptions http)
+    private static Command CommandWithId(string name, string about, HttpCommandOptions http)
     {
         var id = Id();
         var command = new Command(name, about) { id };
-        command.SetAction(parsed => Do(http.Of(parsed), $"{Members}{name}?id={IdText(parsed.GetValue(id))}"));
+        command.SetAction(parsed => Post(http.Of(parsed), $"{Members}{name}?id={IdText(parsed.GetValue(id))}"));
         return command;
     }
 
-    private static Command Remove(AskingOptions http)
+    private static Command Remove(HttpCommandOptions http)
     {
         var id = Id();
         var command = new Command("remove", "Remove a member. Its group replicas are first moved to other members.") { id };
@@ -102,14 +102,14 @@ internal static class MembersCommand
         command.SetAction(parsed =>
         {
             string path = $"{Members}remove?id={IdText(parsed.GetValue(id))}", last = "no member has answered";
-            if (!timeout.IsGiven(parsed)) return Do(http.Of(parsed), path);
+            if (!timeout.IsGiven(parsed)) return Post(http.Of(parsed), path);
             return timeout.Run(parsed, async cancelled =>
             {
                 for (bool drains = false; ; await Task.Delay(250, cancelled).ConfigureAwait(false))
                 {
                     try
                     {
-                        await Member.DoAsync(http.Of(parsed), path).WaitAsync(cancelled).ConfigureAwait(false);
+                        await MemberHttpClient.PostToLeaderAsync(http.Of(parsed), path).WaitAsync(cancelled).ConfigureAwait(false);
                         Console.WriteLine("done");
                         return 0;
                     }
@@ -124,14 +124,14 @@ internal static class MembersCommand
         return command;
     }
 
-    private static Command Voters(AskingOptions http)
+    private static Command Voters(HttpCommandOptions http)
     {
         var ids = new Argument<int[]>("ID") { Description = "IDs of the new voters", Arity = ArgumentArity.OneOrMore };
         var command = new Command("voters",
             "Replace the set of voters in one step (zab only). The new voters must have caught up. All other voters become learners.")
                 { ids };
         command.SetAction(parsed =>
-            Do(http.Of(parsed), $"{Members}voters?ids={string.Join(',', parsed.GetValue(ids)!.Select(IdText))}"));
+            Post(http.Of(parsed), $"{Members}voters?ids={string.Join(',', parsed.GetValue(ids)!.Select(IdText))}"));
         return command;
     }
 
@@ -142,7 +142,7 @@ internal static class MembersCommand
     }
 
     /// <summary>Creates the approve command. A change needs the same approval at f + 1 members (pbft.md §17 H7).</summary>
-    private static Command Approve(AskingOptions http)
+    private static Command Approve(HttpCommandOptions http)
     {
         var line = new Argument<string[]>("LINE")
         {
@@ -161,7 +161,7 @@ internal static class MembersCommand
             if (gone is < 1 or > 254) throw new CommandException("--without: must be a number from 1 to 254");
             if (said.Length > 0 && KeysFile.ReadLine(said, out var _) is { } wrong) throw new CommandException(wrong);
             string query = gone is { } id ? "without=" + IdText(id) : "line=" + Uri.EscapeDataString(said);
-            var answers = await Member.AskEachAsync(http.Of(parsed), $"{Members}approve?{query}").ConfigureAwait(false);
+            var answers = await MemberHttpClient.PostToEachAsync(http.Of(parsed), $"{Members}approve?{query}").ConfigureAwait(false);
             foreach (var (member, _, answer) in answers) Console.WriteLine($"{member}: {answer}");
             return answers.All(a => a.Done) ? 0 : 1;
         }));
@@ -169,14 +169,14 @@ internal static class MembersCommand
     }
 
     /// <summary>Creates the keys command. It compares the responses of several members, because one could be Byzantine.</summary>
-    private static Command Keys(AskingOptions http)
+    private static Command Keys(HttpCommandOptions http)
     {
         var command = new Command("keys",
             "Print the keys file for a member that joins a pbft cluster. Pass at least f + 1 members to --http; their responses must "
                 + "match.");
         command.SetAction(parsed => Interrupt.Run(async _ =>
         {
-            var answers = await Member.AskEachAsync(http.Of(parsed), Members + "keys").ConfigureAwait(false);
+            var answers = await MemberHttpClient.PostToEachAsync(http.Of(parsed), Members + "keys").ConfigureAwait(false);
             foreach (var (member, done, said) in answers)
             {
                 if (!done) throw new CommandException($"{member}: {said}", 1);
@@ -190,7 +190,7 @@ internal static class MembersCommand
     }
 
     /// <summary>Creates the accept-loss command. It is never forwarded, because it concerns the log of one specific member.</summary>
-    private static Command AcceptLoss(AskingOptions http)
+    private static Command AcceptLoss(HttpCommandOptions http)
     {
         var indexes = new Option<string>("--indexes")
         {
@@ -204,9 +204,9 @@ internal static class MembersCommand
         {
             string named = parsed.GetValue(indexes)!;
             if (LogIndexes.Parse(named, out string reason) is null) throw new CommandException("--indexes: " + reason);
-            var asking = http.Of(parsed);
-            if (asking.Places.Count != 1) throw new CommandException("--http: specify only the damaged member");
-            return Do(asking, $"{Members}accept-loss?indexes={Uri.EscapeDataString(named)}");
+            var targets = http.Of(parsed);
+            if (targets.Addresses.Count != 1) throw new CommandException("--http: specify only the damaged member");
+            return Post(targets, $"{Members}accept-loss?indexes={Uri.EscapeDataString(named)}");
         });
         return command;
     }
@@ -215,7 +215,7 @@ internal static class MembersCommand
 /// <summary>Implements <c>quorate transfer-leadership</c>.</summary>
 internal static class TransferCommand
 {
-    public static Command Make()
+    public static Command Create()
     {
         var to = new Option<int?>("--to")
         {
@@ -223,8 +223,8 @@ internal static class TransferCommand
         };
         var command = new Command("transfer-leadership",
             "Transfer leadership to another member. You can contact any member; the request is forwarded to the leader.") { to };
-        var http = new AskingOptions(command);
-        command.SetAction(parsed => MembersCommand.Do(http.Of(parsed),
+        var http = new HttpCommandOptions(command);
+        command.SetAction(parsed => MembersCommand.Post(http.Of(parsed),
             parsed.GetValue(to) is { } id ? string.Create(CultureInfo.InvariantCulture, $"/api/transfer?to={id}") : "/api/transfer"));
         return command;
     }

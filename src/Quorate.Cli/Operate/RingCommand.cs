@@ -10,7 +10,7 @@ namespace Quorate.Cli.Operate;
 /// <summary>Implements <c>quorate ring</c>, which prints the deliveries of a standalone Totem ring and sends lines to it.</summary>
 internal static class RingCommand
 {
-    public static Command Make()
+    public static Command Create()
     {
         var http = new Option<string>("--http")
         {
@@ -23,7 +23,7 @@ internal static class RingCommand
                 { http, json };
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
-            if (Member.Parse(parsed.GetValue(http)!) is not [var member]) throw new CommandException("--http: specify exactly one member");
+            if (MemberHttpClient.Parse(parsed.GetValue(http)!) is not [var member]) throw new CommandException("--http: specify exactly one member");
             var handler = new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(3) };
             using var client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
             var where = member.UriOf("/ring");
@@ -51,11 +51,11 @@ internal static class RingCommand
     {
         using var lines = new StreamReader(await heard.Content.ReadAsStreamAsync(cancelled).ConfigureAwait(false));
         while (await lines.ReadLineAsync(cancelled).ConfigureAwait(false) is { } line)
-            Console.WriteLine(json ? line : Words(JsonSerializer.Deserialize(line, RingJson.Default.RingLine)!));
+            Console.WriteLine(json ? line : Format(JsonSerializer.Deserialize(line, RingJson.Default.RingLine)!));
     }
 
     /// <summary>A delivery is one line, and no message commands the terminal.</summary>
-    internal static string Words(RingLine line) => line.Kind switch
+    internal static string Format(RingLine line) => line.Kind switch
     {
         "message" => $"{line.From}: {string.Concat(line.Text!.Select(c => char.IsControl(c) ? '·' : c))}",
         "ring" => $"-- ring {line.Ring}: members {string.Join(", ", line.Members!)}",
@@ -80,7 +80,7 @@ internal static class RingCommand
             while (Console.In.ReadLine() is { } line)
             {
                 var (code, body) = Post(client, where, line, key);
-                if (key is null && (key = Member.KeyAskedBy(code, body)) is not null) (code, body) = Post(client, where, line, key);
+                if (key is null && (key = MemberHttpClient.RequiredOperatorKey(code, body)) is not null) (code, body) = Post(client, where, line, key);
                 if (code != HttpStatusCode.OK) Program.Fail($"not sent: {body.Trim()}");
             }
         }

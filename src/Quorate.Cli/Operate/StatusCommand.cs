@@ -7,7 +7,7 @@ namespace Quorate.Cli.Operate;
 /// <summary>Implements <c>quorate status</c>, which prints a cluster summary and one member's view as tables or JSON.</summary>
 internal static class StatusCommand
 {
-    public static Command Make()
+    public static Command Create()
     {
         var json = new Option<bool>("--json") { Description = "Print JSON instead of tables" };
         var verbose = new Option<bool>("--verbose") { Description = "Include protocol details" };
@@ -16,25 +16,25 @@ internal static class StatusCommand
             Description = "Only check whether the member can be stopped without affecting any group; exit with 0 if so, otherwise with 1",
         };
         var command = new Command("status", "Show the status of a member and its cluster.") { json, verbose, safeToStop };
-        var http = new AskingOptions(command);
+        var http = new HttpCommandOptions(command);
         command.SetAction(parsed => Interrupt.Run(async _ =>
         {
             bool whole = true;
-            var asking = http.Of(parsed);
+            var targets = http.Of(parsed);
             bool asksStop = parsed.GetValue(safeToStop);
-            if (asksStop && asking.Places.Count > 1)
+            if (asksStop && targets.Addresses.Count > 1)
                 throw new CommandException("--safe-to-stop answers for one member at a time: give --http a single address");
-            foreach (var place in asking.Places)
+            foreach (var place in targets.Addresses)
             {
                 try
                 {
-                    var (status, text) = await Member.StatusAsync(asking, place).ConfigureAwait(false);
+                    var (status, text) = await MemberHttpClient.StatusAsync(targets, place).ConfigureAwait(false);
                     if (parsed.GetValue(json)) Console.Write(text);
                     else if (asksStop) Console.WriteLine(StatusText.SafeToStop(status));
                     else Show(status, parsed.GetValue(verbose));
                     whole &= asksStop ? status.SafeToStop == true : status.Serving;
                 }
-                catch (CommandException silent) when (asking.Places.Count > 1)
+                catch (CommandException silent) when (targets.Addresses.Count > 1)
                 {
                     whole = false;
                     Program.Fail(silent.Message); // the others are asked all the same

@@ -12,9 +12,9 @@ internal static class StatusText
     public static IEnumerable<(string Name, string Value)> About(MemberStatus s, bool verbose)
     {
         yield return ("member", $"{Text(s.Id)}, {RoleOf(s)}, up {TimeSpan.FromSeconds(Math.Round(s.UptimeSeconds)):c}");
-        if (IsRingAlone(s))
+        if (IsStandaloneRing(s))
         {
-            yield return ("ring", Words(s));
+            yield return ("ring", ProtocolDetails(s));
             yield return ("version", VersionOf(s, verbose));
             yield break;
         }
@@ -29,12 +29,12 @@ internal static class StatusText
         if (HasLeader(s)) yield return (s.Protocol == "pbft" ? "primary" : "leader", LeaderOf(s));
         if (s.ClusterMayFail is { } mayFail) yield return ("redundancy", $"{MayFail(mayFail)}; {SafeToStop(s)}");
         yield return ("log", $"committed {Text(s.Commit)}, applied {Text(s.Applied)}, zxid {s.Zxid}, storage {s.Storage}"
-            + RoomOf(s) + DamageOf(s));
+            + DiskFullText(s) + DamageOf(s));
         yield return ("clients", $"{Text(s.Connections)} connections here at {s.ZooKeeper}, {Text(s.Watches)} watches; "
             + $"{Text(s.Sessions)} sessions in the cluster");
         yield return ("tree", $"{Text(s.Nodes)} znodes, {Text(s.DataBytes)} bytes");
         yield return ("cluster", VersionOf(s, verbose));
-        if (verbose) yield return (s.Protocol, Words(s));
+        if (verbose) yield return (s.Protocol, ProtocolDetails(s));
     }
 
     /// <summary>Says whether the member that was asked can be stopped now, and why not.</summary>
@@ -55,26 +55,26 @@ internal static class StatusText
 
     public static string[] Columns(MemberStatus s) =>
     [
-        "member", "peer address", .. HasLabels(s) ? s_labels : [], IsRingAlone(s) ? "on the ring" : "votes", "state", "applied",
-        .. TellsRoom(s) ? s_room : [], "http",
+        "member", "peer address", .. HasLabels(s) ? s_labels : [], IsStandaloneRing(s) ? "on the ring" : "votes", "state", "applied",
+        .. ReportsFreeSpace(s) ? s_freeSpace : [], "http",
     ];
 
-    private static readonly string[] s_room = ["free space"], s_labels = ["labels"];
+    private static readonly string[] s_freeSpace = ["free space"], s_labels = ["labels"];
 
     private static bool HasLabels(MemberStatus s) => s.Members.Any(m => m.Labels.Length > 0);
 
     /// <summary>Returns whether free space is known. Register groups and standalone rings do not exchange it.</summary>
-    private static bool TellsRoom(MemberStatus s) => s.Members.Any(m => m.FreeBytes is not null);
+    private static bool ReportsFreeSpace(MemberStatus s) => s.Members.Any(m => m.FreeBytes is not null);
 
     public static string[] Row(MemberStatus s, MemberView m) =>
     [
         Text(m.Id) + (m.Id != s.Leader || !HasLeader(s) ? "" : s.Protocol == "pbft" ? " primary" : " leader"),
         m.Address.Length == 0 ? "none" : m.Address,
         .. HasLabels(s) ? new[] { m.Labels } : [],
-        m.Voter ? "yes" : IsRingAlone(s) ? "no" : "learner",
+        m.Voter ? "yes" : IsStandaloneRing(s) ? "no" : "learner",
         StateOf(s, m),
         m.Applied is { } applied ? Text(applied) + (m.Lags == true ? $", {Text(m.Behind ?? 0)} behind" : "") : Unknown,
-        .. TellsRoom(s) ? new[] { (m.FreeBytes is { } free ? Bytes(free) : Unknown) + (m.LowSpace ? ", FULL" : "") } : [],
+        .. ReportsFreeSpace(s) ? new[] { (m.FreeBytes is { } free ? Bytes(free) : Unknown) + (m.LowSpace ? ", FULL" : "") } : [],
         m.Http.Length == 0 ? "none" : m.Http,
     ];
 
@@ -83,17 +83,17 @@ internal static class StatusText
     public static string[] Row(GroupStatus g) =>
     [
         g.Name, g.State + (g.Moving > 0 ? $", {Text(g.Moving)} moving" : ""), Text(g.Partitions), Text(g.Held), Text(g.Led),
-        string.Join("; ", new[] { SilentOf(g), g.Trouble }.Where(t => t.Length > 0)),
+        string.Join("; ", new[] { UnavailableText(g), g.Trouble }.Where(t => t.Length > 0)),
     ];
 
-    private static string SilentOf(GroupStatus g) =>
+    private static string UnavailableText(GroupStatus g) =>
         g.Silent == 0 ? "" : $"{Text(g.Silent)} {(g.Silent == 1 ? "does" : "do")} not serve on this member";
 
     /// <summary>Returns a hint that explains the question marks in the table, or null if there are none.</summary>
     public static string? Hint(MemberStatus s)
     {
-        bool IsWhole(MemberView m) => !m.Linked || (m.Applied is not null && (m.FreeBytes is not null || !TellsRoom(s)));
-        if (IsRingAlone(s) || s.Members.All(IsWhole)) return null;
+        bool IsComplete(MemberView m) => !m.Linked || (m.Applied is not null && (m.FreeBytes is not null || !ReportsFreeSpace(s)));
+        if (IsStandaloneRing(s) || s.Members.All(IsComplete)) return null;
         return s.Members.FirstOrDefault(m => m.Id == s.Leader && m.Id != s.Id && m.Http.Length > 0) is { } leader
             ? $"?: not known to this member; ask the leader: quorate status --http {leader.Http}"
             : "?: not known to this member; ask the member itself: quorate status --http HOST:PORT";
@@ -101,7 +101,7 @@ internal static class StatusText
 
     private static string RoleOf(MemberStatus s) => s.Role == "removed"
         ? "removed from the cluster: stop it, or add it again"
-        : (IsRingAlone(s) ? $"standalone ring ({s.Protocol})" : s.Role) + (s.Serving ? ", serving" : ", not serving");
+        : (IsStandaloneRing(s) ? $"standalone ring ({s.Protocol})" : s.Role) + (s.Serving ? ", serving" : ", not serving");
 
     private static string LeaderOf(MemberStatus s)
     {
@@ -112,11 +112,11 @@ internal static class StatusText
     private static string StateOf(MemberStatus s, MemberView m)
     {
         if (m.Linked) return "connected";
-        string since = m.Since.Length > 0 ? " since " + ClusterSummary.Clock(m.Since, s.Time) : "";
+        string since = m.Since.Length > 0 ? " since " + ClusterSummary.FormatTime(m.Since, s.Time) : "";
         return "missing" + since + (m.Why.Length > 0 ? ": " + m.Why : "");
     }
 
-    private static string RoomOf(MemberStatus s)
+    private static string DiskFullText(MemberStatus s)
     {
         string[] full = [.. s.Members.Where(m => m.LowSpace || (m.Id == s.Id && s.LowSpace)).Select(m => Text(m.Id))];
         string at = full.Length > 0 ? $" at member {string.Join(", ", full)}" : "";
@@ -128,17 +128,17 @@ internal static class StatusText
 
     private static string VersionOf(MemberStatus s, bool verbose)
     {
-        string cluster = IsRingAlone(s) ? "" : $"{s.Cluster}, protocol {s.Protocol}, ";
+        string cluster = IsStandaloneRing(s) ? "" : $"{s.Cluster}, protocol {s.Protocol}, ";
         string directory = verbose ? string.Create(CultureInfo.InvariantCulture, $", directory {s.Directory}, run {s.Run}") : "";
         return $"{cluster}version {s.Version}{directory}";
     }
 
-    private static string Words(MemberStatus s) => string.Join(", ", s.Words.Select(w => w.Name + " " + w.Value));
+    private static string ProtocolDetails(MemberStatus s) => string.Join(", ", s.Words.Select(w => w.Name + " " + w.Value));
 
-    private static bool IsRingAlone(MemberStatus s) => s.Protocol.StartsWith("totem ", StringComparison.Ordinal);
+    private static bool IsStandaloneRing(MemberStatus s) => s.Protocol.StartsWith("totem ", StringComparison.Ordinal);
 
     /// <summary>Returns whether the protocol has a leader to show. Totem's nominal leader only runs cluster-wide tasks.</summary>
-    private static bool HasLeader(MemberStatus s) => s.Protocol is not ("totem" or "caspaxos") && !IsRingAlone(s);
+    private static bool HasLeader(MemberStatus s) => s.Protocol is not ("totem" or "caspaxos") && !IsStandaloneRing(s);
 
     private static string Text(long number) => number.ToString("#,0", CultureInfo.InvariantCulture);
 

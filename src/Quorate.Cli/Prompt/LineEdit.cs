@@ -19,7 +19,7 @@ internal enum LineEnd
 /// <param name="complete">What the word that ends this text may become.</param>
 internal sealed class LineEdit(IReadOnlyList<string> history, Func<string, IReadOnlyList<string>> complete)
 {
-    private string _own = "";
+    private string _draft = "";
     private int _at = history.Count;
 
     public string Text { get; private set; } = "";
@@ -44,8 +44,8 @@ internal sealed class LineEdit(IReadOnlyList<string> history, Func<string, IRead
             case ConsoleKey.RightArrow: Cursor = Math.Min(Cursor + 1, Text.Length); break;
             case ConsoleKey.Home or ConsoleKey.A when key.Key == ConsoleKey.Home || isControl: Cursor = 0; break;
             case ConsoleKey.End or ConsoleKey.E when key.Key == ConsoleKey.End || isControl: Cursor = Text.Length; break;
-            case ConsoleKey.UpArrow: Turn(-1); break;
-            case ConsoleKey.DownArrow: Turn(1); break;
+            case ConsoleKey.UpArrow: MoveInHistory(-1); break;
+            case ConsoleKey.DownArrow: MoveInHistory(1); break;
             case ConsoleKey.Tab: Complete(); break;
             default:
                 if (!char.IsControl(key.KeyChar)) Replace(Cursor, 0, key.KeyChar.ToString());
@@ -61,13 +61,13 @@ internal sealed class LineEdit(IReadOnlyList<string> history, Func<string, IRead
     }
 
     /// <summary>To an earlier line, or back to what was typed before that.</summary>
-    private void Turn(int by)
+    private void MoveInHistory(int by)
     {
         int to = _at + by;
         if (to < 0 || to > history.Count) return;
-        if (_at == history.Count) _own = Text;
+        if (_at == history.Count) _draft = Text;
         _at = to;
-        Text = to == history.Count ? _own : history[to];
+        Text = to == history.Count ? _draft : history[to];
         Cursor = Text.Length;
     }
 

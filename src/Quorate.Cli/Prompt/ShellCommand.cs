@@ -9,36 +9,36 @@ namespace Quorate.Cli.Prompt;
 /// <summary>Implements <c>quorate shell</c>, which runs data and membership commands over one connection.</summary>
 internal static class ShellCommand
 {
-    private const string Words = """
+    private const string BuiltInHelp = """
         Shell commands:
           history  List previous commands; the arrow keys recall them
           exit     Exit the shell (or press Ctrl-D)
         Tab completes a word. Ctrl-C stops a watch or discards the current line.
         """;
 
-    public static Command Make()
+    public static Command Create()
     {
         var command = new Command("shell",
             "Run commands interactively over one connection. Enter them without the leading `quorate`. Commands can also be piped in; the "
                 + "exit code is then that of the last command.");
-        var talking = new Talking(command, hasJson: false);
+        var options = new ClientCommandOptions(command, hasJson: false);
         var http = new Option<string?>("--http")
         {
             Description = "HTTP address for status, members and transfer-leadership; default: port 8080 of the hosts in --servers",
             HelpName = "HOST:PORT[/PREFIX],...",
         };
         command.Options.Add(http);
-        command.SetAction(parsed => talking.RunAsync(parsed, client =>
+        command.SetAction(parsed => options.RunAsync(parsed, client =>
         {
-            Talking.Kept = client;
-            AskingOptions.DefaultHttp = parsed.GetValue(http) ?? DefaultHttpOf(talking.ServersOf(parsed));
+            ClientCommandOptions.SharedClient = client;
+            HttpCommandOptions.DefaultHttp = parsed.GetValue(http) ?? DefaultHttpOf(options.ServersOf(parsed));
             return Task.FromResult(Run(Console.IsInputRedirected ? Console.In.ReadLine : null));
         }).GetAwaiter().GetResult());
         return command;
     }
 
     private static string DefaultHttpOf(string servers) => string.Join(',', ConnectionString.Addresses(servers.Split(';')[0])
-        .Select(static server => $"{server[..server.LastIndexOf(':')]}:{AskingOptions.DefaultPort}").Distinct());
+        .Select(static server => $"{server[..server.LastIndexOf(':')]}:{HttpCommandOptions.DefaultPort}").Distinct());
 
     /// <param name="piped">Reads the next line of piped input; null for an interactive shell.</param>
     private static int Run(Func<string?>? piped)
@@ -63,16 +63,16 @@ internal static class ShellCommand
     private static int Run(Command root, string[] words)
     {
         int code = Program.Run(root, words);
-        if (words is ["--help"]) Console.WriteLine(Words);
+        if (words is ["--help"]) Console.WriteLine(BuiltInHelp);
         return code;
     }
 
     /// <summary>Creates the shell's command tree, which contains only commands that contact a running cluster.</summary>
     private static Command Root() => Program.WithExamples(new Command("quorate", "Commands for a running cluster.")
     {
-        new System.CommandLine.Help.HelpOption(), MapCommand.Make(), CounterCommand.Make(), LockCommand.Make(), HolderCommand.Make(),
+        new System.CommandLine.Help.HelpOption(), MapCommand.Create(), CounterCommand.Create(), LockCommand.Create(), HolderCommand.Create(),
         MessageCommands.Publish(), MessageCommands.Subscribe(),
-        StatusCommand.Make(), MembersCommand.Make(), GroupsCommand.Make(), RingCommand.Make(), TransferCommand.Make(),
+        StatusCommand.Create(), MembersCommand.Create(), GroupsCommand.Create(), RingCommand.Create(), TransferCommand.Create(),
     }, ExamplesOf);
 
     /// <summary>Returns the examples without the program name.</summary>

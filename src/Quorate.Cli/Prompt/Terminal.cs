@@ -24,7 +24,7 @@ internal sealed class Terminal(string prompt, Func<string, IReadOnlyList<string>
                 Console.WriteLine(end == LineEnd.Dropped ? "^C" : "");
                 if (end == LineEnd.Last) return null;
                 if (end == LineEnd.Dropped) line = new LineEdit(History, complete);
-                else return Keep(line.Text);
+                else return AddToHistory(line.Text);
             }
         }
         finally
@@ -33,7 +33,7 @@ internal sealed class Terminal(string prompt, Func<string, IReadOnlyList<string>
         }
     }
 
-    private string Keep(string line)
+    private string AddToHistory(string line)
     {
         if (line.Length > 0 && (History.Count == 0 || History[^1] != line)) History.Add(line);
         return line;

@@ -7,7 +7,7 @@ namespace Quorate.Cli.Recover;
 /// <summary>Chooses the partitions that `quorate recover --group` recovers, and explains the choice.</summary>
 internal static class PartitionChoice
 {
-    public const string Price = """
+    public const string Consequences = """
 
         This member will be the only voter of these partitions. The other members copy them from it and become voters again.
           - Writes that only the lost replicas had acknowledged are lost.
@@ -33,7 +33,7 @@ internal static class PartitionChoice
         foreach (var partition in all.Where(p => numbers.Length == 0 || numbers.Contains(p.Row.Number)))
         {
             string head = string.Create(CultureInfo.InvariantCulture, $"partition {partition.Row.Number} of {name}");
-            string? reason = LostQuorum.Validate(survivor, partition) ?? (numbers.Length == 0 ? WhyNotLast(survivor, partition) : null);
+            string? reason = LostQuorum.Validate(survivor, partition) ?? (numbers.Length == 0 ? ValidateLastCopy(survivor, partition) : null);
             if (reason is not null && numbers.Length > 0) throw new CommandException($"{head} is not recovered: {reason}. Nothing was changed");
             if (reason is null) chosen.Add(partition);
             Console.WriteLine(reason is not null ? $"{head} stays as it is: {reason}"
@@ -42,7 +42,7 @@ internal static class PartitionChoice
         return chosen.Count > 0 ? chosen : throw new CommandException($"no partition of {name} can be recovered here. Nothing was changed");
     }
 
-    private static string? WhyNotLast(Survivor survivor, SurvivingPartition partition) =>
+    private static string? ValidateLastCopy(Survivor survivor, SurvivingPartition partition) =>
         string.Join(", ", LostQuorum.OtherCopies(survivor, partition).Select(static id => id.Value)) is { Length: > 0 } others
             ? $"it has lost its quorum, but other members ({others}) have a copy too, and writes that only they have would be lost. "
                 + "Name it with --partition to recover it from this copy" : null;

@@ -15,7 +15,7 @@ namespace Quorate.Cli.Recover;
 /// <summary>Implements <c>quorate recover</c>, which restores a backup or recovers from the permanent loss of a quorum.</summary>
 internal static class RecoverCommand
 {
-    public static Command Make()
+    public static Command Create()
     {
         var data = new Option<string>("--data") { Description = "Data directory of a surviving member, which must be stopped",
             HelpName = "DIR", Required = true };
@@ -58,10 +58,10 @@ internal static class RecoverCommand
         };
         command.SetAction(parsed =>
         {
-            if (parsed.GetValue(storage) is { } level) CommandException.Unless(["disk", "mapped"], "--storage", level);
+            if (parsed.GetValue(storage) is { } level) CommandException.ThrowIfNotAllowed(["disk", "mapped"], "--storage", level);
             long token = parsed.GetValue(above);
             CheckAbove(token, parsed.GetValue(high));
-            var wanted = new Wanted(Path.GetFullPath(parsed.GetValue(data)!), [.. parsed.GetValue(also)!.Select(Path.GetFullPath)],
+            var request = new RecoveryRequest(Path.GetFullPath(parsed.GetValue(data)!), [.. parsed.GetValue(also)!.Select(Path.GetFullPath)],
                 parsed.GetValue(storage) is { } named ? Enum.Parse<StorageLevel>(named, ignoreCase: true) : null,
                 parsed.GetValue(damage), parsed.GetValue(empty), parsed.GetValue(yes), token)
             {
@@ -69,7 +69,7 @@ internal static class RecoverCommand
             };
             try
             {
-                return Run(wanted);
+                return Run(request);
             }
             catch (Exception no) when (no is StorageRefusal or DiskException)
             {
@@ -90,65 +90,65 @@ internal static class RecoverCommand
                 "highest token in use. If the cluster has issued this one, add --accept-high-token");
     }
 
-    private sealed record Wanted(
+    private sealed record RecoveryRequest(
         string Data, string[] Also, StorageLevel? Level, bool AcceptsDamage, bool BeginsEmpty, bool Yes, long Above)
     {
         public string? Group { get; init; }
         public int[] Partitions { get; init; } = [];
     }
 
-    private static int Run(Wanted wanted)
+    private static int Run(RecoveryRequest request)
     {
-        if (wanted.Group is null && wanted.Partitions.Length > 0) throw new CommandException("--partition needs --group");
-        if (wanted.Group is not null && (wanted.Also.Length > 0 || wanted.BeginsEmpty))
+        if (request.Group is null && request.Partitions.Length > 0) throw new CommandException("--partition needs --group");
+        if (request.Group is not null && (request.Also.Length > 0 || request.BeginsEmpty))
             throw new CommandException("--also and --begin-empty form a new cluster, and cannot be used with --group");
         using var wakeup = new AutoResetEvent(false);
         using var disk = new FileDisk(() => wakeup.Set());
-        using var others = new Others();
-        var notes = new Spoken();
-        var options = Survivor.Find(disk, wanted.Data, wanted.Level);
+        using var survivors = new OtherSurvivors();
+        var notes = new WarningLog();
+        var options = Survivor.Find(disk, request.Data, request.Level);
         using var held = MemberStore.Hold(disk, options);
         using var survivor = Read(disk, options, notes);
-        foreach (string directory in wanted.Also) others.Add(disk, directory, survivor, notes);
+        foreach (string directory in request.Also) survivors.Add(disk, directory, survivor, notes);
         Console.WriteLine(RecoverText.Found(survivor));
-        string groups = wanted.Group is null ? GroupsText.Found(survivor.Groups!) : "";
+        string groups = request.Group is null ? GroupsText.Found(survivor.Groups!) : "";
         if (groups.Length > 0) Console.WriteLine(groups);
-        if (survivor.Damage.Count > 0 && !wanted.AcceptsDamage)
+        if (survivor.Damage.Count > 0 && !request.AcceptsDamage)
             throw new CommandException($"{survivor.Damage[0]}. Try the directory of another member, if there is one; or continue without " +
                 $"the {survivor.DiscardedEntries.ToString("#,0", CultureInfo.InvariantCulture)} entries from there on: --accept-damage. Nothing " +
                 "was changed");
-        if (wanted.Group is not null) return RecoverPartitions(wanted, survivor, disk, wakeup);
-        if (!wanted.BeginsEmpty && GroupsText.Missing(survivor.Groups!) is { Length: > 0 } missing) throw new CommandException(missing);
-        Console.WriteLine(RecoverText.Price(survivor, wanted.Above));
-        if (!wanted.Yes && !Agreed()) throw new CommandException("nothing was changed");
-        using var cluster = new NewCluster(survivor, disk, new SystemSeed(), notes, wanted.Above);
+        if (request.Group is not null) return RecoverPartitions(request, survivor, disk, wakeup);
+        if (!request.BeginsEmpty && GroupsText.Missing(survivor.Groups!) is { Length: > 0 } missing) throw new CommandException(missing);
+        Console.WriteLine(RecoverText.Consequences(survivor, request.Above));
+        if (!request.Yes && !Confirm()) throw new CommandException("nothing was changed");
+        using var cluster = new NewCluster(survivor, disk, new SystemSeed(), notes, request.Above);
         while (!cluster.Poll(BootClock.Now())) wakeup.WaitOne(10);
         Console.WriteLine(RecoverText.Done(survivor, cluster));
         return 0;
     }
 
-    private static int RecoverPartitions(Wanted wanted, Survivor survivor, FileDisk disk, AutoResetEvent wakeup)
+    private static int RecoverPartitions(RecoveryRequest request, Survivor survivor, FileDisk disk, AutoResetEvent wakeup)
     {
-        var partitions = PartitionChoice.Of(survivor, wanted.Group!, wanted.Partitions);
-        Console.WriteLine(PartitionChoice.Price);
-        if (!wanted.Yes && !Agreed()) throw new CommandException("nothing was changed");
-        using var recovered = new RecoveredPartitions(survivor, partitions, wanted.Above, disk, new SystemSeed(), new Spoken());
+        var partitions = PartitionChoice.Of(survivor, request.Group!, request.Partitions);
+        Console.WriteLine(PartitionChoice.Consequences);
+        if (!request.Yes && !Confirm()) throw new CommandException("nothing was changed");
+        using var recovered = new RecoveredPartitions(survivor, partitions, request.Above, disk, new SystemSeed(), new WarningLog());
         while (!recovered.Poll(BootClock.Now())) wakeup.WaitOne(10);
         Console.WriteLine($"Done. Start member {survivor.Self.Value} as usual; the other members keep their data directories.");
-        Console.WriteLine(RecoverText.AfterPartitions(wanted.Above));
+        Console.WriteLine(RecoverText.AfterPartitions(request.Above));
         return 0;
     }
 
-    private static Survivor Read(FileDisk disk, StorageOptions options, Spoken notes) =>
+    private static Survivor Read(FileDisk disk, StorageOptions options, WarningLog notes) =>
         Survivor.Read(disk, options, new PartitionStateMachine(views: CatalogedViews.Instance), notes, new GroupReader(
             static root => new CatalogView(((PartitionStateMachine)root).Store), static () => new PartitionStateMachine()));
 
     /// <summary>Other members that are left: their partitions of groups are read, and their directories stay as they are.</summary>
-    private sealed class Others : IDisposable
+    private sealed class OtherSurvivors : IDisposable
     {
         private readonly Stack<IDisposable> _open = [];
 
-        public void Add(FileDisk disk, string directory, Survivor survivor, Spoken notes)
+        public void Add(FileDisk disk, string directory, Survivor survivor, WarningLog notes)
         {
             var options = Survivor.Find(disk, directory, null);
             _open.Push(MemberStore.Hold(disk, options));
@@ -168,7 +168,7 @@ internal static class RecoverCommand
         }
     }
 
-    private static bool Agreed()
+    private static bool Confirm()
     {
         if (Console.IsInputRedirected) throw new CommandException("nothing was changed: pass --yes to confirm");
         Console.Write("Continue? (yes/no) ");
@@ -176,7 +176,7 @@ internal static class RecoverCommand
     }
 
     /// <summary>Warnings about the directory, on standard error.</summary>
-    private sealed class Spoken : IEventLog
+    private sealed class WarningLog : IEventLog
     {
         public void Log(LogEvent kind, int level, string text)
         {

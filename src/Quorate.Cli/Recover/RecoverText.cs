@@ -28,7 +28,7 @@ internal static class RecoverText
     public static string Time(long millis) => millis == 0 ? "none"
         : DateTimeOffset.FromUnixTimeMilliseconds(millis).ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
-    public static string Price(Survivor survivor, long above) => string.Create(CultureInfo.InvariantCulture, $"""
+    public static string Consequences(Survivor survivor, long above) => string.Create(CultureInfo.InvariantCulture, $"""
 
         This copy does not show what was written after that position, or which locks were granted since.
         A new cluster will begin with this data:

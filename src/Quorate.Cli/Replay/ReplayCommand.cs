@@ -10,7 +10,7 @@ namespace Quorate.Cli.Replay;
 /// <summary>Implements <c>quorate replay</c>, which reruns a member's recording offline and checks its invariants.</summary>
 internal static class ReplayCommand
 {
-    public static Command Make()
+    public static Command Create()
     {
         var command = new Command("replay", "Replay a member's recording offline. Starts at the oldest complete segment written by `serve "
             + "--record DIR`, compares the output byte for byte, and checks all invariants after every step. Stops at the first violation "
@@ -37,7 +37,7 @@ internal static class ReplayCommand
         try
         {
             var outcome = trace ? MemberReplay.Run(directory, key, Console.WriteLine, static (level, text) => Console.WriteLine($"                      note {level}: {text}")) : MemberReplay.Run(directory, key);
-            return Say(outcome);
+            return PrintOutcome(outcome);
         }
         catch (RecordException bad)
         {
@@ -45,7 +45,7 @@ internal static class ReplayCommand
         }
     }
 
-    private static int Say(ReplayOutcome outcome)
+    private static int PrintOutcome(ReplayOutcome outcome)
     {
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"replayed {outcome.Turns:N0} turns, {(outcome.LastMillis - outcome.FirstMillis) / 1000.0:F1} s of {outcome.Segments} segments, {outcome.Bytes:N0} bytes sent{(outcome.Ended is { } reason ? $"; the member ended: {reason}" : "; the record ends while the member runs")}{(outcome.Torn > 0 ? $"; a torn tail of {outcome.Torn} bytes" : "")}"));

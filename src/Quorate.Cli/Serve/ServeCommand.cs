@@ -14,7 +14,7 @@ internal static class ServeCommand
         "record", "recordSize", "recordKey", "logLevel", "logFormat", "pidFile",
     ];
 
-    public static Command Make()
+    public static Command Create()
     {
         var command = new Command("serve", "Run a cluster member. By default it stores data in ./quorate-data, and listens on "
             + "127.0.0.1:2181 for clients and on 127.0.0.1:8080 for HTTP.");

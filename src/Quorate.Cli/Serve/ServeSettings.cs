@@ -25,12 +25,12 @@ internal static class ServeSettings
             else if (configFile is not null)
             {
                 var (inside, outside) = JsonSettings.Read(ReadFile(configFile), configFile);
-                reader.Take(inside);
+                reader.Apply(inside);
                 reader.Ignore(outside);
             }
-            reader.Take(EnvironmentSettings.Of(variables), isOurs: false);
-            foreach (string set in sets) reader.Take([Parse(set)]);
-            reader.Take(flags);
+            reader.Apply(EnvironmentSettings.Of(variables), isOurs: false);
+            foreach (string set in sets) reader.Apply([Parse(set)]);
+            reader.Apply(flags);
             // Otherwise the HTTP port would bypass the permissions of the client port.
             if (options.Users.Length > 0 && !reader.IsGiven("httpChanges")) options.HttpChanges = "operator";
             reader.Check();

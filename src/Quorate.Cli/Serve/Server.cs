@@ -18,13 +18,13 @@ namespace Quorate.Cli.Serve;
 internal static class Server
 {
     /// <summary>DESIGN §8: SIGTERM ends within 5 s.</summary>
-    private static readonly TimeSpan s_end = TimeSpan.FromSeconds(4.5);
-    private static readonly TimeSpan s_look = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(4.5);
+    private static readonly TimeSpan s_reloadInterval = TimeSpan.FromSeconds(1);
 
     public static int Run(QuorateOptions options, bool untilInputEnds)
     {
         using var interrupt = new Interrupt();
-        if (untilInputEnds) EndWithInput(interrupt);
+        if (untilInputEnds) StopWhenInputCloses(interrupt);
         return RunAsync(options, interrupt).GetAwaiter().GetResult();
     }
 
@@ -47,19 +47,19 @@ internal static class Server
     private static async Task<Exception?> RunOnceAsync(QuorateOptions options, Interrupt interrupt)
     {
         var asked = interrupt.Token;
-        var http = options.Http is "" or "none" ? (HttpPlace?)null : HttpPlace.Parse(options.Http, out _);
+        var http = options.Http is "" or "none" ? (HttpEndpoint?)null : HttpEndpoint.Parse(options.Http, out _);
         if (http is { } address && Listening.Refusal("http", address.Address) is { } refusal) throw new CommandException(refusal);
         var certificates = http is { Tls: true } ? ReadCertificates(options) : null;
-        using var look = certificates is null ? null : new Timer(_ => certificates.Look(), null, s_look, s_look);
+        using var look = certificates is null ? null : new Timer(_ => certificates.CheckForChanges(), null, s_reloadInterval, s_reloadInterval);
         var log = new ServeLog(options);
-        var member = Make(options, log);
+        var member = Create(options, log);
         var (life, notes) = (MemberRunner.Of(member).Lifecycle, MemberRunner.Of(member).EventLog);
         RequestDelegate answer = new PlainRouter(MemberHttp.RoutesOf(member)).AnswerAsync;
         await using var stopping = asked.Register(() => life.Stopping(interrupt.Reason));
         using var pid = PidFile.Write(options.PidFile);
         // The HTTP server starts in parallel with the member.
-        var opening = http is { } at ? Task.Run(() => HttpSide.StartAsync(at, answer, certificates, notes), CancellationToken.None) : null;
-        HttpSide? side = null;
+        var opening = http is { } at ? Task.Run(() => HttpServer.StartAsync(at, answer, certificates, notes), CancellationToken.None) : null;
+        HttpServer? side = null;
         Exception? ended;
         try
         {
@@ -68,12 +68,12 @@ internal static class Server
             member.Start();
             OperatorKey.Prepare(options);
             side = opening is null ? null : await opening.ConfigureAwait(false);
-            await Task.WhenAny(member.Ready, member.Ended, Asked(asked)).ConfigureAwait(false);
+            await Task.WhenAny(member.Ready, member.Ended, WhenCanceled(asked)).ConfigureAwait(false);
             string secure = member is QuorateMember { SecureClients: { Length: > 0 } bound } ? " tls=" + bound : "";
             if (member.Ready.IsCompleted && !asked.IsCancellationRequested)
                 log.Ready(string.Create(CultureInfo.InvariantCulture,
                     $"ready: id={options.Id} zookeeper={member.ZooKeeper} http={side?.Bound ?? "none"}{secure}"));
-            await Task.WhenAny(member.Ended, Asked(asked)).ConfigureAwait(false);
+            await Task.WhenAny(member.Ended, WhenCanceled(asked)).ConfigureAwait(false);
         }
         catch (QuorateConfigurationException error)
         {
@@ -104,29 +104,29 @@ internal static class Server
         }
     }
 
-    private static IServed Make(QuorateOptions options, ServeLog log) =>
+    private static IServed Create(QuorateOptions options, ServeLog log) =>
         options.Protocol == RegisterMember.Protocol ? new RegisterGroup(options, log)
         : options.IsRingAlone ? new RingGroup(options, log)
         : new QuorateMember(options, log);
 
     /// <summary>Returns the HTTP server that a failed start left open, or null if the server itself failed to start.</summary>
-    private static async Task<HttpSide?> OpenedAsync(Task<HttpSide>? opening)
+    private static async Task<HttpServer?> OpenedAsync(Task<HttpServer>? opening)
     {
         if (opening is null) return null;
         await Task.WhenAny(opening).ConfigureAwait(false);
         return opening.IsCompletedSuccessfully ? opening.Result : null;
     }
 
-    private static async Task<Exception?> StopAsync(IServed member, HttpSide? side)
+    private static async Task<Exception?> StopAsync(IServed member, HttpServer? side)
     {
         var stopped = member.StopAsync();
-        if (await Task.WhenAny(stopped, Task.Delay(s_end)).ConfigureAwait(false) != stopped) return new TimeoutException("the member did not stop in time; what it acknowledged is on disk");
+        if (await Task.WhenAny(stopped, Task.Delay(s_stopTimeout)).ConfigureAwait(false) != stopped) return new TimeoutException("the member did not stop in time; what it acknowledged is on disk");
         if (side is not null) await side.DisposeAsync().ConfigureAwait(false);
         await member.DisposeAsync().ConfigureAwait(false);
         return await member.Ended.ConfigureAwait(false);
     }
 
-    private static Task Asked(CancellationToken token)
+    private static Task WhenCanceled(CancellationToken token)
     {
         var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         token.Register(() => asked.TrySetResult());
@@ -134,7 +134,7 @@ internal static class Server
     }
 
     /// <summary>Stops the member when standard input is closed, so that it does not outlive its parent process.</summary>
-    private static void EndWithInput(Interrupt interrupt) => new Thread(() =>
+    private static void StopWhenInputCloses(Interrupt interrupt) => new Thread(() =>
     {
         byte[] drop = new byte[256];
         using var input = Console.OpenStandardInput();

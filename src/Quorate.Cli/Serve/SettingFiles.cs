@@ -22,7 +22,7 @@ internal sealed class SettingFiles : IEventLog
         {
             _ = MemberTls.Open(options, notes);
             if (options.Users.Length > 0) _ = new UsersFile(options.Users, notes, static action => action());
-            if (options.Keys.Length > 0) _ = KeyedPlace.ReadGroup(options);
+            if (options.Keys.Length > 0) _ = KeyedIdentity.ReadGroup(options);
         }
         catch (QuorateConfigurationException wrong)
         {

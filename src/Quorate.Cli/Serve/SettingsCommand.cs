@@ -9,7 +9,7 @@ namespace Quorate.Cli.Serve;
 /// <summary>Implements <c>quorate settings</c>, and generates the settings table of the documentation.</summary>
 internal static class SettingsCommand
 {
-    public static Command Make()
+    public static Command Create()
     {
         var word =
             new Argument<string?>("WORD")
@@ -53,14 +53,14 @@ internal static class SettingsCommand
         var page = new StringBuilder("| setting | default | what it is for |\n|---|---|---|\n");
         foreach (var setting in Settings.All)
         {
-            string value = DefaultOf(setting), about = setting.About + HowToWrite(setting);
+            string value = DefaultOf(setting), about = setting.About + FormatHint(setting);
             page.Append(CultureInfo.InvariantCulture, $"| {setting.Name} | {(value.Length > 0 ? $"`{value}`" : "none")} | ");
             page.Append(about.Replace("|", "\\|", StringComparison.Ordinal)).Append(" |\n");
         }
         return page.ToString();
     }
 
-    private static string HowToWrite(Setting setting) => setting.Value switch
+    private static string FormatHint(Setting setting) => setting.Value switch
     {
         "MS" => " (milliseconds, or 2s, 5min)",
         "BYTES" => " (bytes, or 64MiB)",

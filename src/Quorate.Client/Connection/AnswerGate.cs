@@ -6,7 +6,7 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class AnswerGate : SynchronizationContext
 {
-    [ThreadStatic] private static AnswerGate? s_own;
+    [ThreadStatic] private static AnswerGate? t_gate;
 
     private readonly object _gate = new();
     private readonly Action _open;
@@ -18,7 +18,7 @@ internal sealed class AnswerGate : SynchronizationContext
     public static void Wait(in ValueTask<bool> answer)
     {
         if (answer.IsCompleted) return;
-        var gate = s_own ??= new AnswerGate();
+        var gate = t_gate ??= new AnswerGate();
         gate._isOpen = false;
         var outer = Current;
         SetSynchronizationContext(gate);

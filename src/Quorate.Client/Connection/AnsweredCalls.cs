@@ -16,7 +16,7 @@ internal sealed class AnsweredCalls(ClientLoop loop)
     private AnsweredTurn? _turn;
 
     /// <summary>When <see cref="Dispatch"/> must be called at the latest.</summary>
-    public long NextWake => _turn is not null ? 0 : _dispatched.TryPeek(out var oldest) ? oldest.Begun + MaxDelayMicros : Instant.Never;
+    public long NextWake => _turn is not null ? 0 : _dispatched.TryPeek(out var oldest) ? oldest.DispatchedAt + MaxDelayMicros : Instant.Never;
 
     public void Add(IThreadPoolWorkItem call)
     {
@@ -26,15 +26,15 @@ internal sealed class AnsweredCalls(ClientLoop loop)
 
     public void Dispatch(long now)
     {
-        while (_dispatched.TryPeek(out var oldest) && (oldest.IsOver || now - oldest.Begun >= MaxDelayMicros))
+        while (_dispatched.TryPeek(out var oldest) && (oldest.IsDone || now - oldest.DispatchedAt >= MaxDelayMicros))
         {
             _dispatched.Dequeue();
-            if (oldest.IsOver) Free(oldest);
-            else oldest.Hurry();
+            if (oldest.IsDone) Free(oldest);
+            else oldest.DispatchIndividually();
         }
         if (_turn is not { } turn) return;
         _turn = null;
-        turn.Begun = now;
+        turn.DispatchedAt = now;
         if (turn.Calls.Count > 1)
         {
             _dispatched.Enqueue(turn);
@@ -49,7 +49,7 @@ internal sealed class AnsweredCalls(ClientLoop loop)
     public void End()
     {
         if (_turn is { } turn) _dispatched.Enqueue(turn);
-        while (_dispatched.TryDequeue(out var told)) told.Hurry();
+        while (_dispatched.TryDequeue(out var told)) told.DispatchIndividually();
     }
 
     private void Free(AnsweredTurn turn)
@@ -69,15 +69,15 @@ internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
 
     private int _next;
     private bool _owesWakeup;
-    private volatile bool _isLate, _isOver;
+    private volatile bool _isLate, _isDone;
 
     public List<IThreadPoolWorkItem> Calls { get; } = [];
 
     /// <summary>Gets or sets when the batch was dispatched, in monotonic microseconds.</summary>
-    public long Begun { get; set; }
+    public long DispatchedAt { get; set; }
 
     /// <summary>Gets whether all callers were resumed.</summary>
-    public bool IsOver => _isOver;
+    public bool IsDone => _isDone;
 
     /// <summary>Returns true if the current thread will wake this loop soon, so that the caller need not.</summary>
     public static bool WillWake(ClientLoop loop)
@@ -89,7 +89,7 @@ internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
     }
 
     /// <summary>Gives each remaining caller its own worker. From now on, their requests wake the loop immediately.</summary>
-    public void Hurry()
+    public void DispatchIndividually()
     {
         _isLate = true;
         for (int i = Interlocked.Exchange(ref _next, Calls.Count); i < Calls.Count; i++)
@@ -100,7 +100,7 @@ internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
     {
         Calls.Clear();
         _next = 0;
-        _isOver = false;
+        _isDone = false;
     }
 
     void IThreadPoolWorkItem.Execute()
@@ -113,7 +113,7 @@ internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
         }
         t_current = null;
         WakeIfNeeded();
-        _isOver = true;
+        _isDone = true;
     }
 
     private bool IsOf(ClientLoop asked) => loop == asked;

@@ -11,22 +11,22 @@ namespace Quorate.Client;
 /// </summary>
 internal static class Blocking
 {
-    [ThreadStatic] private static bool t_isOn;
+    [ThreadStatic] private static bool t_isActive;
 
     /// <summary>Gets whether the current thread is inside <see cref="Run"/>.</summary>
-    public static bool IsOn => t_isOn;
+    public static bool IsActive => t_isActive;
 
     /// <summary>Runs a call on this thread. It may await only calls on data, and tasks that went through <see cref="Wait"/>.</summary>
     public static T Run<T>(Func<Task<T>> ask)
     {
-        t_isOn = true;
+        t_isActive = true;
         try
         {
             return ask().GetAwaiter().GetResult();
         }
         finally
         {
-            t_isOn = false;
+            t_isActive = false;
         }
     }
 
@@ -36,6 +36,6 @@ internal static class Blocking
     /// </summary>
     public static void Wait(Task answer)
     {
-        if (t_isOn) answer.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
+        if (t_isActive) answer.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
     }
 }

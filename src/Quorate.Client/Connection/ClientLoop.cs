@@ -21,23 +21,23 @@ internal sealed class ClientLoop
     private readonly ClientWakeup _wakeup = new();
     private readonly PolledSockets _sockets = new();
     private readonly AnsweredCalls _answered;
-    private int _places;
+    private int _slots;
 
     private ClientLoop() => _answered = new AnsweredCalls(this);
 
     /// <summary>Reserves a slot in a loop. The loop runs until the client that takes the slot has joined and ended.</summary>
-    public static ClientLoop Find()
+    public static ClientLoop Reserve()
     {
         lock (s_gate)
         {
-            var loop = s_loops.Find(one => one._places < MaxClients);
+            var loop = s_loops.Find(one => one._slots < MaxClients);
             if (loop is null)
             {
                 loop = new ClientLoop();
                 new Thread(loop.Run) { IsBackground = true, Name = "quorate-client" }.Start();
                 s_loops.Add(loop);
             }
-            loop._places++;
+            loop._slots++;
             return loop;
         }
     }
@@ -57,19 +57,19 @@ internal sealed class ClientLoop
     public void Wake() => _wakeup.Signal();
 
     /// <summary>Resumes a caller in the thread pool once this turn's input has been read. Called only on the loop's thread.</summary>
-    public void Answered(IThreadPoolWorkItem call) => _answered.Add(call);
+    public void ResumeCaller(IThreadPoolWorkItem call) => _answered.Add(call);
 
     private void Run()
     {
-        while (!IsLeft()) Turn();
+        while (!TryRetire()) Turn();
         _answered.End();
         _wakeup.Dispose();
     }
 
-    private bool IsLeft()
+    private bool TryRetire()
     {
         if (_clients.Count > 0) return false;
-        lock (s_gate) return _places == 0 && s_loops.Remove(this);
+        lock (s_gate) return _slots == 0 && s_loops.Remove(this);
     }
 
     private void Turn()
@@ -79,10 +79,10 @@ internal sealed class ClientLoop
         var now = ClientClock.Now();
         foreach (var client in _clients) client.Receive(now, _sockets);
         _answered.Dispatch(now.Micros);
-        foreach (var client in _clients) client.Act(now);
-        int over = _clients.RemoveAll(static client => client.IsOver);
+        foreach (var client in _clients) client.Process(now);
+        int over = _clients.RemoveAll(static client => client.HasEnded);
         if (over == 0) return;
-        lock (s_gate) _places -= over;
+        lock (s_gate) _slots -= over;
     }
 
     /// <summary>Sleeps until input arrives, the wakeup is signaled, or a client's timer is due.</summary>
@@ -90,7 +90,7 @@ internal sealed class ClientLoop
     {
         _sockets.Begin(_wakeup.Socket);
         long wake = _answered.NextWake;
-        foreach (var client in _clients) wake = Math.Min(wake, client.WaitWith(_sockets));
+        foreach (var client in _clients) wake = Math.Min(wake, client.PrepareWait(_sockets));
         long wait = Math.Clamp(wake - ClientClock.Micros(), 0, MaxWaitMicros);
         if (wait > 0) wait += 999; // round up to whole milliseconds, or the loop would spin for the remainder
         _wakeup.Awake(_sockets.Wait(_wakeup.MaySleep() ? (int)wait : 0));
@@ -101,16 +101,16 @@ internal sealed class ClientLoop
 internal interface ILoopClient
 {
     /// <summary>Gets whether it has ended, so that the loop forgets it.</summary>
-    bool IsOver { get; }
+    bool HasEnded { get; }
 
     /// <summary>Adds its socket before the loop waits, and returns the monotonic microseconds at which the wait must end.</summary>
-    long WaitWith(PolledSockets sockets);
+    long PrepareWait(PolledSockets sockets);
 
     /// <summary>Runs the first half of a turn, in which it finds out what has arrived.</summary>
     void Receive(Instant now, PolledSockets sockets);
 
     /// <summary>Runs the second half: what callers have posted, and what is due.</summary>
-    void Act(Instant now);
+    void Process(Instant now);
 }
 
 /// <summary>The sockets that one thread waits for. Callers must query their sockets in the order in which they added them.</summary>

@@ -20,7 +20,7 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
     {
         _connection?.Abort();
         var connection = _connection =
-            new ClientConnection(address, owner, _dials++) { Line = tls is null ? null : new SecureLine(tls, post) };
+            new ClientConnection(address, owner, _dials++) { Tls = tls is null ? null : new ClientTlsConnection(tls, post) };
         int colon = address.LastIndexOf(':');
         string host = address[..Math.Max(0, colon)].Trim('[', ']');
         if (!ushort.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port))
@@ -34,7 +34,7 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         throw new NotSupportedException("a client does not listen");
 
     /// <summary>Adds the socket before the loop waits. Returns false if the loop must not wait, because the connection has ended.</summary>
-    public bool WaitWith(PolledSockets sockets)
+    public bool PrepareWait(PolledSockets sockets)
     {
         if (_connection is not { } connection) return true;
         if (connection.Socket is { } socket) sockets.Add(socket, connection.IsConnecting, connection.HasUnsent);
@@ -54,7 +54,7 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
     public void Read()
     {
         if (_connection is not { } connection) return;
-        if (connection.IsConnecting && _canWrite) connection.Conclude();
+        if (connection.IsConnecting && _canWrite) connection.CompleteConnect();
         if (_connection == connection && _canRead) connection.Receive(_buffer);
         connection.NotifyClosed();
     }
@@ -84,7 +84,7 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
 internal sealed class ClientConnection : Connection
 {
     private readonly ByteWriter _unread = new();
-    private readonly uint _turn;
+    private readonly uint _attempt;
     private IPEndPoint[] _candidates = [];
     private int _candidate;
     private string? _closeReason;
@@ -92,18 +92,18 @@ internal sealed class ClientConnection : Connection
     /// <summary>
     /// Creates a connection. If a name has several addresses, as a headless service does, each attempt starts with the next one.
     /// </summary>
-    public ClientConnection(string address, IConnectionOwner owner, uint turn) => (RemoteAddress, Owner, _turn) = (address, owner, turn);
+    public ClientConnection(string address, IConnectionOwner owner, uint turn) => (RemoteAddress, Owner, _attempt) = (address, owner, turn);
 
     public Socket? Socket { get; private set; }
 
     /// <summary>Gets the TLS of the connection, if any. It has the socket during its handshake.</summary>
-    public SecureLine? Line { get; init; }
+    public ClientTlsConnection? Tls { get; init; }
     public bool IsConnecting { get; private set; }
-    public bool IsOver { get; private set; }
-    public bool HasUnsent => Output.Length > 0 || Line is { HasUnsent: true };
+    public bool IsClosed { get; private set; }
+    public bool HasUnsent => Output.Length > 0 || Tls is { HasUnsent: true };
 
     /// <summary>Gets whether the connection has failed and its owner was not notified yet.</summary>
-    public bool HasEnded => !IsOver && Socket is null && !IsConnecting && _closeReason is not null;
+    public bool HasEnded => !IsClosed && Socket is null && !IsConnecting && _closeReason is not null;
 
     public override bool Reading { get; set; } = true;
 
@@ -119,29 +119,29 @@ internal sealed class ClientConnection : Connection
 
     public override void Abort()
     {
-        IsOver = true;
+        IsClosed = true;
         Owner = null;
         Drop();
     }
 
     public void Dial(IPAddress[] found, int port, string failure = "")
     {
-        if (IsOver) return;
+        if (IsClosed) return;
         _closeReason = failure.Length > 0 ? failure : found.Length == 0 ? "the host name has no address" : null;
         _candidates = new IPEndPoint[found.Length];
-        for (int i = 0; i < found.Length; i++) _candidates[i] = new IPEndPoint(found[(i + _turn) % found.Length], port);
+        for (int i = 0; i < found.Length; i++) _candidates[i] = new IPEndPoint(found[(i + _attempt) % found.Length], port);
         _candidate = -1;
-        if (_closeReason is null) Next();
+        if (_closeReason is null) TryNextAddress();
     }
 
-    public void Conclude()
+    public void CompleteConnect()
     {
         var error = (SocketError)(int)Socket!.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!;
         if (error == SocketError.Success && Socket.Poll(0, SelectMode.SelectWrite))
         {
-            if (Line is not null)
+            if (Tls is not null)
             {
-                Line.StartHandshake(Socket, RemoteAddress, OnHandshakeEnded);
+                Tls.StartHandshake(Socket, RemoteAddress, OnHandshakeEnded);
                 Socket = null; // the handshake owns the socket, and IsConnecting stays true
                 return;
             }
@@ -151,13 +151,13 @@ internal sealed class ClientConnection : Connection
         }
         _closeReason = new SocketException((int)error).Message;
         Drop();
-        Next();
+        TryNextAddress();
     }
 
     public void Receive(byte[] buffer)
     {
-        if (Line is not null) ReceiveSecure(Line, buffer);
-        while (Line is null && Socket is { } socket)
+        if (Tls is not null) ReceiveSecure(Tls, buffer);
+        while (Tls is null && Socket is { } socket)
         {
             int count = socket.Receive(buffer, SocketFlags.None, out var error);
             if (error is SocketError.WouldBlock or SocketError.Interrupted or SocketError.IOPending) return;
@@ -171,9 +171,9 @@ internal sealed class ClientConnection : Connection
         }
     }
 
-    private void ReceiveSecure(SecureLine line, byte[] buffer)
+    private void ReceiveSecure(ClientTlsConnection line, byte[] buffer)
     {
-        while (Socket is not null && !IsConnecting && line.Read(buffer) is not SecureLine.WouldBlock and var count)
+        while (Socket is not null && !IsConnecting && line.Read(buffer) is not ClientTlsConnection.WouldBlock and var count)
             if (count > 0) Deliver(buffer.AsSpan(0, count));
             else Break(line.FailureText);
     }
@@ -188,13 +188,13 @@ internal sealed class ClientConnection : Connection
             return;
         }
         Drop();
-        Next();
+        TryNextAddress();
     }
 
     public void SendOutput()
     {
-        if (Line is not null && !IsConnecting && Socket is not null && !Line.TrySend(Output)) Break(Line.FailureText);
-        while (Line is null && !IsConnecting && Output.Length > 0 && Socket is { } socket)
+        if (Tls is not null && !IsConnecting && Socket is not null && !Tls.TrySend(Output)) Break(Tls.FailureText);
+        while (Tls is null && !IsConnecting && Output.Length > 0 && Socket is { } socket)
         {
             int count = socket.Send(Output.Written, SocketFlags.None, out var error);
             if (error is SocketError.WouldBlock or SocketError.Interrupted or SocketError.IOPending) return;
@@ -211,7 +211,7 @@ internal sealed class ClientConnection : Connection
     public void NotifyClosed()
     {
         if (!HasEnded) return;
-        IsOver = true;
+        IsClosed = true;
         var owner = Owner!;
         Owner = null;
         owner.OnClosed(this, _closeReason!);
@@ -238,13 +238,13 @@ internal sealed class ClientConnection : Connection
 
     private void Drop()
     {
-        Line?.Close();
+        Tls?.Close();
         Socket?.Dispose();
         Socket = null;
         IsConnecting = false;
     }
 
-    private void Next()
+    private void TryNextAddress()
     {
         while (++_candidate < _candidates.Length)
         {

@@ -14,9 +14,9 @@ internal sealed class PartitionClient
     private readonly int _slot;
 
     /// <summary>Calls that a lost partition has returned, in their order, until the root's thread routes them again.</summary>
-    private readonly ConcurrentQueue<OnTheWay> _returned = new();
+    private readonly ConcurrentQueue<PendingRoute> _returned = new();
 
-    private volatile ClientThread? _thread;
+    private volatile PartitionSession? _session;
     private volatile string? _listedName;
     private OutageGuard? _guard;
 
@@ -24,11 +24,11 @@ internal sealed class PartitionClient
     private volatile bool _mayBeLost;
 
     /// <summary>The number of calls being routed through the root. Later calls take the same path, so that they cannot overtake.</summary>
-    private int _onTheWay;
+    private int _routing;
 
     /// <summary>Creates the client of the root partition.</summary>
     public PartitionClient(ConnectedClient client, ConnectedGroup group)
-        : this(client, group, slot: 0) => _thread = client.Thread;
+        : this(client, group, slot: 0) => _session = client.Root;
 
     public PartitionClient(ConnectedClient client, ConnectedGroup group, int slot)
     {
@@ -42,7 +42,7 @@ internal sealed class PartitionClient
     public string GroupName => _listedName ?? Group.Name;
 
     /// <summary>Gets the partition's session, or null before the first call.</summary>
-    public ClientThread? At => _thread;
+    public PartitionSession? Session => _session;
 
     public bool IsRoot => Group.Route is null;
 
@@ -50,7 +50,7 @@ internal sealed class PartitionClient
 
     public DataCalls Calls { get; }
 
-    public FenceLines Fences { get; } = new();
+    public FenceRegistrations Fences { get; } = new();
 
     public OutageGuard Guard => LazyInitializer.EnsureInitialized(ref _guard, () => new OutageGuard(this));
 
@@ -62,7 +62,7 @@ internal sealed class PartitionClient
     public LossNotifier Losses => _client.Losses;
 
     /// <summary>Gets the connection that the next call depends on: that of its partition, or the root's while there is none.</summary>
-    public ClientThread Serving => _thread is { IsOver: false } thread ? thread : _client.Thread;
+    public PartitionSession Serving => _session is { HasEnded: false } thread ? thread : _client.Root;
 
     public ValueFormat Values => _client.Values;
 
@@ -72,15 +72,15 @@ internal sealed class PartitionClient
     /// Posts work from any thread. It runs in the partition's next turn once the route is known. If routing fails, the call receives
     /// <see cref="Call.OnUnavailable"/>. Returns false if the client has ended.
     /// </summary>
-    public bool TryPost(Call call, Action<ClientThread> work)
+    public bool TryPost(Call call, Action<PartitionSession> work)
     {
-        if (_thread is { IsOver: false } thread && Volatile.Read(ref _onTheWay) == 0) return TryPost(thread, work);
+        if (_session is { HasEnded: false } thread && Volatile.Read(ref _routing) == 0) return TryPost(thread, work);
         if (Group.Route is not { } route) return false;
-        Interlocked.Increment(ref _onTheWay);
-        return _client.Thread.TryPost(root =>
+        Interlocked.Increment(ref _routing);
+        return _client.Root.TryPost(root =>
         {
             RouteReturned(root);
-            Find(root, route, new OnTheWay(this, call, work));
+            Find(root, route, new PendingRoute(this, call, work));
         });
     }
 
@@ -90,27 +90,27 @@ internal sealed class PartitionClient
     /// </summary>
     /// <param name="at">Where the call waited. The caller must forget it if this returns true, before the call can end again.</param>
     /// <param name="call">The call.</param>
-    /// <param name="work">As for <see cref="TryPost(Call, Action{ClientThread})"/>.</param>
+    /// <param name="work">As for <see cref="TryPost(Call, Action{PartitionSession})"/>.</param>
     /// <returns><see langword="false"/> if the call ended for another reason.</returns>
-    public bool TryRepost(ClientThread? at, Call call, Action<ClientThread> work)
+    public bool TryRepost(PartitionSession? at, Call call, Action<PartitionSession> work)
     {
-        if (at is not { Core.IsDeleted: true, Failure: null } || !(_mayBeLost || at.Core.IsReplaced) || _client.IsOver) return false;
-        at.WhenOver(() =>
+        if (at is not { Core.IsDeleted: true, Failure: null } || !(_mayBeLost || at.Core.IsReplaced) || _client.HasEnded) return false;
+        at.WhenEnded(() =>
         {
-            _returned.Enqueue(new OnTheWay(this, call, work));
-            if (_client.Thread.TryPost(RouteReturned)) return;
+            _returned.Enqueue(new PendingRoute(this, call, work));
+            if (_client.Root.TryPost(RouteReturned)) return;
             while (_returned.TryDequeue(out var returned)) returned.Call.OnUnavailable("");
         });
         return true;
     }
 
     /// <summary>Posts the cleanup of a call whose caller stopped waiting. A call that was not routed yet is only forgotten.</summary>
-    public void End(Call call, Action<ClientThread> work)
+    public void End(Call call, Action<PartitionSession> work)
     {
-        if (Volatile.Read(ref _onTheWay) == 0) _thread?.TryPost(work);
-        else _client.Thread.TryPost(_ =>
+        if (Volatile.Read(ref _routing) == 0) _session?.TryPost(work);
+        else _client.Root.TryPost(_ =>
         {
-            if (!Group.Route!.Forget(call)) _thread?.TryPost(work);
+            if (!Group.Route!.Cancel(call)) _session?.TryPost(work);
         });
     }
 
@@ -126,7 +126,7 @@ internal sealed class PartitionClient
     public Exception TimedOut(string subject, TimeSpan timeout)
     {
         var core = Serving.Core;
-        return _client.IsOver ? _client.Closed() : core.LoginError is { Length: > 0 } denied ? _client.NotAllowed(denied)
+        return _client.HasEnded ? _client.Closed() : core.LoginError is { Length: > 0 } denied ? _client.NotAllowed(denied)
             : _client.NoAnswer(subject, timeout, core.LastError);
     }
 
@@ -148,9 +148,9 @@ internal sealed class PartitionClient
     /// <summary>Creates the exception for a call whose client was closed or whose group no longer exists.</summary>
     public Exception Closed()
     {
-        if (Group.Route is null || _client.IsOver) return _client.Closed();
-        return _thread?.Failure is { } failure ? ConnectedClient.Broken(failure)
-            : _thread is { Core.IsReplaced: true } ? QuorateClusterReplacedException.Of($"the group \"{Group.Name}\"")
+        if (Group.Route is null || _client.HasEnded) return _client.Closed();
+        return _session?.Failure is { } failure ? ConnectedClient.InternalError(failure)
+            : _session is { Core.IsReplaced: true } ? QuorateClusterReplacedException.Of($"the group \"{Group.Name}\"")
             : new QuorateException($"The group \"{Group.Name}\" was deleted while this call waited, or it was not stored on disk and "
                 + "all of its members restarted. Its data is lost.");
     }
@@ -158,10 +158,10 @@ internal sealed class PartitionClient
     /// <summary>Creates the exception for a call that ended without an answer.</summary>
     /// <param name="at">The session in which the call waited, or null if it was not routed yet.</param>
     /// <param name="reason">The reason that the core reported.</param>
-    public Exception Unavailable(ClientThread? at, string reason)
+    public Exception Unavailable(PartitionSession? at, string reason)
     {
         if (Group.Route is not { } route) return _client.Unavailable(reason);
-        if (_client.IsOver || at?.Core.IsClosed == true) return Closed();
+        if (_client.HasEnded || at?.Core.IsClosed == true) return Closed();
         if (at is null) return Unrouted(route, reason);
         if (at.Core.LoginError is { Length: > 0 } denied) return _client.NotAllowed(denied);
         return new QuorateUnavailableException(FormattableString.Invariant(
@@ -186,7 +186,7 @@ internal sealed class PartitionClient
     };
 
     /// <summary>A call that may be posted again must never also be reported as not posted.</summary>
-    private bool TryPost(ClientThread thread, Action<ClientThread> work)
+    private bool TryPost(PartitionSession thread, Action<PartitionSession> work)
     {
         if (IsRoot) return thread.TryPost(work);
         thread.Deliver(work);
@@ -194,48 +194,48 @@ internal sealed class PartitionClient
     }
 
     /// <summary>Routes the calls that a lost partition has returned, so that no later call overtakes them. On the root's thread.</summary>
-    private void RouteReturned(ClientThread root)
+    private void RouteReturned(PartitionSession root)
     {
-        if (_thread is { IsOver: true } over) over.Drain();
+        if (_session is { HasEnded: true } over) over.Drain();
         while (_returned.TryDequeue(out var call))
         {
-            Interlocked.Increment(ref _onTheWay);
+            Interlocked.Increment(ref _routing);
             Find(root, Group.Route!, call);
         }
     }
 
     /// <summary>Checks whether the partition is being created again. The root may still list a lost one.</summary>
-    private bool IsBeginningAgain(GroupRow group) => In(group).State != GroupState.Listed ||
-        (group.Storage != GroupRow.Disk && _client.Find(NumberIn(group)) is { IsOver: true, Core.IsDeleted: true });
+    private bool IsBeingRecreated(GroupRow group) => PartitionIn(group).State != GroupState.Listed ||
+        (group.Storage != GroupRow.Disk && _client.Find(NumberIn(group)) is { HasEnded: true, Core.IsDeleted: true });
 
     /// <summary>Routes a call. Called on the root's thread.</summary>
-    private void Find(ClientThread root, GroupRoute route, OnTheWay call)
+    private void Find(PartitionSession root, GroupRoute route, PendingRoute call)
     {
-        if (route.Group is { } known && _client.Find(NumberIn(known)) is { IsOver: true }) route.Group = null; // it was deleted
+        if (route.Group is { } known && _client.Find(NumberIn(known)) is { HasEnded: true }) route.Group = null; // it was deleted
         root.Core.Routes.Find(route, call);
     }
 
-    private int NumberIn(GroupRow group) => In(group).Number;
+    private int NumberIn(GroupRow group) => PartitionIn(group).Number;
 
-    private GroupPartition In(GroupRow group) => group.Partitions[GroupRow.PartitionOf(_slot, group.Partitions.Count)];
+    private GroupPartition PartitionIn(GroupRow group) => group.Partitions[GroupRow.PartitionOf(_slot, group.Partitions.Count)];
 
     /// <summary>A call that waits for the root to report its partition.</summary>
-    private sealed class OnTheWay(PartitionClient to, Call call, Action<ClientThread> work) : RoutedCall(call)
+    private sealed class PendingRoute(PartitionClient to, Call call, Action<PartitionSession> work) : RoutedCall(call)
     {
-        protected internal override bool IsHeldUp(GroupRow group) => to.IsBeginningAgain(group);
+        protected internal override bool MustWait(GroupRow group) => to.IsBeingRecreated(group);
 
         protected internal override void OnFound(GroupRow group)
         {
             to._listedName = group.Name;
             to._mayBeLost = group.Storage != GroupRow.Disk;
             var thread = to._client.Open(to.NumberIn(group));
-            if (thread is not null) to._thread = thread;
+            if (thread is not null) to._session = thread;
             bool isThere = thread is not null && to.TryPost(thread, work);
             OnEnded();
             if (!isThere) Call.OnUnavailable("");
         }
 
-        protected internal override void OnEnded() => Interlocked.Decrement(ref to._onTheWay);
+        protected internal override void OnEnded() => Interlocked.Decrement(ref to._routing);
     }
 }
 

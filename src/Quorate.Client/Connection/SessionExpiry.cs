@@ -7,12 +7,12 @@ internal sealed class SessionExpiry : ConnectCall
 {
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public static Task RunAsync(ClientThread thread, CancellationToken cancellationToken)
+    public static Task RunAsync(PartitionSession thread, CancellationToken cancellationToken)
     {
         var expiry = new SessionExpiry();
         thread.Deliver(at =>
         {
-            at.Core.Lose("a test expired it");
+            at.Core.LoseSession("a test expired it");
             at.Core.Connects.Add(expiry);
         });
         return expiry._done.Task.WaitAsync(cancellationToken);

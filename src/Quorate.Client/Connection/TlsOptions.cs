@@ -11,7 +11,7 @@ internal sealed class TlsOptions
     private string _authority = "", _certificate = "", _key = "", _password = "";
 
     /// <summary>Records an option. Returns false if it is not a TLS option.</summary>
-    public bool Take(string name, string value)
+    public bool TrySet(string name, string value)
     {
         switch (name.ToUpperInvariant())
         {

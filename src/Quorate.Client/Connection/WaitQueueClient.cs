@@ -48,10 +48,10 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
     {
         ArgumentNullException.ThrowIfNull(writer);
         cancellationToken.ThrowIfCancellationRequested();
-        if (writer.Fence.Waiter is not { } held || held.Kind != kind || held.Text != name)
+        if (writer.Fence.Waiter is not { } held || held.Kind != kind || held.NameText != name)
             throw new ArgumentException($"The grant is not a write lock of \"{name}\" that this process holds.", nameof(writer));
         if (!held.TryHandOver(client)) throw new QuorateLostException($"The write lock \"{name}\" is no longer held.");
-        var place = new DowngradeWaiter(client, held) { Hand = s_shared, IsShared = true, IsUnrepeatable = true, WaitsIndefinitely = true };
+        var place = new DowngradeWaiter(client, held) { CreateGrant = s_shared, IsShared = true, IsUnrepeatable = true, WaitsIndefinitely = true };
         return (await place.EnterAsync(_downgrade, cancellationToken).ConfigureAwait(false))!;
     }
 
@@ -78,7 +78,7 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
         var place = new GrantWaiter(client, kind, name)
         {
             WaitDeadline = until, WaitsIndefinitely = isPatient, IsShared = isShared, Capacity = Capacity, Description = HolderName,
-            Hand = kind == PrimitiveKind.Election ? s_leadership : isShared || kind == PrimitiveKind.Semaphore ? s_shared : s_exclusive,
+            CreateGrant = kind == PrimitiveKind.Election ? s_leadership : isShared || kind == PrimitiveKind.Semaphore ? s_shared : s_exclusive,
         };
         return await place.EnterAsync(_acquire, cancellationToken).ConfigureAwait(false);
     }

@@ -6,7 +6,7 @@ namespace Quorate.Client.Core;
 /// Keeps the client's list of member addresses current. The query is repeated after each reply and on each new connection.
 /// </summary>
 internal sealed class AddressQuery(QueryTracker queries, MemberSession session)
-    : Query(PeerLine.Kind, PeerLine.AskedAs.ToArray(), (byte)PeerOperation.Addresses)
+    : Query(PeerRecord.Kind, PeerRecord.RequestName.ToArray(), (byte)PeerOperation.Addresses)
 {
     private bool _isOpen;
 

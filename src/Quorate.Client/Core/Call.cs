@@ -24,7 +24,7 @@ internal abstract class Call
     internal LinkedListNode<Call>? TimeoutNode { get; set; }
 
     /// <summary>Gets whether the call is fenced by a grant that is known to be over. Such a command is not sent again.</summary>
-    protected internal virtual bool IsFenceOver => false;
+    protected internal virtual bool HasFenceEnded => false;
 
     /// <summary>Reports that no member could be reached. The call had no effect and never will.</summary>
     protected internal abstract void OnUnavailable(string reason);

@@ -52,11 +52,11 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     public bool IsServed => _channel.IsServed;
     public bool IsClosed => _channel.IsClosed;
-    public bool IsOver => _channel.Phase == SessionPhase.Stopped;
+    public bool IsStopped => _channel.Phase == SessionPhase.Stopped;
     public long Zxid => _channel.Zxid;
     public string Server => _dialer.Server;
     public ServerList Servers => _dialer.Servers;
-    public long Session => _session.Id;
+    public long SessionId => _session.Id;
     public long LostAt => _session.LostAt;
     public string LastError => _session.LastError;
     public string LoginError => _session.LoginError;
@@ -64,7 +64,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     public bool IsReplaced => _session.IsReplaced;
 
     /// <inheritdoc cref="MemberSession.Lose"/>
-    public void Lose(string reason) => _session.Lose(reason);
+    public void LoseSession(string reason) => _session.Lose(reason);
 
     /// <inheritdoc cref="MemberSession.CheckConnection"/>
     public void CheckConnection() => _session.CheckConnection();
@@ -244,7 +244,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     private long ComputeNextWake()
     {
-        if (IsOver) return Instant.Never;
+        if (IsStopped) return Instant.Never;
         long wake = Math.Min(Math.Min(_session.NextWake, Waiters.NextWake), Math.Min(Routes.NextWake, _timeouts.NextWake));
         return IsServed ? Math.Min(wake, Math.Min(Registrations.RetryAt, NextSend())) : wake;
     }
@@ -252,7 +252,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     private long NextSend()
     {
         if (_reads.Count == 0 && !Commands.CanSend) return Commands.IdleAt;
-        return _channel.HasCapacity ? Math.Max(_backoffUntil, _channel.Now) : _channel.Now + ClientLimits.FullMicros;
+        return _channel.HasCapacity ? Math.Max(_backoffUntil, _channel.Now) : _channel.Now + ClientLimits.FullBufferRetryMicros;
     }
 
     private void Fail(Call call, string reason)

@@ -65,17 +65,17 @@ internal static class ClientLimits
     public const int MaxUnsentBytes = 256 * 1024;
 
     /// <summary>The interval at which a full send buffer is checked again.</summary>
-    public const long FullMicros = 5_000;
+    public const long FullBufferRetryMicros = 5_000;
 
     /// <summary>After this idle time the client acknowledges its last answers, if there are more than <see cref="MaxIdleAnswers"/>.</summary>
-    public const long QuietMicros = 1_000_000;
+    public const long IdleMicros = 1_000_000;
     public const int MaxIdleAnswers = 16;
 
     /// <summary>The minimum time that a member gets to respond to a handshake or a ping.</summary>
     public const long MinResponseTimeoutMicros = 500_000;
 
     /// <summary>The interval at which a group that is being created is looked up again.</summary>
-    public const long RoutePauseMicros = 100_000;
+    public const long RouteRetryMicros = 100_000;
 
     /// <summary>The maximum backoff after a round of failed connection attempts, or after a member was busy.</summary>
     public const long MaxBackoffMicros = 1_000_000;

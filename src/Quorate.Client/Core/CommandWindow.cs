@@ -44,7 +44,7 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     /// <summary>Queues a command without starting a timeout, or refuses it if its fence has ended.</summary>
     public void Enqueue(Command command)
     {
-        if (command.IsFenceOver) Refuse(command, AnswerCode.Fenced, "");
+        if (command.HasFenceEnded) Refuse(command, AnswerCode.Fenced, "");
         else _unsent.Enqueue(command);
     }
 
@@ -108,7 +108,7 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
         for (long number = _firstInFlight; number < _nextNumber; number++)
         {
             if (Slot(number) is not { } command) continue;
-            if (number > lastApplied && sessionContinues && command is { IsWanted: true, IsFenceOver: false }) Write(command);
+            if (number > lastApplied && sessionContinues && command is { IsWanted: true, HasFenceEnded: false }) Write(command);
             else if (Take(number) is { IsWanted: true }) Renumber(command); // it has no answer, so it never took effect
         }
 
@@ -182,7 +182,7 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     private void Write(Command command)
     {
         _acknowledged = AnsweredThrough;
-        IdleAt = channel.Now + ClientLimits.QuietMicros;
+        IdleAt = channel.Now + ClientLimits.IdleMicros;
         var w = channel.Begin(ClientFrame.Command, out int frame);
         w.Int64(command.Number);
         w.Int64(_acknowledged);

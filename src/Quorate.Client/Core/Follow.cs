@@ -32,7 +32,7 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     /// <summary>
     /// Gets whether the rows can be listed by a <see cref="DataOperation"/>. If not, <see cref="OnMissed"/> replaces the list.
     /// </summary>
-    public bool IsListed { get; init; } = true;
+    public bool IsListable { get; init; } = true;
 
     /// <summary>Gets whether the initial rows have been reported.</summary>
     public bool HasBegun { get; private set; }
@@ -40,7 +40,7 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     internal long Id { get; set; }
 
     /// <summary>Gets or sets the id of the pending page request, or 0.</summary>
-    internal long Page { get; set; }
+    internal long PageId { get; set; }
 
     /// <summary>Gets or sets whether the member has confirmed the follow on this connection.</summary>
     internal bool IsConfirmed { get; set; }
@@ -53,22 +53,22 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     /// <summary>
     /// Gets or sets the version up to which all changes to the listed rows were received. Another member resumes from it.
     /// </summary>
-    internal long Whole { get; set; }
+    internal long CompleteVersion { get; set; }
 
     /// <summary>Gets or sets whether any member has ever accepted the follow.</summary>
     internal bool WasAnswered { get; set; }
 
     /// <summary>Gets or sets the key before which all rows have been listed, or null if the list is complete.</summary>
-    internal byte[]? Listed { get; set; } = from;
+    internal byte[]? NextKeyToList { get; set; } = from;
 
     /// <summary>Gets or sets the number of the current list. A row that the newest list did not contain has been deleted.</summary>
-    internal int List { get; set; }
+    internal int ListNumber { get; set; }
 
     /// <summary>Reports that a row was written or deleted.</summary>
     protected internal abstract void OnChange(ReadOnlySpan<byte> key, long version, bool exists, ReadOnlySpan<byte> value);
 
     /// <summary>Reports that the changes so far add up to the state at the given version.</summary>
-    protected internal abstract void OnWhole(long version);
+    protected internal abstract void OnConsistent(long version);
 
     /// <summary>Reports that changes up to the given version were skipped. The caller must read the state by other means.</summary>
     protected internal virtual void OnMissed(long version) { }
@@ -86,16 +86,16 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
         _history = history;
         if (!isOther) return;
         foreach (var (key, row) in _rows.ToArray()) _rows[key] = row with { Version = -1 };
-        (Whole, Listed, _hasChanges) = (0, From, true);
-        List++;
+        (CompleteVersion, NextKeyToList, _hasChanges) = (0, From, true);
+        ListNumber++;
     }
 
-    internal bool HasListed(ReadOnlySpan<byte> key) => Listed is null || key.SequenceCompareTo(Listed) < 0;
+    internal bool HasListed(ReadOnlySpan<byte> key) => NextKeyToList is null || key.SequenceCompareTo(NextKeyToList) < 0;
 
     /// <summary>Handles a change. Changes of a partly received version may arrive again after a reconnect.</summary>
     internal void Receive(ReadOnlySpan<byte> key, long version, bool exists, ReadOnlySpan<byte> value)
     {
-        if (!IsListed)
+        if (!IsListable)
         {
             _hasChanges = true;
             OnChange(key, version, exists, value);
@@ -104,7 +104,7 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
         byte[] kept = key.ToArray();
         bool isKnown = _rows.TryGetValue(kept, out var row);
         if (isKnown ? version <= row.Version : !exists) return;
-        if (exists) _rows[kept] = (version, List);
+        if (exists) _rows[kept] = (version, ListNumber);
         else _rows.Remove(kept);
         Report(kept, version, exists, value, isKnown);
     }
@@ -121,20 +121,20 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     {
         byte[] kept = key.ToArray();
         bool isKnown = _rows.TryGetValue(kept, out var row);
-        _rows[kept] = (version, List);
+        _rows[kept] = (version, ListNumber);
         if (!isKnown || row.Version != version) Report(kept, version, true, value, isKnown);
     }
 
     /// <summary>Completes a list. It deletes the rows that no page contained, and reports the differences in version order.</summary>
     internal void EndList(long zxid)
     {
-        byte[][] gone = [.. _rows.Where(r => r.Value.List != List).Select(r => r.Key)];
+        byte[][] gone = [.. _rows.Where(r => r.Value.List != ListNumber).Select(r => r.Key)];
         foreach (byte[] key in gone)
         {
             _rows.Remove(key);
             Report(key, zxid, false, default, true);
         }
-        Listed = null;
+        NextKeyToList = null;
         foreach (var (key, (version, value, existed)) in _differences.OrderBy(d => d.Value.Version))
             if (value is not null || existed) Report(key, version, value is not null, value, existed);
         _differences.Clear();
@@ -146,12 +146,12 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
         if (!_hasChanges) return;
         _hasChanges = false;
         HasBegun = true;
-        OnWhole(version);
+        OnConsistent(version);
     }
 
     private void Report(byte[] key, long version, bool exists, ReadOnlySpan<byte> value, bool existed)
     {
-        if (HasBegun && Listed is not null)
+        if (HasBegun && NextKeyToList is not null)
         {
             if (_differences.TryGetValue(key, out var before)) existed = before.Existed;
             _differences[key] = (version, exists ? value.ToArray() : null, existed);

@@ -40,7 +40,7 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
         if (!_follows.TryGetValue(follow.Id, out var known) || known != follow) return; // it may belong to another partition
         _follows.Remove(follow.Id);
         timeouts.Stop(follow);
-        _pages.Remove(follow.Page);
+        _pages.Remove(follow.PageId);
         Suspend(follow);
         channel.SendUnwatch(follow.Id);
     }
@@ -61,8 +61,8 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
     private void Suspend(Follow follow)
     {
         if (follow.IsConfirmed && LastReplyVersion > follow.ReplyVersionAtConfirmation)
-            follow.Whole = Math.Max(follow.Whole, LastReplyVersion);
-        (follow.IsConfirmed, follow.Page) = (false, 0);
+            follow.CompleteVersion = Math.Max(follow.CompleteVersion, LastReplyVersion);
+        (follow.IsConfirmed, follow.PageId) = (false, 0);
     }
 
     /// <summary>Queues all follows for a new connection. Each resumes from its last complete version.</summary>
@@ -97,12 +97,12 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
     private void WriteFollow(Follow follow)
     {
         follow.EnterHistory(channel.History);
-        long version = follow.Whole;
+        long version = follow.CompleteVersion;
 #if MUTANTS
         if (Mutants.On(Mutant.FollowListsFirst))
         {
             version = 0;
-            if (follow.Listed is not null)
+            if (follow.NextKeyToList is not null)
             {
                 RequestPage(follow);
                 return;
@@ -123,14 +123,14 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
     private void WritePage(Follow follow)
     {
         var w = channel.Begin(ClientFrame.Ask, out int frame);
-        w.Int64(follow.Page);
+        w.Int64(follow.PageId);
         w.Int64(MinVersion);
         w.Bool(false); // not linearizable: the page need only be as new as the events sent so far
         w.Byte((byte)follow.Kind);
         w.Sized(follow.Name);
         w.Byte((byte)DataOperation.Read);
         default(FenceMark).Write(w);
-        w.Sized(follow.Listed);
+        w.Sized(follow.NextKeyToList);
         w.Sized(follow.To);
         w.Bool(false);
         w.Bool(true);
@@ -145,22 +145,22 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
         if (r.Failed) return false;
         channel.Observe(version);
         if (!_follows.TryGetValue(id, out var follow)) return true;
-        (follow.IsConfirmed, follow.WasAnswered, follow.ReplyVersionAtConfirmation, follow.Whole) = (true, true, LastReplyVersion, version);
+        (follow.IsConfirmed, follow.WasAnswered, follow.ReplyVersionAtConfirmation, follow.CompleteVersion) = (true, true, LastReplyVersion, version);
 #if MUTANTS
         if (Mutants.On(Mutant.FollowListsFirst)) continues = true;
 #endif
         if (!continues && follow.HasBegun) LogGap(follow);
-        if (!continues && follow.IsListed)
+        if (!continues && follow.IsListable)
         {
-            follow.Listed = follow.From;
-            follow.List++;
+            follow.NextKeyToList = follow.From;
+            follow.ListNumber++;
         }
-        if (!follow.IsListed)
+        if (!follow.IsListable)
         {
-            follow.Listed = null;
+            follow.NextKeyToList = null;
             timeouts.Stop(follow); // it has started, and now outlasts outages like a follow whose list is complete
         }
-        if (follow.Listed is not null) RequestPage(follow);
+        if (follow.NextKeyToList is not null) RequestPage(follow);
         else if (!continues) follow.ReportGap(version);
         return true;
     }
@@ -172,8 +172,8 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
 
     private void RequestPage(Follow follow)
     {
-        _pages.Remove(follow.Page);
-        _pages.Add(follow.Page = reads.EnqueueNew(), follow);
+        _pages.Remove(follow.PageId);
+        _pages.Add(follow.PageId = reads.EnqueueNew(), follow);
     }
 
     public bool ReceiveEvent(ref ByteReader r)
@@ -189,8 +189,8 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
         if (follow.HasListed(key)) follow.Receive(key, version, exists, value);
         Mutants.Swap(Mutant.FollowGoesOnFromPart, ref isLast, true);
         if (!isLast) return true;
-        follow.Whole = version;
-        if (follow.Listed is null) follow.ReportConsistent(version);
+        follow.CompleteVersion = version;
+        if (follow.NextKeyToList is null) follow.ReportConsistent(version);
         return true;
     }
 
@@ -198,13 +198,13 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
     public bool ReceivePage(long id, long zxid, AnswerCode code, ref ByteReader r)
     {
         if (!_pages.Remove(id, out var follow)) return true;
-        follow.Page = 0;
+        follow.PageId = 0;
         if (code != AnswerCode.Done)
         {
             End(follow, code, r.Text());
             return true;
         }
-        byte[] last = follow.Listed!;
+        byte[] last = follow.NextKeyToList!;
         for (int left = r.Count(16); left > 0; left--)
         {
             var key = r.Sized();
@@ -215,9 +215,9 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
             if (left == 1) last = [.. key, 0]; // the smallest key after it
         }
         bool hasMore = r.Bool();
-        if (r.Failed || (hasMore && last == follow.Listed)) return false;
-        follow.Listed = last;
-        follow.Whole = Math.Max(follow.Whole, zxid);
+        if (r.Failed || (hasMore && last == follow.NextKeyToList)) return false;
+        follow.NextKeyToList = last;
+        follow.CompleteVersion = Math.Max(follow.CompleteVersion, zxid);
         if (!_follows.ContainsKey(follow.Id)) return true; // its caller has paused it meanwhile
         if (hasMore)
         {

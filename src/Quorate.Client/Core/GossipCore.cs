@@ -65,7 +65,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     }
 
     /// <summary>Ends a call without a callback. Returns whether it was on its way to a member.</summary>
-    public bool Forget(GossipCall call) => !_unsent.Remove(call.Id) && _sent.Remove(call.Id);
+    public bool Cancel(GossipCall call) => !_unsent.Remove(call.Id) && _sent.Remove(call.Id);
 
     public void Poll(Instant now)
     {
@@ -75,7 +75,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         if (!IsServed) FailExpired();
         if (_connection is null && _unsent.Count > 0 && _dialer.DialAt <= _now) Dial();
         while (IsServed && _unsent.Count > 0 && _connection!.Unsent < ClientLimits.MaxUnsentBytes) Send(_unsent.First().Value);
-        long next = _unsent.Count == 0 ? Instant.Never : IsServed ? _now + ClientLimits.FullMicros
+        long next = _unsent.Count == 0 ? Instant.Never : IsServed ? _now + ClientLimits.FullBufferRetryMicros
             : Math.Min(_unsent.Values.Min(static call => call.Deadline), _connection is null ? _dialer.DialAt : Instant.Never);
         NextWake = Math.Min(next, ResponseDeadline);
     }

@@ -29,7 +29,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
             call.Call.OnUnavailable("");
             return;
         }
-        if (route.Group is { } known && !call.IsHeldUp(known))
+        if (route.Group is { } known && !call.MustWait(known))
         {
             call.OnFound(known);
             return;
@@ -66,7 +66,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
     {
         var routes = _routes.ToArray();
         _routes.Clear();
-        foreach (var route in routes) route.EndAll(RouteFailure.Unavailable, reason);
+        foreach (var route in routes) route.FailAll(RouteFailure.Unavailable, reason);
     }
 
     private void OnRouteReply(GroupRoute route, AnswerCode code, ref ByteReader r)
@@ -74,7 +74,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         if (!_routes.Contains(route)) return;
         if (code == AnswerCode.Busy)
         {
-            route.NextQueryAt = channel.Now + ClientLimits.RoutePauseMicros;
+            route.NextQueryAt = channel.Now + ClientLimits.RouteRetryMicros;
             return;
         }
         if (code != AnswerCode.Done)
@@ -88,18 +88,18 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         else if (group is null) Fail(route, RouteFailure.Missing, "");
         else if (group.Protocol == GroupRow.Gossip) Fail(route, RouteFailure.Gossip, "");
         else if (group.State == GroupState.Leaving) Fail(route, RouteFailure.Deleting, group.Trouble);
-        else if (group.State == GroupState.Listed && group.Partitions.Count > 0 && route.GoOn(group)) _routes.Remove(route);
+        else if (group.State == GroupState.Listed && group.Partitions.Count > 0 && route.RouteCalls(group)) _routes.Remove(route);
         else
         {
             route.PendingReason = group.Trouble;
-            route.NextQueryAt = channel.Now + ClientLimits.RoutePauseMicros;
+            route.NextQueryAt = channel.Now + ClientLimits.RouteRetryMicros;
         }
     }
 
     private void Fail(GroupRoute route, RouteFailure end, string reason)
     {
         _routes.Remove(route);
-        route.EndAll(end, reason);
+        route.FailAll(end, reason);
     }
 
     /// <summary>Reads a group's row in the catalog.</summary>

@@ -35,10 +35,10 @@ internal abstract class RoutedCall(Call call)
     /// <summary>Gets or sets the deadline, in monotonic microseconds.</summary>
     internal long Deadline { get; set; } = Instant.Never;
 
-    internal bool IsOver { get; set; }
+    internal bool IsDequeued { get; set; }
 
     /// <summary>Determines whether the call must keep waiting because its partition is being created again.</summary>
-    protected internal virtual bool IsHeldUp(GroupRow group) => false;
+    protected internal virtual bool MustWait(GroupRow group) => false;
 
     protected internal abstract void OnFound(GroupRow group);
 
@@ -75,7 +75,7 @@ internal sealed class GroupRoute(string name)
     {
         get
         {
-            while (_byDeadline.TryPeek(out var over) && over.IsOver) _byDeadline.Dequeue();
+            while (_byDeadline.TryPeek(out var over) && over.IsDequeued) _byDeadline.Dequeue();
             return _byDeadline.TryPeek(out var first) ? first.Deadline : Instant.Never;
         }
     }
@@ -87,12 +87,12 @@ internal sealed class GroupRoute(string name)
     }
 
     /// <summary>Removes a canceled call. Returns false if it is not waiting here.</summary>
-    internal bool Forget(Call call)
+    internal bool Cancel(Call call)
     {
         for (var node = _waiting.Last; node is not null; node = node.Previous)
         {
             if (node.Value.Call != call) continue;
-            node.Value.IsOver = true;
+            node.Value.IsDequeued = true;
             _waiting.Remove(node);
             node.Value.OnEnded();
             return true;
@@ -101,12 +101,12 @@ internal sealed class GroupRoute(string name)
     }
 
     /// <summary>Routes the waiting calls. Returns false if some must keep waiting.</summary>
-    internal bool GoOn(GroupRow group)
+    internal bool RouteCalls(GroupRow group)
     {
         Group = group;
         for (int left = _waiting.Count; left > 0 && TryTake(out var call); left--)
         {
-            if (call.IsHeldUp(group)) Requeue(call);
+            if (call.MustWait(group)) Requeue(call);
             else call.OnFound(group);
         }
         return _waiting.Count == 0;
@@ -114,11 +114,11 @@ internal sealed class GroupRoute(string name)
 
     private void Requeue(RoutedCall call)
     {
-        call.IsOver = false;
+        call.IsDequeued = false;
         _waiting.AddLast(call);
     }
 
-    internal void EndAll(RouteFailure end, string reason)
+    internal void FailAll(RouteFailure end, string reason)
     {
         LastFailure = end;
         while (TryTake(out var call)) Fail(call, reason);
@@ -132,7 +132,7 @@ internal sealed class GroupRoute(string name)
         while (NextDeadline <= now)
         {
             var late = _byDeadline.Dequeue();
-            late.IsOver = true;
+            late.IsDequeued = true;
             _waiting.Remove(late);
             LastFailure = PendingReason is null || connectionError.Length > 0 ? RouteFailure.Unavailable : RouteFailure.Creating;
             Fail(late, LastFailure == RouteFailure.Creating ? PendingReason! : connectionError);
@@ -150,6 +150,6 @@ internal sealed class GroupRoute(string name)
         call = _waiting.First?.Value!;
         if (call is null) return false;
         _waiting.RemoveFirst();
-        return call.IsOver = true;
+        return call.IsDequeued = true;
     }
 }

@@ -30,8 +30,8 @@ internal sealed class PresenceReporter(SessionChannel channel, PendingReads read
         w.Int64(reads.NextId());
         w.Int64(0); // no minimum version
         w.Bool(false);
-        w.Byte((byte)PeerLine.Kind);
-        w.Sized(PeerLine.AskedAs);
+        w.Byte((byte)PeerRecord.Kind);
+        w.Sized(PeerRecord.RequestName);
         w.Byte((byte)PeerOperation.Say);
         w.UInt64(presence.Id);
         w.UInt32(_connections);

@@ -9,18 +9,18 @@ internal abstract class Registration(PrimitiveKind kind, byte[] name) : Call
     public byte[] Name { get; } = name;
 
     /// <summary>Gets or sets the pending command. Answers to other commands belong to earlier sessions.</summary>
-    internal Command? Current { get; set; }
+    internal Command? CurrentCommand { get; set; }
 
-    internal bool IsKnown { get; set; }
-    internal bool IsLeaving { get; set; }
+    internal bool IsTracked { get; set; }
+    internal bool IsUnregistering { get; set; }
 
     /// <summary>Gets or sets whether the current session has created the row.</summary>
-    internal bool IsThere { get; set; }
+    internal bool IsCreated { get; set; }
 
     /// <summary>
     /// Gets or sets whether the row was ever created. The caller then relies on it, so it is re-created whenever possible.
     /// </summary>
-    internal bool WasThere { get; set; }
+    internal bool WasCreated { get; set; }
 
     /// <summary>Gets or sets whether a command to create the row was sent, so that the row may exist although no answer came.</summary>
     internal bool WasSent { get; set; }
@@ -32,16 +32,16 @@ internal abstract class Registration(PrimitiveKind kind, byte[] name) : Call
     internal long Version { get; set; }
 
     /// <summary>Writes the arguments of the <see cref="DataOperation.Change"/> that creates the row.</summary>
-    protected internal abstract void WriteMaking(ByteWriter into);
+    protected internal abstract void WriteCreate(ByteWriter into);
 
     /// <summary>Writes the arguments that remove the row if it still has this version. Otherwise another client owns it by now.</summary>
-    protected internal abstract void WriteRemoving(ByteWriter into, long version);
+    protected internal abstract void WriteRemove(ByteWriter into, long version);
 
     /// <summary>Reports that the row was created, for the first time or again.</summary>
-    protected internal abstract void OnMade();
+    protected internal abstract void OnCreated();
 
     /// <summary>
-    /// Reports once that the row cannot be re-created while the disks are full. <see cref="OnMade"/> is called when it is.
+    /// Reports once that the row cannot be re-created while the disks are full. <see cref="OnCreated"/> is called when it is.
     /// </summary>
     protected internal virtual void OnDelayed(string reason) { }
 
@@ -49,5 +49,5 @@ internal abstract class Registration(PrimitiveKind kind, byte[] name) : Call
     protected internal abstract void OnRefused(AnswerCode code, string reason);
 
     /// <summary>Reports that the registration has ended, as after <see cref="RegistrationTracker.Unregister"/> or disposal.</summary>
-    protected internal abstract void OnGone();
+    protected internal abstract void OnEnded();
 }

@@ -10,7 +10,7 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
     /// <summary>Gets the time at which <see cref="RetryDelayed"/> is due.</summary>
     public long RetryAt { get; private set; } = Instant.Never;
 
-    /// <summary>Creates the row, and then calls <see cref="Registration.OnMade"/> or <see cref="Registration.OnRefused"/>.</summary>
+    /// <summary>Creates the row, and then calls <see cref="Registration.OnCreated"/> or <see cref="Registration.OnRefused"/>.</summary>
     public void Register(Registration registration)
     {
         if (channel.IsClosed)
@@ -19,8 +19,8 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
             return;
         }
         _registrations.Add(registration);
-        registration.IsKnown = true;
-        registration.WaitsIndefinitely |= registration.WasThere;
+        registration.IsTracked = true;
+        registration.WaitsIndefinitely |= registration.WasCreated;
         timeouts.Start(registration);
         Create(registration);
     }
@@ -28,22 +28,22 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
     /// <summary>Removes the row. The client retries until a member has confirmed it or the session ends.</summary>
     public void Unregister(Registration registration)
     {
-        if (!registration.IsKnown || registration.IsLeaving) return;
+        if (!registration.IsTracked || registration.IsUnregistering) return;
         timeouts.Stop(registration);
-        registration.IsLeaving = true;
-        if (registration.Current is null) Remove(registration);
-        else if (registration.Current.Number == 0 && !registration.IsThere) Discard(registration); // nothing was sent
+        registration.IsUnregistering = true;
+        if (registration.CurrentCommand is null) Remove(registration);
+        else if (registration.CurrentCommand.Number == 0 && !registration.IsCreated) Discard(registration); // nothing was sent
         // Otherwise the row is removed when the answer to its creation arrives, which has the version that the removal needs.
     }
 
-    private void Create(Registration registration) => commands.Enqueue(registration.Current = new CreateCommand(this, registration));
+    private void Create(Registration registration) => commands.Enqueue(registration.CurrentCommand = new CreateCommand(this, registration));
 
-    private void Remove(Registration registration) => commands.Enqueue(registration.Current = new RemoveCommand(this, registration));
+    private void Remove(Registration registration) => commands.Enqueue(registration.CurrentCommand = new RemoveCommand(this, registration));
 
     private void OnCreateAnswer(Registration registration, long version, AnswerCode code, ref ByteReader rest)
     {
-        registration.Current = null;
-        if (code == AnswerCode.NoRoom && registration.WasThere && !registration.IsLeaving)
+        registration.CurrentCommand = null;
+        if (code == AnswerCode.NoRoom && registration.WasCreated && !registration.IsUnregistering)
         {
             if (!registration.IsDelayed) registration.OnDelayed(rest.Text());
             registration.IsDelayed = true;
@@ -57,11 +57,11 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
             Discard(registration);
             return;
         }
-        (registration.IsThere, registration.WasThere, registration.Version) = (true, true, version);
-        if (registration.IsLeaving) Remove(registration);
-        if (registration.IsLeaving) return;
+        (registration.IsCreated, registration.WasCreated, registration.Version) = (true, true, version);
+        if (registration.IsUnregistering) Remove(registration);
+        if (registration.IsUnregistering) return;
         timeouts.Stop(registration);
-        registration.OnMade();
+        registration.OnCreated();
     }
 
     /// <summary>Retries the registrations that were refused because the members' disks were full.</summary>
@@ -70,17 +70,17 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
         if (RetryAt > channel.Now) return;
         RetryAt = Instant.Never;
         foreach (var registration in _registrations.ToArray())
-            if (registration is { IsDelayed: true, Current: null, IsLeaving: false }) Create(registration);
+            if (registration is { IsDelayed: true, CurrentCommand: null, IsUnregistering: false }) Create(registration);
     }
 
     private void Discard(Registration registration)
     {
-        if (!registration.IsKnown) return;
-        registration.IsKnown = false;
-        registration.Current = null;
+        if (!registration.IsTracked) return;
+        registration.IsTracked = false;
+        registration.CurrentCommand = null;
         timeouts.Stop(registration);
         _registrations.Remove(registration);
-        registration.OnGone();
+        registration.OnEnded();
     }
 
     /// <summary>Creates the rows again, because they were deleted with the session.</summary>
@@ -88,9 +88,9 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
     {
         foreach (var registration in _registrations.ToArray())
         {
-            registration.IsThere = false;
-            if (registration.IsLeaving) Discard(registration);
-            else if (registration.Current is not { Number: 0 }) Create(registration);
+            registration.IsCreated = false;
+            if (registration.IsUnregistering) Discard(registration);
+            else if (registration.CurrentCommand is not { Number: 0 }) Create(registration);
         }
     }
 
@@ -104,7 +104,7 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
     public void FailPending(string reason)
     {
         foreach (var registration in _registrations.ToArray())
-            if (registration is { WasThere: false, IsLeaving: false }) Fail(registration, reason);
+            if (registration is { WasCreated: false, IsUnregistering: false }) Fail(registration, reason);
     }
 
     public void Close()
@@ -116,16 +116,16 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
     private sealed class CreateCommand(RegistrationTracker tracker, Registration registration)
         : Command(registration.Kind, registration.Name, (byte)DataOperation.Change)
     {
-        internal override bool IsWanted => registration.Current == this;
+        internal override bool IsWanted => registration.CurrentCommand == this;
 
-        protected internal override bool IsFenceOver => registration.IsFenceOver;
+        protected internal override bool HasFenceEnded => registration.HasFenceEnded;
 
         internal override bool OutlastsRefusedLogin => true;
 
         internal override void Write(ByteWriter into)
         {
             registration.WasSent = true;
-            registration.WriteMaking(into);
+            registration.WriteCreate(into);
         }
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
@@ -138,11 +138,11 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
     private sealed class RemoveCommand(RegistrationTracker tracker, Registration registration)
         : Command(registration.Kind, registration.Name, (byte)DataOperation.Change)
     {
-        internal override bool IsWanted => registration.Current == this;
+        internal override bool IsWanted => registration.CurrentCommand == this;
 
         internal override bool OutlastsRefusedLogin => true;
 
-        internal override void Write(ByteWriter into) => registration.WriteRemoving(into, registration.Version);
+        internal override void Write(ByteWriter into) => registration.WriteRemove(into, registration.Version);
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
         {

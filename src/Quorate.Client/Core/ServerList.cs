@@ -3,7 +3,7 @@ namespace Quorate.Client.Core;
 /// <summary>Holds the addresses that a client tries in turn: those that it was given, followed by those that members reported.</summary>
 internal sealed class ServerList(IReadOnlyList<string> given, int first)
 {
-    private int _at = first;
+    private int _index = first;
 
     /// <summary>Gets the addresses. The list is replaced and never changed, so any thread may read it.</summary>
     public IReadOnlyList<string> All { get; private set; } = [.. given];
@@ -13,7 +13,7 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
     /// <summary>Gets the number of given addresses, which come first.</summary>
     public int GivenCount => given.Count;
 
-    public string Next() => All[_at = (_at + 1) % Count];
+    public string Next() => All[_index = (_index + 1) % Count];
 
     /// <summary>Adds the addresses that a member reported, with commas between them.</summary>
     /// <param name="addresses">The report.</param>

@@ -247,7 +247,7 @@ internal sealed class WaiterTracker(
                 }
                 waiter.State = WaiterState.Waiting;
                 if (waiter.WaitDeadline <= channel.Now) End(waiter, WaitFailure.Taken, "");
-                else if (waiter.IsFenceOver) Leave(waiter);
+                else if (waiter.HasFenceEnded) Leave(waiter);
                 else _watches.Add(waiter.WatchId = reads.EnqueueNew(), waiter);
                 break;
             case AnswerCode.No: End(waiter, WaitFailure.Taken, ""); break;
@@ -312,7 +312,7 @@ internal sealed class WaiterTracker(
     {
         internal override bool IsWanted => waiter.CurrentCommand == this;
 
-        protected internal override bool IsFenceOver => waiter.IsFenceOver;
+        protected internal override bool HasFenceEnded => waiter.HasFenceEnded;
 
         internal override void Write(ByteWriter into) => tracker.WriteJoin(waiter, Number, into);
 

@@ -6,70 +6,70 @@ namespace Quorate.Client;
 /// <summary>Forwards the client's primitives to the default group, which is stored in the root partition.</summary>
 internal sealed partial class ConnectedClient
 {
-    public ConnectedGroup Own { get; }
+    public ConnectedGroup DefaultGroup { get; }
 
     public override string Name => GroupRow.DefaultName;
 
-    public override QuorateLock GetLock(string name) => Own.GetLock(name);
+    public override QuorateLock GetLock(string name) => DefaultGroup.GetLock(name);
 
-    public override QuorateReaderWriterLock GetReaderWriterLock(string name) => Own.GetReaderWriterLock(name);
+    public override QuorateReaderWriterLock GetReaderWriterLock(string name) => DefaultGroup.GetReaderWriterLock(name);
 
-    public override QuorateSemaphore GetSemaphore(string name, int permits) => Own.GetSemaphore(name, permits);
+    public override QuorateSemaphore GetSemaphore(string name, int permits) => DefaultGroup.GetSemaphore(name, permits);
 
-    public override QuorateElection GetElection(string name, string? candidate = null) => Own.GetElection(name, candidate);
+    public override QuorateElection GetElection(string name, string? candidate = null) => DefaultGroup.GetElection(name, candidate);
 
-    public override QuorateMap<TKey, TValue> GetMap<TKey, TValue>(string name) => Own.GetMap<TKey, TValue>(name);
+    public override QuorateMap<TKey, TValue> GetMap<TKey, TValue>(string name) => DefaultGroup.GetMap<TKey, TValue>(name);
 
-    public override QuorateVariable<T> GetVariable<T>(string name) => Own.GetVariable<T>(name);
+    public override QuorateVariable<T> GetVariable<T>(string name) => DefaultGroup.GetVariable<T>(name);
 
-    public override QuorateCounter GetCounter(string name) => Own.GetCounter(name);
+    public override QuorateCounter GetCounter(string name) => DefaultGroup.GetCounter(name);
 
-    public override QuorateIdGenerator GetIdGenerator(string name) => Own.GetIdGenerator(name);
+    public override QuorateIdGenerator GetIdGenerator(string name) => DefaultGroup.GetIdGenerator(name);
 
     public override QuorateWorkQueue<T> GetWorkQueue<T>(string name, WorkQueueOptions? options = null) =>
-        Own.GetWorkQueue<T>(name, options);
+        DefaultGroup.GetWorkQueue<T>(name, options);
 
     [Experimental("QUORATE001")]
-    public override QuorateQueue<T> GetQueue<T>(string name, int capacity) => Own.GetQueue<T>(name, capacity);
+    public override QuorateQueue<T> GetQueue<T>(string name, int capacity) => DefaultGroup.GetQueue<T>(name, capacity);
 
     [Experimental("QUORATE001")]
-    public override QuorateBarrier GetBarrier(string name, int participants) => Own.GetBarrier(name, participants);
+    public override QuorateBarrier GetBarrier(string name, int participants) => DefaultGroup.GetBarrier(name, participants);
 
     [Experimental("QUORATE001")]
-    public override QuorateCountdown GetCountdown(string name, long initialCount) => Own.GetCountdown(name, initialCount);
+    public override QuorateCountdown GetCountdown(string name, long initialCount) => DefaultGroup.GetCountdown(name, initialCount);
 
     [Experimental("QUORATE001")]
-    public override QuorateSet<T> GetSet<T>(string name) => Own.GetSet<T>(name);
+    public override QuorateSet<T> GetSet<T>(string name) => DefaultGroup.GetSet<T>(name);
 
     [Experimental("QUORATE001")]
-    public override QuorateMultimap<TKey, TValue> GetMultimap<TKey, TValue>(string name) => Own.GetMultimap<TKey, TValue>(name);
+    public override QuorateMultimap<TKey, TValue> GetMultimap<TKey, TValue>(string name) => DefaultGroup.GetMultimap<TKey, TValue>(name);
 
     [Experimental("QUORATE001")]
-    public override QuorateTopic<T> GetTopic<T>(string name) => Own.GetTopic<T>(name);
+    public override QuorateTopic<T> GetTopic<T>(string name) => DefaultGroup.GetTopic<T>(name);
 
     [Experimental("QUORATE001")]
-    public override QuorateTopic<T> GetTopic<T>(string name, TopicKind kind) => Own.GetTopic<T>(name, kind);
+    public override QuorateTopic<T> GetTopic<T>(string name, TopicKind kind) => DefaultGroup.GetTopic<T>(name, kind);
 
     [Experimental("QUORATE001")]
-    public override QuorateLog<T> GetLog<T>(string name) => Own.GetLog<T>(name);
+    public override QuorateLog<T> GetLog<T>(string name) => DefaultGroup.GetLog<T>(name);
 
     [Experimental("QUORATE001")]
-    public override QuorateTree<T> GetTree<T>(string name) => Own.GetTree<T>(name);
+    public override QuorateTree<T> GetTree<T>(string name) => DefaultGroup.GetTree<T>(name);
 
     [Experimental("QUORATE001")]
-    public override QuorateCustom GetCustom(string kind, string name) => Own.GetCustom(kind, name);
+    public override QuorateCustom GetCustom(string kind, string name) => DefaultGroup.GetCustom(kind, name);
 
     [Experimental("QUORATE001")]
     public override Task<T> TransactAsync<T>(
         Func<QuorateTransaction, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default) =>
-        Own.TransactAsync(work, cancellationToken);
+        DefaultGroup.TransactAsync(work, cancellationToken);
 
     [Experimental("QUORATE001")]
     public override async Task<TransactionOutcome> GetOutcomeAsync(string transactionId, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transactionId);
         var name = TransactionName.Parse(transactionId);
-        var asking = Own.Of(Name).WithTimeoutAsync("", token => Transactions.QueryOutcomeAsync(name, generation: 0, token), cancellationToken);
+        var asking = DefaultGroup.PartitionOf(Name).WithTimeoutAsync("", token => Transactions.QueryOutcomeAsync(name, generation: 0, token), cancellationToken);
         return await asking.ConfigureAwait(false) switch
         {
             true => TransactionOutcome.Happened,

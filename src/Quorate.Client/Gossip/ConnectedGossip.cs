@@ -10,7 +10,7 @@ internal sealed class ConnectedGossip(ConnectedClient client, string name) : Quo
 {
     public override string Name => name;
 
-    public GossipLine Line => client.LineOf(name);
+    public GossipClientConnection Connection => client.GetGossipConnection(name);
 
     public ConnectedClient Client => client;
 

@@ -23,12 +23,12 @@ internal sealed partial class GossipRows
                 await foreach (var entry in ListAsync(cancellationToken, isWatching: true).ConfigureAwait(false))
                 {
                     gone.Remove(entry.Key);
-                    if (IsNews(told, entry)) yield return entry;
+                    if (IsChanged(told, entry)) yield return entry;
                 }
                 changes.AddRange(gone.Select(static key => (key, Array.Empty<byte>())));
             }
             foreach (var change in changes)
-                if (IsNews(told, change)) yield return change;
+                if (IsChanged(told, change)) yield return change;
         }
     }
 
@@ -64,7 +64,7 @@ internal sealed partial class GossipRows
     private Task<byte[]> WaitAsync(long position, CancellationToken cancellationToken) => SendAsync(GossipFrame.Watch, [], w =>
     {
         w.Int64(position);
-        w.Int32(_group.Line.WatchMillis);
+        w.Int32(_group.Connection.WatchMillis);
     }, cancellationToken, isWatching: true);
 
     private static List<(byte[] Key, byte[] Siblings)> ReadChanges(byte[] answer, out long position, out bool isLost)
@@ -76,7 +76,7 @@ internal sealed partial class GossipRows
         return changes;
     }
 
-    private static bool IsNews(SortedDictionary<byte[], byte[]> told, (byte[] Key, byte[] Siblings) entry)
+    private static bool IsChanged(SortedDictionary<byte[], byte[]> told, (byte[] Key, byte[] Siblings) entry)
     {
         if (entry.Siblings.Length == 0) return told.Remove(entry.Key);
         byte[] dots = DotsOf(entry.Siblings);

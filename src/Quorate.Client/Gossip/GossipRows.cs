@@ -17,7 +17,7 @@ internal sealed partial class GossipRows
     public GossipRows(ConnectedGossip group, PrimitiveKind kind, string name)
     {
         (_group, _kind, _name) = (group, kind, Encoding.UTF8.GetBytes(name));
-        Primitive = new DataRows(group.Client.Own.Of(name), kind, name); // also validates the name
+        Primitive = new DataRows(group.Client.DefaultGroup.PartitionOf(name), kind, name); // also validates the name
     }
 
     /// <summary>Gets the object that converts and names the keys and values. No call goes through it.</summary>
@@ -31,7 +31,7 @@ internal sealed partial class GossipRows
         w.Sized(_name);
         w.Sized(key);
         rest?.Invoke(w);
-        return _group.Line.SendAsync(frame, w.Written.ToArray(), isWatching, cancellationToken);
+        return _group.Connection.SendAsync(frame, w.Written.ToArray(), isWatching, cancellationToken);
     }
 
     /// <summary>The siblings of one entry.</summary>

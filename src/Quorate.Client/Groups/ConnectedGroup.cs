@@ -34,26 +34,26 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     public override string Name { get; }
 
     public override QuorateLock GetLock(string name) =>
-        new ConnectedLock(new WaitQueueClient(Of(name), PrimitiveKind.Lock, name, "lock"));
+        new ConnectedLock(new WaitQueueClient(PartitionOf(name), PrimitiveKind.Lock, name, "lock"));
 
     public override QuorateReaderWriterLock GetReaderWriterLock(string name) =>
-        new ConnectedReaderWriterLock(new WaitQueueClient(Of(name), PrimitiveKind.ReaderWriterLock, name, "reader_writer_lock"));
+        new ConnectedReaderWriterLock(new WaitQueueClient(PartitionOf(name), PrimitiveKind.ReaderWriterLock, name, "reader_writer_lock"));
 
     public override QuorateSemaphore GetSemaphore(string name, int permits)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(permits);
-        return new ConnectedSemaphore(new WaitQueueClient(Of(name), PrimitiveKind.Semaphore, name, "semaphore") { Capacity = permits });
+        return new ConnectedSemaphore(new WaitQueueClient(PartitionOf(name), PrimitiveKind.Semaphore, name, "semaphore") { Capacity = permits });
     }
 
     public override QuorateElection GetElection(string name, string? candidate = null) =>
-        new ConnectedElection(Of(name), new WaitQueueClient(Of(name), PrimitiveKind.Election, name, "election") { HolderName = candidate });
+        new ConnectedElection(PartitionOf(name), new WaitQueueClient(PartitionOf(name), PrimitiveKind.Election, name, "election") { HolderName = candidate });
 
     public override QuorateMap<TKey, TValue> GetMap<TKey, TValue>(string name) =>
-        new ConnectedMap<TKey, TValue>(Of(name), RowsOf(PrimitiveKind.Map, name), KeyFormats.Of<TKey>(), KeyRange.All);
+        new ConnectedMap<TKey, TValue>(PartitionOf(name), RowsOf(PrimitiveKind.Map, name), KeyFormats.Of<TKey>(), KeyRange.All);
 
     public override QuorateVariable<T> GetVariable<T>(string name) =>
         new ConnectedVariable<T>(
-            new ConnectedMap<string, T>(Of(name), RowsOf(PrimitiveKind.Variable, name), KeyFormats.Of<string>(), KeyRange.All));
+            new ConnectedMap<string, T>(PartitionOf(name), RowsOf(PrimitiveKind.Variable, name), KeyFormats.Of<string>(), KeyRange.All));
 
     public override QuorateCounter GetCounter(string name) => new ConnectedCounter(RowsOf(PrimitiveKind.Counter, name));
 
@@ -62,27 +62,27 @@ internal sealed partial class ConnectedGroup : QuorateGroup
         _generators.GetOrAdd(ValidateName(name), static (said, group) => new(group.RowsOf(PrimitiveKind.IdGenerator, said)), this);
 
     public override QuorateWorkQueue<T> GetWorkQueue<T>(string name, WorkQueueOptions? options = null) =>
-        new ConnectedWorkQueue<T>(Of(name), RowsOf(PrimitiveKind.WorkQueue, name), QueuePart.Items, Queues.Checked(options));
+        new ConnectedWorkQueue<T>(PartitionOf(name), RowsOf(PrimitiveKind.WorkQueue, name), QueuePart.Items, Queues.Checked(options));
 
     [Experimental("QUORATE001")]
     public override QuorateQueue<T> GetQueue<T>(string name, int capacity)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(capacity);
-        return new ConnectedQueue<T>(Of(name), RowsOf(PrimitiveKind.Queue, name), capacity);
+        return new ConnectedQueue<T>(PartitionOf(name), RowsOf(PrimitiveKind.Queue, name), capacity);
     }
 
     [Experimental("QUORATE001")]
     public override QuorateBarrier GetBarrier(string name, int participants)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(participants);
-        return new ConnectedBarrier(Of(name), name, participants);
+        return new ConnectedBarrier(PartitionOf(name), name, participants);
     }
 
     [Experimental("QUORATE001")]
     public override QuorateCountdown GetCountdown(string name, long initialCount)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(initialCount);
-        return new ConnectedCountdown(Of(name), RowsOf(PrimitiveKind.Countdown, name), initialCount);
+        return new ConnectedCountdown(PartitionOf(name), RowsOf(PrimitiveKind.Countdown, name), initialCount);
     }
 
     [Experimental("QUORATE001")]
@@ -93,7 +93,7 @@ internal sealed partial class ConnectedGroup : QuorateGroup
         new ConnectedMultimap<TKey, TValue>(RowsOf(PrimitiveKind.Multimap, name));
 
     [Experimental("QUORATE001")]
-    public override QuorateTopic<T> GetTopic<T>(string name) => new ConnectedTopic<T>(Of(name), RowsOf(PrimitiveKind.Topic, name));
+    public override QuorateTopic<T> GetTopic<T>(string name) => new ConnectedTopic<T>(PartitionOf(name), RowsOf(PrimitiveKind.Topic, name));
 
     [Experimental("QUORATE001")]
     public override QuorateTopic<T> GetTopic<T>(string name, TopicKind kind) => kind switch
@@ -104,10 +104,10 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     };
 
     [Experimental("QUORATE001")]
-    public override QuorateLog<T> GetLog<T>(string name) => new ConnectedLog<T>(Of(name), RowsOf(PrimitiveKind.Log, name));
+    public override QuorateLog<T> GetLog<T>(string name) => new ConnectedLog<T>(PartitionOf(name), RowsOf(PrimitiveKind.Log, name));
 
     [Experimental("QUORATE001")]
-    public override QuorateTree<T> GetTree<T>(string name) => new ConnectedTree<T>(Of(name), RowsOf(PrimitiveKind.Tree, name));
+    public override QuorateTree<T> GetTree<T>(string name) => new ConnectedTree<T>(PartitionOf(name), RowsOf(PrimitiveKind.Tree, name));
 
     [Experimental("QUORATE001")]
     public override QuorateCustom GetCustom(string kind, string name)
@@ -119,21 +119,21 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     }
 
     /// <summary>Validates a name, and gets the client of its partition.</summary>
-    public PartitionClient Of(string name)
+    public PartitionClient PartitionOf(string name)
     {
         ValidateName(name);
         if (_bySlot is [{ } root]) return root;
-        return At(GroupRow.SlotOf(Encoding.UTF8.GetBytes(name)));
+        return PartitionAt(GroupRow.SlotOf(Encoding.UTF8.GetBytes(name)));
     }
 
     /// <summary>Gets the client of a slot. Not for the default group.</summary>
-    public PartitionClient At(int slot)
+    public PartitionClient PartitionAt(int slot)
     {
         var known = Volatile.Read(ref _bySlot[slot]);
         return known ?? Interlocked.CompareExchange(ref _bySlot[slot], known = new(_client, this, slot), null) ?? known;
     }
 
-    public DataRows RowsOf(PrimitiveKind kind, string name) => new(Of(name), kind, name);
+    public DataRows RowsOf(PrimitiveKind kind, string name) => new(PartitionOf(name), kind, name);
 
     private static string ValidateName(string name)
     {

@@ -9,9 +9,9 @@ namespace Quorate.Client;
 internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
 {
     /// <summary>The polling interval for a group that is being created or deleted.</summary>
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(ClientLimits.RoutePauseMicros / 1000.0);
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(ClientLimits.RouteRetryMicros / 1000.0);
 
-    private readonly DataRows _rows = new(client.Own.Of(GroupRow.CatalogName), PrimitiveKind.Groups, GroupRow.CatalogName);
+    private readonly DataRows _rows = new(client.DefaultGroup.PartitionOf(GroupRow.CatalogName), PrimitiveKind.Groups, GroupRow.CatalogName);
 
     public override async Task CreateAsync(string name, QuorateGroupOptions options, CancellationToken cancellationToken = default)
     {
@@ -37,7 +37,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
             name, static g => g.State is GroupState.Wanted or GroupState.Offered, until, cancellationToken).ConfigureAwait(false);
         if (made is not { State: GroupState.Listed })
             throw new QuorateException($"The group \"{name}\" was deleted by another client while it was being created.");
-        await ServeAsync(made, cancellationToken).ConfigureAwait(false);
+        await WaitUntilServingAsync(made, cancellationToken).ConfigureAwait(false);
     }
 
     public override async Task<IReadOnlyList<QuorateGroupView>> ListAsync(CancellationToken cancellationToken = default) =>
@@ -125,11 +125,11 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
     }
 
     /// <summary>Waits until every partition has a leader and accepts this client.</summary>
-    private Task ServeAsync(GroupRow made, CancellationToken cancellationToken) =>
+    private Task WaitUntilServingAsync(GroupRow made, CancellationToken cancellationToken) =>
         Task.WhenAll(ConnectAll(made.Name, made.Partitions.Count, cancellationToken));
 
     /// <summary>Counts the partitions that accept no session within the timeout, because too few of their members are running.</summary>
-    public async Task<int> CountSilentAsync(QuorateGroupView group, TimeSpan timeout)
+    public async Task<int> CountUnavailableAsync(QuorateGroupView group, TimeSpan timeout)
     {
         using var end = new CancellationTokenSource(timeout);
         var greeted = ConnectAll(group.Name, group.Partitions, end.Token);
@@ -146,7 +146,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         {
             if (GroupRow.PartitionOf(slot, partitions) < next) continue;
             next++;
-            greeted.Add(ServedCall.WaitAsync(group.At(slot), cancellationToken));
+            greeted.Add(ConnectWait.WaitAsync(group.PartitionAt(slot), cancellationToken));
         }
         return [.. greeted];
     }

@@ -86,7 +86,7 @@ public abstract class QuorateGroups
 public sealed class QuorateGroupOptions
 {
     /// <summary>Gets or sets the number of partitions, from 1 to 64. Each partition has its own log and leader.</summary>
-    public int Partitions { get; set; } = GroupRow.UsualPartitions;
+    public int Partitions { get; set; } = GroupRow.DefaultPartitions;
 
     /// <summary>
     /// Gets or sets the number of members that hold each partition. The default, 0, means three, or all members while the cluster has fewer
@@ -97,7 +97,7 @@ public sealed class QuorateGroupOptions
     /// <summary>
     /// Gets or sets the replication protocol: <c>raft</c>, <c>multi-paxos</c>, <c>zab</c>, <c>primary-backup</c> or <c>gossip</c>.
     /// </summary>
-    public string Protocol { get; set; } = GroupRow.UsualProtocol;
+    public string Protocol { get; set; } = GroupRow.DefaultProtocol;
 
     /// <summary>Gets or sets the storage level: <c>disk</c> (the default), <c>memory</c> or <c>mapped</c>.</summary>
     /// <remarks>

@@ -33,13 +33,13 @@ internal sealed partial class ConnectedClient
     /// </summary>
     public async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
     {
-        var wait = s_firstConnection - TimeSpan.FromMicroseconds(Thread.UnservedMicros);
-        if (wait > TimeSpan.Zero && !Thread.Core.IsServed)
+        var wait = s_firstConnection - TimeSpan.FromMicroseconds(Root.UnservedMicros);
+        if (wait > TimeSpan.Zero && !Root.Core.IsServed)
             await ConnectAsync(CancellationToken.None).WaitAsync(wait, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var answer = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Thread.Deliver(root => answer.TrySetResult(root.Core is { LostAt: not Instant.Never, IsClosed: false } ? null
-            : Own.Of(Name).TimedOut("", TimeSpan.FromMicroseconds(root.UnservedMicros)).Message));
+        Root.Deliver(root => answer.TrySetResult(root.Core is { LostAt: not Instant.Never, IsClosed: false } ? null
+            : DefaultGroup.PartitionOf(Name).TimedOut("", TimeSpan.FromMicroseconds(root.UnservedMicros)).Message));
         return await answer.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 }

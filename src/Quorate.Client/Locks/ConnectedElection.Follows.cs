@@ -18,13 +18,13 @@ internal sealed partial class ConnectedElection
     {
         using var follow = FollowedRows.Begin(
             client, PrimitiveKind.Election, Encoding.UTF8.GetBytes(Name), s_entries, cancellationToken, isListed: false);
-        var sight = new LeaderSight();
+        var sight = new LeaderTracker();
         var leaders = new List<Holder?>();
         for (int generation = client.Generation; ;)
         {
             var news = await follow.TakeAsync(cancellationToken).ConfigureAwait(false);
             bool isReplaced = generation != client.Generation; // the terms of the new cluster may be lower
-            if (isReplaced) (generation, sight) = (client.Generation, new LeaderSight());
+            if (isReplaced) (generation, sight) = (client.Generation, new LeaderTracker());
             bool mustAsk = isReplaced || sight.Read(news, leaders);
             foreach (var leader in leaders) yield return leader;
             leaders.Clear();
@@ -36,7 +36,7 @@ internal sealed partial class ConnectedElection
 }
 
 /// <summary>Tracks the current leader for a caller that follows an election.</summary>
-internal sealed class LeaderSight
+internal sealed class LeaderTracker
 {
     /// <summary>The key of the leader's entry, or null if there is no leader or it was learned from a query.</summary>
     private byte[]? _key;
@@ -50,11 +50,11 @@ internal sealed class LeaderSight
         bool mustAsk = false;
         for (var r = new ByteReader(news.Written); !r.AtEnd;)
         {
-            var one = RowNews.Read(ref r);
-            if (one.Kind == RowNewsKind.Missed) mustAsk = true;
-            else if (one.Kind == RowNewsKind.There) Grant(one.Key, one.Value);
-            else if (one.Kind == RowNewsKind.Whole && !mustAsk && IsNews(_leader)) leaders.Add(_leader);
-            else if (one.Kind == RowNewsKind.Gone && _leader is not null)
+            var one = RowEvent.Read(ref r);
+            if (one.Kind == RowEventKind.Missed) mustAsk = true;
+            else if (one.Kind == RowEventKind.Present) Grant(one.Key, one.Value);
+            else if (one.Kind == RowEventKind.Complete && !mustAsk && IsChanged(_leader)) leaders.Add(_leader);
+            else if (one.Kind == RowEventKind.Removed && _leader is not null)
             {
                 if (_key is null) mustAsk = true; // the removed entry may be the leader's
                 else if (one.Key.SequenceEqual(_key)) (_leader, _key) = (null, null);
@@ -68,7 +68,7 @@ internal sealed class LeaderSight
     {
         if (leader is null || leader.Token != _leader?.Token) (_leader, _key) = (leader, null);
         _highest = Math.Max(_highest, leader?.Token ?? 0);
-        return IsNews(leader);
+        return IsChanged(leader);
     }
 
     private void Grant(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
@@ -81,7 +81,7 @@ internal sealed class LeaderSight
         _leader = new Holder(Encoding.UTF8.GetString(entry.Description), entry.Token, DateTimeOffset.FromUnixTimeMilliseconds(entry.SinceMillis));
     }
 
-    private bool IsNews(Holder? leader)
+    private bool IsChanged(Holder? leader)
     {
         if (_hasBegun && leader?.Token == _reported?.Token) return false;
         (_hasBegun, _reported) = (true, leader);

@@ -9,14 +9,14 @@ namespace Quorate.Client;
 /// </summary>
 internal static class FenceNames
 {
-    private static readonly (PrimitiveKind Kind, string Word)[] s_words =
+    private static readonly (PrimitiveKind Kind, string Word)[] s_prefixes =
         [(PrimitiveKind.Lock, "lock"), (PrimitiveKind.ReaderWriterLock, "writer"), (PrimitiveKind.Election, "election")];
 
     public static Fence Of(GrantWaiter place)
     {
-        string word = Array.Find(s_words, w => w.Kind == place.Kind).Word;
+        string word = Array.Find(s_prefixes, w => w.Kind == place.Kind).Word;
         string at = place.Group == GroupRow.DefaultName ? "" : "@" + place.Group;
-        return new($"{word}{at}/{place.Text}", place.Token) { Waiter = place };
+        return new($"{word}{at}/{place.NameText}", place.Token) { Waiter = place };
     }
 
     /// <summary>Determines whether two fences are of the same lock, however their group is spelled.</summary>
@@ -39,7 +39,7 @@ internal static class FenceNames
         int slash = name.IndexOf('/', StringComparison.Ordinal);
         string[] head = name[..Math.Max(slash, 0)].Split('@');
         string line = name[(slash + 1)..];
-        var (kind, word) = Array.Find(s_words, w => w.Word == head[0]);
+        var (kind, word) = Array.Find(s_prefixes, w => w.Word == head[0]);
         if (word is null || line.Length == 0 || head is not ([_] or [_, { Length: > 0 }]))
             throw new ArgumentException($"\"{name}\" is not a fence name. Use a Fence.Name such as \"lock/orders\".", nameof(fence));
         byte[] mark = Encoding.UTF8.GetBytes(line);

@@ -21,19 +21,19 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     private volatile Lease? _lease;
 
     /// <summary>The partition's session, or null while the call is being routed.</summary>
-    private volatile ClientThread? _at;
+    private volatile PartitionSession? _at;
 
     private CancellationTokenSource? _ended;
     private int _end;
     private volatile bool _wasReleased;
 
-    public string Text { get; } = name;
+    public string NameText { get; } = name;
 
     /// <summary>Gets the name of the lock's group as the cluster spells it, so that all holders have the same fence name.</summary>
     public string Group { get; private set; } = client.GroupName;
 
     /// <summary>Gets the factory for the caller's grant.</summary>
-    public required Func<GrantWaiter, Grant> Hand { get; init; }
+    public required Func<GrantWaiter, Grant> CreateGrant { get; init; }
 
     /// <summary>Gets the <see cref="ClusterIdentity.Generation"/> in which it was granted.</summary>
     public int GrantedIn { get; private set; }
@@ -53,7 +53,7 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     /// <summary>Gets the view of a queue through which the caller waits. Its fence limits the wait.</summary>
     public DataRows? View { get; init; }
 
-    protected internal override bool IsFenceOver => View is { IsFenceOver: true };
+    protected internal override bool HasFenceEnded => View is { IsFenceOver: true };
 
     public bool IsHeld => Volatile.Read(ref _end) == 0 && _lease is { IsAlive: true } && ClientClock.Micros() < HeldUntil;
 
@@ -66,7 +66,7 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     public async Task<Grant?> EnterAsync(string operation, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        using var measurement = Telemetry.Begin(operation, Text, client);
+        using var measurement = Telemetry.Begin(operation, NameText, client);
         var granted = _granted!.Task; // read before posting, because the grant clears the field
         if (!client.TryPost(this, BeginAt)) _granted?.TrySetException(client.Closed());
         try
@@ -87,22 +87,22 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     }
 
     /// <summary>Joins the wait queue, unless the wait was already canceled. Called on the partition's thread.</summary>
-    protected virtual void Begin(ClientThread at)
+    protected virtual void Begin(PartitionSession at)
     {
         if (_granted is { Task.IsCompleted: false }) at.Core.Waiters.Enter(this);
     }
 
     /// <summary>Whether it may wait for a lost partition to begin again. A place that takes over a grant may not.</summary>
-    protected virtual bool MayBeginAgain => true;
+    protected virtual bool MayRestart => true;
 
-    private bool TryBeginAgain()
+    private bool TryRestart()
     {
-        if (!MayBeginAgain || !client.TryRepost(_at, this, BeginAt)) return false;
+        if (!MayRestart || !client.TryRepost(_at, this, BeginAt)) return false;
         (_at, WatchId) = (null, 0);
         return true;
     }
 
-    private void BeginAt(ClientThread at)
+    private void BeginAt(PartitionSession at)
     {
         _at = at;
         Begin(at);
@@ -111,7 +111,7 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     /// <summary>Transfers the grant to another waiter of this client. Returns false if it is no longer held.</summary>
     public bool TryHandOver(PartitionClient to)
     {
-        if (to != client) throw new ArgumentException($"The {Kind} \"{Text}\" is held by another client.");
+        if (to != client) throw new ArgumentException($"The {Kind} \"{NameText}\" is held by another client.");
         if (!IsHeld || !TryEnd()) return false;
         _left.TrySetResult();
         return true;
@@ -132,7 +132,7 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     protected void Withdraw() => _at?.TryPost(at => at.Core.Waiters.Withdraw(this));
 
     /// <summary>Releases the grant once. The task completes when the cluster confirms or is unreachable.</summary>
-    public Task GiveBack()
+    public Task ReleaseAsync()
     {
         _wasReleased |= IsHeld;
         if (TryEnd() && !_at!.TryPost(at => at.LeaveAndNotify(this, _left))) _left.TrySetResult();
@@ -154,10 +154,10 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     /// Releases a grant that was collected without being disposed. Code that kept only its Lost token may still work under it, so that
     /// token fires first. The release waits for its callbacks, but not for one that blocks.
     /// </summary>
-    public void GiveBackForgotten()
+    public void ReleaseUndisposed()
     {
         if (!TryEnd()) return;
-        client.LogUndisposed($"the {Kind} \"{Text}\" was never disposed. The garbage collector found the grant, "
+        client.LogUndisposed($"the {Kind} \"{NameText}\" was never disposed. The garbage collector found the grant, "
             + "so it is released now; use \"await using\" or RunAsync");
         var limit = Deadline.After(TimeSpan.FromSeconds(1));
         limit.Token.UnsafeRegister(_ => Release(), null);
@@ -175,7 +175,7 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     {
         _lease = _at!.Lease;
         (Group, GrantedIn) = (client.GroupName, client.Generation);
-        var grant = Hand(this);
+        var grant = CreateGrant(this);
         Telemetry.Held(1);
         bool isTaken = _granted!.TrySetResult(grant);
         _granted = null;
@@ -188,25 +188,25 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
 
     protected internal override void OnEnded(WaitFailure end, string reason)
     {
-        if (end == WaitFailure.Closed && TryBeginAgain()) return;
+        if (end == WaitFailure.Closed && TryRestart()) return;
         if (end == WaitFailure.Taken) EndWait(null);
-        else if (end == WaitFailure.Lost) EndWait(LostWaiting(reason));
+        else if (end == WaitFailure.Lost) EndWait(LostWhileWaiting(reason));
         else OnRefused(end switch
         {
             WaitFailure.Closed => client.Closed(),
             WaitFailure.Fenced => View!.FenceLost(),
             WaitFailure.NotAllowed => new QuorateNotAllowedException(reason),
-            WaitFailure.Unavailable => new QuorateUnavailableException($"The {Kind} \"{Text}\" is unavailable: {reason}"),
+            WaitFailure.Unavailable => new QuorateUnavailableException($"The {Kind} \"{NameText}\" is unavailable: {reason}"),
             WaitFailure.NoRoom => CapacityErrors.Of(reason),
             _ => new InvalidOperationException(
-                $"The cluster rejected the request for the {Kind} \"{Text}\": {RefusalTexts.Reword(reason)}"),
+                $"The cluster rejected the request for the {Kind} \"{NameText}\": {RefusalTexts.Reword(reason)}"),
         });
     }
 
     protected internal override void OnLost()
     {
         _left.TrySetResult();
-        _granted?.TrySetException(_at!.Core.IsClosed ? client.Closed() : LostWaiting("")); // it was taking over another waiter's grant
+        _granted?.TrySetException(_at!.Core.IsClosed ? client.Closed() : LostWhileWaiting("")); // it was taking over another waiter's grant
         if (!TryEnd()) return;
         Telemetry.Lost();
         client.Losses.Fire(_lost);
@@ -227,8 +227,8 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     protected internal override void OnUnavailable(string reason) => _granted?.TrySetException(client.Unavailable(_at, reason));
 
     /// <summary>Creates the exception for a wait that ends because the session was lost.</summary>
-    protected virtual Exception LostWaiting(string reason) =>
-        new QuorateLostException($"{SessionLost(reason)} while this client waited for the {Kind} \"{Text}\".");
+    protected virtual Exception LostWhileWaiting(string reason) =>
+        new QuorateLostException($"{SessionLost(reason)} while this client waited for the {Kind} \"{NameText}\".");
 
     protected static string SessionLost(string reason) => reason.Length > 0 ? $"The session was lost ({reason})" : "The session was lost";
 

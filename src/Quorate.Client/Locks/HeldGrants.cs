@@ -3,9 +3,9 @@ namespace Quorate.Client;
 /// <summary>The grant of a lock or write lock.</summary>
 internal sealed class HeldGrant(GrantWaiter place) : ExclusiveGrant
 {
-    ~HeldGrant() => place.GiveBackForgotten();
+    ~HeldGrant() => place.ReleaseUndisposed();
 
-    public override string Name => place.Text;
+    public override string Name => place.NameText;
     public override Fence Fence => FenceNames.Of(place);
     public override bool IsHeld => place.IsHeld;
     public override CancellationToken Lost => place.Lost;
@@ -15,16 +15,16 @@ internal sealed class HeldGrant(GrantWaiter place) : ExclusiveGrant
     {
         GC.SuppressFinalize(this);
         var done = base.DisposeAsync();
-        return done.IsCompletedSuccessfully ? new ValueTask(place.GiveBack()) : done;
+        return done.IsCompletedSuccessfully ? new ValueTask(place.ReleaseAsync()) : done;
     }
 }
 
 /// <summary>The grant of a permit or read lock.</summary>
 internal sealed class SharedGrant(GrantWaiter place) : Grant
 {
-    ~SharedGrant() => place.GiveBackForgotten();
+    ~SharedGrant() => place.ReleaseUndisposed();
 
-    public override string Name => place.Text;
+    public override string Name => place.NameText;
     public override bool IsHeld => place.IsHeld;
     public override CancellationToken Lost => place.Lost;
 
@@ -33,16 +33,16 @@ internal sealed class SharedGrant(GrantWaiter place) : Grant
     {
         GC.SuppressFinalize(this);
         var done = base.DisposeAsync();
-        return done.IsCompletedSuccessfully ? new ValueTask(place.GiveBack()) : done;
+        return done.IsCompletedSuccessfully ? new ValueTask(place.ReleaseAsync()) : done;
     }
 }
 
 /// <summary>The grant of one term as leader.</summary>
 internal sealed class HeldLeadership(GrantWaiter place) : Leadership
 {
-    ~HeldLeadership() => place.GiveBackForgotten();
+    ~HeldLeadership() => place.ReleaseUndisposed();
 
-    public override string Name => place.Text;
+    public override string Name => place.NameText;
     public override Fence Fence => FenceNames.Of(place);
     public override bool IsHeld => place.IsHeld;
     public override CancellationToken Lost => place.Lost;
@@ -52,6 +52,6 @@ internal sealed class HeldLeadership(GrantWaiter place) : Leadership
     {
         GC.SuppressFinalize(this);
         var done = base.DisposeAsync();
-        return done.IsCompletedSuccessfully ? new ValueTask(place.GiveBack()) : done;
+        return done.IsCompletedSuccessfully ? new ValueTask(place.ReleaseAsync()) : done;
     }
 }

@@ -10,7 +10,7 @@ internal sealed class HoldersQuery(PartitionClient client, PrimitiveKind kind, s
 {
     private readonly TaskCompletionSource<IReadOnlyList<Holder>> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private ClientThread? _at;
+    private PartitionSession? _at;
 
     public async Task<IReadOnlyList<Holder>> AskAsync(CancellationToken cancellationToken)
     {
@@ -47,7 +47,7 @@ internal sealed class HoldersQuery(PartitionClient client, PrimitiveKind kind, s
         else _answer.TrySetException(client.Unavailable(_at, reason));
     }
 
-    private void Ask(ClientThread at)
+    private void Ask(PartitionSession at)
     {
         _at = at;
         if (!_answer.Task.IsCompleted) at.Core.Queries.Submit(this);

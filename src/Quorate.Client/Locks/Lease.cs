@@ -6,7 +6,7 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class Lease(long until)
 {
-    private const long Over = long.MinValue;
+    private const long Expired = long.MinValue;
     private long _until = until;
 
     public bool IsAlive
@@ -14,10 +14,10 @@ internal sealed class Lease(long until)
         get
         {
             long until = Interlocked.Read(ref _until);
-            while (until != Over)
+            while (until != Expired)
             {
                 if (ClientClock.Micros() < until) return true;
-                long seen = Interlocked.CompareExchange(ref _until, Over, until);
+                long seen = Interlocked.CompareExchange(ref _until, Expired, until);
                 if (seen == until) return false;
                 until = seen;
             }
@@ -29,8 +29,8 @@ internal sealed class Lease(long until)
     public bool Extend(long until)
     {
         long before = Interlocked.Read(ref _until);
-        return before != Over && (before == until || Interlocked.CompareExchange(ref _until, until, before) == before);
+        return before != Expired && (before == until || Interlocked.CompareExchange(ref _until, until, before) == before);
     }
 
-    public void End() => Interlocked.Exchange(ref _until, Over);
+    public void End() => Interlocked.Exchange(ref _until, Expired);
 }

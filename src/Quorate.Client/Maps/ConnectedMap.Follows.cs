@@ -35,7 +35,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>
         TKey key, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         byte[] only = KeyOf(key);
-        var part = range.Has(only) ? new KeyRange(only, [.. only, 0], false) : KeyRange.All with { Last = [] };
+        var part = range.Contains(only) ? new KeyRange(only, [.. only, 0], false) : KeyRange.All with { Last = [] };
         using var follow = await rows.FollowAsync(part, cancellationToken).ConfigureAwait(false);
         var changes = new List<MapChange<TKey, TValue>>();
         while (true)
@@ -52,11 +52,11 @@ internal sealed partial class ConnectedMap<TKey, TValue>
         bool isWhole = false;
         for (var r = new ByteReader(news.Written); !r.AtEnd;)
         {
-            var one = RowNews.Read(ref r);
-            isWhole = one.Kind == RowNewsKind.Whole;
+            var one = RowEvent.Read(ref r);
+            isWhole = one.Kind == RowEventKind.Complete;
             if (isWhole) continue;
             if (!TryReadKey(one.Key, out var key)) continue;
-            var entry = one.Kind == RowNewsKind.There
+            var entry = one.Kind == RowEventKind.Present
                 ? new Entry<TKey, TValue>(key, default!, one.Version) { Decoded = ValueOf(key, one.Value) } : null;
             changes.Add(new MapChange<TKey, TValue>(key, entry, one.IsExisting));
         }
@@ -69,10 +69,10 @@ internal sealed partial class ConnectedMap<TKey, TValue>
         IReadOnlyDictionary<TKey, TValue>? state = null;
         for (var r = new ByteReader(news.Written); !r.AtEnd;)
         {
-            var one = RowNews.Read(ref r);
-            if (one.Kind == RowNewsKind.Whole) state = entries.ToImmutable();
-            if (one.Kind == RowNewsKind.Whole || !TryReadKey(one.Key, out var key)) continue;
-            if (one.Kind == RowNewsKind.Gone) entries.Remove(key);
+            var one = RowEvent.Read(ref r);
+            if (one.Kind == RowEventKind.Complete) state = entries.ToImmutable();
+            if (one.Kind == RowEventKind.Complete || !TryReadKey(one.Key, out var key)) continue;
+            if (one.Kind == RowEventKind.Removed) entries.Remove(key);
             else if (entries.Set(key, ValueOf(key, one.Value)) is { } unreadable) client.LogSkipped(unreadable);
         }
         return state;

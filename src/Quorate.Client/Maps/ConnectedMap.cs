@@ -73,16 +73,16 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
             call.Generation = generation;
             if (await rows.ChangeAsync(call, "update", cancellationToken).ConfigureAwait(false))
                 return new(key, value, DataRows.End(call));
-            entry = WhatIsThere(call, key); // the rejection contains the current entry
+            entry = ReadCurrentEntry(call, key); // the rejection contains the current entry
             call.Recycle();
         }
     }
 
     public override Task<bool> ExpireAfterAsync(TKey key, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
-        ChangeAsync(key, DataAction.Expire, DataCondition.IsThere, 0, TimesToLive.Millis(timeToLive), "expire_after", cancellationToken);
+        ChangeAsync(key, DataAction.Expire, DataCondition.Exists, 0, TimesToLive.Millis(timeToLive), "expire_after", cancellationToken);
 
     public override Task<bool> RemoveAsync(TKey key, CancellationToken cancellationToken = default) =>
-        ChangeAsync(key, DataAction.Remove, DataCondition.IsThere, 0, 0, "remove", cancellationToken);
+        ChangeAsync(key, DataAction.Remove, DataCondition.Exists, 0, 0, "remove", cancellationToken);
 
     public override Task<bool> TryRemoveAsync(TKey key, long version, CancellationToken cancellationToken = default) =>
         ChangeAsync(key, DataAction.Remove, DataCondition.HasVersion, version, 0, "remove", cancellationToken);
@@ -94,7 +94,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         var row = new RegisteredRow(
             client, rows, Family, call.Bytes.Written[..length].ToArray(), call.Bytes.Written[length..].ToArray());
         client.Calls.Return(call);
-        await rows.StandAsync(cancellationToken).ConfigureAwait(false);
+        await rows.RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
         return await row.RegisterAsync(cancellationToken).ConfigureAwait(false);
     }
 
@@ -176,7 +176,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     private bool WriteKey(DataCall call, TKey key)
     {
         keys.Write(key, call.Bytes);
-        return range.Has(call.Bytes.Written);
+        return range.Contains(call.Bytes.Written);
     }
 
     private byte[] KeyOf(TKey key) => keys.BytesOf(key);
@@ -190,7 +190,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     }
 
     /// <summary>Decodes the current entry from a failed conditional write. Returns null if there is none.</summary>
-    private Entry<TKey, TValue>? WhatIsThere(DataCall call, TKey key)
+    private Entry<TKey, TValue>? ReadCurrentEntry(DataCall call, TKey key)
     {
         var r = new ByteReader(call.Bytes.Written);
         r.Int32(); // the index of the failed change

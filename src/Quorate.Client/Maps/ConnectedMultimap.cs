@@ -61,7 +61,7 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
     {
         var first = new ByteWriter();
         _keys.WriteFirst(key, first);
-        return KeyRange.Under(first.Written);
+        return KeyRange.WithPrefix(first.Written);
     }
 
     private Decoded<KeyValuePair<TKey, TValue>> Read(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)

@@ -21,9 +21,9 @@ internal sealed partial class ConnectedSet<T>
         ImmutableHashSet<T>? state = null;
         for (var r = new ByteReader(news.Written); !r.AtEnd;)
         {
-            var one = RowNews.Read(ref r);
-            if (one.Kind == RowNewsKind.Whole) state = items.ToImmutable();
-            else if (one.Kind == RowNewsKind.Gone) items.Remove(one.Key);
+            var one = RowEvent.Read(ref r);
+            if (one.Kind == RowEventKind.Complete) state = items.ToImmutable();
+            else if (one.Kind == RowEventKind.Removed) items.Remove(one.Key);
             else if (_items.Read(one.Key) is var read && read.Error is { } unreadable) rows.Client.LogSkipped(unreadable);
             else if (read.Value is { } item) items.Add(one.Key, item);
         }
@@ -72,5 +72,5 @@ internal sealed partial class ConnectedSet<T>
 internal sealed partial class ConnectedTree<T>
 {
     public override IAsyncEnumerable<MapChange<string, T>> WatchAsync(string path, CancellationToken cancellationToken = default) =>
-        new ConnectedMap<string, T>(client, rows, PathKeys.Instance, KeyRange.Under(PathKeys.Bytes(path))).WatchAsync(cancellationToken);
+        new ConnectedMap<string, T>(client, rows, PathKeys.Instance, KeyRange.WithPrefix(PathKeys.Bytes(path))).WatchAsync(cancellationToken);
 }

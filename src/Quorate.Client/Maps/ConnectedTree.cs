@@ -29,7 +29,7 @@ internal sealed partial class ConnectedTree<T>(PartitionClient client, DataRows 
 
     public override async Task<bool> RemoveAsync(string path, CancellationToken cancellationToken = default)
     {
-        var all = KeyRange.Under(PathKeys.Bytes(path));
+        var all = KeyRange.WithPrefix(PathKeys.Bytes(path));
         return await rows.RemoveAsync(all.First, all.End, "remove", cancellationToken).ConfigureAwait(false) > 0;
     }
 
@@ -40,7 +40,7 @@ internal sealed partial class ConnectedTree<T>(PartitionClient client, DataRows 
         var page = new List<(byte[] Child, Entry<string, T?> Entry)>();
         byte[] last = [];
         var view = rows.InThisCluster();
-        var rest = KeyRange.Under(parent) with { First = [.. parent, 1] }; // a name has at least one byte, and none is 0
+        var rest = KeyRange.WithPrefix(parent) with { First = [.. parent, 1] }; // a name has at least one byte, and none is 0
         while (rest is not null)
         {
             page.Clear();

@@ -159,11 +159,11 @@ public static class QuorateMapExtensions
         ArgumentNullException.ThrowIfNull(prefix);
         if (prefix.Length == 0) return map;
         var from = map.From(prefix);
-        return Following(prefix) is { } next ? from.Until(next) : from;
+        return PrefixEnd(prefix) is { } next ? from.Until(next) : from;
     }
 
     /// <summary>Gets the first string after all strings with this prefix, or null if there is none.</summary>
-    private static string? Following(string prefix)
+    private static string? PrefixEnd(string prefix)
     {
         while (prefix.Length > 0 && Rune.DecodeLastFromUtf16(prefix, out var last, out int length) == System.Buffers.OperationStatus.Done)
         {

@@ -50,7 +50,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
 
     public override async Task<IAsyncEnumerable<Message<T>>> SubscribeAsync<T>(string topic, CancellationToken cancellationToken = default)
     {
-        client.Own.Of(topic); // checks the name
+        client.DefaultGroup.PartitionOf(topic); // checks the name
         var subscription = new Subscription(client, topic, TopicRole.Subscriber, Batch);
         try
         {
@@ -68,12 +68,12 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         string topic, Func<TRequest, CancellationToken, Task<TReply>> handler, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        client.Own.Of(topic);
+        client.DefaultGroup.PartitionOf(topic);
         using var subscription = new Subscription(client, topic, TopicRole.Answerer, max: 1);
         while (true)
         {
             byte[] asked = await subscription.TakeAsync(isAhead: false, cancellationToken).ConfigureAwait(false);
-            var (ticket, request) = Only(asked);
+            var (ticket, request) = ReadSingleRequest(asked);
             var (end, reply) = await ReplyToAsync(topic, request, handler, cancellationToken).ConfigureAwait(false);
             await ReplyAsync(topic, ticket, end, reply, cancellationToken).ConfigureAwait(false);
         }
@@ -115,7 +115,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         return messages;
     }
 
-    private static (ulong Ticket, byte[] Request) Only(byte[] answer)
+    private static (ulong Ticket, byte[] Request) ReadSingleRequest(byte[] answer)
     {
         var r = new ByteReader(answer);
         r.Int32();
@@ -171,14 +171,14 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
 
     private byte[] ValueOf<T>(string topic, T value)
     {
-        client.Own.Of(topic); // checks the name
+        client.DefaultGroup.PartitionOf(topic); // checks the name
         byte[] bytes = client.Values.BytesOf(value);
         return bytes.Length <= MessageLimits.MaxBytes ? bytes : throw new ArgumentException(
             $"The message has {bytes.Length} bytes. The limit is {MessageLimits.MaxBytes}. Store it in a map and send its key.",
             nameof(value));
     }
 
-    private DataRows RowsOf(string topic) => client.Own.RowsOf(PrimitiveKind.Topic, topic);
+    private DataRows RowsOf(string topic) => client.DefaultGroup.RowsOf(PrimitiveKind.Topic, topic);
 
     /// <summary>Parses a <see cref="QuoratePeer.Id"/>, which is decimal for a member and hexadecimal for a client.</summary>
     private static ulong NumberOf(string? to)

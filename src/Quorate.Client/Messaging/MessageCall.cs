@@ -12,7 +12,7 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
 
     public int Bytes => arguments.Length;
 
-    public bool IsOver => _answer.Task.IsCompleted;
+    public bool IsCompleted => _answer.Task.IsCompleted;
 
     /// <summary>Gets or sets the window that the call counts against, if any.</summary>
     public MessageWindow? Window { get; set; }
@@ -24,9 +24,9 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
     /// <summary>Runs the call, and ends it after the timeout. While a member serves, the message may be on its way by then.</summary>
     public Task<byte[]> RunAsync(MessageWindow window, TimeSpan? timeout, CancellationToken cancellationToken) => Deadline.RunAsync(
         timeout, token => RunAsync(window, token),
-        () => throw (IsSent || client.Thread.Core.IsServed
+        () => throw (IsSent || client.Root.Core.IsServed
             ? new QuorateOutcomeUnknownException($"The call timed out. The message to \"{topic}\" may or may not be delivered.")
-            : client.Own.Of(topic).TimedOut($"the topic \"{topic}\"", timeout!.Value)),
+            : client.DefaultGroup.PartitionOf(topic).TimedOut($"the topic \"{topic}\"", timeout!.Value)),
         cancellationToken);
 
     /// <summary>Waits for its turn in the window, and for the answer.</summary>
@@ -34,7 +34,7 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
     {
         cancellationToken.ThrowIfCancellationRequested();
         (IsLinearizable, WaitsIndefinitely, Window) = (false, cancellationToken.CanBeCanceled, window);
-        if (!client.Thread.TryPost(Begin)) _answer.TrySetException(client.Closed());
+        if (!client.Root.TryPost(Begin)) _answer.TrySetException(client.Closed());
         using var cancelling = cancellationToken.UnsafeRegister(
             static (call, cancelled) => ((MessageCall)call!).Cancel(cancelled), this);
         return await _answer.Task.ConfigureAwait(false);
@@ -42,7 +42,7 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
 
     public void Cancel(CancellationToken cancellationToken)
     {
-        if (_answer.TrySetCanceled(cancellationToken)) client.Thread.TryPost(Forget);
+        if (_answer.TrySetCanceled(cancellationToken)) client.Root.TryPost(Forget);
     }
 
     protected internal override void Write(ByteWriter into) => into.Bytes(arguments);
@@ -76,13 +76,13 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
 
     private void Fail(Exception reason) => _answer.TrySetException(reason);
 
-    private void Begin(ClientThread at)
+    private void Begin(PartitionSession at)
     {
         if (Window is { } window) window.Add(at, this);
-        else if (!IsOver) at.Core.Queries.Submit(this);
+        else if (!IsCompleted) at.Core.Queries.Submit(this);
     }
 
-    private void Forget(ClientThread at)
+    private void Forget(PartitionSession at)
     {
         at.Core.Queries.Cancel(this);
         Window?.Ended(this);
@@ -99,10 +99,10 @@ internal sealed class MessageWindow(int maxBytes, int max)
 {
     private readonly Queue<MessageCall> _waiting = new();
     private readonly HashSet<MessageCall> _open = [];
-    private ClientThread? _at;
+    private PartitionSession? _at;
     private long _bytes;
 
-    public void Add(ClientThread at, MessageCall call)
+    public void Add(PartitionSession at, MessageCall call)
     {
         _at = at;
         _waiting.Enqueue(call);
@@ -134,7 +134,7 @@ internal sealed class MessageWindow(int maxBytes, int max)
         while (_waiting.TryPeek(out var next) && (_open.Count == 0 || (_open.Count < max && _bytes + next.Bytes <= maxBytes)))
         {
             _waiting.Dequeue();
-            if (next.IsOver) continue; // its caller gave up
+            if (next.IsCompleted) continue; // its caller gave up
             _open.Add(next);
             _bytes += next.Bytes;
             _at!.Core.Queries.Submit(next);

@@ -39,7 +39,7 @@ internal sealed class Subscription(ConnectedClient client, string topic, TopicRo
     public void Dispose()
     {
         _call?.Cancel(new CancellationToken(true));
-        client.Thread.TryPost(at => at.Core.Queries.Submit(new UnsubscribeQuery(topic, _number)));
+        client.Root.TryPost(at => at.Core.Queries.Submit(new UnsubscribeQuery(topic, _number)));
     }
 
     private Task<byte[]> Poll(bool begins, CancellationToken cancellationToken)

@@ -33,7 +33,7 @@ internal sealed class ConnectedCountdown(PartitionClient client, DataRows rows, 
         try
         {
             using var follow = await rows.InThisCluster().FollowAsync(KeyRange.All, cancellationToken).ConfigureAwait(false);
-            var sight = new CountdownSight(initialCount);
+            var sight = new CountdownTracker(initialCount);
             while (!sight.HasEnded(await follow.TakeAsync(cancellationToken).ConfigureAwait(false)))
             {
             }
@@ -58,7 +58,7 @@ internal sealed class ConnectedCountdown(PartitionClient client, DataRows rows, 
 }
 
 /// <summary>Tracks a countdown's row for one waiter.</summary>
-internal sealed class CountdownSight(long initialCount)
+internal sealed class CountdownTracker(long initialCount)
 {
     private CountdownRow _row = new(initialCount, 0);
     private long? _zeroBefore;
@@ -68,9 +68,9 @@ internal sealed class CountdownSight(long initialCount)
     {
         for (var r = new ByteReader(news.Written); !r.AtEnd;)
         {
-            var one = RowNews.Read(ref r);
-            if (one.Kind == RowNewsKind.There) _row = CountdownRow.Read(one.Value);
-            else if (one.Kind == RowNewsKind.Gone) _row = _row with { Left = initialCount };
+            var one = RowEvent.Read(ref r);
+            if (one.Kind == RowEventKind.Present) _row = CountdownRow.Read(one.Value);
+            else if (one.Kind == RowEventKind.Removed) _row = _row with { Left = initialCount };
             else if (_row.Left == 0 || WasZero()) return true;
         }
         return false;

@@ -14,7 +14,7 @@ internal sealed class ConnectedIdGenerator : QuorateIdGenerator
     private readonly Lock _gate = new();
     private readonly DataRows _rows;
     private readonly SharedWork _fetching;
-    private Block _present, _spare;
+    private Block _current, _spare;
     private long _size = MinBlock, _fetchedAt;
     private bool _isAhead;
 
@@ -46,11 +46,11 @@ internal sealed class ConnectedIdGenerator : QuorateIdGenerator
         lock (_gate)
         {
             DropOutdated();
-            if (_present.IsEmpty) (_present, _spare) = (_spare, default);
-            id = _present.Next;
-            if (_present.IsEmpty) return false;
-            _present.Next++;
-            isLow = !_isAhead && _spare.IsEmpty && _present.Left < _size / 4;
+            if (_current.IsEmpty) (_current, _spare) = (_spare, default);
+            id = _current.Next;
+            if (_current.IsEmpty) return false;
+            _current.Next++;
+            isLow = !_isAhead && _spare.IsEmpty && _current.Left < _size / 4;
             _isAhead |= isLow;
         }
         if (isLow) _ = FetchAheadAsync();
@@ -85,7 +85,7 @@ internal sealed class ConnectedIdGenerator : QuorateIdGenerator
     private void DropOutdated()
     {
         int generation = _rows.Client.Generation;
-        if (_present.Generation != generation) _present = default;
+        if (_current.Generation != generation) _current = default;
         if (_spare.Generation != generation) _spare = default;
     }
 

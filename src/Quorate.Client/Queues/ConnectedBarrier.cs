@@ -13,7 +13,7 @@ internal sealed class ConnectedBarrier(PartitionClient client, string name, int 
     {
         var place = new BarrierWaiter(client, name, participants)
         {
-            Hand = static arrived => new SharedGrant(arrived), IsUnrepeatable = true, WaitsIndefinitely = cancellationToken.CanBeCanceled,
+            CreateGrant = static arrived => new SharedGrant(arrived), IsUnrepeatable = true, WaitsIndefinitely = cancellationToken.CanBeCanceled,
         };
         var gone = await place.EnterAsync("barrier.signal_and_wait", cancellationToken).ConfigureAwait(false);
         _ = gone!.DisposeAsync().AsTask(); // removes the arrival; this never throws, and the caller need not wait for it
@@ -26,7 +26,7 @@ internal sealed class BarrierWaiter(PartitionClient client, string name, int par
 {
     protected internal override void WriteJoin(ByteWriter into, string client) => into.Int32(participants);
 
-    protected override Exception LostWaiting(string reason) => new QuorateLostException(
-        $"{SessionLost(reason)} while this client waited at the barrier \"{Text}\": " +
+    protected override Exception LostWhileWaiting(string reason) => new QuorateLostException(
+        $"{SessionLost(reason)} while this client waited at the barrier \"{NameText}\": " +
         "the other participants may have been released, or may still be waiting.");
 }

@@ -78,8 +78,8 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
         long last = 0;
         for (var r = new ByteReader(news.Written); !r.AtEnd;)
         {
-            var one = RowNews.Read(ref r);
-            if (one.Kind == RowNewsKind.There) last = new ByteReader(one.Value).Int64();
+            var one = RowEvent.Read(ref r);
+            if (one.Kind == RowEventKind.Present) last = new ByteReader(one.Value).Int64();
         }
         return last;
     }
@@ -158,8 +158,8 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
     {
         for (var r = new ByteReader(news.Written); !r.AtEnd;)
         {
-            var one = RowNews.Read(ref r);
-            if (one.Kind != RowNewsKind.There) continue;
+            var one = RowEvent.Read(ref r);
+            if (one.Kind != RowEventKind.Present) continue;
             long position = new ByteReader(one.Value).Int64();
             messages.Add(Records.Read<T>(rows, position, one.Value[sizeof(long)..]));
         }

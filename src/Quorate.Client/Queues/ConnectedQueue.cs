@@ -37,10 +37,10 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
         byte[] value = rows.Values.BytesOf(item);
         if (value.Length > MaxBytes)
             throw new ArgumentException($"The item has {value.Length} bytes. The limit is {MaxBytes}.", nameof(item));
-        await rows.WithoutTimeout().StandAsync(cancellationToken).ConfigureAwait(false);
+        await rows.WithoutTimeout().RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
         var place = new EnqueueWaiter(client, rows, capacity, value)
         {
-            View = rows, Hand = static put => new SharedGrant(put), IsUnrepeatable = true, WaitsIndefinitely = cancellationToken.CanBeCanceled,
+            View = rows, CreateGrant = static put => new SharedGrant(put), IsUnrepeatable = true, WaitsIndefinitely = cancellationToken.CanBeCanceled,
         };
         var room = await place.EnterAsync(rows.OperationName("enqueue"), cancellationToken).ConfigureAwait(false);
         if (room is null) return; // the item was added just before its wait was ended
@@ -114,13 +114,13 @@ internal sealed class EnqueueWaiter(PartitionClient client, DataRows rows, int c
     protected internal override void OnLeft()
     {
         base.OnLeft();
-        if ((_refusal ?? (IsFenceOver ? rows.FenceLost() : null)) is not { } reason) return;
+        if ((_refusal ?? (HasFenceEnded ? rows.FenceLost() : null)) is not { } reason) return;
         EndWait(_wasAdded == true ? null : _wasAdded == false ? reason : new QuorateOutcomeUnknownException(
-            $"The wait for capacity in the queue \"{Text}\" ended. The item was added once or not at all; check before you retry.",
+            $"The wait for capacity in the queue \"{NameText}\" ended. The item was added once or not at all; check before you retry.",
             reason));
     }
 
-    protected override Exception LostWaiting(string reason) => new QuorateOutcomeUnknownException(
-        $"{SessionLost(reason)} while an item waited for capacity in the queue \"{Text}\". It was added once or not at all; "
+    protected override Exception LostWhileWaiting(string reason) => new QuorateOutcomeUnknownException(
+        $"{SessionLost(reason)} while an item waited for capacity in the queue \"{NameText}\". It was added once or not at all; "
             + "check before you retry.");
 }

@@ -50,7 +50,7 @@ internal sealed partial class ConnectedWorkQueue<T>
             place.Drop();
             return;
         }
-        await place.GiveBack().ConfigureAwait(false);
+        await place.ReleaseAsync().ConfigureAwait(false);
         if (!wasSent) throw Lost(place);
         throw new QuorateOutcomeUnknownException(
             $"Item {place.Id} of {rows} was removed or taken by another worker. An earlier request to complete it was not answered, "

@@ -70,12 +70,12 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     {
         while (true)
         {
-            await rows.WithoutTimeout().StandAsync(cancellationToken).ConfigureAwait(false);
+            await rows.WithoutTimeout().RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
             var place = new ItemWaiter(client, rows, _terms)
             {
                 MaxHoldMicros = _terms.TtlMillis == 0 ? Instant.Never : (long)options.MaxDuration.TotalMicroseconds,
                 ReassignAfterMicros = _terms.TtlMillis * Instant.MicrosPerMilli,
-                View = rows, Hand = taken => new HeldItem<T>(this, (ItemWaiter)taken), WaitsIndefinitely = cancellationToken.CanBeCanceled,
+                View = rows, CreateGrant = taken => new HeldItem<T>(this, (ItemWaiter)taken), WaitsIndefinitely = cancellationToken.CanBeCanceled,
             };
             var item = (HeldItem<T>)(await place.EnterAsync(rows.OperationName("take"), cancellationToken).ConfigureAwait(false))!;
             try

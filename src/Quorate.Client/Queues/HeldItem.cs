@@ -5,11 +5,11 @@ namespace Quorate.Client;
 /// <summary>A work item that this client has taken.</summary>
 internal sealed class HeldItem<T>(ConnectedWorkQueue<T> queue, ItemWaiter place) : WorkItem<T>
 {
-    ~HeldItem() => place.FailForgotten();
+    ~HeldItem() => place.FailUndisposed();
 
     public ItemWaiter Waiter => place;
 
-    public override string Name => place.Text;
+    public override string Name => place.NameText;
     public override bool IsHeld => place.IsHeld;
     public override CancellationToken Lost => place.Lost;
     public override long Id => place.Id;
@@ -36,6 +36,6 @@ internal sealed class HeldItem<T>(ConnectedWorkQueue<T> queue, ItemWaiter place)
     public Task PutBackAsync()
     {
         GC.SuppressFinalize(this);
-        return place.GiveBack();
+        return place.ReleaseAsync();
     }
 }

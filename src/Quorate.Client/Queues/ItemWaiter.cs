@@ -28,13 +28,13 @@ internal sealed class ItemWaiter(PartitionClient client, DataRows rows, TakeTerm
     public Task Fail()
     {
         _hasFailed = true;
-        return GiveBack();
+        return ReleaseAsync();
     }
 
-    public void FailForgotten()
+    public void FailUndisposed()
     {
         _hasFailed = true;
-        GiveBackForgotten();
+        ReleaseUndisposed();
     }
 
     protected internal override void WriteJoin(ByteWriter into, string client)
@@ -51,7 +51,7 @@ internal sealed class ItemWaiter(PartitionClient client, DataRows rows, TakeTerm
 
     protected internal override void ReadEntry(long token, ref ByteReader rest)
     {
-        var taken = TakenItem.ReadBehind(token, ref rest);
+        var taken = TakenItem.ReadAfterToken(token, ref rest);
         (Id, Attempt) = (taken.Id, taken.Attempt);
         if (!taken.HasValue) return;
         Value = new ByteWriter(taken.Value.Length);

@@ -14,11 +14,11 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     private readonly PartitionClient _client;
     private readonly WriteCommand _write;
     private readonly ReadQuery _read;
-    private readonly Action<ClientThread> _sendCommand, _sendQuery;
+    private readonly Action<PartitionSession> _sendCommand, _sendQuery;
     private ManualResetValueTaskSourceCore<bool> _answer;
     private Exception? _failure;
     private bool _isDone;
-    private CancellationTokenRegistration _cancelling, _fenceEnding, _expiring;
+    private CancellationTokenRegistration _canceling, _fenceEnding, _expiring;
     private Deadline? _deadline;
     private Telemetry.Measurement? _measurement;
     private DataRows _rows;
@@ -38,7 +38,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     }
 
     /// <summary>Gets the partition's session, or null while the call is being routed.</summary>
-    public ClientThread? At { get; private set; }
+    public PartitionSession? Session { get; private set; }
 
     /// <summary>Gets the request's arguments, which are sent again after a reconnect.</summary>
     public ByteWriter Arguments { get; } = new();
@@ -62,7 +62,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     public void Begin(DataRows rows)
     {
         _rows = rows;
-        At = null;
+        Session = null;
         Parts = null;
         (Generation, Timeout) = (rows.Generation, rows.Timeout);
         Arguments.Clear();
@@ -85,11 +85,11 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         RequestSize.Check(Arguments.Length, _rows.Kind == PrimitiveKind.Transaction ? "The transaction has" : "The key and value have");
         if (_rows.FailsFast) _client.Guard.ThrowIfDown(_rows, Timeout!.Value);
         _measurement = Telemetry.HasListeners ? Telemetry.Begin(_rows.OperationName(told), _rows.Name, _client) : null;
-        bool isRead = _isReading = Reads(operation), isWaitedFor = _isWaitedFor = Blocking.IsOn;
-        Call call = isRead ? _read.Aim(_rows, operation) : _write.Aim(_rows, operation);
+        bool isRead = _isReading = IsRead(operation), isWaitedFor = _isWaitedFor = Blocking.IsActive;
+        Call call = isRead ? _read.Prepare(_rows, operation) : _write.Prepare(_rows, operation);
         (call.WaitsIndefinitely, call.Generation) = (cancellationToken.CanBeCanceled || Timeout is not null, Generation);
         if (!_client.TryPost(call, isRead ? _sendQuery : _sendCommand)) Fail(_client.Closed());
-        _cancelling = cancellationToken.UnsafeRegister(static (call, cancelled) => ((DataCall)call!).Cancel(cancelled), this);
+        _canceling = cancellationToken.UnsafeRegister(static (call, cancelled) => ((DataCall)call!).Cancel(cancelled), this);
         _fenceEnding = _rows.FenceEnded.UnsafeRegister(static call => ((DataCall)call!).OnFenceEnded(), this);
         _deadline = Deadline.After(Timeout);
         _expiring = _deadline?.Token.UnsafeRegister(static call => ((DataCall)call!).OnTimeout(), this) ?? default;
@@ -111,7 +111,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
 
     bool IValueTaskSource<bool>.GetResult(short token)
     {
-        _cancelling.Dispose(); // waits for a running cancellation callback
+        _canceling.Dispose(); // waits for a running cancellation callback
         _fenceEnding.Dispose();
         _expiring.Dispose();
         _deadline?.Dispose();
@@ -137,30 +137,30 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _answer.OnCompleted(continuation, state, token, flags);
 
-    private bool Reads(DataOperation operation) => OperationTable.Find(RequestPath.Ask, _rows.Kind, (byte)operation) is not null;
+    private bool IsRead(DataOperation operation) => OperationTable.Find(RequestPath.Ask, _rows.Kind, (byte)operation) is not null;
 
-    private void SendCommand(ClientThread at)
+    private void SendCommand(PartitionSession at)
     {
-        At = at;
+        Session = at;
         at.Core.Commands.Submit(_write);
-        EndIfFenceOver(at);
+        EndIfFenceLost(at);
     }
 
-    private void SendQuery(ClientThread at)
+    private void SendQuery(PartitionSession at)
     {
-        At = at;
+        Session = at;
         if (Volatile.Read(ref _isSettled) == 0) at.Core.Queries.Submit(_read);
-        EndIfFenceOver(at);
+        EndIfFenceLost(at);
     }
 
     /// <summary>Ends a call that had no effect, unless it can wait for its lost partition to begin again.</summary>
     private void OnUnavailable(string reason)
     {
         bool isOutdated = Generation != 0 && Generation != _client.Generation;
-        if ((isOutdated || At is { Core.IsDeleted: true }) && FindLostFence() is { } lost) Fail(lost);
+        if ((isOutdated || Session is { Core.IsDeleted: true }) && FindLostFence() is { } lost) Fail(lost);
         else if (isOutdated) Fail(QuorateClusterReplacedException.Of(_rows));
-        else if (_client.TryRepost(At, _isReading ? _read : _write, _isReading ? _sendQuery : _sendCommand)) At = null;
-        else Fail(_client.Unavailable(At, reason));
+        else if (_client.TryRepost(Session, _isReading ? _read : _write, _isReading ? _sendQuery : _sendCommand)) Session = null;
+        else Fail(_client.Unavailable(Session, reason));
     }
 
     private QuorateLostException? FindLostFence() => FindLostView()?.FenceLost();
@@ -171,14 +171,14 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     private void OnFenceEnded()
     {
         short use = _answer.Version;
-        At?.TryPost(at =>
+        Session?.TryPost(at =>
         {
-            if (_answer.Version == use) EndIfFenceOver(at);
+            if (_answer.Version == use) EndIfFenceLost(at);
         });
     }
 
     /// <summary>Ends a call that waits for a member, unless it is a write that was sent and may have taken effect.</summary>
-    private void EndIfFenceOver(ClientThread at)
+    private void EndIfFenceLost(PartitionSession at)
     {
         if (!at.Core.IsServed && _rows is { IsFenceOver: true } rows && (_isReading || _write.Number == 0)) Abandon(rows.FenceLost());
     }
@@ -196,15 +196,15 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
             _isDone = code == AnswerCode.Done;
         }
         else _failure = (code == AnswerCode.Fenced ? FindLostFence() : null) ?? _rows.Refusal(code, rest.Text());
-        if (_isWaitedFor) GoOn();
-        else At!.Answered(this);
+        if (_isWaitedFor) ResumeCaller();
+        else Session!.ResumeCaller(this);
     }
 
     /// <summary>In the thread pool.</summary>
-    void IThreadPoolWorkItem.Execute() => GoOn();
+    void IThreadPoolWorkItem.Execute() => ResumeCaller();
 
     /// <summary>Resumes the caller of a settled call.</summary>
-    private void GoOn()
+    private void ResumeCaller()
     {
         if (_failure is { } failure) _answer.SetException(failure);
         else _answer.SetResult(_isDone);
@@ -225,7 +225,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         if (_rows.FailsFast) _client.Guard.OnTimeout(_rows);
         var unanswered = _client.TimedOut(_rows.ToString(), timeout);
         _client.End(_isReading ? _read : _write, at => at.Core.Queries.Cancel(_read));
-        if (At is not { } thread) Throw(unanswered);
+        if (Session is not { } thread) Throw(unanswered);
         else thread.Deliver(at =>
         {
             at.Core.CheckConnection();
@@ -247,7 +247,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     private void Throw(Exception failure)
     {
         _failure = failure;
-        if (_isWaitedFor) GoOn();
+        if (_isWaitedFor) ResumeCaller();
         else ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
@@ -258,12 +258,12 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         internal override bool IsWanted => Volatile.Read(ref call._isSettled) == 0;
 
         /// <summary>A transaction that was prepared must be finished, whatever has become of its fences.</summary>
-        protected internal override bool IsFenceOver => (call.Parts is null || Commits) && call.FindLostView() is not null;
+        protected internal override bool HasFenceEnded => (call.Parts is null || Commits) && call.FindLostView() is not null;
 
         private bool Commits =>
             (TransactionOperation)Operation is TransactionOperation.Run or TransactionOperation.Prepare or TransactionOperation.Decide;
 
-        public WriteCommand Aim(DataRows rows, DataOperation operation)
+        public WriteCommand Prepare(DataRows rows, DataOperation operation)
         {
             (Kind, Name, Operation, Number) = (rows.Kind, rows.NameBytes, (byte)operation, 0);
             return this;
@@ -282,7 +282,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     /// <summary>The query that a data call sends for a read.</summary>
     private sealed class ReadQuery(DataCall call) : Query(default, [], 0)
     {
-        public ReadQuery Aim(DataRows rows, DataOperation operation)
+        public ReadQuery Prepare(DataRows rows, DataOperation operation)
         {
             (Kind, Name, Operation) = (rows.Kind, rows.NameBytes, (byte)operation);
             IsLinearizable = rows.Reads == ReadConsistency.Linearizable;

@@ -23,7 +23,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     /// <summary>Gets the <see cref="Core.Call.Generation"/> of its calls.</summary>
     public int Generation { get; private set; }
 
-    private FenceLine? Fence { get; set; }
+    private FenceRegistration? Fence { get; set; }
 
     public override string ToString() => $"the {kind} \"{name}\"";
 
@@ -91,7 +91,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     public async ValueTask<FollowedRows> FollowAsync(KeyRange range, CancellationToken cancellationToken, bool isListed = true)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        await WithoutTimeout().StandAsync(cancellationToken).ConfigureAwait(false);
+        await WithoutTimeout().RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
         var follow = FollowedRows.Begin(client, kind, NameBytes, range, cancellationToken, isListed);
         if (Generation != 0) follow.LimitTo(this);
         if (IsFenced) follow.FenceBy(WithReads(ReadConsistency.Session).WithoutTimeout());
@@ -124,7 +124,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     {
         if (Fence is not { } fence) return call.Start(operation, told, cancellationToken);
         fence.ThrowIfLost(this);
-        return fence.Stands ? call.Start(operation, told, cancellationToken) : StandFirstAsync(call, operation, told, cancellationToken);
+        return fence.IsRegistered ? call.Start(operation, told, cancellationToken) : RegisterFenceFirstAsync(call, operation, told, cancellationToken);
     }
 
     /// <summary>Gets whether the view is fenced by a grant that this process no longer holds.</summary>
@@ -137,10 +137,10 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     public QuorateLostException FenceLost() => Fence!.Lost(this);
 
     /// <summary>Completes when the members know the view's fence, if it has one.</summary>
-    public Task StandAsync(CancellationToken cancellationToken)
+    public Task RegisterFenceAsync(CancellationToken cancellationToken)
     {
         Fence?.ThrowIfLost(this);
-        return Fence is { Stands: false } fence ? fence.StandAsync(this, cancellationToken) : Task.CompletedTask;
+        return Fence is { IsRegistered: false } fence ? fence.RegisterAsync(this, cancellationToken) : Task.CompletedTask;
     }
 
     public ValueTask<bool> ChangeAsync(DataCall call, string told, CancellationToken cancellationToken) =>
@@ -158,7 +158,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     public async Task<bool> RemoveRowAsync(byte[] key, CancellationToken cancellationToken)
     {
         var call = Begin();
-        call.Change(new DataChange { Action = DataAction.Remove, Condition = DataCondition.IsThere, Key = key });
+        call.Change(new DataChange { Action = DataAction.Remove, Condition = DataCondition.Exists, Key = key });
         bool isRemoved = await ChangeAsync(call, "remove", cancellationToken).ConfigureAwait(false);
         call.Recycle();
         return isRemoved;
@@ -216,10 +216,10 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         return view;
     }
 
-    private async ValueTask<bool> StandFirstAsync(
+    private async ValueTask<bool> RegisterFenceFirstAsync(
         DataCall call, DataOperation operation, string told, CancellationToken cancellationToken)
     {
-        await StandAsync(cancellationToken).ConfigureAwait(false);
+        await RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
         return await call.Start(operation, told, cancellationToken).ConfigureAwait(false);
     }
 }

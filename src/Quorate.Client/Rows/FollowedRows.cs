@@ -14,14 +14,14 @@ internal sealed class FollowedRows : IDisposable
     private readonly Receiver _receiver;
     private readonly Lock _gate = new();
     private ByteWriter _received = new(), _read = new();
-    private TaskCompletionSource _news = NewSignal();
+    private TaskCompletionSource _signal = NewSignal();
     private Exception? _end;
     private bool _isPaused;
     private DataRows? _fenced, _limited;
     private CancellationTokenRegistration _fenceEnding;
 
     /// <summary>The partition's session, or null while the follow is being routed.</summary>
-    private volatile ClientThread? _at;
+    private volatile PartitionSession? _at;
 
     private volatile bool _isDisposed;
 
@@ -37,7 +37,7 @@ internal sealed class FollowedRows : IDisposable
     {
         if (range.IsEmpty) range = KeyRange.None;
         RequestSize.Check(range.First.Length + range.End.Length, "The keys that bound the watched range have");
-        var receiver = new Receiver(kind, name, range) { WaitsIndefinitely = cancellationToken.CanBeCanceled, IsListed = isListed };
+        var receiver = new Receiver(kind, name, range) { WaitsIndefinitely = cancellationToken.CanBeCanceled, IsListable = isListed };
         var rows = new FollowedRows(client, receiver);
         if (!client.TryPost(receiver, rows.Begin)) rows.End(client.Closed());
         return rows;
@@ -54,7 +54,7 @@ internal sealed class FollowedRows : IDisposable
     /// <summary>Ends the follow when the cluster of a view is replaced. Otherwise it reports every row of the new cluster.</summary>
     public void LimitTo(DataRows view) => _limited = view;
 
-    /// <summary>Returns the <see cref="RowNews"/> received since the last call. The buffer is valid until the next call.</summary>
+    /// <summary>Returns the <see cref="RowEvent"/> received since the last call. The buffer is valid until the next call.</summary>
     public async ValueTask<ByteWriter> TakeAsync(CancellationToken cancellationToken)
     {
         while (true)
@@ -84,19 +84,19 @@ internal sealed class FollowedRows : IDisposable
     {
         lock (_gate)
         {
-            news = _news.Task;
+            news = _signal.Task;
             wasPaused = _isPaused;
             if (_received.Length == 0) return _end is null ? false : throw _end;
             (_received, _read) = (_read, _received);
             if (_received.Capacity > KeptBytes) _received.Release();
             _received.Clear();
             _isPaused = false;
-            if (_end is null) _news = NewSignal();
+            if (_end is null) _signal = NewSignal();
             return true;
         }
     }
 
-    private void Begin(ClientThread at)
+    private void Begin(PartitionSession at)
     {
         _at = at;
         if (!_isDisposed) at.Core.Follows.Begin(_receiver);
@@ -109,7 +109,7 @@ internal sealed class FollowedRows : IDisposable
         else End(_client.Unavailable(_at, reason));
     }
 
-    private void Post(Action<ClientThread> work)
+    private void Post(Action<PartitionSession> work)
     {
         if (_at?.TryPost(work) == false) End(_client.Closed());
     }
@@ -118,10 +118,10 @@ internal sealed class FollowedRows : IDisposable
     private void End(Exception reason)
     {
         lock (_gate) _end ??= reason;
-        _news.TrySetResult();
+        _signal.TrySetResult();
     }
 
-    private void Receive(in RowNews news)
+    private void Receive(in RowEvent news)
     {
         bool isFull;
         lock (_gate)
@@ -129,7 +129,7 @@ internal sealed class FollowedRows : IDisposable
             news.Write(_received);
             isFull = _received.Length > Credit && !_isPaused;
             _isPaused |= isFull;
-            _news.TrySetResult();
+            _signal.TrySetResult();
         }
         if (isFull) _at!.Core.Follows.Pause(_receiver);
     }
@@ -140,14 +140,14 @@ internal sealed class FollowedRows : IDisposable
         public FollowedRows Rows { get; set; } = null!;
 
         protected internal override void OnChange(ReadOnlySpan<byte> key, long version, bool isThere, ReadOnlySpan<byte> value) =>
-            Rows.Receive(new RowNews
+            Rows.Receive(new RowEvent
             {
-                Kind = isThere ? RowNewsKind.There : RowNewsKind.Gone, IsExisting = !HasBegun, Version = version, Key = key, Value = value,
+                Kind = isThere ? RowEventKind.Present : RowEventKind.Removed, IsExisting = !HasBegun, Version = version, Key = key, Value = value,
             });
 
-        protected internal override void OnWhole(long version) => Rows.Receive(new RowNews { Kind = RowNewsKind.Whole, Version = version });
+        protected internal override void OnConsistent(long version) => Rows.Receive(new RowEvent { Kind = RowEventKind.Complete, Version = version });
 
-        protected internal override void OnMissed(long version) => Rows.Receive(new RowNews { Kind = RowNewsKind.Missed, Version = version });
+        protected internal override void OnMissed(long version) => Rows.Receive(new RowEvent { Kind = RowEventKind.Missed, Version = version });
 
         protected internal override void OnRefused(string reason) =>
             Rows.End(new InvalidOperationException($"The cluster rejected the watch: {reason}"));
@@ -159,22 +159,22 @@ internal sealed class FollowedRows : IDisposable
 }
 
 /// <summary>The kind of a buffered follow event.</summary>
-internal enum RowNewsKind : byte
+internal enum RowEventKind : byte
 {
-    There,
-    Gone,
+    Present,
+    Removed,
 
     /// <summary>The events so far form a complete snapshot at this version.</summary>
-    Whole,
+    Complete,
 
     /// <summary>Changes up to this version were skipped, and the rows cannot be listed.</summary>
     Missed,
 }
 
 /// <summary>One event of a follow, as stored in its buffer.</summary>
-internal readonly ref struct RowNews
+internal readonly ref struct RowEvent
 {
-    public RowNewsKind Kind { get; init; }
+    public RowEventKind Kind { get; init; }
     public bool IsExisting { get; init; }
     public long Version { get; init; }
     public ReadOnlySpan<byte> Key { get; init; }
@@ -189,8 +189,8 @@ internal readonly ref struct RowNews
         into.Sized(Value);
     }
 
-    public static RowNews Read(scoped ref ByteReader r) => new()
+    public static RowEvent Read(scoped ref ByteReader r) => new()
     {
-        Kind = (RowNewsKind)r.Byte(), IsExisting = r.Bool(), Version = r.Int64(), Key = r.Sized(), Value = r.Sized(),
+        Kind = (RowEventKind)r.Byte(), IsExisting = r.Bool(), Version = r.Int64(), Key = r.Sized(), Value = r.Sized(),
     };
 }

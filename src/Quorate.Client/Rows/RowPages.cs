@@ -34,7 +34,7 @@ internal static class RowPages
     {
         if (range.IsEmpty) range = KeyRange.None; // the member still checks the fence and the permissions
         var call = rows.Begin();
-        Ask(call.Arguments, range, withValues, max);
+        WriteRequest(call.Arguments, range, withValues, max);
         await rows.RunAsync(call, DataOperation.Read, told, cancellationToken).ConfigureAwait(false);
         if (!TryRead(call.Bytes, ref range, read, into, out bool hasMore)) throw rows.Unreadable();
         call.Recycle();
@@ -50,14 +50,14 @@ internal static class RowPages
             call.Arguments.Sized(range.First);
             call.Arguments.Sized(range.End);
             await rows.RunAsync(call, DataOperation.Count, told, cancellationToken).ConfigureAwait(false);
-            count += Counted(call.Bytes, out byte[] next);
+            count += ReadCount(call.Bytes, out byte[] next);
             call.Recycle();
             if (next.Length == 0) return count;
             range = range with { First = next };
         }
     }
 
-    private static void Ask(ByteWriter into, KeyRange range, bool withValues, int max)
+    private static void WriteRequest(ByteWriter into, KeyRange range, bool withValues, int max)
     {
         into.Sized(range.First);
         into.Sized(range.End);
@@ -78,11 +78,11 @@ internal static class RowPages
             if (r.Ok) items.Add(read(last, version, value));
         }
         hasMore = r.Bool();
-        if (hasMore) range = range.Behind(last);
+        if (hasMore) range = range.After(last);
         return r.Ok && (items.Count > 0 || !hasMore);
     }
 
-    private static long Counted(ByteWriter answer, out byte[] next)
+    private static long ReadCount(ByteWriter answer, out byte[] next)
     {
         var r = new ByteReader(answer.Written);
         long count = r.Int64();

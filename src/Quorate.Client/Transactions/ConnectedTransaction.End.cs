@@ -23,7 +23,7 @@ internal sealed partial class ConnectedTransaction
     public async Task<bool> EndAsync(bool writes, CancellationToken cancellationToken)
     {
         KeyValuePair<RowName, TransactedRow>[]? used = null;
-        lock (_gate) _isOver = true;
+        lock (_gate) _hasEnded = true;
         if (writes && _refused is { } view) throw view.FenceLost();
         if (writes)
             foreach (var removal in _itemRemovals) await removal(cancellationToken).ConfigureAwait(false);
@@ -58,7 +58,7 @@ internal sealed partial class ConnectedTransaction
         if (name is null && reads < 2 && _shares.Sum(static s => s.Parts.Count) == reads)
             return AnswerCode.Done; // a single read needs no validation
         foreach (var share in _shares)
-            foreach (var rows in share.Parts) await rows.StandAsync(cancellationToken).ConfigureAwait(false);
+            foreach (var rows in share.Parts) await rows.RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
         IReadOnlyList<TransactionShare> shares = name is null && _shares.Count == 1 ? _shares
             : await TransactionShare.JoinAsync(_shares, cancellationToken).ConfigureAwait(false);
         return name is null && shares.Count == 1 ? await SendAsync(shares[0], cancellationToken).ConfigureAwait(false)

@@ -24,7 +24,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     private readonly int _generation = client.Identity.Generation;
 
     private Task<TransactionName>? _name;
-    private bool _isOver;
+    private bool _hasEnded;
 
     /// <summary>A view whose fence has refused a read. The transaction cannot commit, even if its work has caught the exception.</summary>
     private volatile DataRows? _refused;
@@ -34,7 +34,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         Task<TransactionName> name;
         lock (_gate)
         {
-            ThrowIfOver();
+            ThrowIfEnded();
             name = _name ??= client.Transactions.NameAsync();
         }
         return (await name.WaitAsync(cancellationToken).ConfigureAwait(false)).ToString();
@@ -43,7 +43,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     public override async Task<Entry<TKey, TValue>?> GetAsync<TKey, TValue>(
         QuorateMap<TKey, TValue> map, TKey key, CancellationToken cancellationToken = default)
     {
-        var mine = Mine<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
+        var mine = Unwrap<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
         if (mine.FindKey(key) is not { } bytes) return null; // outside the view's range
         var (version, value) = await ReadAsync(mine.Rows, bytes, cancellationToken).ConfigureAwait(false);
         return value is null ? null : new(key, client.Values.Read<TValue, TKey>(value, mine.Rows, "key", key).Value, version);
@@ -61,13 +61,13 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
 
     public override async Task<bool> ContainsAsync<T>(QuorateSet<T> set, T item, CancellationToken cancellationToken = default)
     {
-        var mine = Mine<ConnectedSet<T>>(set, s => s.Rows);
+        var mine = Unwrap<ConnectedSet<T>>(set, s => s.Rows);
         return (await ReadAsync(mine.Rows, mine.KeyOf(item), cancellationToken).ConfigureAwait(false)).Value is not null;
     }
 
     public override void Set<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value)
     {
-        var mine = Mine<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
+        var mine = Unwrap<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
         byte[] bytes = mine.FindKey(key)
             ?? throw new ArgumentOutOfRangeException(nameof(key), key, $"The key is outside the range of this view of {mine.Rows}.");
         byte[] written = client.Values.BytesOf(value);
@@ -78,13 +78,13 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
 
     public override void Remove<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key)
     {
-        var mine = Mine<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
+        var mine = Unwrap<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
         if (mine.FindKey(key) is { } bytes) Change(mine.Rows, bytes, row => row.Remove(mine.Rows));
     }
 
     public override void Remove<T>(QuorateSet<T> set, T item)
     {
-        var mine = Mine<ConnectedSet<T>>(set, s => s.Rows);
+        var mine = Unwrap<ConnectedSet<T>>(set, s => s.Rows);
         byte[] key = mine.KeyOf(item);
         Change(mine.Rows, key, row =>
         {
@@ -95,7 +95,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
 
     public override void Add<T>(QuorateSet<T> set, T item)
     {
-        var mine = Mine<ConnectedSet<T>>(set, s => s.Rows);
+        var mine = Unwrap<ConnectedSet<T>>(set, s => s.Rows);
         Change(mine.Rows, mine.KeyOf(item), row => row.Set(mine.Rows, []));
     }
 
@@ -107,11 +107,11 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
 
     public override void Add<T>(QuorateWorkQueue<T> queue, T value)
     {
-        var rows = Mine<ConnectedWorkQueue<T>>(queue, q => q.Rows).Rows;
+        var rows = Unwrap<ConnectedWorkQueue<T>>(queue, q => q.Rows).Rows;
         byte[] item = client.Values.BytesOf(value);
         lock (_gate)
         {
-            ThrowIfOver();
+            ThrowIfEnded();
             if (_items.Exists(i => i.Queue.Name == rows.Name && i.Queue.Client == rows.Client))
                 throw new InvalidOperationException($"A transaction can add only one item to {rows}. Combine the items.");
             _items.Add((rows, item));
@@ -127,22 +127,22 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
             lock (_gate) RowOf(set.Rows, older).Remove(set.Rows);
     }
 
-    private DataRows RowsOf(QuorateCounter counter) => Mine<ConnectedCounter>(counter, c => c.Rows).Rows;
+    private DataRows RowsOf(QuorateCounter counter) => Unwrap<ConnectedCounter>(counter, c => c.Rows).Rows;
 
     private static QuorateMap<string, T> MapOf<T>(QuorateVariable<T> variable)
     {
         ArgumentNullException.ThrowIfNull(variable);
-        return (variable as ConnectedVariable<T>)?.Map ?? throw Strange(variable);
+        return (variable as ConnectedVariable<T>)?.Map ?? throw ForeignPrimitive(variable);
     }
 
     /// <summary>Casts a primitive to its implementation, and checks that it belongs to this client.</summary>
-    private TMine Mine<TMine>(object primitive, Func<TMine, DataRows> rowsOf) where TMine : class
+    private TMine Unwrap<TMine>(object primitive, Func<TMine, DataRows> rowsOf) where TMine : class
     {
         ArgumentNullException.ThrowIfNull(primitive);
-        return primitive is TMine mine && rowsOf(mine).Client.IsOf(client) ? mine : throw Strange(primitive);
+        return primitive is TMine mine && rowsOf(mine).Client.IsOf(client) ? mine : throw ForeignPrimitive(primitive);
     }
 
-    private static ArgumentException Strange(object primitive) =>
+    private static ArgumentException ForeignPrimitive(object primitive) =>
         new($"This {primitive.GetType().Name} belongs to another client. Get it from the client that runs the transaction.");
 
     private async ValueTask<(long Version, byte[]? Value)> ReadAsync(DataRows rows, byte[] key, CancellationToken cancellationToken)
@@ -179,7 +179,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     {
         lock (_gate)
         {
-            ThrowIfOver();
+            ThrowIfEnded();
             var row = RowOf(rows, key);
             known = (row.Version, row.Value);
             if (row.IsKnown) KeepFence(rows, row);
@@ -191,7 +191,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     {
         lock (_gate)
         {
-            ThrowIfOver();
+            ThrowIfEnded();
             var row = RowOf(rows, key);
             change(row);
             KeepFence(rows, row);
@@ -213,8 +213,8 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         return row;
     }
 
-    private void ThrowIfOver()
+    private void ThrowIfEnded()
     {
-        if (_isOver) throw new InvalidOperationException("The transaction has ended. Use it only until its work returns.");
+        if (_hasEnded) throw new InvalidOperationException("The transaction has ended. Use it only until its work returns.");
     }
 }

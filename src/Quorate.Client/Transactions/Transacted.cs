@@ -13,7 +13,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>
         TrySetAsync(key, value, DataCondition.HasVersion, version, TimesToLive.Millis(timeToLive), "update", CancellationToken.None);
 
     /// <summary>Encodes a key, or returns null if it is outside this view's range.</summary>
-    public byte[]? FindKey(TKey key) => KeyOf(key) is var bytes && range.Has(bytes) ? bytes : null;
+    public byte[]? FindKey(TKey key) => KeyOf(key) is var bytes && range.Contains(bytes) ? bytes : null;
 }
 
 internal sealed partial class ConnectedVariable<T>

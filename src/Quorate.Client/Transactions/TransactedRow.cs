@@ -3,7 +3,7 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>Identifies a row among those of one client. The key is in hexadecimal.</summary>
-internal readonly record struct RowName(PartitionClient At, PrimitiveKind Kind, string Name, string Key);
+internal readonly record struct RowName(PartitionClient Partition, PrimitiveKind Kind, string Name, string Key);
 
 /// <summary>The state of one row in a transaction: what was read, and what will be written.</summary>
 internal sealed class TransactedRow(byte[] key)

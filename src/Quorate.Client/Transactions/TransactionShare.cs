@@ -13,7 +13,7 @@ internal sealed class TransactionShare(PartitionClient client)
     public ByteWriter Arguments { get; } = new();
 
     /// <summary>Gets the partition's number, which is 0 for the root.</summary>
-    public int Partition => client.At!.Partition;
+    public int Partition => client.Session!.Partition;
 
     /// <summary>Merges the shares of slots that are in the same partition. It may first have to ask the root for their routes.</summary>
     public static async Task<IReadOnlyList<TransactionShare>> JoinAsync(
@@ -22,9 +22,9 @@ internal sealed class TransactionShare(PartitionClient client)
         var joined = new List<TransactionShare>();
         foreach (var share in shares)
         {
-            if (share.Client.At is not { IsOver: false })
-                await ServedCall.WaitAsync(share.Client, cancellationToken).ConfigureAwait(false);
-            if (joined.Find(j => j.Client.At == share.Client.At) is { } same) same.Add(share);
+            if (share.Client.Session is not { HasEnded: false })
+                await ConnectWait.WaitAsync(share.Client, cancellationToken).ConfigureAwait(false);
+            if (joined.Find(j => j.Client.Session == share.Client.Session) is { } same) same.Add(share);
             else joined.Add(share);
         }
         return joined;

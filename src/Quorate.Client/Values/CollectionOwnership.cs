@@ -6,18 +6,18 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class CollectionOwnership
 {
-    private static int s_firstSights;
+    private static int s_firstUses;
     private object? _first;
 
     /// <summary>Gets how many members have been seen. A read during which this number changes must be repeated.</summary>
-    public static int FirstSights => Volatile.Read(ref s_firstSights);
+    public static int FirstUses => Volatile.Read(ref s_firstUses);
 
     /// <returns>The collection, or <see langword="null"/> if it may be shared.</returns>
-    public object? IfOwn(object? collection)
+    public object? IfUnshared(object? collection)
     {
         if (collection is null) return null;
         if (Interlocked.CompareExchange(ref _first, collection, null) is { } first) return first == collection ? null : collection;
-        Interlocked.Increment(ref s_firstSights);
+        Interlocked.Increment(ref s_firstUses);
         return null;
     }
 }

@@ -58,7 +58,7 @@ internal static class HiddenMembers
 
         // Without reflection, a get-only collection cannot be told from a computed one. Filling a computed one has no effect.
         bool isInspectable = property is not null && RuntimeFeature.IsDynamicCodeSupported;
-        return isInspectable ? null : (owner, value) => TryFill(ownership.IfOwn(get(owner)), value);
+        return isInspectable ? null : (owner, value) => TryFill(ownership.IfUnshared(get(owner)), value);
     }
 
     /// <summary>Finds the field that a getter returns: as it is, created on first use, or as a read-only view.</summary>
@@ -81,7 +81,7 @@ internal static class HiddenMembers
     /// <summary>Fills the owner's own collection if it can, which keeps its comparer and its subscribers.</summary>
     private static void SetCollection(FieldInfo stored, CollectionOwnership ownership, object owner, object? value)
     {
-        object? present = ownership.IfOwn(stored.GetValue(owner));
+        object? present = ownership.IfUnshared(stored.GetValue(owner));
         if (TryFill(present, value) || IsViewOfAnother(present)) return;
         if (value is null || stored.FieldType.IsInstanceOfType(value)) stored.SetValue(owner, value);
     }

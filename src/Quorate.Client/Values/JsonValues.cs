@@ -75,9 +75,9 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
             isComplete = true;
             while (true)
             {
-                int sights = CollectionOwnership.FirstSights;
+                int sights = CollectionOwnership.FirstUses;
                 var value = _codec.Read(json, type.Complete);
-                if (sights == CollectionOwnership.FirstSights) return value;
+                if (sights == CollectionOwnership.FirstUses) return value;
             }
         }
         catch (Exception failure) when (failure is not JsonException)

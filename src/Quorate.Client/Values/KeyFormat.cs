@@ -123,7 +123,7 @@ internal static class KeyFormats
 
     private sealed class StringKeys() : KeyFormat<string>(KeyPart.String)
     {
-        private const byte End = 1, Own = 255;
+        private const byte End = 1, Escape = 255;
         private static readonly UTF8Encoding s_strict = new(false, throwOnInvalidBytes: true);
 
         public override IComparer<string> Order => StringComparer.Ordinal;
@@ -145,7 +145,7 @@ internal static class KeyFormats
                 into.Byte(0);
                 var behind = into.WrittenMutable[(i + 1)..];
                 behind[..^1].CopyTo(behind[1..]);
-                behind[0] = Own;
+                behind[0] = Escape;
             }
             into.Bytes([0, End]);
         }
@@ -156,7 +156,7 @@ internal static class KeyFormats
             for (length = 0; length + 1 < keys.Length; length++)
             {
                 bytes.Byte(keys[length]);
-                if (keys[length] != 0 || keys[++length] == Own) continue;
+                if (keys[length] != 0 || keys[++length] == Escape) continue;
                 length++;
                 return Read(bytes.Written[..^1]);
             }

@@ -13,18 +13,18 @@ internal sealed record KeyRange(byte[] First, byte[]? Last, bool IsBackwards)
     /// <summary>Gets the upper bound in its wire form, where an empty key means no bound.</summary>
     public byte[] End => Last ?? [];
 
-    public bool Has(ReadOnlySpan<byte> key) => key.SequenceCompareTo(First) >= 0 && (Last is null || key.SequenceCompareTo(Last) < 0);
+    public bool Contains(ReadOnlySpan<byte> key) => key.SequenceCompareTo(First) >= 0 && (Last is null || key.SequenceCompareTo(Last) < 0);
 
     public KeyRange From(byte[] first) => first.AsSpan().SequenceCompareTo(First) > 0 ? this with { First = first } : this;
 
     public KeyRange Until(byte[] last) => Last is null || last.AsSpan().SequenceCompareTo(Last) < 0 ? this with { Last = last } : this;
 
     /// <summary>Gets the range that remains to be read after this key.</summary>
-    public KeyRange Behind(ReadOnlySpan<byte> key) =>
+    public KeyRange After(ReadOnlySpan<byte> key) =>
         IsBackwards ? this with { Last = key.ToArray() } : this with { First = [.. key, 0] }; // no key lies between the two
 
     /// <summary>Gets the range of all keys with a prefix.</summary>
-    public static KeyRange Under(ReadOnlySpan<byte> prefix)
+    public static KeyRange WithPrefix(ReadOnlySpan<byte> prefix)
     {
         int length = prefix.Length;
         while (length > 0 && prefix[length - 1] == byte.MaxValue) length--;

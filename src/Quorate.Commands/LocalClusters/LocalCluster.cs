@@ -8,7 +8,7 @@ namespace Quorate.Commands;
 /// <summary>The addresses and directories of a cluster on this machine. Starts its members as child processes.</summary>
 internal sealed class LocalCluster(int count, string directory, int zookeeperPort, int peerPort, int httpPort, IReadOnlyList<string> sets)
 {
-    private static readonly string?[] s_ofOneMember =
+    private static readonly string?[] s_perMemberSettings =
         ["id", "members", "keys", "peer", "data", "zookeeper", "http", "pidFile", "record", "recordKey"];
 
     public int Count => count;
@@ -30,12 +30,12 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
     public string KeysFile => Path.Combine(directory, "group.keys");
 
     /// <summary>Before the first start: makes the members' keys where their protocol needs some and none were made here yet.</summary>
-    public void MakeKeys()
+    public void CreateKeys()
     {
         if (!IsKeyed) return;
         try
         {
-            LocalKeys.Make(KeysFile, count, Of("storage") ?? "disk", DataOf, i => new Address("127.0.0.1", peerPort + i), [.. sets.Where(IsRule)]);
+            LocalKeys.Create(KeysFile, count, Of("storage") ?? "disk", DataOf, i => new Address("127.0.0.1", peerPort + i), [.. sets.Where(IsRule)]);
         }
         catch (CommandException error)
         {
@@ -51,7 +51,7 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
     /// <summary>What the members are told of a setting; null when nothing.</summary>
     private string? Of(string setting) => sets.LastOrDefault(s => s.StartsWith(setting + "=", StringComparison.Ordinal))?[(setting.Length + 1)..];
 
-    public void Empty()
+    public void DeleteData()
     {
         if (File.Exists(KeysFile)) File.Delete(KeysFile);
         for (int i = 0; i < count; i++)
@@ -66,7 +66,7 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
         var start = new ProcessStartInfo(command[0]) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false };
         foreach (string argument in command.Skip(1).Concat(Arguments(index))) start.ArgumentList.Add(argument);
         // Per-member settings must not be inherited from the environment.
-        foreach (string key in start.Environment.Keys.Where(IsOfOneMember).ToArray()) start.Environment.Remove(key);
+        foreach (string key in start.Environment.Keys.Where(IsPerMemberSetting).ToArray()) start.Environment.Remove(key);
         return Process.Start(start)!;
     }
 
@@ -106,6 +106,6 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
         }
     }
 
-    private static bool IsOfOneMember(string variable) =>
-        EnvironmentSettings.Of([new(variable, "")]).Any(g => s_ofOneMember.Contains(Settings.Find(g.Name)?.Name));
+    private static bool IsPerMemberSetting(string variable) =>
+        EnvironmentSettings.Of([new(variable, "")]).Any(g => s_perMemberSettings.Contains(Settings.Find(g.Name)?.Name));
 }

@@ -10,7 +10,7 @@ internal static class LocalKeys
     public static bool AreNeededBy(string protocol) => GroupProtocol.Find(protocol, new AgreementOptions()) is { Keyed: true };
 
     /// <summary>Creates each member's key and directory and the keys file, unless it exists. The rules are fixed at bootstrap.</summary>
-    public static void Make(string file, int count, string storage, Func<int, string> dataOf, Func<int, Address> dialledAt, params IReadOnlyList<string> rules)
+    public static void Create(string file, int count, string storage, Func<int, string> dataOf, Func<int, Address> dialledAt, params IReadOnlyList<string> rules)
     {
         foreach (string rule in rules)
             if (new GroupRules().With(rule, out string reason) is null) throw new CommandException(reason);

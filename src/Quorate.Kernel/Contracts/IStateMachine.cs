@@ -112,13 +112,13 @@ internal interface IApplySink
 /// A state machine whose <see cref="IStateMachine.Prepare"/> depends on settings. A leader uses its local settings. If every replica
 /// prepares at apply, the settings are replicated (sessions.md §8).
 /// </summary>
-internal interface ISettledMachine
+internal interface IConfigurableMachine
 {
     /// <summary>Gets the settings in a canonical encoding.</summary>
     byte[] Settings { get; }
 
     /// <summary>Switches to the specified settings, or returns false if this version cannot interpret them.</summary>
-    bool Settle(ReadOnlySpan<byte> settings);
+    bool ApplySettings(ReadOnlySpan<byte> settings);
 }
 
 /// <summary>
@@ -128,7 +128,7 @@ internal interface ISettledMachine
 internal interface IDirectMachine
 {
     /// <summary>Writes the prefix of a request from a client without credentials.</summary>
-    void BeginNobodys(ByteWriter request);
+    void BeginAnonymousRequest(ByteWriter request);
 
     /// <summary>Answers a query. Every replica gives the same answer at the same position.</summary>
     void Answer(in PublicKey asker, ReadOnlySpan<byte> query, ByteWriter answer);

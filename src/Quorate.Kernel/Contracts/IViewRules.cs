@@ -7,7 +7,7 @@ namespace Quorate.Kernel;
 internal interface IViewRules
 {
     /// <summary>Creates the initial row of a partition.</summary>
-    byte[] Found(ClusterConfiguration formed, bool isAsynchronous);
+    byte[] CreateInitial(ClusterConfiguration formed, bool isAsynchronous);
 
     /// <summary>
     /// Returns the next row after a request from a replica or the root's leader, or null if the request is malformed or has no effect.
@@ -33,12 +33,12 @@ internal interface IViewRules
     /// Returns the row for a cluster recovered from this replica, which is then the only one in sync. Terms continue above
     /// <paramref name="term"/>.
     /// </summary>
-    byte[] BeginAnew(ReadOnlySpan<byte> row, ClusterConfiguration formed, ulong term);
+    byte[] CreateRecovered(ReadOnlySpan<byte> row, ClusterConfiguration formed, ulong term);
 
     /// <summary>
     /// Determines whether the ended replicas make further commits impossible, given that a commit needs every in-sync replica.
     /// </summary>
-    bool IsLeft(ReadOnlySpan<byte> row, Func<ReplicaId, bool> hasEnded);
+    bool HasEnded(ReadOnlySpan<byte> row, Func<ReplicaId, bool> hasEnded);
 
     /// <summary>Determines whether a member is in sync under this directory id.</summary>
     bool IsInSync(ReadOnlySpan<byte> row, ConfiguredMember member);

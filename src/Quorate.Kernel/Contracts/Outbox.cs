@@ -1,12 +1,12 @@
 namespace Quorate.Kernel;
 
 /// <summary>The kinds of action that a protocol core can request.</summary>
-internal enum VerbKind : byte { Persist, Send, Deliver, Install, Answer, Note, Ask }
+internal enum OutboxActionKind : byte { Persist, Send, Deliver, Install, Answer, Note, Ask }
 
 /// <summary>The kinds of durable record (storage.md §1.4). Each protocol uses a subset.</summary>
 internal enum PersistKind : byte
 {
-    /// <summary>A vote, ballot, epoch or ring, in <see cref="Verb.Promise"/>.</summary>
+    /// <summary>A vote, ballot, epoch or ring, in <see cref="OutboxAction.Promise"/>.</summary>
     Promise = 1,
 
     /// <summary>Appends entries of one term at First, and discards all later entries, as in Raft.</summary>
@@ -25,12 +25,12 @@ internal enum PersistKind : byte
     Stage = 6,
 
     /// <summary>
-    /// Makes the installed <see cref="Verb.Snapshot"/> the start of the log, and empties the log unless KeepTail is set. Without a
-    /// snapshot, it moves the staged entries into the log. <see cref="Verb.Promise"/> changes atomically with it, unless it is the default.
+    /// Makes the installed <see cref="OutboxAction.Snapshot"/> the start of the log, and empties the log unless KeepTail is set. Without a
+    /// snapshot, it moves the staged entries into the log. <see cref="OutboxAction.Promise"/> changes atomically with it, unless it is the default.
     /// </summary>
     Switch = 7,
 
-    /// <summary>Moves the start of the log, relying on <see cref="Verb.Snapshot"/>.</summary>
+    /// <summary>Moves the start of the log, relying on <see cref="OutboxAction.Snapshot"/>.</summary>
     LogBegin = 8,
 
     /// <summary>Entries that the journal itself copied to its head.</summary>
@@ -44,9 +44,9 @@ internal enum PersistKind : byte
 }
 
 /// <summary>One action that a protocol core requests. Only the fields of its kind are valid.</summary>
-internal struct Verb
+internal struct OutboxAction
 {
-    public VerbKind Kind;
+    public OutboxActionKind Kind;
     public PersistKind Persist;
     public bool KeepTail;
     public Ticket Ticket;        // Persist: its own. Send: held until this one is durable
@@ -74,29 +74,29 @@ internal struct Verb
 /// </summary>
 internal sealed class Outbox
 {
-    private Verb[] _verbs = new Verb[32];
+    private OutboxAction[] _actions = new OutboxAction[32];
     private Entry[] _entries = new Entry[64];
     private int _count, _entryCount;
 
     /// <summary>Gets or sets the last ticket issued. It is part of the replica's state, so a fork continues its own sequence.</summary>
     public Ticket LastTicket { get; set; }
 
-    public ReadOnlySpan<Verb> Verbs => _verbs.AsSpan(0, _count);
+    public ReadOnlySpan<OutboxAction> Actions => _actions.AsSpan(0, _count);
 
-    public ReadOnlySpan<Entry> EntriesOf(in Verb verb) => _entries.AsSpan(verb.EntryOffset, verb.EntryCount);
+    public ReadOnlySpan<Entry> EntriesOf(in OutboxAction action) => _entries.AsSpan(action.EntryOffset, action.EntryCount);
 
     public bool IsEmpty => _count == 0;
 
     public void Clear()
     {
-        foreach (ref var verb in _verbs.AsSpan(0, _count)) verb = default; // a few at a time
+        foreach (ref var action in _actions.AsSpan(0, _count)) action = default; // a few at a time
         if (_entryCount > 0) Array.Clear(_entries, 0, _entryCount);
         _count = _entryCount = 0;
     }
 
     public Ticket PersistPromise(in Promise promise)
     {
-        ref var v = ref Add(VerbKind.Persist);
+        ref var v = ref Add(OutboxActionKind.Persist);
         v.Persist = PersistKind.Promise;
         v.Promise = promise;
         return v.Ticket = NextTicket();
@@ -110,7 +110,7 @@ internal sealed class Outbox
 
     private Ticket PersistRun(PersistKind kind, long first, ulong term, ReadOnlySpan<Entry> entries)
     {
-        ref var v = ref Add(VerbKind.Persist);
+        ref var v = ref Add(OutboxActionKind.Persist);
         v.Persist = kind;
         v.First = first;
         v.Term = term;
@@ -125,7 +125,7 @@ internal sealed class Outbox
     /// <summary>Forgets everything above <paramref name="last"/>.</summary>
     public Ticket PersistCut(long last)
     {
-        ref var v = ref Add(VerbKind.Persist);
+        ref var v = ref Add(OutboxActionKind.Persist);
         v.Persist = PersistKind.Cut;
         v.First = last + 1;
         return v.Ticket = NextTicket();
@@ -137,7 +137,7 @@ internal sealed class Outbox
     /// </summary>
     public Ticket PersistSwitch(in BodyHandle body, bool keepTail, in Promise promise = default)
     {
-        ref var v = ref Add(VerbKind.Persist);
+        ref var v = ref Add(OutboxActionKind.Persist);
         v.Persist = PersistKind.Switch;
         v.Promise = promise;
         v.Snapshot = body.Snapshot;
@@ -157,7 +157,7 @@ internal sealed class Outbox
     /// </summary>
     public Ticket PersistAdopt(in Promise promise)
     {
-        ref var v = ref Add(VerbKind.Persist);
+        ref var v = ref Add(OutboxActionKind.Persist);
         v.Persist = PersistKind.Switch;
         v.Promise = promise;
         return v.Ticket = NextTicket();
@@ -166,7 +166,7 @@ internal sealed class Outbox
     /// <summary>Assigns a new term to existing entries: a new ballot for the same values (paxos.md §4.4).</summary>
     public Ticket PersistStamp(long first, long last, ulong term)
     {
-        ref var v = ref Add(VerbKind.Persist);
+        ref var v = ref Add(OutboxActionKind.Persist);
         v.Persist = PersistKind.Stamp;
         v.First = first;
         v.Last = last;
@@ -179,7 +179,7 @@ internal sealed class Outbox
     /// </summary>
     public Ticket PersistLogBegin(long index, ulong term, in SnapshotIdentity snapshot)
     {
-        ref var v = ref Add(VerbKind.Persist);
+        ref var v = ref Add(OutboxActionKind.Persist);
         v.Persist = PersistKind.LogBegin;
         v.First = index;
         v.Term = term;
@@ -194,7 +194,7 @@ internal sealed class Outbox
     /// </summary>
     public Ticket PersistRecord(long number, in Payload record)
     {
-        ref var v = ref Add(VerbKind.Persist);
+        ref var v = ref Add(OutboxActionKind.Persist);
         v.Persist = PersistKind.Record;
         v.First = number;
         v.EntryOffset = _entryCount;
@@ -207,7 +207,7 @@ internal sealed class Outbox
     /// <summary>Releases every record below <paramref name="first"/>.</summary>
     public Ticket PersistRecordsFrom(long first)
     {
-        ref var v = ref Add(VerbKind.Persist);
+        ref var v = ref Add(OutboxActionKind.Persist);
         v.Persist = PersistKind.RecordsFrom;
         v.First = first;
         return v.Ticket = NextTicket();
@@ -216,7 +216,7 @@ internal sealed class Outbox
     /// <summary>Sends at once, or, with <paramref name="after"/>, when that ticket is durable.</summary>
     public void Send(ReplicaId to, ProtocolMessage message, Ticket after = default)
     {
-        ref var v = ref Add(VerbKind.Send);
+        ref var v = ref Add(OutboxActionKind.Send);
         v.To = to;
         v.Message = message;
         v.Ticket = after;
@@ -227,7 +227,7 @@ internal sealed class Outbox
     /// </summary>
     public void Deliver(long first, long last)
     {
-        ref var v = ref Add(VerbKind.Deliver);
+        ref var v = ref Add(OutboxActionKind.Deliver);
         v.First = first;
         v.Last = last;
     }
@@ -235,13 +235,13 @@ internal sealed class Outbox
     /// <summary>Replaces the state with a snapshot, in order with deliveries. The next delivery starts after it.</summary>
     public void DeliverInstall(in BodyHandle body)
     {
-        ref var v = ref Add(VerbKind.Install);
+        ref var v = ref Add(OutboxActionKind.Install);
         v.Body = body;
     }
 
     public void Answer(long proposal, AnswerKind answer, long position = 0, string? reason = null)
     {
-        ref var v = ref Add(VerbKind.Answer);
+        ref var v = ref Add(OutboxActionKind.Answer);
         v.Proposal = proposal;
         v.Answer = answer;
         v.A = position;
@@ -251,7 +251,7 @@ internal sealed class Outbox
     /// <summary>Returns the result of a register change (<see cref="AnswerKind.Value"/>).</summary>
     public void AnswerValue(long proposal, in Payload result)
     {
-        ref var v = ref Add(VerbKind.Answer);
+        ref var v = ref Add(OutboxActionKind.Answer);
         v.Proposal = proposal;
         v.Answer = AnswerKind.Value;
         v.Result = result;
@@ -263,7 +263,7 @@ internal sealed class Outbox
     /// </summary>
     public void Ask(in Payload query)
     {
-        ref var v = ref Add(VerbKind.Ask);
+        ref var v = ref Add(OutboxActionKind.Ask);
         v.Result = query;
     }
 
@@ -273,7 +273,7 @@ internal sealed class Outbox
     /// </summary>
     public void Log(string fact, long a = 0, long b = 0, long c = 0, int level = 0)
     {
-        ref var v = ref Add(VerbKind.Note);
+        ref var v = ref Add(OutboxActionKind.Note);
         v.Text = fact;
         v.A = a;
         v.B = b;
@@ -283,10 +283,10 @@ internal sealed class Outbox
 
     private Ticket NextTicket() => LastTicket = new Ticket(LastTicket.Value + 1);
 
-    private ref Verb Add(VerbKind kind)
+    private ref OutboxAction Add(OutboxActionKind kind)
     {
-        if (_count == _verbs.Length) Array.Resize(ref _verbs, _count * 2);
-        ref var v = ref _verbs[_count++];
+        if (_count == _actions.Length) Array.Resize(ref _actions, _count * 2);
+        ref var v = ref _actions[_count++];
         v.Kind = kind;
         return ref v;
     }

@@ -12,7 +12,7 @@ internal static class BenchCommand
 {
     private static readonly JsonSerializerOptions s_json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
 
-    public static Command Make()
+    public static Command Create()
     {
         var mode = new Argument<string>("MODE")
         {
@@ -56,14 +56,14 @@ internal static class BenchCommand
         var command = new Command("bench", "Benchmark a cluster. Works with any ZooKeeper-compatible server, and verifies every reply.")
             { mode, servers, conns, pipeline, seconds, size, keys, reads, root, direct, keysFile, json };
         var tls = new TlsFlags(command);
-        command.Subcommands.Add(FailoverCommand.Make());
-        command.Subcommands.Add(ProtocolsCommand.Make());
-        command.Subcommands.Add(ClientCommand.Make());
-        command.Subcommands.Add(GroupsBenchCommand.Make());
-        command.Subcommands.Add(MemoryCommand.Make());
-        command.Subcommands.Add(MembersBench.Make());
-        command.Subcommands.Add(MessagesBench.Make());
-        command.Subcommands.Add(PartitionBench.Make());
+        command.Subcommands.Add(FailoverCommand.Create());
+        command.Subcommands.Add(ProtocolsCommand.Create());
+        command.Subcommands.Add(ClientCommand.Create());
+        command.Subcommands.Add(GroupsBenchCommand.Create());
+        command.Subcommands.Add(MemoryCommand.Create());
+        command.Subcommands.Add(MembersBench.Create());
+        command.Subcommands.Add(MessagesBench.Create());
+        command.Subcommands.Add(PartitionBench.Create());
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
             if (LoadOptions.Parse(parsed.GetValue(mode)!) is not var (kind, bytes))

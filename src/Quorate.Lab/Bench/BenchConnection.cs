@@ -10,7 +10,7 @@ internal sealed class BenchConnection : IDisposable
 {
     private readonly ByteWriter _out = new(4096);
     private byte[] _in = new byte[64 * 1024];
-    private int _have;
+    private int _buffered;
     private int _xid;
 
     private BenchConnection(Socket socket) => Socket = socket;
@@ -29,7 +29,7 @@ internal sealed class BenchConnection : IDisposable
         {
             socket.Connect(server.Host, server.Port);
             socket.ReceiveTimeout = socket.SendTimeout = 60_000;
-            if (tls is not null) connection.Secure = Greet(socket, server, tls);
+            if (tls is not null) connection.Secure = Handshake(socket, server, tls);
             RawRequests.Connect(connection._out, timeoutMillis);
             var frame = connection.Exchange();
             if (frame.Length < 12 || BinaryPrimitives.ReadInt32BigEndian(frame[8..]) <= 0) throw new IOException($"{server} refused the session");
@@ -75,7 +75,7 @@ internal sealed class BenchConnection : IDisposable
             for (int sent = 0; sent < bytes.Length;) sent += await Socket.SendAsync(bytes[sent..]).ConfigureAwait(false);
     }
 
-    private static SslStream Greet(Socket socket, Address server, SslClientAuthenticationOptions tls)
+    private static SslStream Handshake(Socket socket, Address server, SslClientAuthenticationOptions tls)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(10));
         try
@@ -95,15 +95,15 @@ internal sealed class BenchConnection : IDisposable
         else
             for (int sent = 0; sent < _out.Length;) sent += Socket.Send(_out.Written[sent..]);
         _out.Clear();
-        _have = 0;
+        _buffered = 0;
         while (true)
         {
-            int length = RawRequests.FrameLength(_in.AsSpan(0, _have));
+            int length = RawRequests.FrameLength(_in.AsSpan(0, _buffered));
             if (length > 0) return _in.AsSpan(0, length);
-            if (_have == _in.Length) Array.Resize(ref _in, _in.Length * 2);
-            int n = Secure?.Read(_in.AsSpan(_have)) ?? Socket.Receive(_in.AsSpan(_have));
+            if (_buffered == _in.Length) Array.Resize(ref _in, _in.Length * 2);
+            int n = Secure?.Read(_in.AsSpan(_buffered)) ?? Socket.Receive(_in.AsSpan(_buffered));
             if (n == 0) throw new IOException("the server closed the connection");
-            _have += n;
+            _buffered += n;
         }
     }
 }

@@ -4,7 +4,7 @@ using Quorate.Commands;
 namespace Quorate.Lab.Bench;
 
 /// <summary>A measured value with its description and unit.</summary>
-internal sealed record ClientFigure(string What, double Value, string Unit);
+internal sealed record BenchMeasurement(string What, double Value, string Unit);
 
 /// <summary>Benchmarks Quorate.Client, and the ZooKeeper protocol in the same run for comparison.</summary>
 internal sealed class ClientBench(
@@ -15,12 +15,12 @@ internal sealed class ClientBench(
     private readonly string _connection = string.Join(',', servers);
     private readonly byte[] _value = new byte[Bytes];
 
-    public async Task<List<ClientFigure>> RunAsync(bool writesOnly, CancellationToken cancelled)
+    public async Task<List<BenchMeasurement>> RunAsync(bool writesOnly, CancellationToken cancelled)
     {
-        var metrics = new List<ClientFigure>();
+        var metrics = new List<BenchMeasurement>();
         void Add(string what, double value, string unit)
         {
-            metrics.Add(new ClientFigure(what, value, unit));
+            metrics.Add(new BenchMeasurement(what, value, unit));
             say(what);
         }
 

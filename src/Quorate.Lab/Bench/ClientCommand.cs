@@ -9,7 +9,7 @@ namespace Quorate.Lab.Bench;
 /// <summary>Implements <c>quorate bench client</c>.</summary>
 internal static class ClientCommand
 {
-    public static Command Make()
+    public static Command Create()
     {
         var dev = new Option<bool>("--dev") { Description = "Start three temporary members on free ports" };
         var servers = ServersOption.Create();
@@ -41,7 +41,7 @@ internal static class ClientCommand
             double length = parsed.GetValue(seconds);
             if (count < 2 || each < 1) throw new CommandException("--clients and --callers: at least 2 clients with 1 caller are needed");
             if (!(length > 0)) throw new CommandException("--seconds: must be more than 0");
-            var members = parsed.GetValue(dev) ? new DevVictims("raft") : null;
+            var members = parsed.GetValue(dev) ? new LocalBenchCluster("raft") : null;
             try
             {
                 var at = members?.Servers ?? BenchCommand.ParseServers(parsed.GetValue(servers)!);

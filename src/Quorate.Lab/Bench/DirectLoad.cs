@@ -19,22 +19,22 @@ internal sealed class DirectLoad : IDisposable
 {
     private const int SessionMillis = 30_000;
 
-    private sealed class Asker(ClientKeys keys, PbftClient core)
+    private sealed class LoadClient(ClientKeys keys, PbftClient core)
     {
         public ClientKeys Keys => keys;
         public PbftClient Core => core;
         public Outbox Outbox { get; } = new();
         public (Envelope Plain, Envelope Signed)? Newest { get; set; }
-        public long AskedAt { get; set; }
+        public long SentAt { get; set; }
         public DirectKind Asked { get; set; }
 
         /// <summary>What it asked last makes one of the nodes.</summary>
-        public bool Makes { get; set; }
+        public bool IsCreate { get; set; }
     }
 
     private readonly LoadOptions _options;
     private readonly List<DirectMember> _members = [];
-    private readonly Dictionary<ulong, Asker> _askers = [];
+    private readonly Dictionary<ulong, LoadClient> _clients = [];
     private readonly ClientKeys _keys;
     private readonly ByteWriter _operation = new(256);
     private readonly byte[] _payload;
@@ -42,7 +42,7 @@ internal sealed class DirectLoad : IDisposable
     private Prng _prng = new(1);
     private readonly int _size, _needed;
     private long _done, _errors, _otherData, _lastDone, _longestGap, _from;
-    private int _firstError, _prepared, _making, _lost;
+    private int _firstError, _prepared, _creating, _lost;
     private bool _measuring;
 
     public DirectLoad(LoadOptions options, KeyedGroup group)
@@ -66,7 +66,7 @@ internal sealed class DirectLoad : IDisposable
         for (int i = 0; i < options.Connections * options.Pipeline; i++)
         {
             var keys = new ClientKeys(group);
-            _askers.Add(keys.Public.Number, new Asker(keys, new PbftClient(keys.Public, latest, 1, new PbftClientOptions { FastReads = group.Rules.FastReads })));
+            _clients.Add(keys.Public.Number, new LoadClient(keys, new PbftClient(keys.Public, latest, 1, new PbftClientOptions { FastReads = group.Rules.FastReads })));
         }
     }
 
@@ -95,12 +95,12 @@ internal sealed class DirectLoad : IDisposable
     /// <summary>Opens every client's session, makes the nodes, warms up, measures.</summary>
     public LoadResult Measure(CancellationToken cancelled)
     {
-        foreach (var asker in _askers.Values) Ask(asker, DirectOperation.Open(SessionMillis, 0));
+        foreach (var loadClient in _clients.Values) Send(loadClient, DirectOperation.Open(SessionMillis, 0));
         long begin = Stopwatch.GetTimestamp();
         while (!cancelled.IsCancellationRequested)
         {
             double elapsed = Stopwatch.GetElapsedTime(begin).TotalSeconds;
-            if (!_measuring && elapsed > _options.WarmSeconds && _prepared > _options.Keys && _making == 0)
+            if (!_measuring && elapsed > _options.WarmSeconds && _prepared > _options.Keys && _creating == 0)
             {
                 (_measuring, _done, _from) = (true, 0, Stopwatch.GetTimestamp());
                 _lastDone = _from;
@@ -110,7 +110,7 @@ internal sealed class DirectLoad : IDisposable
         }
         return new LoadResult
         {
-            Mode = "direct " + _options.Mode.ToString().ToLowerInvariant(), Conns = _askers.Count, Pipeline = 1, Size = _options.Size, Ops = _done, Errors = _errors, FirstError = _firstError, OrderBreaches = 0, ZxidBreaches = 0, SizeBreaches = _otherData, LostConns = _lost,
+            Mode = "direct " + _options.Mode.ToString().ToLowerInvariant(), Conns = _clients.Count, Pipeline = 1, Size = _options.Size, Ops = _done, Errors = _errors, FirstError = _firstError, OrderBreaches = 0, ZxidBreaches = 0, SizeBreaches = _otherData, LostConns = _lost,
             OpsPerS = _measuring ? _done / Stopwatch.GetElapsedTime(_from).TotalSeconds : 0, P50Us = _latencies.Quantile(0.5) / 1e3, P99Us = _latencies.Quantile(0.99) / 1e3, P999Us = _latencies.Quantile(0.999) / 1e3, MaxUs = _latencies.Max / 1e3, LongestGapMs = _longestGap / 1e6,
         };
     }
@@ -130,85 +130,85 @@ internal sealed class DirectLoad : IDisposable
             }, member);
             foreach (var reply in replies)
             {
-                if (!_askers.TryGetValue(reply.Client, out var asker)) continue;
-                asker.Core.Receive(now, member.Who, reply, asker.Outbox);
-                Process(asker);
+                if (!_clients.TryGetValue(reply.Client, out var loadClient)) continue;
+                loadClient.Core.Receive(now, member.Identity, reply, loadClient.Outbox);
+                Process(loadClient);
             }
         }
-        foreach (var asker in _askers.Values)
+        foreach (var loadClient in _clients.Values)
         {
-            if (asker.Core.NextWake > now.Micros) continue;
-            asker.Core.Wake(now, asker.Outbox);
-            Process(asker);
+            if (loadClient.Core.NextWake > now.Micros) continue;
+            loadClient.Core.Wake(now, loadClient.Outbox);
+            Process(loadClient);
         }
         foreach (var member in _members.ToArray()) Try(member.Flush, member);
     }
 
-    private void Process(Asker asker)
+    private void Process(LoadClient loadClient)
     {
         ReadOnlyMemory<byte>? answer = null;
-        foreach (ref readonly var v in asker.Outbox.Verbs)
+        foreach (ref readonly var v in loadClient.Outbox.Actions)
         {
-            if (v.Kind == VerbKind.Answer) answer = v.Result.Span.ToArray();
-            if (v.Kind != VerbKind.Send) continue;
+            if (v.Kind == OutboxActionKind.Answer) answer = v.Result.Span.ToArray();
+            if (v.Kind != OutboxActionKind.Send) continue;
             var to = v.To;
-            _members.Find(m => m.Who.Id == to)?.Ask(v.Message is ClientRequest request ? Signed(asker, request) : (PbftMessage)v.Message!);
+            _members.Find(m => m.Identity.Id == to)?.Send(v.Message is ClientRequest request ? Signed(loadClient, request) : (PbftMessage)v.Message!);
         }
-        asker.Outbox.Clear();
-        if (asker.Core.IsBehind)
+        loadClient.Outbox.Clear();
+        if (loadClient.Core.IsBehind)
             throw new IOException("the membership has changed: replace the keys file with the output of `quorate members keys`");
-        if (answer is { } said) OnAnswer(asker, said);
+        if (answer is { } said) OnAnswer(loadClient, said);
     }
 
     /// <summary>Once for all members.</summary>
-    private static ClientRequest Signed(Asker asker, ClientRequest request)
+    private static ClientRequest Signed(LoadClient loadClient, ClientRequest request)
     {
-        if (asker.Newest?.Plain != request.Envelope) asker.Newest = (request.Envelope, asker.Keys.Sign(request.Envelope));
-        return new ClientRequest(asker.Newest!.Value.Signed, request.InFull);
+        if (loadClient.Newest?.Plain != request.Envelope) loadClient.Newest = (request.Envelope, loadClient.Keys.Sign(request.Envelope));
+        return new ClientRequest(loadClient.Newest!.Value.Signed, request.InFull);
     }
 
-    private void OnAnswer(Asker asker, ReadOnlyMemory<byte> said)
+    private void OnAnswer(LoadClient loadClient, ReadOnlyMemory<byte> said)
     {
         long now = Stopwatch.GetTimestamp();
         if (DirectAnswer.Read(said) is not { } answer) throw new IOException("f + 1 members returned a malformed reply");
         if (!answer.HasSession)
         {
-            Ask(asker, DirectOperation.Open(SessionMillis, answer.Number));
+            Send(loadClient, DirectOperation.Open(SessionMillis, answer.Number));
             return;
         }
-        if (asker.Asked != DirectKind.Open) Judge(asker, answer.Rest.Span);
-        if (asker.Makes) _making--;
-        asker.Makes = false;
+        if (loadClient.Asked != DirectKind.Open) CheckReply(loadClient, answer.Rest.Span);
+        if (loadClient.IsCreate) _creating--;
+        loadClient.IsCreate = false;
         if (_measuring)
         {
             _done++;
-            _latencies.Add(Nanos(now - asker.AskedAt));
+            _latencies.Add(Nanos(now - loadClient.SentAt));
             _longestGap = Math.Max(_longestGap, Nanos(now - _lastDone));
             _lastDone = now;
         }
-        Ask(asker, Next(asker));
+        Send(loadClient, Next(loadClient));
     }
 
     /// <summary>Nodes are made first; that one is there already is no error, nor is that one was not when it was asked for before all were.</summary>
-    private void Judge(Asker asker, ReadOnlySpan<byte> record)
+    private void CheckReply(LoadClient loadClient, ReadOnlySpan<byte> record)
     {
-        var asked = asker.Asked;
+        var asked = loadClient.Asked;
         int error = asked == DirectKind.Read ? BinaryPrimitives.ReadInt32LittleEndian(record) : new TreeResult(record).Error;
         if (asked == DirectKind.Read && error == TreeError.Ok && !record[(sizeof(int) + TreeStat.Size)..].SequenceEqual(_payload)) _otherData++;
-        if (error is 0 or TreeError.NodeExists || !_measuring || asker.AskedAt < _from) return;
+        if (error is 0 or TreeError.NodeExists || !_measuring || loadClient.SentAt < _from) return;
         _errors++;
         if (_firstError == 0) _firstError = error;
     }
 
-    private byte[] Next(Asker asker)
+    private byte[] Next(LoadClient loadClient)
     {
         _operation.Clear();
         if (_prepared <= _options.Keys)
         {
             Create(_prepared == 0 ? _options.Root : KeyOf(_prepared - 1));
             _prepared++;
-            _making++;
-            asker.Makes = true;
+            _creating++;
+            loadClient.IsCreate = true;
             return DirectOperation.Of(DirectKind.Write, _operation.Written);
         }
         byte[] path = Encoding.UTF8.GetBytes(KeyOf(_prng.Below(_options.Keys)));
@@ -225,11 +225,11 @@ internal sealed class DirectLoad : IDisposable
         TreeRequests.CreateEnd(_operation, 0);
     }
 
-    private void Ask(Asker asker, byte[] operation)
+    private void Send(LoadClient loadClient, byte[] operation)
     {
-        (asker.AskedAt, asker.Asked) = (Stopwatch.GetTimestamp(), (DirectKind)operation[0]);
-        asker.Core.Ask(Now(), 1, operation, asker.Outbox, reads: asker.Asked == DirectKind.Read);
-        Process(asker);
+        (loadClient.SentAt, loadClient.Asked) = (Stopwatch.GetTimestamp(), (DirectKind)operation[0]);
+        loadClient.Core.Submit(Now(), 1, operation, loadClient.Outbox, reads: loadClient.Asked == DirectKind.Read);
+        Process(loadClient);
     }
 
     private string KeyOf(long k) => _options.Root + "/k" + k.ToString(CultureInfo.InvariantCulture);
@@ -241,7 +241,7 @@ internal sealed class DirectLoad : IDisposable
     public void Dispose()
     {
         foreach (var member in _members) member.Dispose();
-        foreach (var asker in _askers.Values) asker.Keys.Dispose();
+        foreach (var loadClient in _clients.Values) loadClient.Keys.Dispose();
         _keys.Dispose();
     }
 }

@@ -14,7 +14,7 @@ internal sealed class DirectMember : IDisposable
     private readonly ClientLink _link = new();
     private readonly ByteWriter _out = new(64 * 1024);
     private byte[] _in = new byte[256 * 1024];
-    private int _have;
+    private int _buffered;
 
     /// <summary>Throws <see cref="SocketException"/>, or <see cref="IOException"/> when nobody of the group answers there.</summary>
     public DirectMember(Address server, ClientKeys keys, KeyedGroup group, long number)
@@ -25,16 +25,16 @@ internal sealed class DirectMember : IDisposable
         Flush();
         ReadOnlySpan<byte> answer;
         int took;
-        while ((took = _link.Read(_in.AsSpan(0, _have), out answer)) == 0) Receive();
+        while ((took = _link.Read(_in.AsSpan(0, _buffered), out answer)) == 0) Receive();
         if (took < 0 || ClientLink.ReadWelcome(answer) is not { } answerer || keys.SecretWith(answerer) is not { } secret || !_link.VerifyProof(secret, answer)) throw new IOException($"{server} does not answer as a member of this group");
-        Who = Array.Find(group.Latest.Members, m => m.Id == answerer.Id && m.Directory == answerer.Directory) is { } m ? new Signer(m.Id, m.Directory) : throw new IOException($"{server} is no member of the group that the keys file describes");
+        Identity = Array.Find(group.Latest.Members, m => m.Id == answerer.Id && m.Directory == answerer.Directory) is { } m ? new Signer(m.Id, m.Directory) : throw new IOException($"{server} is no member of the group that the keys file describes");
         Drop(took);
     }
 
     public Socket Socket { get; }
-    public Signer Who { get; }
+    public Signer Identity { get; }
 
-    public void Ask(PbftMessage request)
+    public void Send(PbftMessage request)
     {
         int start = ClientLink.Begin(_out);
         s_codec.Encode(request, _out);
@@ -50,10 +50,10 @@ internal sealed class DirectMember : IDisposable
     /// <summary>Takes what came; call it when the socket has something.</summary>
     public void Receive()
     {
-        if (_have == _in.Length) Array.Resize(ref _in, 2 * _in.Length);
-        int n = Socket.Receive(_in.AsSpan(_have));
+        if (_buffered == _in.Length) Array.Resize(ref _in, 2 * _in.Length);
+        int n = Socket.Receive(_in.AsSpan(_buffered));
         if (n == 0) throw new IOException("a member closed the connection");
-        _have += n;
+        _buffered += n;
     }
 
     /// <summary>The replies that came whole.</summary>
@@ -61,9 +61,9 @@ internal sealed class DirectMember : IDisposable
     {
         var replies = new List<Reply>();
         int at = 0;
-        for (int took; (took = _link.Read(_in.AsSpan(at, _have - at), out var body)) != 0; at += took)
+        for (int took; (took = _link.Read(_in.AsSpan(at, _buffered - at), out var body)) != 0; at += took)
         {
-            if (took < 0) throw new IOException($"a reply from {Who.Id} failed its integrity check");
+            if (took < 0) throw new IOException($"a reply from {Identity.Id} failed its integrity check");
             if (s_codec.Decode(body, _chunks, default) is Reply reply) replies.Add(reply);
         }
         Drop(at);
@@ -72,8 +72,8 @@ internal sealed class DirectMember : IDisposable
 
     private void Drop(int count)
     {
-        _have -= count;
-        if (_have > 0) Buffer.BlockCopy(_in, count, _in, 0, _have);
+        _buffered -= count;
+        if (_buffered > 0) Buffer.BlockCopy(_in, count, _in, 0, _buffered);
     }
 
     public void Dispose()

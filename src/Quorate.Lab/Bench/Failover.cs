@@ -10,7 +10,7 @@ namespace Quorate.Lab.Bench;
 /// and kills the leader. It measures from the kill to the reply to the probe's next write, reconnecting if the server disconnects it, as
 /// ZooKeeper does.
 /// </summary>
-internal sealed class Failover(IVictims victims, int loadConnections, Action<string> say)
+internal sealed class Failover(IBenchCluster cluster, int loadConnections, Action<string> say)
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
     private static readonly byte[] s_data = [.. Enumerable.Repeat((byte)'f', 100)];
@@ -21,24 +21,24 @@ internal sealed class Failover(IVictims victims, int loadConnections, Action<str
         var results = new List<double>();
         for (int round = 1; round <= rounds && !cancelled.IsCancellationRequested; round++)
         {
-            int leader = await WaitUntilAllServeAsync(victims.Servers, round, cancelled).ConfigureAwait(false);
+            int leader = await WaitUntilAllServeAsync(cluster.Servers, round, cancelled).ConfigureAwait(false);
             await PrepareAsync(leader, cancelled).ConfigureAwait(false);
             var (took, reconnects) = await RoundAsync(leader, cancelled).ConfigureAwait(false);
-            string who = string.Create(CultureInfo.InvariantCulture, $"round {round,2}: killed {victims.Servers[leader]}");
+            string who = string.Create(CultureInfo.InvariantCulture, $"round {round,2}: killed {cluster.Servers[leader]}");
             if (took is { } millis)
             {
                 results.Add(millis);
                 say(string.Create(CultureInfo.InvariantCulture, $"{who}, reply after {millis:0.0} ms{(reconnects ? " and a new connection" : "")}"));
             }
             else say(who + ", and the survivor's client had no reply in time");
-            if (round < rounds) victims.Restart(leader);
+            if (round < rounds) cluster.Restart(leader);
         }
         return results;
     }
 
     private async Task<(double? Millis, bool Reconnected)> RoundAsync(int leader, CancellationToken cancelled)
     {
-        Address[] survivors = [.. victims.Servers.Where((_, i) => i != leader)];
+        Address[] survivors = [.. cluster.Servers.Where((_, i) => i != leader)];
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
         var running = Task.CompletedTask;
         if (loadConnections > 0)
@@ -50,7 +50,7 @@ internal sealed class Failover(IVictims victims, int loadConnections, Action<str
         {
             using var probe = await TryAgainAsync(() => new Probe(survivors[0]), cancelled).ConfigureAwait(false);
             await Task.Delay(1500, cancelled).ConfigureAwait(false);
-            if (!Signals.Send(victims.PidOf(leader), Signals.Kill)) throw new CommandException($"the process {victims.PidOf(leader).ToString(CultureInfo.InvariantCulture)} could not be killed", 1);
+            if (!Signals.Send(cluster.PidOf(leader), Signals.Kill)) throw new CommandException($"the process {cluster.PidOf(leader).ToString(CultureInfo.InvariantCulture)} could not be killed", 1);
             long killed = Stopwatch.GetTimestamp();
             return (await probe.FirstReplyToAWriteSentAfterAsync(killed, s_timeout).ConfigureAwait(false), probe.Reconnected);
         }
@@ -67,7 +67,7 @@ internal sealed class Failover(IVictims victims, int loadConnections, Action<str
         int leaderless = 0;
         for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < s_timeout; await Task.Delay(100, cancelled).ConfigureAwait(false))
         {
-            string[] answers = [.. servers.Select(s => Word.Ask(s, "srvr"))];
+            string[] answers = [.. servers.Select(s => FourLetterClient.Send(s, "srvr"))];
             int leader = Array.FindIndex(answers, a => a.Contains("Mode: leader", StringComparison.Ordinal));
             if (!answers.All(a => a.Contains("Mode: ", StringComparison.Ordinal))) leaderless = 0;
             else if (leader >= 0) return leader;
@@ -78,7 +78,7 @@ internal sealed class Failover(IVictims victims, int loadConnections, Action<str
 
     private Task<bool> PrepareAsync(int leader, CancellationToken cancelled) => TryAgainAsync(() =>
     {
-        using var connection = BenchConnection.Open(victims.Servers[leader]);
+        using var connection = BenchConnection.Open(cluster.Servers[leader]);
         connection.Create("/failover", []);
         connection.Create("/failover/probe", s_data);
         return true;

@@ -9,7 +9,7 @@ namespace Quorate.Lab.Bench;
 /// <summary>Implements <c>quorate bench failover</c>.</summary>
 internal static class FailoverCommand
 {
-    public static Command Make()
+    public static Command Create()
     {
         var dev = new Option<bool>("--dev") { Description = "Start temporary members on free ports" };
         var protocol = new Option<string>("--protocol")
@@ -43,14 +43,14 @@ internal static class FailoverCommand
             if (count < 1) throw new CommandException("--rounds: must be more than 0");
             if (!parsed.GetValue(dev) && parsed.GetValue(pids) is null)
                 throw new CommandException("specify --pids or --dev to select the processes to kill");
-            CommandException.Unless(GroupProtocol.Names, "--protocol", parsed.GetValue(protocol)!);
-            IVictims victims = parsed.GetValue(dev)
-                ? new DevVictims(parsed.GetValue(protocol)!)
-                : new ForeignVictims(BenchCommand.ParseServers(parsed.GetValue(servers)!), parsed.GetValue(pids)!.Split(','), parsed.GetValue(restart));
-            await using (victims.ConfigureAwait(false))
+            CommandException.ThrowIfNotAllowed(GroupProtocol.Names, "--protocol", parsed.GetValue(protocol)!);
+            IBenchCluster cluster = parsed.GetValue(dev)
+                ? new LocalBenchCluster(parsed.GetValue(protocol)!)
+                : new ExternalBenchCluster(BenchCommand.ParseServers(parsed.GetValue(servers)!), parsed.GetValue(pids)!.Split(','), parsed.GetValue(restart));
+            await using (cluster.ConfigureAwait(false))
             {
                 bool asJson = parsed.GetValue(json);
-                var failover = new Failover(victims, parsed.GetValue(load), asJson ? _ => { } : Console.WriteLine);
+                var failover = new Failover(cluster, parsed.GetValue(load), asJson ? _ => { } : Console.WriteLine);
                 var results = await failover.RunAsync(count, cancelled).ConfigureAwait(false);
                 if (results.Count == 0) return 1;
                 double median = Median(results);

@@ -7,7 +7,7 @@ using Quorate.Wire;
 namespace Quorate.Lab.Bench;
 
 /// <summary>Benchmarks partition groups through Quorate.Client on a local cluster.</summary>
-internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
+internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> tell)
 {
     private const int Clients = 30, Callers = 16, Idle = 10, Rounds = 5;
 
@@ -19,7 +19,7 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
 
     public async Task RunAsync(string part, CancellationToken cancelled)
     {
-        var members = part == "memory" ? new DevVictims("raft", "storage=memory") : new DevVictims("raft");
+        var members = part == "memory" ? new LocalBenchCluster("raft", "storage=memory") : new LocalBenchCluster("raft");
         await using (members.ConfigureAwait(false))
         {
             await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled).ConfigureAwait(false);
@@ -33,7 +33,7 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
         }
     }
 
-    private async Task IdleAsync(DevVictims members, CancellationToken cancelled)
+    private async Task IdleAsync(LocalBenchCluster members, CancellationToken cancelled)
     {
         var groups = new List<(string Name, int Partitions)>();
         foreach (int held in new[] { 0, 1, 32, Placement.MaxReplicas })
@@ -56,7 +56,7 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
         }
     }
 
-    private async Task IdleAsync(DevVictims members, string what, int pause, CancellationToken cancelled)
+    private async Task IdleAsync(LocalBenchCluster members, string what, int pause, CancellationToken cancelled)
     {
         await Task.Delay(TimeSpan.FromSeconds(pause), cancelled).ConfigureAwait(false);
         double[] before = members.ProcessorSeconds();
@@ -65,7 +65,7 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
         tell(new($"CPU of the busiest idle member, {what}", 100 * max / Idle, "%"));
     }
 
-    private async Task SetsAsync(DevVictims members, CancellationToken cancelled)
+    private async Task SetsAsync(LocalBenchCluster members, CancellationToken cancelled)
     {
         int[] sizes = [1, 8, 32];
         foreach (int size in sizes) await CreateAsync(members, "raft" + size, size, "raft", cancelled).ConfigureAwait(false);
@@ -78,7 +78,7 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
         await TransactAsync(members, "raft32", 32, cancelled).ConfigureAwait(false);
     }
 
-    private async Task KillsAsync(DevVictims members, CancellationToken cancelled)
+    private async Task KillsAsync(LocalBenchCluster members, CancellationToken cancelled)
     {
         await CreateAsync(members, "raft32", 32, "raft", cancelled).ConfigureAwait(false);
         await KillAsync(members, "raft32", 32, cancelled).ConfigureAwait(false);
@@ -86,7 +86,7 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
         await KillAsync(members, "backup", 3, cancelled).ConfigureAwait(false);
     }
 
-    private async Task InMemoryAsync(DevVictims members, CancellationToken cancelled)
+    private async Task InMemoryAsync(LocalBenchCluster members, CancellationToken cancelled)
     {
         var kinds = new (string Group, string Protocol, int Replicas)[]
         {
@@ -108,7 +108,7 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
     private sealed record Loaded(double Sets, double Syncs, double Micros);
 
     /// <summary>Medians of some rounds, in each of which every group is loaded: so all of them meet the same machine.</summary>
-    private async Task<Loaded[]> InTurnAsync(DevVictims members, string[] groups, CancellationToken cancelled)
+    private async Task<Loaded[]> InTurnAsync(LocalBenchCluster members, string[] groups, CancellationToken cancelled)
     {
         var rounds = Array.ConvertAll(groups, static _ => new List<Loaded>());
         for (int round = 0; round < Rounds; round++)
@@ -119,7 +119,7 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
         static double Median(List<Loaded> loads, Converter<Loaded, double> of) => FailoverCommand.Median(loads.ConvertAll(of));
     }
 
-    private async Task<Loaded> LoadAsync(DevVictims members, string group, CancellationToken cancelled)
+    private async Task<Loaded> LoadAsync(LocalBenchCluster members, string group, CancellationToken cancelled)
     {
         var sets = new ClientBench(members.Servers, group, Clients, Callers, seconds, static _ => { }).SetsAsync(cancelled);
         await Task.Delay(TimeSpan.FromSeconds(ClientBench.WarmSeconds), cancelled).ConfigureAwait(false);
@@ -130,12 +130,12 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
         return new Loaded(rate, (after.Syncs - before.Syncs) / span, 1e6 * (after.Worked - before.Worked) / span / rate);
 
         async Task<(double Syncs, double Worked, long At)> CountAsync() =>
-            ((await members.MetricAsync(DevVictims.Syncs, cancelled).ConfigureAwait(false)).Average(), members.ProcessorSeconds().Sum(),
+            ((await members.MetricAsync(LocalBenchCluster.Syncs, cancelled).ConfigureAwait(false)).Average(), members.ProcessorSeconds().Sum(),
                 Stopwatch.GetTimestamp());
     }
 
     private static async Task CreateAsync(
-        DevVictims members, string group, int partitions, string protocol, CancellationToken cancelled, int replicas = 0)
+        LocalBenchCluster members, string group, int partitions, string protocol, CancellationToken cancelled, int replicas = 0)
     {
         var client = QuorateClient.Create(string.Join(',', members.Servers));
         await using (client.ConfigureAwait(false))
@@ -147,7 +147,7 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
     }
 
     /// <summary>One after the other: a write of one counter, and a transaction over counters in two partitions.</summary>
-    private async Task TransactAsync(DevVictims members, string group, int partitions, CancellationToken cancelled)
+    private async Task TransactAsync(LocalBenchCluster members, string group, int partitions, CancellationToken cancelled)
     {
         var client = QuorateClient.Create(string.Join(',', members.Servers));
         await using (client.ConfigureAwait(false))
@@ -181,7 +181,7 @@ internal sealed class GroupsBench(double seconds, Action<ClientFigure> tell)
     }
 
     /// <summary>One writer for each partition, at the other members; from the kill to each partition's next acknowledged write.</summary>
-    private async Task KillAsync(DevVictims members, string group, int partitions, CancellationToken cancelled)
+    private async Task KillAsync(LocalBenchCluster members, string group, int partitions, CancellationToken cancelled)
     {
         var client = QuorateClient.Create(string.Join(',', members.Servers.Skip(1)));
         await using (client.ConfigureAwait(false))

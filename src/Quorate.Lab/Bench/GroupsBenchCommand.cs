@@ -7,7 +7,7 @@ namespace Quorate.Lab.Bench;
 /// <summary>Implements <c>quorate bench groups</c>.</summary>
 internal static class GroupsBenchCommand
 {
-    public static Command Make()
+    public static Command Create()
     {
         var seconds = new Option<double>("--seconds")
         {
@@ -37,6 +37,6 @@ internal static class GroupsBenchCommand
         return command;
     }
 
-    private static void Show(ClientFigure f) =>
+    private static void Show(BenchMeasurement f) =>
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{f.What,-62} {f.Value,12:#,0.##} {f.Unit}"));
 }

@@ -8,10 +8,10 @@ namespace Quorate.Lab.Bench;
 /// <summary>Implements <c>quorate bench members</c>, which measures the latency and cost of membership notifications.</summary>
 internal sealed class MembersBench(int clients)
 {
-    private const int Members = 3, Quiet = 10;
+    private const int Members = 3, IdleSeconds = 10;
     private const string Traffic = "quorate_peers_sent_bytes_total";
 
-    public static Command Make()
+    public static Command Create()
     {
         var count = new Option<int>("--clients")
         {
@@ -30,23 +30,23 @@ internal sealed class MembersBench(int clients)
 
     private async Task RunAsync(CancellationToken cancelled)
     {
-        var members = new DevVictims("raft");
+        var members = new LocalBenchCluster("raft");
         await using (members.ConfigureAwait(false))
         {
             await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled).ConfigureAwait(false);
-            await QuietAsync(members, "no client", cancelled).ConfigureAwait(false);
+            await MeasureIdleAsync(members, "no client", cancelled).ConfigureAwait(false);
             using var ends = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
             Watcher[] all = [.. Enumerable.Range(0, clients).Select(i => new Watcher(members.Servers, i, ends.Token))];
             try
             {
-                await TellAsync($"{clients} clients and {Members} members know each other", all,
+                await MeasureAsync($"{clients} clients and {Members} members know each other", all,
                     w => w.There == clients + Members, cancelled).ConfigureAwait(false);
-                await QuietAsync(members, $"{clients} clients", cancelled).ConfigureAwait(false);
+                await MeasureIdleAsync(members, $"{clients} clients", cancelled).ConfigureAwait(false);
                 await all[^1].DisposeAsync().ConfigureAwait(false);
-                await TellAsync("all clients see that a client left", all[..^1], w => w.There == clients - 1 + Members, cancelled)
+                await MeasureAsync("all clients see that a client left", all[..^1], w => w.There == clients - 1 + Members, cancelled)
                     .ConfigureAwait(false);
                 Signals.Send(members.PidOf(Members - 1), Signals.Kill);
-                await TellAsync("all clients see that a member was killed", all[..^1], w => w.HasLost(Members),
+                await MeasureAsync("all clients see that a member was killed", all[..^1], w => w.HasLost(Members),
                     cancelled).ConfigureAwait(false);
             }
             finally
@@ -58,7 +58,7 @@ internal sealed class MembersBench(int clients)
         }
     }
 
-    private static async Task TellAsync(string what, Watcher[] watchers, Func<Watcher, bool> knows, CancellationToken cancelled)
+    private static async Task MeasureAsync(string what, Watcher[] watchers, Func<Watcher, bool> knows, CancellationToken cancelled)
     {
         long began = Stopwatch.GetTimestamp();
         while (!watchers.All(knows)) await Task.Delay(5, cancelled).ConfigureAwait(false);
@@ -66,16 +66,16 @@ internal sealed class MembersBench(int clients)
     }
 
     /// <summary>What a member has to do while nobody comes or goes.</summary>
-    private static async Task QuietAsync(DevVictims members, string what, CancellationToken cancelled)
+    private static async Task MeasureIdleAsync(LocalBenchCluster members, string what, CancellationToken cancelled)
     {
-        await Task.Delay(TimeSpan.FromSeconds(Quiet), cancelled).ConfigureAwait(false); // what is new is compiled anew meanwhile
+        await Task.Delay(TimeSpan.FromSeconds(IdleSeconds), cancelled).ConfigureAwait(false); // what is new is compiled anew meanwhile
         var (bytes, times) = (await members.MetricAsync(Traffic, cancelled).ConfigureAwait(false), members.ProcessorSeconds());
-        await Task.Delay(TimeSpan.FromSeconds(Quiet), cancelled).ConfigureAwait(false);
+        await Task.Delay(TimeSpan.FromSeconds(IdleSeconds), cancelled).ConfigureAwait(false);
         double sent = (await members.MetricAsync(Traffic, cancelled).ConfigureAwait(false))
             .Zip(bytes, static (now, then) => now - then).Max();
         double worked = members.ProcessorSeconds().Zip(times, static (now, then) => now - then).Max();
-        Show($"membership traffic of an idle member, {what}", sent / Quiet, "bytes/s");
-        Show($"CPU of an idle member, {what}", 100 * worked / Quiet, "%");
+        Show($"membership traffic of an idle member, {what}", sent / IdleSeconds, "bytes/s");
+        Show($"CPU of an idle member, {what}", 100 * worked / IdleSeconds, "%");
     }
 
     private static void Show(string what, double value, string unit) =>

@@ -11,7 +11,7 @@ internal static class MemoryCommand
 {
     private const int Clients = 8, Callers = 64;
 
-    public static Command Make()
+    public static Command Create()
     {
         var entries = new Option<int>("--entries")
         {
@@ -33,7 +33,7 @@ internal static class MemoryCommand
             if (count < 1) throw new CommandException("--entries: must be more than 0");
             if (bytes is < 0 or > Limits.MaxEntryBytes / 2)
                 throw new CommandException($"--size: must be 0 to {(Limits.MaxEntryBytes / 2).ToString(CultureInfo.InvariantCulture)}");
-            var members = new DevVictims("raft");
+            var members = new LocalBenchCluster("raft");
             await using (members.ConfigureAwait(false))
             {
                 await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled).ConfigureAwait(false);
@@ -53,7 +53,7 @@ internal static class MemoryCommand
     private static string Line(int member, long empty, long full, long max) => string.Create(
         CultureInfo.InvariantCulture, $"member {member}: {full / 1e6:0} MB resident, {max / 1e6:0} at most; {empty / 1e6:0} when empty");
 
-    private static long[] Each(DevVictims members, Func<Process, long> figure) => [.. Enumerable.Range(0, members.Servers.Count).Select(i =>
+    private static long[] Each(LocalBenchCluster members, Func<Process, long> figure) => [.. Enumerable.Range(0, members.Servers.Count).Select(i =>
     {
         var process = members.ProcessOf(i);
         process.Refresh();

@@ -8,15 +8,15 @@ namespace Quorate.Lab.Bench;
 /// <summary>Implements <c>quorate bench messages</c>, which measures publish-subscribe latency and throughput.</summary>
 internal sealed class MessagesBench(int clients, int messages)
 {
-    private const int Warming = 200, Stream = 20_000, Ahead = 256;
+    private const int WarmUpMessages = 200, Stream = 20_000, MaxInFlight = 256;
     private const string Topic = "bench";
 
-    private readonly double[] _took = new double[messages];
-    private int _heard, _wanted;
+    private readonly double[] _latencies = new double[messages];
+    private int _received, _wanted;
     private long _began, _ended, _lost;
     private TaskCompletionSource _all = new();
 
-    public static Command Make()
+    public static Command Create()
     {
         var count = new Option<int>("--clients") { Description = "Number of subscribers", DefaultValueFactory = _ => 200, HelpName = "N" };
         var number = new Option<int>("--messages")
@@ -40,7 +40,7 @@ internal sealed class MessagesBench(int clients, int messages)
 
     private async Task RunAsync(CancellationToken cancelled)
     {
-        var members = new DevVictims("raft");
+        var members = new LocalBenchCluster("raft");
         await using (members.ConfigureAwait(false))
         {
             await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled).ConfigureAwait(false);
@@ -52,7 +52,7 @@ internal sealed class MessagesBench(int clients, int messages)
                     .ConfigureAwait(false);
                 Task[] listening = [.. subscribed.Select(ListenAsync)];
                 _wanted = clients;
-                for (int i = -Warming; i < messages; i++) await PublishAsync(all[0], i, cancelled).ConfigureAwait(false);
+                for (int i = -WarmUpMessages; i < messages; i++) await PublishAsync(all[0], i, cancelled).ConfigureAwait(false);
                 Show();
                 await StreamAsync(all[0], cancelled).ConfigureAwait(false);
                 await ends.CancelAsync().ConfigureAwait(false);
@@ -67,10 +67,10 @@ internal sealed class MessagesBench(int clients, int messages)
 
     private void Show()
     {
-        Array.Sort(_took);
+        Array.Sort(_latencies);
         foreach (var (what, share) in new[] { ("p50", 0.5), ("p99", 0.99), ("max", 1.0) })
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"until all {clients} subscribers have a message, {what} {_took[(int)(share * (messages - 1))],10:0.00} ms"));
+                $"until all {clients} subscribers have a message, {what} {_latencies[(int)(share * (messages - 1))],10:0.00} ms"));
     }
 
     private static QuorateClient Connect(IReadOnlyList<Address> servers, int number)
@@ -81,23 +81,23 @@ internal sealed class MessagesBench(int clients, int messages)
 
     private async Task PublishAsync(QuorateClient client, int number, CancellationToken cancelled)
     {
-        (_heard, _all) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        (_received, _all) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         _began = Stopwatch.GetTimestamp();
         await client.Messages.PublishAsync(Topic, number, cancelled).ConfigureAwait(false);
         await _all.Task.WaitAsync(TimeSpan.FromSeconds(10), cancelled).ConfigureAwait(false);
-        if (number >= 0) _took[number] = Stopwatch.GetElapsedTime(_began, _ended).TotalMilliseconds;
+        if (number >= 0) _latencies[number] = Stopwatch.GetElapsedTime(_began, _ended).TotalMilliseconds;
     }
 
     /// <summary>As fast as one client can, with some on their way at a time.</summary>
     private async Task StreamAsync(QuorateClient client, CancellationToken cancelled)
     {
-        (_heard, _wanted, _lost) = (0, Stream * clients, 0);
+        (_received, _wanted, _lost) = (0, Stream * clients, 0);
         _all = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _began = Stopwatch.GetTimestamp();
         var open = new Queue<Task>();
         for (int i = 0; i < Stream; i++)
         {
-            if (open.Count == Ahead) await open.Dequeue().ConfigureAwait(false);
+            if (open.Count == MaxInFlight) await open.Dequeue().ConfigureAwait(false);
             open.Enqueue(client.Messages.PublishAsync(Topic, i, cancelled));
         }
         await Task.WhenAll(open).ConfigureAwait(false);
@@ -115,7 +115,7 @@ internal sealed class MessagesBench(int clients, int messages)
         {
             int more = (int)message.Missed + 1;
             if (more > 1) Interlocked.Add(ref _lost, more - 1);
-            int now = Interlocked.Add(ref _heard, more);
+            int now = Interlocked.Add(ref _received, more);
             if (now < _wanted || now - more >= _wanted) continue;
             _ended = Stopwatch.GetTimestamp();
             _all.TrySetResult();

@@ -14,7 +14,7 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
     private const int Members = 3, Timeout = 1_000, Pause = 100;
     private const string Group = "gossip", Name = "bench", Shared = "who";
 
-    public static Command Make()
+    public static Command Create()
     {
         var length = new Option<double>("--seconds")
         {
@@ -31,9 +31,9 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
             try
             {
                 using var members = new QuorateEnsemble(Members, directory, "raft");
-                using var proxies = new Proxies(Members, members.Routes, members.WhoDials);
+                using var proxies = new Proxies(Members, members.Routes, members.IdentifyCaller);
                 for (int i = 0; i < Members; i++) members.Start(i); // on the thread that lives as long as they do
-                await new PartitionBench(parsed.GetValue(length), cancelled).PlayAsync(members, proxies).ConfigureAwait(false);
+                await new PartitionBench(parsed.GetValue(length), cancelled).RunAsync(members, proxies).ConfigureAwait(false);
             }
             finally
             {
@@ -44,7 +44,7 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
         return command;
     }
 
-    private async Task PlayAsync(QuorateEnsemble members, Proxies proxies)
+    private async Task RunAsync(QuorateEnsemble members, Proxies proxies)
     {
         Address[] servers = [.. Enumerable.Range(0, Members).Select(members.ClientOf)];
         await Failover.WaitUntilAllServeAsync(servers, 0, cancelled).ConfigureAwait(false);
@@ -54,7 +54,7 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
             await clients[0].Groups.CreateAsync(Group, new QuorateGroupOptions { Protocol = "gossip" }, cancelled).ConfigureAwait(false);
             foreach (var client in clients) await WarmUpAsync(client).ConfigureAwait(false);
             long micros = (long)(seconds * Instant.MicrosPerMilli * 1_000);
-            proxies.Do(links =>
+            proxies.Post(links =>
             {
                 for (int other = 1; other < Members; other++)
                 {
@@ -62,7 +62,7 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
                     links.Stall(other, Members, proxies.Now + micros);
                 }
             });
-            var answers = await Task.WhenAll(clients.Select(AskAllAsync)).ConfigureAwait(false);
+            var answers = await Task.WhenAll(clients.Select(ProbeAllAsync)).ConfigureAwait(false);
             ShowAnswers(answers);
             await ShowAfterwardsAsync(clients).ConfigureAwait(false);
         }
@@ -85,18 +85,18 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
     }
 
     /// <summary>Writes and reads of both maps at one member, side by side.</summary>
-    private Task<(int Answered, int Asked)[]> AskAllAsync(QuorateClient client, int index)
+    private Task<(int Answered, int Asked)[]> ProbeAllAsync(QuorateClient client, int index)
     {
         string own = string.Create(CultureInfo.InvariantCulture, $"member {index + 1}'s client");
         var raft = client.GetMap<string, string>(Name);
         var gossip = client.GetGossip(Group).GetMap<string, string>(Name);
         return Task.WhenAll(
-            AskAsync(stop => raft.SetAsync(Shared, own, stop)), AskAsync(stop => raft.GetAsync(Shared, stop)),
-            AskAsync(stop => gossip.PutAsync(Shared, own, null, stop)), AskAsync(stop => gossip.SeeAsync(Shared, stop)));
+            ProbeAsync(stop => raft.SetAsync(Shared, own, stop)), ProbeAsync(stop => raft.GetAsync(Shared, stop)),
+            ProbeAsync(stop => gossip.PutAsync(Shared, own, null, stop)), ProbeAsync(stop => gossip.SeeAsync(Shared, stop)));
     }
 
     /// <summary>One call after the other while the partition lasts. No answer within a second is none.</summary>
-    private async Task<(int Answered, int Asked)> AskAsync(Func<CancellationToken, Task> call)
+    private async Task<(int Answered, int Asked)> ProbeAsync(Func<CancellationToken, Task> call)
     {
         int answered = 0, asked = 0;
         var last = TimeSpan.FromSeconds(seconds) - TimeSpan.FromMilliseconds(Timeout + Pause);

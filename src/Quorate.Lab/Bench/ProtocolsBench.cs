@@ -17,8 +17,8 @@ internal sealed class ProtocolRow(string name)
     public double Writes => FailoverCommand.Median(Set);
     public double Reads => FailoverCommand.Median(Get);
     public double WriteMicros => FailoverCommand.Median(Single);
-    public double FramesAWrite { get; set; } = double.NaN;
-    public double SyncsAWrite { get; set; } = double.NaN;
+    public double FramesPerWrite { get; set; } = double.NaN;
+    public double SyncsPerWrite { get; set; } = double.NaN;
     public double IdleFrames { get; set; } = double.NaN;
     public double IdleCpu { get; set; } = double.NaN;
     public double WritesWithOneStopped { get; set; } = double.NaN;
@@ -43,15 +43,15 @@ internal static class ProtocolsBench
     public static async Task<IReadOnlyList<ProtocolRow>> RunAsync(string[] names, int rounds, double seconds, int kills, CancellationToken cancelled)
     {
         var rows = names.Select(n => new ProtocolRow(n)).ToList();
-        var groups = new List<DevVictims>();
+        var groups = new List<LocalBenchCluster>();
         try
         {
-            foreach (string name in names) groups.Add(new DevVictims(name));
+            foreach (string name in names) groups.Add(new LocalBenchCluster(name));
             for (int i = 0; i < groups.Count; i++) await Failover.WaitUntilAllServeAsync(groups[i].Servers, 0, cancelled).ConfigureAwait(false);
             for (int round = 1; round <= rounds; round++)
                 for (int i = 0; i < groups.Count; i++)
                 {
-                    Say(string.Create(CultureInfo.InvariantCulture, $"round {round} of {rounds}: {names[i]}"));
+                    ShowProgress(string.Create(CultureInfo.InvariantCulture, $"round {round} of {rounds}: {names[i]}"));
                     await LoadAsync(groups[i], rows[i], seconds, cancelled).ConfigureAwait(false);
                 }
         }
@@ -61,16 +61,16 @@ internal static class ProtocolsBench
         }
         foreach (var row in rows)
         {
-            Say("strikes: " + row.Name);
-            await StrikeAsync(row, seconds, kills, cancelled).ConfigureAwait(false);
+            ShowProgress("strikes: " + row.Name);
+            await InjectFaultsAsync(row, seconds, kills, cancelled).ConfigureAwait(false);
             if (SlowSyncs.ArePossible) await SlowDisksAsync(row, seconds, cancelled).ConfigureAwait(false);
             await ThroughProxiesAsync(row, cancelled).ConfigureAwait(false);
         }
-        Say("");
+        ShowProgress("");
         return rows;
     }
 
-    private static async Task LoadAsync(DevVictims group, ProtocolRow row, double seconds, CancellationToken cancelled)
+    private static async Task LoadAsync(LocalBenchCluster group, ProtocolRow row, double seconds, CancellationToken cancelled)
     {
         await CountsAsync(group, cancelled).ConfigureAwait(false);
         await Task.Delay(TimeSpan.FromSeconds(5), cancelled).ConfigureAwait(false); // what was compiled for the start and for the first count is no idleness
@@ -91,17 +91,17 @@ internal static class ProtocolsBench
             var after = await CountsAsync(group, cancelled).ConfigureAwait(false);
             row.Single.Add(result.P50Us);
             double took = after.Seconds - before.Seconds;
-            if (i == 0) (row.FramesAWrite, row.SyncsAWrite) = (0, 0);
-            row.FramesAWrite += (after.Frames - before.Frames - (took * framesASecond)) / load.Done / group.Servers.Count;
-            row.SyncsAWrite += (after.Batches - before.Batches - (took * batchesASecond)) / load.Done / group.Servers.Count;
+            if (i == 0) (row.FramesPerWrite, row.SyncsPerWrite) = (0, 0);
+            row.FramesPerWrite += (after.Frames - before.Frames - (took * framesASecond)) / load.Done / group.Servers.Count;
+            row.SyncsPerWrite += (after.Batches - before.Batches - (took * batchesASecond)) / load.Done / group.Servers.Count;
         }
         row.Set.Add(Clean(await MeasureAsync(new LoadOptions { Servers = group.Servers, Seconds = seconds }, cancelled).ConfigureAwait(false), row).OpsPerS);
         row.Get.Add(Clean(await MeasureAsync(new LoadOptions { Servers = group.Servers, Seconds = seconds, Mode = LoadMode.Get }, cancelled).ConfigureAwait(false), row).OpsPerS);
     }
 
-    private static async Task StrikeAsync(ProtocolRow row, double seconds, int kills, CancellationToken cancelled)
+    private static async Task InjectFaultsAsync(ProtocolRow row, double seconds, int kills, CancellationToken cancelled)
     {
-        var group = new DevVictims(row.Name);
+        var group = new LocalBenchCluster(row.Name);
         await using (group.ConfigureAwait(false))
         {
             int leader = await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled).ConfigureAwait(false), follower = (leader + 1) % group.Servers.Count;
@@ -126,7 +126,7 @@ internal static class ProtocolsBench
     /// <summary>First one member's disk is slow, then everybody's. Few nodes: each is made by a write of its own.</summary>
     private static async Task SlowDisksAsync(ProtocolRow row, double seconds, CancellationToken cancelled)
     {
-        var group = new DevVictims(row.Name);
+        var group = new LocalBenchCluster(row.Name);
         await using (group.ConfigureAwait(false))
         {
             int leader = await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled).ConfigureAwait(false);
@@ -152,14 +152,14 @@ internal static class ProtocolsBench
         try
         {
             using var ensemble = new QuorateEnsemble(members, directory, row.Name);
-            using var proxies = new Proxies(members, ensemble.Routes, ensemble.WhoDials);
+            using var proxies = new Proxies(members, ensemble.Routes, ensemble.IdentifyCaller);
             for (int i = 0; i < members; i++) ensemble.Start(i);
             Address[] servers = [.. Enumerable.Range(0, members).Select(ensemble.ClientOf)];
             int leader = await Failover.WaitUntilAllServeAsync(servers, 0, cancelled).ConfigureAwait(false);
             var delays = await DelaysAsync(servers, proxies, cancelled).ConfigureAwait(false);
             (row.DelaysNear, row.DelaysFar) = (delays.Min(), delays.Max());
             leader = await Failover.WaitUntilAllServeAsync(servers, 0, cancelled).ConfigureAwait(false);
-            row.OneWayMillis = await LongestGapAsync([.. servers.Where((_, i) => i != leader)], () => proxies.Do(links => ForEachLink(links, (from, to) =>
+            row.OneWayMillis = await LongestGapAsync([.. servers.Where((_, i) => i != leader)], () => proxies.Post(links => ForEachLink(links, (from, to) =>
             {
                 if (from == leader + 1) links.Stall(from, to, proxies.Now + (5_000 * Instant.MicrosPerMilli));
             })), cancelled).ConfigureAwait(false);
@@ -182,9 +182,9 @@ internal static class ProtocolsBench
             return medians;
         }
         double[] near = await MedianOfEachAsync().ConfigureAwait(false);
-        proxies.Do(links => ForEachLink(links, (from, to) => links.Delay(from, to, LinkMillis * Instant.MicrosPerMilli)));
+        proxies.Post(links => ForEachLink(links, (from, to) => links.Delay(from, to, LinkMillis * Instant.MicrosPerMilli)));
         double[] far = await MedianOfEachAsync().ConfigureAwait(false);
-        proxies.Do(links => links.Heal());
+        proxies.Post(links => links.Heal());
         return [.. far.Zip(near, (late, early) => (late - early) / (LinkMillis * Instant.MicrosPerMilli))];
     }
 
@@ -223,16 +223,16 @@ internal static class ProtocolsBench
         + $"{result.LostConns.ToString(CultureInfo.InvariantCulture)} connections lost)", 1);
 
     /// <summary>Of all members together. They publish ten times a second: what stands there a moment later holds everything.</summary>
-    private static async Task<Count> CountsAsync(DevVictims group, CancellationToken cancelled)
+    private static async Task<Count> CountsAsync(LocalBenchCluster group, CancellationToken cancelled)
     {
         await Task.Delay(250, cancelled).ConfigureAwait(false);
         double[] frames = await group.MetricAsync("quorate_mesh_frames_total", cancelled).ConfigureAwait(false);
-        double[] batches = await group.MetricAsync(DevVictims.Syncs, cancelled).ConfigureAwait(false);
+        double[] batches = await group.MetricAsync(LocalBenchCluster.Syncs, cancelled).ConfigureAwait(false);
         return new Count(Stopwatch.GetTimestamp() / (double)Stopwatch.Frequency, frames.Sum(), batches.Sum(),
             group.ProcessorSeconds().Sum());
     }
 
-    private static void Say(string text)
+    private static void ShowProgress(string text)
     {
         if (!Console.IsErrorRedirected) Console.Error.Write("\r" + text.PadRight(60) + (text.Length == 0 ? "\r" : ""));
     }

@@ -9,7 +9,7 @@ namespace Quorate.Lab.Bench;
 /// <summary>Implements <c>quorate bench protocols</c>. docs/protocols/compare.md shows sample output.</summary>
 internal static class ProtocolsCommand
 {
-    public static Command Make()
+    public static Command Create()
     {
         var only = new Option<string>("--protocols")
         {
@@ -51,10 +51,10 @@ internal static class ProtocolsCommand
         var table = new Table().Border(TableBorder.Markdown).AddColumn("three members; pbft: four").AddColumns([.. rows.Select(r => new TableColumn(r.Name).RightAligned())]);
         void Add(string what, Func<ProtocolRow, double> value, string format) =>
             table.AddRow([what, .. rows.Select(r => double.IsNaN(value(r)) ? "-" : value(r).ToString(format, CultureInfo.InvariantCulture))]);
-        Add("peer frames per sequential write", r => r.FramesAWrite, "0.0");
+        Add("peer frames per sequential write", r => r.FramesPerWrite, "0.0");
         Add("message delays per write, client at the nearest member", r => r.DelaysNear, "0.0");
         Add("message delays per write, client at the farthest member", r => r.DelaysFar, "0.0");
-        Add("syncs per sequential write, all members", r => r.SyncsAWrite, "0.0");
+        Add("syncs per sequential write, all members", r => r.SyncsPerWrite, "0.0");
         Add("one write at a time, us (median)", r => r.WriteMicros, "0");
         Add("writes of 100 bytes per second, 30 x 16", r => r.Writes, "#,0");
         Add("reads of 100 bytes per second, 30 x 16", r => r.Reads, "#,0");

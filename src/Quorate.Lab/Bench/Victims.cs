@@ -6,7 +6,7 @@ using Quorate.Runtime;
 namespace Quorate.Lab.Bench;
 
 /// <summary>A cluster whose members a benchmark can kill and restart.</summary>
-internal interface IVictims : IAsyncDisposable
+internal interface IBenchCluster : IAsyncDisposable
 {
     IReadOnlyList<Address> Servers { get; }
 
@@ -16,13 +16,13 @@ internal interface IVictims : IAsyncDisposable
 }
 
 /// <summary>An external cluster, identified by process IDs and restarted by a shell command.</summary>
-internal sealed class ForeignVictims : IVictims
+internal sealed class ExternalBenchCluster : IBenchCluster
 {
     private readonly string[] _pids;
     private readonly string? _restart;
     private readonly List<Process> _shells = [];
 
-    public ForeignVictims(IReadOnlyList<Address> servers, string[] pids, string? restart)
+    public ExternalBenchCluster(IReadOnlyList<Address> servers, string[] pids, string? restart)
     {
         if (servers.Count != pids.Length) throw new CommandException($"--pids: {pids.Length.ToString(CultureInfo.InvariantCulture)} are given for {servers.Count.ToString(CultureInfo.InvariantCulture)} servers");
         Servers = servers;
@@ -64,7 +64,7 @@ internal sealed class ForeignVictims : IVictims
 }
 
 /// <summary>A temporary local cluster whose processes are killed on disposal.</summary>
-internal sealed class DevVictims : IVictims
+internal sealed class LocalBenchCluster : IBenchCluster
 {
     /// <summary>The metric that counts a member's syncs.</summary>
     public const string Syncs = "quorate_journal_batches_total";
@@ -74,13 +74,13 @@ internal sealed class DevVictims : IVictims
 
     /// <param name="protocol">How they agree; they are as many as bear the loss of one.</param>
     /// <param name="settings">NAME=VALUE each, beside the protocol.</param>
-    public DevVictims(string protocol, params string[] settings)
+    public LocalBenchCluster(string protocol, params string[] settings)
     {
         int count = GroupProtocol.Find(protocol, new AgreementOptions())!.MinMembersForOneFault;
         var (zookeeper, peer, http) = LocalCluster.FreePorts(count);
         _cluster = new LocalCluster(count, System.IO.Directory.CreateTempSubdirectory("quorate-failover-").FullName, zookeeper, peer, http,
             ["protocol=" + protocol, .. settings]);
-        _cluster.MakeKeys();
+        _cluster.CreateKeys();
         Servers = [.. Enumerable.Range(0, count).Select(_cluster.ZooKeeper)];
         _members = [.. Enumerable.Range(0, count).Select(i => Start(i))];
     }

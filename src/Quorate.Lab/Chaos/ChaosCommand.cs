@@ -13,7 +13,7 @@ namespace Quorate.Lab.Chaos;
 /// </summary>
 internal static class ChaosCommand
 {
-    public static Command Make()
+    public static Command Create()
     {
         var seconds = new Option<double?>("--seconds")
         {
@@ -48,7 +48,7 @@ internal static class ChaosCommand
             { seconds, kills, nodes, protocol, seed, clients, against, directory, keep };
         command.SetAction(parsed =>
         {
-            CommandException.Unless(GroupProtocol.Names, "--protocol", parsed.GetValue(protocol)!);
+            CommandException.ThrowIfNotAllowed(GroupProtocol.Names, "--protocol", parsed.GetValue(protocol)!);
             int min = GroupProtocol.Find(parsed.GetValue(protocol)!, new AgreementOptions())!.MinMembersForOneFault, more = (2 * min) - 1; // that bear two
             int count = parsed.GetValue(nodes) ?? min;
             if (count != min && count != more) throw new CommandException(string.Create(CultureInfo.InvariantCulture, $"--nodes: must be {min} or {more}"));
@@ -73,24 +73,24 @@ internal static class ChaosCommand
     {
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"seed {options.Seed}, {options.Nodes} members, data in {options.Directory}"));
         var runs = new List<ChaosRun>();
-        Play(new QuorateEnsemble(options.Nodes, Path.Combine(options.Directory, "quorate"), options.Protocol));
-        if (against && !cancelled.IsCancellationRequested) Play(new ZooKeeperEnsemble(options.Nodes, Path.Combine(options.Directory, "zookeeper")));
+        RunCluster(new QuorateEnsemble(options.Nodes, Path.Combine(options.Directory, "quorate"), options.Protocol));
+        if (against && !cancelled.IsCancellationRequested) RunCluster(new ZooKeeperEnsemble(options.Nodes, Path.Combine(options.Directory, "zookeeper")));
         Report.Show(runs);
         foreach (var run in runs)
-            foreach (var (promise, count, first) in run.Tally.Breaches)
+            foreach (var (promise, count, first) in run.Tally.Violations)
                 Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
                     $"{run.Ensemble.Name} violates {promise} ({count} times), seed {options.Seed}: {Shortened(first)}"));
-        bool broken = runs[0].Tally.Breaches.Count > 0;
+        bool broken = runs[0].Tally.Violations.Count > 0;
         if (broken || keep) Console.WriteLine($"data and logs of every member are kept in {options.Directory}");
         else Directory.Delete(options.Directory, recursive: true);
         return broken ? 1 : 0;
 
-        void Play(Ensemble ensemble)
+        void RunCluster(Ensemble ensemble)
         {
-            var run = new ChaosRun(ensemble, options, Say, cancelled);
+            var run = new ChaosRun(ensemble, options, ShowProgress, cancelled);
             runs.Add(run);
-            run.Play();
-            Say("");
+            run.Run();
+            ShowProgress("");
         }
     }
 
@@ -102,15 +102,15 @@ internal static class ChaosCommand
             + string.Create(CultureInfo.InvariantCulture, $"\n  and {lines.Length - 10} more lines");
     }
 
-    private static long s_said;
+    private static long s_lastProgress;
 
     // On a terminal one line that changes; in a log a line now and then.
-    private static void Say(string text)
+    private static void ShowProgress(string text)
     {
         if (!Console.IsErrorRedirected) Console.Error.Write("\r" + text.PadRight(100) + (text.Length == 0 ? "\r" : ""));
-        else if (text.Length > 0 && (s_said == 0 || Stopwatch.GetElapsedTime(s_said).TotalSeconds >= 30))
+        else if (text.Length > 0 && (s_lastProgress == 0 || Stopwatch.GetElapsedTime(s_lastProgress).TotalSeconds >= 30))
         {
-            s_said = Stopwatch.GetTimestamp();
+            s_lastProgress = Stopwatch.GetTimestamp();
             Console.Error.WriteLine(text);
         }
     }

@@ -19,30 +19,30 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
 
     public Ensemble Ensemble => ensemble;
 
-    public Tally Tally { get; } = new();
+    public ChaosStatistics Tally { get; } = new();
 
-    public int Strikes { get; private set; }
+    public int FaultCount { get; private set; }
 
-    public int Signalled { get; private set; }
+    public int SignalCount { get; private set; }
 
     public double Seconds { get; private set; }
 
-    public string? LeftOut { get; private set; }
+    public string? SkippedFaults { get; private set; }
 
-    public void Play()
+    public void Run()
     {
         long began = Stopwatch.GetTimestamp();
         try
         {
-            using var proxies = new Proxies(ensemble.Count, ensemble.Routes, ensemble.WhoDials);
-            using var clients = new ClientWorld(ensemble, Tally, options.Seed);
+            using var proxies = new Proxies(ensemble.Count, ensemble.Routes, ensemble.IdentifyCaller);
+            using var clients = new ChaosWorkload(ensemble, Tally, options.Seed);
             for (int i = 0; i < ensemble.Count; i++) ensemble.Start(i);
-            Strike(proxies, clients);
+            InjectFaults(proxies, clients);
             if (proxies.Failure is { } failure) throw new CommandException($"the proxy event loop failed: {failure}", 1);
         }
         catch (BreachException breach)
         {
-            Tally.Broke(breach);
+            Tally.RecordViolation(breach);
         }
         finally
         {
@@ -51,46 +51,46 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
         }
     }
 
-    private void Strike(Proxies proxies, ClientWorld clients)
+    private void InjectFaults(Proxies proxies, ChaosWorkload clients)
     {
-        using var weather = new Weather(proxies, clients, Tally, options.Seed ^ 0x3EA7);
+        using var weather = new NetworkFaultInjector(proxies, clients, Tally, options.Seed ^ 0x3EA7);
         var probes = Enumerable.Range(0, ensemble.Count).Select(i => new Probe(clients, i, ensemble.ClientOf(i).ToString())).ToList();
-        var hand = new Hand(ensemble, clients, probes, weather, Tally, options, say, cancelled);
+        var injector = new ProcessFaultInjector(ensemble, clients, probes, weather, Tally, options, say, cancelled);
         try
         {
-            hand.WaitUntilAllServe();
+            injector.WaitUntilAllServe();
             Prepare(clients, probes);
             weather.Start();
-            hand.Play();
+            injector.Run();
             weather.Calm();
-            hand.WaitUntilAllServe();
+            injector.WaitUntilAllServe();
         }
         finally
         {
-            (Strikes, Signalled, LeftOut) = (hand.Strikes, hand.Signalled, hand.LeftOut);
+            (FaultCount, SignalCount, SkippedFaults) = (injector.FaultCount, injector.SignalCount, injector.SkippedFaults);
         }
         Finish(clients, probes);
-        Judge(clients, LookAtAll(clients));
+        Check(clients, ReadAllTrees(clients));
     }
 
-    private void Prepare(ClientWorld clients, List<Probe> probes)
+    private void Prepare(ChaosWorkload clients, List<Probe> probes)
     {
-        clients.Do(() =>
+        clients.Post(() =>
         {
-            foreach (string path in (string[])["", "/r", "/seq", "/locks", "/flags", "/probe", "/bulk"]) clients.Steward.Want(ClientWorld.Root + path, []);
+            foreach (string path in (string[])["", "/r", "/seq", "/locks", "/flags", "/probe", "/bulk"]) clients.NodeCreator.Enqueue(ChaosWorkload.Root + path, []);
             clients.Start();
         });
-        WaitFor(() => clients.Ask(() => clients.Steward.Idle), "the initial nodes were not created");
-        clients.Do(() =>
+        WaitFor(() => clients.Invoke(() => clients.NodeCreator.Idle), "the initial nodes were not created");
+        clients.Post(() =>
         {
-            for (int i = 0; i < ensemble.Count; i++) clients.Steward.Want(Probe.PathOf(i), []);
+            for (int i = 0; i < ensemble.Count; i++) clients.NodeCreator.Enqueue(Probe.PathOf(i), []);
             clients.Registers.Prepare();
             clients.Parents.Prepare();
             foreach (var probe in probes) clients.Add(probe);
         });
-        WaitFor(() => clients.Ask(() => clients.Steward.Idle && clients.Registers.IsReady && clients.Parents.IsReady),
+        WaitFor(() => clients.Invoke(() => clients.NodeCreator.Idle && clients.Registers.IsReady && clients.Parents.IsReady),
             "the initial nodes were not created");
-        clients.Do(() =>
+        clients.Post(() =>
         {
             for (int i = 0; i < options.Clients; i++) clients.AddClient();
             clients.Loaded = true;
@@ -98,45 +98,45 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
     }
 
     /// <summary>Everything outstanding completes; half of the sessions are closed, the others left to die.</summary>
-    private void Finish(ClientWorld clients, List<Probe> probes)
+    private void Finish(ChaosWorkload clients, List<Probe> probes)
     {
         say($"{ensemble.Name}: waiting for outstanding requests");
-        clients.Do(() =>
+        clients.Post(() =>
         {
             clients.Loaded = false;
             foreach (var client in clients.Clients) client.Finish();
         });
-        if (!TryWaitFor(() => clients.Ask(() => clients.Clients.All(c => c.Done))))
-            throw new BreachException("Progress", "not everything outstanding completed: " + clients.Ask(() => string.Join("; ", clients.Clients.Where(c => !c.Done).Select(c => c.Words))));
-        clients.Do(() =>
+        if (!TryWaitFor(() => clients.Invoke(() => clients.Clients.All(c => c.Done))))
+            throw new BreachException("Progress", "not everything outstanding completed: " + clients.Invoke(() => string.Join("; ", clients.Clients.Where(c => !c.Done).Select(c => c.Description))));
+        clients.Post(() =>
         {
             foreach (var client in clients.Clients)
                 if (!client.Gone) client.Leave(orderly: client.Number % 2 == 0);
             foreach (var probe in probes) probe.Leave(orderly: true);
         });
-        WaitFor(() => clients.Ask(() => clients.Steward.Idle), "node creation did not finish");
-        WaitFor(() => LookAt(clients, 0, ClientWorld.Root + "/locks").Count == 1, "nodes of sessions that ended are still there", "EphemeralGone");
+        WaitFor(() => clients.Invoke(() => clients.NodeCreator.Idle), "node creation did not finish");
+        WaitFor(() => ReadTree(clients, 0, ChaosWorkload.Root + "/locks").Count == 1, "nodes of sessions that ended are still there", "EphemeralGone");
     }
 
-    private SortedDictionary<string, string> LookAt(ClientWorld clients, int member, string root)
+    private SortedDictionary<string, string> ReadTree(ChaosWorkload clients, int member, string root)
     {
-        var look = clients.Ask(() =>
+        var treeReader = clients.Invoke(() =>
         {
-            var actor = new Look(clients, ensemble.ClientOf(member).ToString(), root);
+            var actor = new TreeReader(clients, ensemble.ClientOf(member).ToString(), root);
             clients.Add(actor);
             return actor;
         });
-        if (!look.Done.Wait(s_timeout)) throw new BreachException("Progress", string.Create(CultureInfo.InvariantCulture, $"member {member + 1} could not be read"));
-        return look.Done.Result;
+        if (!treeReader.Done.Wait(s_timeout)) throw new BreachException("Progress", string.Create(CultureInfo.InvariantCulture, $"member {member + 1} could not be read"));
+        return treeReader.Done.Result;
     }
 
-    private List<SortedDictionary<string, string>> LookAtAll(ClientWorld clients)
+    private List<SortedDictionary<string, string>> ReadAllTrees(ChaosWorkload clients)
     {
         say($"{ensemble.Name}: reading every replica");
-        return [.. Enumerable.Range(0, ensemble.Count).Select(i => LookAt(clients, i, ClientWorld.Root))];
+        return [.. Enumerable.Range(0, ensemble.Count).Select(i => ReadTree(clients, i, ChaosWorkload.Root))];
     }
 
-    private void Judge(ClientWorld clients, List<SortedDictionary<string, string>> trees)
+    private void Check(ChaosWorkload clients, List<SortedDictionary<string, string>> trees)
     {
         say($"{ensemble.Name}: judging");
         var tree = new TreeChecker();
@@ -144,34 +144,34 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
         {
             for (int i = 0; i < trees.Count; i++) tree.Saw(i + 1, trees[i]);
         });
-        JudgeNumbers(clients, trees);
+        CheckSequenceNumbers(clients, trees);
         var registers = clients.RegisterHistory;
         for (int key = 0; key < clients.Registers.End; key++)
             for (int i = 0; i < trees.Count; i++)
             {
-                if (!trees[i].TryGetValue(ClientWorld.RegisterPath(key), out string? shown)) throw new BreachException("NothingAcknowledgedLost", $"register {key} is gone at member {i + 1}");
-                var (version, value) = Look.RegisterIn(shown);
+                if (!trees[i].TryGetValue(ChaosWorkload.RegisterPath(key), out string? shown)) throw new BreachException("NothingAcknowledgedLost", $"register {key} is gone at member {i + 1}");
+                var (version, value) = TreeReader.RegisterIn(shown);
                 registers.Add(new Operation { Client = -1 - i, Key = key, Kind = VersionedModel.Read, Called = clients.NextOrder(), Returned = clients.NextOrder(), Output = value, Output2 = version });
             }
         for (int key = 0; key < clients.Flags.End; key++)
             for (int i = 0; i < trees.Count; i++)
-                clients.FlagHistory.Add(new Operation { Client = -1 - i, Key = key, Kind = PresenceModel.Look, Called = clients.NextOrder(), Returned = clients.NextOrder(), Output = trees[i].ContainsKey(ClientWorld.FlagPath(key)) ? 1 : 0 });
-        JudgeOrder(new VersionedModel(), registers, clients.Registers.End, "registers");
-        JudgeOrder(new PresenceModel(), clients.FlagHistory, clients.Flags.End, "nodes created and deleted");
+                clients.FlagHistory.Add(new Operation { Client = -1 - i, Key = key, Kind = PresenceModel.Look, Called = clients.NextOrder(), Returned = clients.NextOrder(), Output = trees[i].ContainsKey(ChaosWorkload.FlagPath(key)) ? 1 : 0 });
+        CheckLinearizability(new VersionedModel(), registers, clients.Registers.End, "registers");
+        CheckLinearizability(new PresenceModel(), clients.FlagHistory, clients.Flags.End, "nodes created and deleted");
         Try(clients.Ephemerals.Check);
-        Tally.Checked.Add(("EphemeralLives, EphemeralGone", Words(clients.Ephemerals.Looks, "reads after a sync")));
-        Tally.Checked.Add(("LockExclusion, FencingGrows", Words(clients.LockOwners.Owned, "ownerships")));
-        Tally.Checked.Add(("EventOnce, EventBeforeReply, EventNotEarly, EventInOrder", Words(clients.Clients.Sum(c => c.Events), "events")));
-        Tally.Checked.Add(("ZxidMonotone, VersionMonotone, ReadsAfterOwnWrites", Words(Tally.Acknowledged, "replies")));
+        Tally.Checked.Add(("EphemeralLives, EphemeralGone", FormatCount(clients.Ephemerals.Looks, "reads after a sync")));
+        Tally.Checked.Add(("LockExclusion, FencingGrows", FormatCount(clients.LockOwners.Owned, "ownerships")));
+        Tally.Checked.Add(("EventOnce, EventBeforeReply, EventNotEarly, EventInOrder", FormatCount(clients.Clients.Sum(c => c.Events), "events")));
+        Tally.Checked.Add(("ZxidMonotone, VersionMonotone, ReadsAfterOwnWrites", FormatCount(Tally.Acknowledged, "replies")));
         Tally.Checked.Add(("ReplicasEqual", string.Create(CultureInfo.InvariantCulture, $"{tree.Nodes:#,0} nodes at {ensemble.Count} members")));
     }
 
-    private void JudgeNumbers(ClientWorld clients, List<SortedDictionary<string, string>> trees)
+    private void CheckSequenceNumbers(ChaosWorkload clients, List<SortedDictionary<string, string>> trees)
     {
         foreach (var tree in trees)
         {
             var found = new List<(long, long)>();
-            string prefix = ClientWorld.Root + "/seq/";
+            string prefix = ChaosWorkload.Root + "/seq/";
             foreach (string path in tree.Keys)
             {
                 int slash = path.LastIndexOf('/');
@@ -181,14 +181,14 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
             }
             Try(() => clients.Once.Check(found, clients.NextOrder()));
         }
-        Tally.Checked.Add(("ExactlyOnce, ClientOrder, NothingAcknowledgedLost", Words(clients.Once.Acknowledgements, "acknowledged numbered nodes")));
+        Tally.Checked.Add(("ExactlyOnce, ClientOrder, NothingAcknowledgedLost", FormatCount(clients.Once.Acknowledgements, "acknowledged numbered nodes")));
     }
 
-    private void JudgeOrder(ISequentialModel model, List<Operation> history, int keys, string what)
+    private void CheckLinearizability(ISequentialModel model, List<Operation> history, int keys, string what)
     {
         var result = Linearizability.Check(model, history, out var broken);
-        if (result == Verdict.Broken) Tally.Broke(new BreachException("Linearizable", string.Join("\n  ", broken.OrderBy(o => o.Called).Prepend((object)$"no order explains key {broken[0].Key} of the {what}:"))));
-        Tally.Checked.Add(("Linearizable: " + what, string.Create(CultureInfo.InvariantCulture, $"{history.Count:#,0} operations on {keys:#,0} keys{(result == Verdict.Undecided ? ", not all decided" : "")}")));
+        if (result == LinearizabilityResult.Broken) Tally.RecordViolation(new BreachException("Linearizable", string.Join("\n  ", broken.OrderBy(o => o.Called).Prepend((object)$"no order explains key {broken[0].Key} of the {what}:"))));
+        Tally.Checked.Add(("Linearizable: " + what, string.Create(CultureInfo.InvariantCulture, $"{history.Count:#,0} operations on {keys:#,0} keys{(result == LinearizabilityResult.Undecided ? ", not all decided" : "")}")));
     }
 
     private void Try(Action judge)
@@ -199,11 +199,11 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
         }
         catch (BreachException breach)
         {
-            Tally.Broke(breach);
+            Tally.RecordViolation(breach);
         }
     }
 
-    private static string Words(long count, string what) => string.Create(CultureInfo.InvariantCulture, $"{count:#,0} {what}");
+    private static string FormatCount(long count, string what) => string.Create(CultureInfo.InvariantCulture, $"{count:#,0} {what}");
 
     private bool TryWaitFor(Func<bool> condition)
     {

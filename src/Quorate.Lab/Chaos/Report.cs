@@ -12,28 +12,28 @@ internal static class Report
         foreach (string what in runs.SelectMany(r => r.Tally.Faults.Select(f => f.What)).Distinct().Order(StringComparer.Ordinal))
             Row(table, what, runs, r => r.Tally.Faults.FirstOrDefault(f => f.What == what).Count is var n and > 0 ? Number(n) : "");
         table.AddEmptyRow();
-        Row(table, "kills and pauses", runs, r => $"{Number(r.Strikes)} ({Number(r.Signalled)} signals)");
+        Row(table, "kills and pauses", runs, r => $"{Number(r.FaultCount)} ({Number(r.SignalCount)} signals)");
         Row(table, "total faults", runs, r => Number(r.Tally.Faults.Sum(f => f.Count)));
         Row(table, "operations acknowledged", runs, r => Number(r.Tally.Acknowledged));
         Row(table, "outcome unknown (connection lost)", runs, r => Number(r.Tally.Unknown));
         Row(table, "refused", runs, r => Number(r.Tally.Refused));
         Row(table, "seconds", runs, r => r.Seconds.ToString("0", CultureInfo.InvariantCulture));
-        Row(table, "skipped", runs, r => r.LeftOut ?? "");
+        Row(table, "skipped", runs, r => r.SkippedFaults ?? "");
         AnsiConsole.Write(table);
-        ShowPromises(runs);
+        ShowInvariants(runs);
         ShowFailovers(runs);
     }
 
     /// <summary>The q-th part of sorted values lies at or below it (nearest rank).</summary>
     public static double Quantile(double[] sorted, double part) => sorted[Math.Clamp((int)Math.Ceiling(part * sorted.Length) - 1, 0, sorted.Length - 1)];
 
-    private static void ShowPromises(IReadOnlyList<ChaosRun> runs)
+    private static void ShowInvariants(IReadOnlyList<ChaosRun> runs)
     {
         var table = Columns("promises", runs);
         foreach (string promise in runs.SelectMany(r => r.Tally.Checked.Select(c => c.Promise)).Distinct())
             Row(table, Markup.Escape(promise), runs, r => r.Tally.Checked.FirstOrDefault(c => c.Promise == promise).Judged ?? "");
-        Row(table, "violations", runs, r => r.Tally.Breaches.Count == 0 ? "none"
-            : string.Join(", ", r.Tally.Breaches.Select(b => $"{b.Promise} {Number(b.Count)}")));
+        Row(table, "violations", runs, r => r.Tally.Violations.Count == 0 ? "none"
+            : string.Join(", ", r.Tally.Violations.Select(b => $"{b.Promise} {Number(b.Count)}")));
         AnsiConsole.Write(table);
     }
 

@@ -37,23 +37,23 @@ internal static class CoverageReport
         foreach (var thread in threads) thread.Join();
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{tally.Seeds} seeds of the world `{options.World.ToString().ToLowerInvariant()}`, {options.FaultMicros / 1e6} s of faults each"));
         var never = new List<string>();
-        TellRules(tally, options, never);
-        if (tally.Book is not null) TellMessages(tally, never);
-        TellFaults(tally, never);
+        PrintRules(tally, options, never);
+        if (tally.Classifier is not null) PrintMessages(tally, never);
+        PrintFaults(tally, never);
         Console.WriteLine($"\n## "
             + $"Never\n\n{(never.Count == 0 ? "everything above was reached" : string.Join('\n', never.Select(n => "- " + n)))}");
         foreach (var outcome in broken) Console.WriteLine($"seed {outcome.Seed.ToString(CultureInfo.InvariantCulture)}: {outcome.Broken}: {outcome.Detail.Split('\n')[0]}");
         return broken.Count == 0 ? 0 : 1;
     }
 
-    private static void TellRules(CoverageTally tally, SimOptions options, List<string> never)
+    private static void PrintRules(CoverageTally tally, SimOptions options, List<string> never)
     {
 #if MUTANTS
         string room = "";
         foreach (var rule in RuleCatalog.All)
         {
-            if (!IsOf(options, rule.Room)) continue;
-            if (rule.Room != room) Console.WriteLine($"\n## {room = rule.Room}\n\n| rule | seeds | what it says |\n|---:|---:|---|");
+            if (!IsOf(options, rule.Section)) continue;
+            if (rule.Section != room) Console.WriteLine($"\n## {room = rule.Section}\n\n| rule | seeds | what it says |\n|---:|---:|---|");
             int seeds = tally.SeedsOf(rule.Rule);
             Console.WriteLine($"| {rule.Number.ToString(CultureInfo.InvariantCulture)} | {PlantedBuild.Text(seeds)} | {rule.Text} |");
             if (seeds == 0) never.Add($"{room.Split(' ')[0]} rule {rule.Number.ToString(CultureInfo.InvariantCulture)}: {rule.Text}");
@@ -73,7 +73,7 @@ internal static class CoverageReport
     };
 #endif
 
-    private static void TellFaults(CoverageTally tally, List<string> never)
+    private static void PrintFaults(CoverageTally tally, List<string> never)
     {
         var phases = Enum.GetValues<FaultPhase>();
         Console.WriteLine("\n## Faults: seeds in which they struck, how often in all, and how often in which phase\n\n| fault | seeds | times | " + string.Join(" | ", phases.Select(p => p.ToString())) + " |\n|---|---:|---:|" + string.Concat(Enumerable.Repeat("---:|", phases.Length)));
@@ -84,11 +84,11 @@ internal static class CoverageReport
         }
     }
 
-    private static void TellMessages(CoverageTally tally, List<string> never)
+    private static void PrintMessages(CoverageTally tally, List<string> never)
     {
-        var names = tally.Book!.Names;
+        var names = tally.Classifier!.Names;
         // A role that no message ever met is none of this protocol's.
-        int[] roles = [.. Enumerable.Range(0, Sightings.Roles).Where(role => Enumerable.Range(1, names.Count - 1).Any(kind => tally.SeedsOf(kind, (Role)role) > 0))];
+        int[] roles = [.. Enumerable.Range(0, MessageCoverage.Roles).Where(role => Enumerable.Range(1, names.Count - 1).Any(kind => tally.SeedsOf(kind, (Role)role) > 0))];
         Console.WriteLine("\n## Messages by the receiver's role: seeds, and the answers that the same step decided (some leave when the disk is done)\n\n| message | " + string.Join(" | ", roles.Select(role => (Role)role)) + " | answers |\n|---|" + string.Concat(Enumerable.Repeat("---:|", roles.Length)) + "---|");
         for (int kind = 1; kind < names.Count; kind++)
         {

@@ -22,7 +22,7 @@ internal static class ExploreCommand
         public readonly Option<int> Crashes = Number("--crashes", "Maximum number of crashes, each followed by a restart", 0);
         public readonly Option<int> Timeouts = Number("--timeouts", "Maximum number of election timeouts; pbft defaults to 0", 1);
         public readonly Option<int> Heartbeats = Number("--beats", "Maximum number of leader heartbeats", 0);
-        public readonly Option<int> Doubles = Number("--doubles", "Maximum number of duplicated messages", 0);
+        public readonly Option<int> Duplicates = Number("--doubles", "Maximum number of duplicated messages", 0);
         public readonly Option<int> Snapshots = Number("--snapshots", "Maximum number of snapshots", 0);
         public readonly Option<int> Reads = Number("--reads", "Maximum number of linearizable reads", 0);
         public readonly Option<int> Changes = Number("--changes", "Maximum number of membership changes; adds a spare member if above 0",
@@ -52,13 +52,13 @@ internal static class ExploreCommand
         private static Option<int> Number(string name, string description, int value) => new(name) { Description = description, DefaultValueFactory = _ => value, HelpName = "N" };
     }
 
-    public static Command Make()
+    public static Command Create()
     {
         var o = new Options();
         var command = new Command("explore", "Model-check a protocol within small bounds. Searches all orders of deliveries, losses, disk "
             + "completions, crashes and timers breadth first, and checks all invariants in each state.")
         {
-            o.Protocol, o.Members, o.Proposals, o.Crashes, o.Timeouts, o.Heartbeats, o.Doubles, o.Snapshots, o.Reads, o.Changes, o.Transfers, o.Resets, o.Led, o.Depth, o.States, o.Reduction, o.File, o.Replay,
+            o.Protocol, o.Members, o.Proposals, o.Crashes, o.Timeouts, o.Heartbeats, o.Duplicates, o.Snapshots, o.Reads, o.Changes, o.Transfers, o.Resets, o.Led, o.Depth, o.States, o.Reduction, o.File, o.Replay,
         };
         command.SetAction(parsed => Interrupt.Run(cancelled =>
         {
@@ -78,7 +78,7 @@ internal static class ExploreCommand
         bool IsOpen(Option<int> option) => protocol == "pbft" && parsed.GetResult(option) is not { Implicit: false };
         var bounds = new ExploreBounds
         {
-            Protocol = protocol, Members = IsOpen(o.Members) ? 4 : Within(o.Members, 1, 5), Proposals = UpTo(o.Proposals), Crashes = UpTo(o.Crashes), Timeouts = IsOpen(o.Timeouts) ? 0 : UpTo(o.Timeouts), Beats = UpTo(o.Heartbeats), Doubles = UpTo(o.Doubles),
+            Protocol = protocol, Members = IsOpen(o.Members) ? 4 : Within(o.Members, 1, 5), Proposals = UpTo(o.Proposals), Crashes = UpTo(o.Crashes), Timeouts = IsOpen(o.Timeouts) ? 0 : UpTo(o.Timeouts), Beats = UpTo(o.Heartbeats), Doubles = UpTo(o.Duplicates),
             Snapshots = UpTo(o.Snapshots), Reads = UpTo(o.Reads), Changes = UpTo(o.Changes), Transfers = UpTo(o.Transfers), Resets = UpTo(o.Resets), Led = parsed.GetValue(o.Led), Depth = Within(o.Depth, 1, 1_000_000), Reductions = reductions,
             States = parsed.GetValue(o.States) is var max and > 0 ? max : throw new CommandException("--states: must be more than 0"),
         };
@@ -98,7 +98,7 @@ internal static class ExploreCommand
             + $"{r.States / Seconds():#,0} states per second in {Seconds():0.0} s: {result}"));
         for (int i = 0; i < found.Trace.Count; i++) Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{i + 1,4}  {found.Trace[i]}"));
         if (found.Broken is null) return 0;
-        if (file is not null) Write(file, ExploredWay.Write(bounds, found.Trace));
+        if (file is not null) Write(file, ExploredPath.Write(bounds, found.Trace));
         return 1;
     }
 
@@ -120,7 +120,7 @@ internal static class ExploreCommand
         try
         {
             int steps = 0;
-            var played = ExploredWay.Play(File.ReadAllText(file), line => Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{++steps,4}  {line}")));
+            var played = ExploredPath.Replay(File.ReadAllText(file), line => Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{++steps,4}  {line}")));
             Console.WriteLine(played.Detail ?? "no violation found in this trace");
             return played.Broken is null ? 0 : 1;
         }

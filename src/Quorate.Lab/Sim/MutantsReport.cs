@@ -23,7 +23,7 @@ internal static class MutantsReport
     private static int Hunt(IReadOnlyList<PlantedBug> bugs, int workers, CancellationToken cancelled)
     {
         long start = Stopwatch.GetTimestamp();
-        var caught = new (Catch? Catch, double Seconds)[bugs.Count];
+        var caught = new (DetectionResult? Catch, double Seconds)[bugs.Count];
         var told = new Lock();
         int next = -1, shown = 0, missed = 0, simulated = 0, stories = 0;
         Console.WriteLine($"{"mutant",-28} {"seeds",5} {"seconds",7}  {"caught by",-42} {"violated invariant; origin of the bug"}");
@@ -33,16 +33,16 @@ internal static class MutantsReport
             while (!cancelled.IsCancellationRequested && (at = Interlocked.Increment(ref next)) < bugs.Count)
             {
                 long began = Stopwatch.GetTimestamp();
-                var found = MutantHunt.Run(bugs[at], seenFirst: false, () => cancelled.IsCancellationRequested);
+                var found = MutantDetector.Run(bugs[at], seenFirst: false, () => cancelled.IsCancellationRequested);
                 lock (told)
                 {
                     caught[at] = (found, Stopwatch.GetElapsedTime(began).TotalSeconds);
-                    while (shown < bugs.Count && caught[shown].Catch is { } done) Tell(done, caught[shown++].Seconds);
+                    while (shown < bugs.Count && caught[shown].Catch is { } done) Print(done, caught[shown++].Seconds);
                 }
             }
         }
 
-        void Tell(Catch done, double seconds)
+        void Print(DetectionResult done, double seconds)
         {
             if (done.By is null && !done.Bug.Simulated) stories++;
             else if (done.By is null || done.Honest is not null) missed++;
@@ -64,13 +64,13 @@ internal static class MutantsReport
         return missed == 0 ? 0 : 1;
     }
 
-    private static string Line(Catch done, double seconds)
+    private static string Line(DetectionResult done, double seconds)
     {
         var bug = done.Bug;
-        string name = done.By is null && !bug.Simulated ? string.Create(CultureInfo.InvariantCulture, $"{bug.Name,-28} {"",5} {"",7}  {"a test: " + bug.Hunts[0].Name}")
+        string name = done.By is null && !bug.Simulated ? string.Create(CultureInfo.InvariantCulture, $"{bug.Name,-28} {"",5} {"",7}  {"a test: " + bug.Methods[0].Name}")
             : string.Create(CultureInfo.InvariantCulture, $"{bug.Name,-28} {(done.By is null ? "-" : done.Seeds.ToString(CultureInfo.InvariantCulture)),5} {seconds,7:0.0}  {(done.By is null ? "NOT CAUGHT" : done.By.ToString()),-42}");
         string broken = done.Broken is { } b ? b.Length > 60 ? b[..60] + "..." : b : bug.Promise;
-        return $"{name} {broken}; {bug.Whose}{(done.Honest is { } honest ? "; WITHOUT IT, TOO: " + honest : "")}";
+        return $"{name} {broken}; {bug.Origin}{(done.Honest is { } honest ? "; WITHOUT IT, TOO: " + honest : "")}";
     }
 #else
     private static int Hunt(IReadOnlyList<PlantedBug> bugs, int workers, CancellationToken cancelled) => throw new InvalidOperationException($"{bugs.Count} bugs, {workers} workers, {cancelled}: this build has none");

@@ -13,7 +13,7 @@ namespace Quorate.Lab.Sim;
 /// </summary>
 internal static class SimCommand
 {
-    public static Command Make()
+    public static Command Create()
     {
         var seed = new Option<ulong?>("--seed")
         {
@@ -112,7 +112,7 @@ internal static class SimCommand
         if (!file.Exists) throw new CommandException($"--scenario: there is no file {file.FullName}");
         string script = File.ReadAllText(file.FullName);
         if (picture is not null) Draw(file, script, picture);
-        var (text, broken) = Scenario.Play(script, trace ? Console.WriteLine : null);
+        var (text, broken) = Scenario.Run(script, trace ? Console.WriteLine : null);
         Console.Write(text);
         if (broken is not null) Console.Error.WriteLine($"{file.Name} failed: {broken.Split('\n')[0]}");
         return broken is null ? 0 : 1;
@@ -120,13 +120,13 @@ internal static class SimCommand
 
     private static void Draw(FileInfo file, string script, FileInfo picture)
     {
-        if (!WorldPlay.Is(script)) throw new CommandException("--picture: only a scenario of a seeded world can be drawn (its first command is 'world')");
-        var story = new Story();
+        if (!SeededScenario.Is(script)) throw new CommandException("--picture: only a scenario of a seeded world can be drawn (its first command is 'world')");
+        var timeline = new RunTimeline();
         try
         {
-            var play = WorldPlay.Read(script);
-            _ = (play with { Options = play.Options with { Story = story } }).Run(null, out var outcome);
-            SimFailures.Write(picture.FullName, Page.Of(story, outcome, $"A {SimWorlds.NameOf(play.Options)} world, {file.Name}.", $"./quorate sim --scenario {file.Name} --trace"));
+            var play = SeededScenario.Read(script);
+            _ = (play with { Options = play.Options with { Timeline = timeline } }).Run(null, out var outcome);
+            SimFailures.Write(picture.FullName, TimelinePage.Of(timeline, outcome, $"A {SimWorlds.NameOf(play.Options)} world, {file.Name}.", $"./quorate sim --scenario {file.Name} --trace"));
         }
         catch (ScenarioException e)
         {
@@ -137,27 +137,27 @@ internal static class SimCommand
     // One world, a line an event.
     private static int Show(ulong seed, SimOptions options, FileInfo? picture, SimFailures failures)
     {
-        var story = picture is null ? null : new Story();
+        var timeline = picture is null ? null : new RunTimeline();
         SimOutcome outcome;
         using (var log = new StreamWriter(Console.OpenStandardOutput(), bufferSize: 64 * 1024))
         {
             log.WriteLine(string.Create(CultureInfo.InvariantCulture, $"# {SimWorlds.NameOf(options)} world of seed {seed}"));
-            outcome = SimRun.Run(seed, options with { Line = log.WriteLine, Story = story });
+            outcome = SimRun.Run(seed, options with { Line = log.WriteLine, Timeline = timeline });
             log.WriteLine(string.Create(CultureInfo.InvariantCulture, $"# {outcome.SimulatedMicros / 1e6:0.000} simulated seconds, {outcome.Steps:#,0} steps, {outcome.Faults} faults, {outcome.Operations} operations checked; trace hash {outcome.Hash:x16}; {(outcome.Broken is null ? "every promise held" : outcome.Broken + " is broken")}"));
         }
         if (picture is not null)
         {
-            SimFailures.Write(picture.FullName, Page.Of(story!, outcome, SimFailures.TitleOf(outcome, options), SimFailures.CommandOf(outcome, options)));
+            SimFailures.Write(picture.FullName, TimelinePage.Of(timeline!, outcome, SimFailures.TitleOf(outcome, options), SimFailures.CommandOf(outcome, options)));
             Console.Error.WriteLine($"drawn: {picture.FullName}");
         }
         if (outcome.Broken is null) return 0;
-        failures.Take(outcome, options, Console.WriteLine, text => Console.Error.WriteLine(text));
+        failures.Report(outcome, options, Console.WriteLine, text => Console.Error.WriteLine(text));
         return 1;
     }
 
     private static int Hunt(ulong from, ulong to, SimWorlds worlds, SimOptions options, int workers, SimFailures failures, CancellationToken cancelled)
     {
-        var hunt = new SimHunt(from, to, worlds, options, failures, cancelled);
+        var hunt = new SimBatch(from, to, worlds, options, failures, cancelled);
         var progress = new SimProgress(hunt);
         hunt.Run(workers, progress.Watch);
         return progress.Close();

@@ -18,7 +18,7 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
     private readonly SortedSet<string> _seen = new(StringComparer.Ordinal);
 
     /// <summary>Makes one smaller; tests put others in its place.</summary>
-    internal Func<SimOutcome, SimOptions, Func<bool>, Action<WorldSize, int>, Shrunk?> Shrink { get; init; } = (broken, options, enough, progress) => Shrinker.Shrink(broken, options, MaxTries, enough, progress);
+    internal Func<SimOutcome, SimOptions, Func<bool>, Action<WorldSize, int>, ShrinkResult?> Shrink { get; init; } = (broken, options, enough, progress) => Shrinker.Shrink(broken, options, MaxTries, enough, progress);
 
     public static string CommandOf(SimOutcome outcome, SimOptions options) =>
         string.Create(CultureInfo.InvariantCulture, $"./quorate sim {SimWorlds.FlagsOf(options)} --seed {outcome.Seed}{(options.FaultMicros == 3_000_000 ? "" : $" --fault-seconds {options.FaultMicros / 1e6:0.######}")}");
@@ -29,7 +29,7 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
     /// <param name="options">With which it broke.</param>
     /// <param name="tell">Takes lines that stay.</param>
     /// <param name="doing">Takes what goes on just now; empty: nothing.</param>
-    public void Take(SimOutcome outcome, SimOptions options, Action<string> tell, Action<string> doing)
+    public void Report(SimOutcome outcome, SimOptions options, Action<string> tell, Action<string> doing)
     {
         tell(string.Create(CultureInfo.InvariantCulture, $"seed {outcome.Seed}: {outcome.Broken} is broken: {WithoutName(outcome)}"));
         tell($"  to reproduce: {CommandOf(outcome, options)}");
@@ -38,7 +38,7 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
             if (_seen.Count >= MaxShrunk || !_seen.Add($"{options.World} {outcome.Broken}")) return;
         try
         {
-            MakeSmaller(outcome, options, tell, doing);
+            ShrinkAndSave(outcome, options, tell, doing);
         }
 #pragma warning disable CA1031 // Whatever goes wrong here, in the code under test or on the disk that the files are written to, the breach is told already and counts.
         catch (Exception e)
@@ -65,7 +65,7 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
         }
     }
 
-    private void MakeSmaller(SimOutcome outcome, SimOptions options, Action<string> tell, Action<string> doing)
+    private void ShrinkAndSave(SimOutcome outcome, SimOptions options, Action<string> tell, Action<string> doing)
     {
         if (options.World == WorldKind.Commit) return; // its trace tells it
         if (options.World is WorldKind.Pbft or WorldKind.Swim or WorldKind.Convergent or WorldKind.Tree)
@@ -82,11 +82,11 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
             return;
         }
         string scenario = Path.Combine(folder.FullName, name + ".txt");
-        Write(scenario, shrunk.Play.Write(string.Create(CultureInfo.InvariantCulture, $"{SimWorlds.NameOf(options)} seed {outcome.Seed}: {outcome.Broken}; {shrunk.Before.To(shrunk.After)}")));
+        Write(scenario, shrunk.Scenario.Write(string.Create(CultureInfo.InvariantCulture, $"{SimWorlds.NameOf(options)} seed {outcome.Seed}: {outcome.Broken}; {shrunk.Before.To(shrunk.After)}")));
         tell(string.Create(CultureInfo.InvariantCulture,
             $"  shrunk in {shrunk.Tries} worlds{(shrunk.Whole ? "" : " (ended early)")}: {shrunk.Before.To(shrunk.After)}"));
         tell($"  as a scenario: ./quorate sim --scenario {Relative(scenario)}");
-        Draw(shrunk.Outcome, shrunk.Play.Options, $"./quorate sim --scenario {Relative(scenario)} --trace", name, tell);
+        Draw(shrunk.Outcome, shrunk.Scenario.Options, $"./quorate sim --scenario {Relative(scenario)} --trace", name, tell);
 
         void Progress(WorldSize size, int tries) => doing(string.Create(CultureInfo.InvariantCulture, $"shrinking seed {outcome.Seed}: "
             + $"{size.Faults} faults, {size.Clients} clients, {size.Turns} turns, {size.Micros / 1e6:0.00} s after {tries} worlds"));
@@ -94,14 +94,14 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
 
     private void Draw(SimOutcome outcome, SimOptions options, string command, string name, Action<string> tell)
     {
-        var story = new Story();
-        var drawn = SimRun.Run(outcome.Seed, options with { Story = story, Line = null, Record = null });
+        var timeline = new RunTimeline();
+        var drawn = SimRun.Run(outcome.Seed, options with { Timeline = timeline, Line = null, Record = null });
         string picture = Path.Combine(folder.FullName, name + ".html");
-        Write(picture, Page.Of(story, drawn, TitleOf(outcome, options), command));
+        Write(picture, TimelinePage.Of(timeline, drawn, TitleOf(outcome, options), command));
         tell($"  as a picture: {Relative(picture)}");
     }
 
-    private static string NameOf(SimOutcome outcome, SimOptions options) => string.Create(CultureInfo.InvariantCulture, $"{outcome.Broken}-{SimWorlds.WordOf(options.World)}-{outcome.Seed}");
+    private static string NameOf(SimOutcome outcome, SimOptions options) => string.Create(CultureInfo.InvariantCulture, $"{outcome.Broken}-{SimWorlds.KeywordOf(options.World)}-{outcome.Seed}");
 
     private static string Relative(string path) => Path.GetRelativePath(Environment.CurrentDirectory, path);
 

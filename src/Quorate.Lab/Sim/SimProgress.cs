@@ -7,7 +7,7 @@ namespace Quorate.Lab.Sim;
 /// <summary>
 /// Shows simulation progress, as a live table on a terminal and as periodic lines otherwise, and prints the final summary.
 /// </summary>
-internal sealed class SimProgress(SimHunt hunt)
+internal sealed class SimProgress(SimBatch hunt)
 {
     private const int BarWidth = 32, KindsShown = 10;
 
@@ -24,7 +24,7 @@ internal sealed class SimProgress(SimHunt hunt)
                     context.UpdateTarget(Table());
                 }
             });
-        TellLines();
+        PrintLines();
     }
 
     /// <summary>Says what came of all, and with which code the command ends.</summary>
@@ -45,7 +45,7 @@ internal sealed class SimProgress(SimHunt hunt)
         while (!done())
         {
             Thread.Sleep(100);
-            TellLines();
+            PrintLines();
             var f = hunt.Now;
             if (f.Seconds < next) continue;
             next = Math.Min(next * 2, next + 30);
@@ -53,7 +53,7 @@ internal sealed class SimProgress(SimHunt hunt)
         }
     }
 
-    private void TellLines()
+    private void PrintLines()
     {
         foreach (string line in hunt.TakeLines()) Console.WriteLine(line);
     }

@@ -69,11 +69,11 @@ internal sealed class SimWorlds
             WorldKind.Convergent => "gossip",
             WorldKind.Tree => "tree",
             WorldKind.Served when options.Protocol == "raft" => "served",
-            _ => options.Protocol + " " + WordOf(options.World),
+            _ => options.Protocol + " " + KeywordOf(options.World),
         };
 
     /// <summary>In a file's name, and as a scenario's <c>world</c> has it.</summary>
-    public static string WordOf(WorldKind kind) => kind.ToString().ToLowerInvariant();
+    public static string KeywordOf(WorldKind kind) => kind.ToString().ToLowerInvariant();
 
     /// <summary>The options that ask for it.</summary>
     public static string FlagsOf(SimOptions options) => options.World switch
@@ -83,6 +83,6 @@ internal sealed class SimWorlds
         WorldKind.Swim => "--protocol swim",
         WorldKind.Commit => "--protocol " + options.Protocol,
         WorldKind.Convergent => "--protocol gossip",
-        _ => (options is { Protocol: "raft", World: not WorldKind.Core } ? "" : $"--protocol {options.Protocol} ") + "--world " + WordOf(options.World),
+        _ => (options is { Protocol: "raft", World: not WorldKind.Core } ? "" : $"--protocol {options.Protocol} ") + "--world " + KeywordOf(options.World),
     };
 }

@@ -19,7 +19,7 @@ internal sealed class ConvergentCore(long replica, ulong seed)
 
     private readonly ByteWriter _changes = new(1024);
     private readonly List<PeerState> _peers = [];
-    private Prng _chance = new(seed);
+    private Prng _random = new(seed);
     private long _wake, _handOverVersion, _versionAtPeerLoss, _askToPullAt = Instant.Never;
 
     public GossipLimits Limits { get; init; } = GossipLimits.Default;
@@ -68,7 +68,7 @@ internal sealed class ConvergentCore(long replica, ulong seed)
         if (_peers.RemoveAll(known => !peers.Any(p => p.Id == known.Id)) > 0) OnPeerLost();
         foreach (var (id, isLegacy) in peers)
         {
-            if (Find(id) is not { } peer) _peers.Add(peer = new PeerState(this, id, _chance.Next()));
+            if (Find(id) is not { } peer) _peers.Add(peer = new PeerState(this, id, _random.Next()));
             peer.IsLegacy = isLegacy;
         }
         _wake = 0;
@@ -124,7 +124,7 @@ internal sealed class ConvergentCore(long replica, ulong seed)
 
     internal void Send(byte to, ByteWriter message) => Outbox.Add((to, message.Written.ToArray()));
 
-    internal long DrawPause() => MeanPause / 2 + _chance.Below(MeanPause);
+    internal long DrawPause() => MeanPause / 2 + _random.Below(MeanPause);
 
     /// <summary>Records that a peer's copy is gone or unreachable. This replica may now have the only copy of anything it holds.</summary>
     internal void OnPeerLost() => _versionAtPeerLoss = State.Version;

@@ -21,7 +21,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     /// <summary>The maximum number of siblings that local writes may leave in an entry.</summary>
     public const int MaxSiblings = 100;
 
-    private readonly RowTable _rows = MakeRows();
+    private readonly RowTable _rows = CreateRows();
     private readonly List<Dot> _replaced = [];
     private readonly ByteWriter _value = new(256), _change = new(256);
 
@@ -46,7 +46,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     /// <summary>Runs one short step of releasing that memory. Returns false if there was nothing to do.</summary>
     public bool Compact() => _rows.Compact() || _rows.Shrink();
 
-    private static RowTable MakeRows()
+    private static RowTable CreateRows()
     {
         var rows = new RowTable(findsEnds: false);
         rows.OrderBuckets();
@@ -77,7 +77,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         BeginChange(key, replaced);
         _change.Bool(true);
         new Sibling { Dot = new Dot(replica, number), Stamp = above, Value = value }.Write(_change);
-        return Take();
+        return ApplyLocalChange();
     }
 
     /// <summary>Checks whether a write stays within the sibling limit. Each write that is based on a stale read adds a sibling.</summary>
@@ -107,7 +107,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     {
         BeginChange(key, over ?? Sibling.DotsOf(Find(key)));
         _change.Bool(false);
-        return Take();
+        return ApplyLocalChange();
     }
 
     public static bool IsCounter(ReadOnlySpan<byte> key) => key is [(byte)PrimitiveKind.Counter, ..];
@@ -236,14 +236,14 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     }
 
     /// <summary>Returns what an entry adds to the sums of the tree.</summary>
-    public static ulong PrintOf(ulong keyHash, ReadOnlySpan<byte> siblings)
+    public static ulong FingerprintOf(ulong keyHash, ReadOnlySpan<byte> siblings)
     {
         ulong print = Hash64.Of(siblings, keyHash);
         Mutants.Swap(Mutant.PrintOfKeyAlone, ref print, keyHash);
         return print;
     }
 
-    private ulong PrintOf(int row) => PrintOf(_rows[row].Hash, _rows.Value(row));
+    private ulong FingerprintOf(int row) => FingerprintOf(_rows[row].Hash, _rows.Value(row));
 
     // ---- Changes
 
@@ -254,7 +254,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         Dot.WriteList(_change, over);
     }
 
-    private ReadOnlySpan<byte> Take()
+    private ReadOnlySpan<byte> ApplyLocalChange()
     {
         var r = new ByteReader(_change.Written);
         Merge(ref r);
@@ -285,12 +285,12 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         }
         if (adds) added.Write(_value);
         if (IsCounter(key)) DropReplacedShares();
-        ulong before = row == 0 ? 0 : PrintOf(row);
+        ulong before = row == 0 ? 0 : FingerprintOf(row);
         int leaf = row == 0 ? LeafOf(key) : RowStore.BucketOf(_rows[row].Hash);
         if (_value.Length == 0) _rows.Remove(row);
         else if (row != 0) _rows.SetValue(row, _value.Written);
         else row = _rows.Add(key, _value.Written, 0);
-        ulong after = _value.Length == 0 ? 0 : PrintOf(row);
+        ulong after = _value.Length == 0 ? 0 : FingerprintOf(row);
         Mutants.Swap(Mutant.TreeForgetsRemovals, ref after, after == 0 ? before : after);
         if (before == after) return;
         Tree.Change(leaf, before, after);

@@ -4,7 +4,7 @@ namespace Quorate.Primitives.Convergent;
 internal ref struct LeafEntries(RowTable rows, int leaf, ReadOnlySpan<byte> from)
 {
     private readonly ReadOnlySpan<byte> _from = from;
-    private SortedRows<RowsByBucket>.Place _place = rows.SeekBucket(leaf);
+    private SortedRows<RowsByBucket>.Cursor _cursor = rows.SeekBucket(leaf);
     private int _row;
 
     public readonly ReadOnlySpan<byte> Key => rows.Key(_row);
@@ -18,9 +18,9 @@ internal ref struct LeafEntries(RowTable rows, int leaf, ReadOnlySpan<byte> from
     {
         do
         {
-            _row = rows.AtBucket(_place);
+            _row = rows.AtBucket(_cursor);
             if (_row == 0 || RowStore.BucketOf(Hash) != leaf) return false;
-            _place = rows.NextInBuckets(_place);
+            _cursor = rows.NextInBuckets(_cursor);
         }
         while (Key.SequenceCompareTo(_from) < 0);
         return true;

@@ -16,7 +16,7 @@ internal sealed class PullRound(ConvergentCore core, PeerState peer, ulong seed)
     private readonly List<byte> _branches = [];
     private readonly Stack<(int Leaf, ulong Sum)> _leaves = [];
     private readonly List<(int Leaf, ulong Sum)> _askedLeaves = [];
-    private Prng _chance = new(seed);
+    private Prng _random = new(seed);
     private ulong _id;
     private GossipMessage _expected;
     private (long Replica, long Version, CausalContext Seen)? _source;
@@ -82,7 +82,7 @@ internal sealed class PullRound(ConvergentCore core, PeerState peer, ulong seed)
 
     private ByteWriter Begin(GossipMessage request, GossipMessage answer)
     {
-        (_id, _expected) = (_chance.Next(), answer);
+        (_id, _expected) = (_random.Next(), answer);
         var w = request.Begin();
         w.UInt64(_id);
         return w;
@@ -106,7 +106,7 @@ internal sealed class PullRound(ConvergentCore core, PeerState peer, ulong seed)
 
         // In random order, so that rounds with several peers at once fetch different leaves.
         for (int branch = 0; branch < HashTree.Width; branch++)
-            if (r.UInt64() != State.Tree.Branch(branch)) _branches.Insert((int)_chance.Below(_branches.Count + 1), (byte)branch);
+            if (r.UInt64() != State.Tree.Branch(branch)) _branches.Insert((int)_random.Below(_branches.Count + 1), (byte)branch);
         return r.Ok;
     }
 

@@ -93,7 +93,7 @@ internal sealed class FenceMarks(Rows own, RowLocks locks)
 
     private Rows Open(Rows asker)
     {
-        own.BeginOwn(asker, RowKeys.Fences);
+        own.BeginInternal(asker, RowKeys.Fences);
         return own;
     }
 

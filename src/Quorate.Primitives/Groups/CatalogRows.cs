@@ -7,7 +7,7 @@ namespace Quorate.Primitives.Groups;
 /// <summary>
 /// Reads and writes the catalog's rows. Group names are lowercased in keys, so they are unique regardless of case.
 /// <code>
-/// (the empty key): CatalogueHead
+/// (the empty key): CatalogHead
 /// 1, name: GroupRow
 /// 2, name: UInt32 the highest epoch that any group of this name has named; it stays when the group goes. Without a name: of all names
 /// 3, first number of an offer (big-endian): the group's name; once one of its partitions was renewed, there is a row for each of them

@@ -23,17 +23,17 @@ internal sealed partial class GroupCatalog
         {
             if (ValidateMove(at, newcomer, going, mayResize) is { } reason) throw new FunctionException(reason);
             newcomer = newcomer with { Voter = true, Returning = false };
-            BeginMove(rows, group, at with { Coming = newcomer, Going = at.Present.Find(going), Moves = at.Moves + 1 });
+            BeginMove(rows, group, at with { Incoming = newcomer, Outgoing = at.Present.Find(going), Moves = at.Moves + 1 });
             return AnswerCode.Done;
         }
         if (mayResize && at is { IsMoving: false, Present.Members.Length: > 1 } && at.Present.Find(going) is { } surplus)
         {
-            BeginMove(rows, group, at with { Going = surplus, Moves = at.Moves + 1 });
+            BeginMove(rows, group, at with { Outgoing = surplus, Moves = at.Moves + 1 });
             return AnswerCode.Done;
         }
-        if (at.Coming is not { } left || left.Id != going)
+        if (at.Incoming is not { } left || left.Id != going)
             throw new FunctionException($"member {going.Value} does not come to partition {partition}: that cannot be called off");
-        BeginMove(rows, group, at with { Coming = null, Going = left, Moves = at.Moves + 1 });
+        BeginMove(rows, group, at with { Incoming = null, Outgoing = left, Moves = at.Moves + 1 });
         return AnswerCode.Done;
     }
 
@@ -45,7 +45,7 @@ internal sealed partial class GroupCatalog
             return;
         }
         byte[] view = ViewOf(rows, group, moving);
-        StoreView(rows, group, moving, moving.Coming is { } coming ? Views.Admit(view, coming) : view);
+        StoreView(rows, group, moving, moving.Incoming is { } coming ? Views.Admit(view, coming) : view);
     }
 
     private static string? ValidateMove(GroupPartition at, ConfiguredMember coming, ReplicaId going, bool mayResize)
@@ -70,11 +70,11 @@ internal sealed partial class GroupCatalog
         if (group.Protocol == GroupRow.PrimaryBackup) return AnswerCode.No; // its view determines its replicas
         var at = group.Partitions[CatalogRows.IndexOf(group, partition)];
         Mutants.Swap(Mutant.MovedOfAnotherMove, ref move, at.Moves);
-        if (move != at.Moves || index <= at.PresentAt || !at.IsSettledBy(present) || !at.IsNews(present)) return AnswerCode.No;
+        if (move != at.Moves || index <= at.PresentAt || !at.IsSettledBy(present) || !at.IsChangedBy(present)) return AnswerCode.No;
         Change(rows, group, at with
         {
-            Present = present, PresentAt = index, Coming = null, Going = null,
-            Left = at.Going is { } gone ? [.. at.Left, (gone.Id, gone.Directory)] : at.Left,
+            Present = present, PresentAt = index, Incoming = null, Outgoing = null,
+            Left = at.Outgoing is { } gone ? [.. at.Left, (gone.Id, gone.Directory)] : at.Left,
         });
         return AnswerCode.Done;
     }

@@ -64,7 +64,7 @@ internal sealed partial class GroupCatalog
         if (at.State != GroupState.Listed || !kept.TryGetValue(at.Number, out var copy)) return at.Abandoned;
         var (formed, term) = copy;
         if (group.Protocol == GroupRow.PrimaryBackup)
-            CatalogRows.PutView(rows, at.Number, Views.BeginAnew(ViewOf(rows, group, at), formed, term));
+            CatalogRows.PutView(rows, at.Number, Views.CreateRecovered(ViewOf(rows, group, at), formed, term));
         return new GroupPartition(at.Number, formed, [])
         {
             Moves = at.Moves, Epoch = at.Epoch, LastEpoch = group.EpochOf(at) + (uint)term + group.EpochsAhead,

@@ -17,7 +17,7 @@ internal sealed partial class GroupCatalog
     private AnswerCode MarkLost(ref ByteReader r, Rows rows)
     {
         if (FindIn(ref r, rows, GroupState.Listed) is not var (group, at)) return AnswerCode.No;
-        if (!group.IsForgetful)
+        if (!group.IsVolatile)
             throw new FunctionException($"partition {at.Number} is on disks: it is never given up by itself");
         if (group.Protocol == GroupRow.PrimaryBackup && HasInSyncReplica(rows, group, at)) return AnswerCode.No;
         Change(rows, group, at with { State = GroupState.Leaving, Reported = [], Emptied = [] });
@@ -26,7 +26,7 @@ internal sealed partial class GroupCatalog
 
     /// <summary>Checks whether the view has an in-sync replica. A member that is being removed and is not running does not count.</summary>
     private bool HasInSyncReplica(Rows rows, GroupRow group, GroupPartition at) => !HasEnded(rows, group, at with { Reported = [] })
-        && views?.IsLeft(ViewOf(rows, group, at), id => !group.Drained.Contains(id.Value)) != false; // another member is in sync
+        && views?.HasEnded(ViewOf(rows, group, at), id => !group.Drained.Contains(id.Value)) != false; // another member is in sync
 
     private AnswerCode Renew(ref ByteReader r, Rows rows)
     {
@@ -75,15 +75,15 @@ internal sealed partial class GroupCatalog
     /// <summary>The group is deleted, and its members may have forgotten which epochs they have named.</summary>
     private static void KeepEpochs(Rows rows, GroupRow group)
     {
-        if (!group.IsForgetful) return;
+        if (!group.IsVolatile) return;
         uint last = Math.Min(group.Partitions.Max(p => group.LastEpochOf(p)), MaxEpoch);
         if (last > CatalogRows.HighestEpoch(rows, group.Name)) CatalogRows.PutEpoch(rows, group.Name, last);
     }
 
     /// <summary>Checks whether the partition can no longer commit anything.</summary>
     private bool HasEnded(Rows rows, GroupRow group, GroupPartition at) =>
-        group.Protocol != GroupRow.PrimaryBackup || views is null ? at.IsLeft
-        : views.IsLeft(ViewOf(rows, group, at), at.HasReportedOver);
+        group.Protocol != GroupRow.PrimaryBackup || views is null ? at.HasEnded
+        : views.HasEnded(ViewOf(rows, group, at), at.HasReportedOver);
 
     /// <summary>
     /// Records that a member stopped a non-durable partition under a new directory, which proves that the known one is gone. Returns null
@@ -93,7 +93,7 @@ internal sealed partial class GroupCatalog
     {
         int index = CatalogRows.IndexOf(group, partition);
         var at = group.Partitions[index];
-        if (!group.IsForgetful || !at.Names(new ReplicaId(member))) return null;
+        if (!group.IsVolatile || !at.Names(new ReplicaId(member))) return null;
         if (at.HasReportedOver(new ReplicaId(member))) return group;
         var partitions = group.Partitions.ToArray();
         partitions[index] = at with { Emptied = [.. at.Emptied, member] };

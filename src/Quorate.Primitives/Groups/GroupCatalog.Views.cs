@@ -24,7 +24,7 @@ internal sealed partial class GroupCatalog
     private IViewRules Views => views ?? throw new FunctionException("the leader's release does not know primary-backup");
 
     private byte[] ViewOf(Rows rows, GroupRow group, GroupPartition at) =>
-        CatalogRows.View(rows, at.Number) ?? Views.Found(at.Formed, group.IsAsynchronous);
+        CatalogRows.View(rows, at.Number) ?? Views.CreateInitial(at.Formed, group.IsAsynchronous);
 
     private AnswerCode Promote(ref ByteReader r, Rows rows)
     {
@@ -50,16 +50,16 @@ internal sealed partial class GroupCatalog
     private void StoreView(Rows rows, GroupRow group, GroupPartition at, byte[] view)
     {
         var next = at;
-        if (at.Going is { } going && Views.Dismiss(view, going.Id, at.Coming) is { } without)
+        if (at.Outgoing is { } going && Views.Dismiss(view, going.Id, at.Incoming) is { } without)
         {
             ulong last = Views.DirectoryOf(view, going.Id);
             var left = at.Left.Append((going.Id, going.Directory));
             if (last != 0 && last != going.Directory) left = left.Append((going.Id, last));
-            next = at with { Present = at.Wanted, Coming = null, Going = null, Left = [.. left] };
+            next = at with { Present = at.Wanted, Incoming = null, Outgoing = null, Left = [.. left] };
             view = without;
         }
-        else if (at is { Going: null, Coming: { } added } && Views.IsInSync(view, added))
-            next = at with { Present = at.Wanted, Coming = null };
+        else if (at is { Outgoing: null, Incoming: { } added } && Views.IsInSync(view, added))
+            next = at with { Present = at.Wanted, Incoming = null };
         CatalogRows.PutView(rows, at.Number, view);
         next = WithDirectories(next, view);
         if (!ReferenceEquals(next.Present, at.Present)) next = next with { PresentAt = at.PresentAt + 1 };

@@ -16,7 +16,7 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
         ThrowIfElsewhere(rows);
-        if (!rows.IsLed) throw new FunctionException("partition groups need a cluster that one member leads: raft, multi-paxos or zab");
+        if (!rows.HasLeader) throw new FunctionException("partition groups need a cluster that one member leads: raft, multi-paxos or zab");
         return (GroupOperation)operation switch
         {
             GroupOperation.Create => Create(ref arguments, rows, answer),

@@ -17,7 +17,7 @@ internal sealed class IdFloor(RowTable applied)
     {
         if ((PrimitiveKind)rows.Scope[0] != PrimitiveKind.IdGenerator) return long.MinValue;
         // A leader replicates the sum. Without a leader each member computes it, so all must know this rule.
-        if (!rows.IsLed && rows.Level < RulesLevel.V1) return long.MinValue;
+        if (!rows.HasLeader && rows.Level < RulesLevel.V1) return long.MinValue;
         uint epoch = FirstEpoch > GroupRow.MinEpochsAhead ? FirstEpoch : 0;
         if (applied.Find(RowKeys.RecoveredEpoch) is not 0 and var row)
             epoch = Math.Max(epoch, BinaryPrimitives.ReadUInt32LittleEndian(applied.Value(row)));

@@ -32,7 +32,7 @@ internal sealed class KeyFamilies(Rows own)
                 : $"its keys are of type {recorded}, and this key is of type {family}. Use the same key type, or delete the map first";
         }
         if (family.IsKnown && !recorded.IsKnown) Sweep(map);
-        own.BeginOwn(map, RowKeys.Families);
+        own.BeginInternal(map, RowKeys.Families);
         Span<byte> code = stackalloc byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(code, family.Code);
         if (family.IsKnown) own.Put(map.Name, code);
@@ -53,7 +53,7 @@ internal sealed class KeyFamilies(Rows own)
 
     private KeyFamily RecordOf(Rows map)
     {
-        own.BeginOwn(map, RowKeys.Families);
+        own.BeginInternal(map, RowKeys.Families);
         return own.TryGet(map.Name, out var record) ? KeyFamily.From(BinaryPrimitives.ReadInt64LittleEndian(record.Value)) : default;
     }
 
@@ -61,7 +61,7 @@ internal sealed class KeyFamilies(Rows own)
     {
         _scope.Clear();
         RowKeys.WriteScope(_scope, PrimitiveKind.Map, name);
-        own.BeginOwn(asker, _scope.Written);
+        own.BeginInternal(asker, _scope.Written);
         bool isThere = own.TryGetFrom([], out var first);
         key = first.Key;
         return isThere;
@@ -70,14 +70,14 @@ internal sealed class KeyFamilies(Rows own)
     /// <summary>Examines the next records in the order of their names, and removes those of empty maps.</summary>
     private void Sweep(Rows asker)
     {
-        own.BeginOwn(asker, RowKeys.Families);
+        own.BeginInternal(asker, RowKeys.Families);
         byte[] name = own.TryGet(Cursor, out var cursor) ? cursor.Value.ToArray() : [];
         for (int examined = 0; examined < Swept; examined++)
         {
             if (!own.TryGetAfter(name, out var next) && !own.TryGetAfter(Cursor, out next)) return;
             name = next.Key.ToArray();
             bool isEmpty = !TryGetFirstKey(asker, name, out _);
-            own.BeginOwn(asker, RowKeys.Families);
+            own.BeginInternal(asker, RowKeys.Families);
             if (isEmpty) own.Delete(name);
         }
         own.Put(Cursor, name);

@@ -56,7 +56,7 @@ internal sealed partial class KeyedData : IPrimitive
             if (Validate(change) is { } refusal) return Refuse(answer, refusal);
             if (change.Condition == DataCondition.Always) continue;
             bool isThere = rows.TryGet(change.Key, out var row);
-            bool holds = Holds(change, isThere, row.Version);
+            bool holds = IsConditionMet(change, isThere, row.Version);
             Mutants.Swap(Mutant.DataCheckPassed, ref holds, holds || change.Action == DataAction.Check);
             if (holds) continue;
             answer.Int32(i);
@@ -69,16 +69,16 @@ internal sealed partial class KeyedData : IPrimitive
         for (int i = 0; i < count && changes.Ok; i++)
         {
             var change = DataChange.Read(ref changes);
-            if (Do(change, rows, out long number) is { } refusal) return Refuse(answer, refusal);
+            if (ApplyChange(change, rows, out long number) is { } refusal) return Refuse(answer, refusal);
             answer.Int64(number);
         }
         return AnswerCode.Done;
     }
 
-    private static bool Holds(in DataChange change, bool isThere, long version) => change.Condition switch
+    private static bool IsConditionMet(in DataChange change, bool isThere, long version) => change.Condition switch
     {
         DataCondition.IsAbsent => !isThere,
-        DataCondition.IsThere => isThere,
+        DataCondition.Exists => isThere,
         _ => isThere && version == change.Version,
     };
 
@@ -93,7 +93,7 @@ internal sealed partial class KeyedData : IPrimitive
     }
 
     /// <summary>Applies one change. Returns the reason for a rejection, or null on success.</summary>
-    private static string? Do(in DataChange change, Rows rows, out long number)
+    private static string? ApplyChange(in DataChange change, Rows rows, out long number)
     {
         number = 0;
         switch (change.Action)

@@ -38,7 +38,7 @@ internal sealed partial class WorkQueue
     }
 
     /// <summary>The item can be taken, now or after a delay.</summary>
-    private void PutIn(ref QueueHead head, QueuePart part, long id, long delayMillis, Rows rows)
+    private void MakeAvailable(ref QueueHead head, QueuePart part, long id, long delayMillis, Rows rows)
     {
         Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
         if (delayMillis > 0)
@@ -50,18 +50,18 @@ internal sealed partial class WorkQueue
         QueueKeys.Write(key, QueueRow.Ready, part, id);
         rows.Put(key, default);
         head.FirstReady = head.Ready++ == 0 ? id : Math.Min(head.FirstReady, id);
-        GiveOut(ref head, part, rows);
+        AssignItems(ref head, part, rows);
     }
 
-    private void GiveOut(QueuePart part, Rows rows)
+    private void AssignItems(QueuePart part, Rows rows)
     {
         var head = HeadOf(part, rows);
-        GiveOut(ref head, part, rows);
+        AssignItems(ref head, part, rows);
         SetHead(part, head, rows);
     }
 
     /// <summary>Assigns available items to waiting consumers, both in FIFO order.</summary>
-    private void GiveOut(ref QueueHead head, QueuePart part, Rows rows)
+    private void AssignItems(ref QueueHead head, QueuePart part, Rows rows)
     {
         for (int max = MaxAtOnce; head.Ready > 0 && head.Waiting > 0; max--)
         {
@@ -72,12 +72,12 @@ internal sealed partial class WorkQueue
             }
             var turn = TakeFirst(ref head, part, rows, out var key, out var taker);
             if (turn == WaiterTurn.SessionEnded) return;
-            if (turn == WaiterTurn.Served) Give(ref head, key, taker.Owner, Decode(taker.Value).Terms, rows);
+            if (turn == WaiterTurn.Served) AssignItem(ref head, key, taker.Owner, Decode(taker.Value).Terms, rows);
         }
     }
 
     /// <summary>Assigns the first available item to a consumer.</summary>
-    private void Give(ref QueueHead head, ReadOnlySpan<byte> taker, long session, in TakeTerms terms, Rows rows)
+    private void AssignItem(ref QueueHead head, ReadOnlySpan<byte> taker, long session, in TakeTerms terms, Rows rows)
     {
         Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
         QueueKeys.Write(key, QueueRow.Ready, terms.Part, head.FirstReady);
@@ -106,7 +106,7 @@ internal sealed partial class WorkQueue
     /// <param name="hasFailed">Whether the attempt counts.</param>
     /// <param name="rows">The queue's.</param>
     /// <param name="delayMillis">The delay until the next attempt, or a negative value to use the consumer's terms.</param>
-    private void GoBack(scoped in TakenItem taken, bool hasFailed, Rows rows, long delayMillis = -1)
+    private void Requeue(scoped in TakenItem taken, bool hasFailed, Rows rows, long delayMillis = -1)
     {
         var part = taken.Terms.Part;
         if (!TryGetState(part, taken.Id, rows, out var state) || state.Token != taken.Token) return; // it was completed, or removed
@@ -118,13 +118,13 @@ internal sealed partial class WorkQueue
         }
         if (!hasFailed) SetState(part, taken.Id, state with { Attempts = state.Attempts - 1 }, rows);
         if (!hasFailed) delayMillis = 0;
-        else if (delayMillis < 0) delayMillis = PauseBefore(state.Attempts + 1, taken.Terms.RetryMillis);
+        else if (delayMillis < 0) delayMillis = BackoffBefore(state.Attempts + 1, taken.Terms.RetryMillis);
         var head = HeadOf(part, rows);
-        PutIn(ref head, part, taken.Id, delayMillis, rows);
+        MakeAvailable(ref head, part, taken.Id, delayMillis, rows);
         SetHead(part, head, rows);
     }
 
-    private static long PauseBefore(int attempt, long retryMillis)
+    private static long BackoffBefore(int attempt, long retryMillis)
     {
         long longest = Math.Max(MaxBackoffMillis, retryMillis);
         int doublings = Math.Min(attempt - 2, 62);
@@ -146,16 +146,16 @@ internal sealed partial class WorkQueue
         SetState(to, taken.Id, state with { Attempts = attempts }, rows);
         head = HeadOf(to, rows);
         head.Items++;
-        PutIn(ref head, to, taken.Id, delayMillis, rows);
+        MakeAvailable(ref head, to, taken.Id, delayMillis, rows);
         SetHead(to, head, rows);
-        LetIn(rows);
+        AdmitProducer(rows);
     }
 
     private void EndDelay(QueuePart part, long id, Rows rows)
     {
         if (!TryGetState(part, id, rows, out _)) return; // it was completed or removed meanwhile
         var head = HeadOf(part, rows);
-        PutIn(ref head, part, id, 0, rows);
+        MakeAvailable(ref head, part, id, 0, rows);
         SetHead(part, head, rows);
     }
 

@@ -28,7 +28,7 @@ internal sealed partial class WorkQueue
             var terms = new TakeTerms(QueuePart.Room, 0, 1, 0);
             Wait(ref line, key, new TakenItem { HasValue = true, Value = value, Terms = terms }, fence, rows);
             SetHead(QueuePart.Room, line, rows);
-            LetIn(rows); // the capacity may have grown
+            AdmitProducer(rows); // the capacity may have grown
         }
         answer.Int64(fits ? rows.Version : 0);
         answer.Sized(key);
@@ -36,7 +36,7 @@ internal sealed partial class WorkQueue
     }
 
     /// <summary>Admits the first waiting producer if the queue has capacity.</summary>
-    private void LetIn(Rows rows)
+    private void AdmitProducer(Rows rows)
     {
         var line = HeadOf(QueuePart.Room, rows);
         if (line.Waiting == 0 || HeadOf(QueuePart.Items, rows).Items >= line.Ready) return;

@@ -15,7 +15,7 @@ internal sealed partial class WorkQueue : IPrimitive
     /// <summary>A thousand years.</summary>
     private const long MaxMillis = 1_000L * 365 * 24 * 60 * 60 * 1000;
 
-    private const string NoPart = "the leader's release does not know this part of a queue";
+    private const string UnknownPart = "the leader's release does not know this part of a queue";
 
     private readonly ByteWriter _taken = new(256);
 
@@ -49,8 +49,8 @@ internal sealed partial class WorkQueue : IPrimitive
         {
             case QueueRow.Taker: EndTaker(row, rows); break;
             case QueueRow.Delayed: EndDelay(QueueKeys.PartOf(row.Key), QueueKeys.NumberOf(row.Key), rows); break;
-            case QueueRow.Head when QueueKeys.PartOf(row.Key) == QueuePart.Room: LetIn(rows); break;
-            case QueueRow.Head: GiveOut(QueueKeys.PartOf(row.Key), rows); break;
+            case QueueRow.Head when QueueKeys.PartOf(row.Key) == QueuePart.Room: AdmitProducer(rows); break;
+            case QueueRow.Head: AssignItems(QueueKeys.PartOf(row.Key), rows); break;
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed partial class WorkQueue : IPrimitive
         var part = (QueuePart)r.Byte();
         long delay = r.Int64();
         var value = r.Sized();
-        if (part > QueuePart.DeadLetters) return Refuse(answer, NoPart);
+        if (part > QueuePart.DeadLetters) return Refuse(answer, UnknownPart);
         if (delay is < 0 or > MaxMillis) return Refuse(answer, $"a delay has 0 to {MaxMillis} milliseconds");
         AddItem(part, delay, value, rows);
         answer.Int64(rows.Version);
@@ -76,13 +76,13 @@ internal sealed partial class WorkQueue : IPrimitive
         var head = HeadOf(part, rows);
         head.Items++;
         if (delayMillis > 0) SetState(part, id, default, rows);
-        PutIn(ref head, part, id, delayMillis, rows);
+        MakeAvailable(ref head, part, id, delayMillis, rows);
         SetHead(part, head, rows);
     }
 
     private AnswerCode Take(in TakeTerms terms, in FenceMark fence, Rows rows, ByteWriter answer)
     {
-        if (terms.Part > QueuePart.DeadLetters) return Refuse(answer, NoPart);
+        if (terms.Part > QueuePart.DeadLetters) return Refuse(answer, UnknownPart);
         if (terms.MaxAttempts < 1 || terms.TtlMillis is < 0 or > MaxMillis || terms.RetryMillis is < 0 or > MaxMillis)
             return Refuse(answer, $"attempts are counted from 1, and times have 0 to {MaxMillis} milliseconds");
         Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
@@ -91,7 +91,7 @@ internal sealed partial class WorkQueue : IPrimitive
         bool isNext = head.Waiting == 0; // otherwise, earlier consumers go first
         Mutants.Swap(Mutant.QueueTakerPassesWhoWaits, ref isNext, true);
         bool isGiven = isNext && head.Ready > 0;
-        if (isGiven) Give(ref head, key, rows.Session, terms, rows);
+        if (isGiven) AssignItem(ref head, key, rows.Session, terms, rows);
         else Wait(ref head, key, new TakenItem { Terms = terms }, fence, rows);
         SetHead(terms.Part, head, rows);
         answer.Int64(isGiven ? rows.Version : 0);
@@ -122,7 +122,7 @@ internal sealed partial class WorkQueue : IPrimitive
         var taken = Decode(row.Value);
         if (taken.Terms.Part == QueuePart.Room && rows.Level >= RulesLevel.V2) answer.Bool(taken.Token != 0);
         if (taken.Token == 0) StopWaiting(taken.Terms.Part, row.Created, rows);
-        else GoBack(taken, hasFailed, rows);
+        else Requeue(taken, hasFailed, rows);
         return AnswerCode.Done;
     }
 
@@ -130,7 +130,7 @@ internal sealed partial class WorkQueue : IPrimitive
     {
         var taken = Decode(row.Value);
         if (taken.Token == 0) StopWaiting(taken.Terms.Part, row.Created, rows);
-        else GoBack(taken, hasFailed: true, rows);
+        else Requeue(taken, hasFailed: true, rows);
     }
 
     private void StopWaiting(QueuePart part, long came, Rows rows)
@@ -140,9 +140,9 @@ internal sealed partial class WorkQueue : IPrimitive
         rows.Delete(place);
         var head = HeadOf(part, rows);
         head.Waiting--;
-        if (part != QueuePart.Room) GiveOut(ref head, part, rows);
+        if (part != QueuePart.Room) AssignItems(ref head, part, rows);
         SetHead(part, head, rows);
-        if (part == QueuePart.Room) LetIn(rows);
+        if (part == QueuePart.Room) AdmitProducer(rows);
     }
 
     /// <summary>
@@ -158,7 +158,7 @@ internal sealed partial class WorkQueue : IPrimitive
         var head = HeadOf(part, rows);
         Remove(ref head, part, id, rows);
         SetHead(part, head, rows);
-        LetIn(rows);
+        AdmitProducer(rows);
         return AnswerCode.Done;
     }
 
@@ -171,7 +171,7 @@ internal sealed partial class WorkQueue : IPrimitive
         rows.Delete(key);
         var taken = Decode(row.Value);
         if (taken.Terms.Part == QueuePart.DeadLetters) Move(taken, QueuePart.Items, attempts: 0, delay, rows);
-        else GoBack(taken, hasFailed: true, rows, delay);
+        else Requeue(taken, hasFailed: true, rows, delay);
         return AnswerCode.Done;
     }
 
@@ -186,13 +186,13 @@ internal sealed partial class WorkQueue : IPrimitive
     /// <summary>Each item can be taken, or has a state, or both: delayed ones have one from the beginning.</summary>
     private AnswerCode Clear(QueuePart part, Rows rows, ByteWriter answer)
     {
-        if (part > QueuePart.DeadLetters) return Refuse(answer, NoPart);
+        if (part > QueuePart.DeadLetters) return Refuse(answer, UnknownPart);
         var head = HeadOf(part, rows);
         int left = MaxCleared;
         Clear(ref head, QueueRow.Ready, part, ref left, rows);
         Clear(ref head, QueueRow.State, part, ref left, rows);
         SetHead(part, head, rows);
-        if (left < MaxCleared) LetIn(rows);
+        if (left < MaxCleared) AdmitProducer(rows);
         answer.Int64(MaxCleared - left);
         return AnswerCode.Done;
     }

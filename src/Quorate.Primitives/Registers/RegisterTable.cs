@@ -62,7 +62,7 @@ internal sealed class RegisterTable
         row.Live = true;
         _live++;
         Bytes += row.Record.Length;
-        Digest = unchecked(Digest + PrintOf(row.Record));
+        Digest = unchecked(Digest + FingerprintOf(row.Record));
     }
 
     /// <summary>Every record, in the order in which the registers first came.</summary>
@@ -147,7 +147,7 @@ internal sealed class RegisterTable
         row.Live = false;
         _live--;
         Bytes -= row.Record.Length;
-        Digest = unchecked(Digest - PrintOf(row.Record));
+        Digest = unchecked(Digest - FingerprintOf(row.Record));
         row.Record = Payload.Empty;
     }
 
@@ -157,7 +157,7 @@ internal sealed class RegisterTable
         return _used++;
     }
 
-    private static ulong PrintOf(in Payload record)
+    private static ulong FingerprintOf(in Payload record)
     {
         var print = new Fingerprint();
         print.Add(record.Span);

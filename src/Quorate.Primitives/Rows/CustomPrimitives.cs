@@ -20,7 +20,7 @@ internal sealed class CustomPrimitives(IReadOnlyDictionary<string, CustomFunctio
         if (arguments.Failed) return AnswerCode.Invalid; // the caller reports it
         if (rows.IsFenced(mark)) return AnswerCode.Fenced;
         string kind = KindOf(rows.Name);
-        bool isLed = rows.IsLed;
+        bool isLed = rows.HasLeader;
         Mutants.Swap(Mutant.OwnRunsEverywhere, ref isLed, true);
         if (!isLed) throw new FunctionException("users' own primitives need a protocol with a leader that is trusted: not totem, not pbft");
         if (!functions.TryGetValue(kind, out var function))

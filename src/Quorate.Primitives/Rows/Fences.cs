@@ -85,7 +85,7 @@ internal sealed class Fences
         ThrowIfMalformed(fence);
 
         // Without a trusted leader the sender may be lying. Such a cluster has no groups, so all of its locks are local.
-        if (!asker.IsLed && !(request.Floor == default && IsLocal(fence.Name)))
+        if (!asker.HasLeader && !(request.Floor == default && IsLocal(fence.Name)))
             throw new FunctionException($"cannot use {FenceName.Describe(fence)} as a fence: this cluster has no partition groups");
         if (CheckToken(fence, asker) is { } known) return known;
         if (request.Floor == default) return Raise(fence, LocalFloor(fence, asker), asker.Version, asker);
@@ -147,8 +147,8 @@ internal sealed class Fences
 
     private FenceFloor LocalFloor(in FenceMark fence, Rows asker)
     {
-        _own.BeginOwn(asker, default);
-        _own.Turn(fence.Kind, FenceName.LockOf(fence.Name));
+        _own.BeginInternal(asker, default);
+        _own.SwitchTo(fence.Kind, FenceName.LockOf(fence.Name));
         return WaitQueueFloor.Of(_own, asker.Version);
     }
 

@@ -56,11 +56,11 @@ internal sealed class PendingRows(RowTable applied)
     }
 
     /// <summary>Checks whether a pending or applied row exists once all pending changes are applied.</summary>
-    public bool IsThere(in StoredRow row) =>
-        (row.Marks & RowMarks.Gone) == 0 && (row.Owner == 0 || _ended.Count == 0 || !_ended.ContainsKey(row.Owner));
+    public bool Exists(in StoredRow row) =>
+        (row.Flags & RowFlags.Deleted) == 0 && (row.Owner == 0 || _ended.Count == 0 || !_ended.ContainsKey(row.Owner));
 
     /// <summary>Writes a row, replacing its value, owner and expiry.</summary>
-    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner, RowMarks marks, RowExpiry end, long version)
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner, RowFlags marks, RowExpiry end, long version)
     {
         int row = Touch(key);
         Change(row, value, owner, marks, RowChanges.Value | RowChanges.Owner, version);
@@ -72,8 +72,8 @@ internal sealed class PendingRows(RowTable applied)
     {
         int row = Touch(key);
         ref var r = ref _rows[row];
-        if (IsThere(r)) Change(row, value, r.Owner, r.Marks & RowMarks.NotifiesOnEnd, RowChanges.Value, version);
-        else Change(row, value, 0, RowMarks.None, RowChanges.Value, version);
+        if (Exists(r)) Change(row, value, r.Owner, r.Flags & RowFlags.NotifiesOnEnd, RowChanges.Value, version);
+        else Change(row, value, 0, RowFlags.None, RowChanges.Value, version);
     }
 
     /// <summary>Sets the expiry of an existing row, and keeps its version.</summary>
@@ -93,8 +93,8 @@ internal sealed class PendingRows(RowTable applied)
     public void Delete(ReadOnlySpan<byte> key, bool isTold = false)
     {
         int row = Touch(key);
-        _rows[row].Marks |= RowMarks.Gone;
-        _touched[_sides[row].Touched - 1].What = isTold ? RowChanges.Gone | RowChanges.Notify : RowChanges.Gone;
+        _rows[row].Flags |= RowFlags.Deleted;
+        _touched[_sides[row].Touched - 1].What = isTold ? RowChanges.Deleted | RowChanges.Notify : RowChanges.Deleted;
     }
 
     /// <summary>Keeps a row beyond the end of its session. Apply does the same independently, so nothing is logged.</summary>
@@ -103,7 +103,7 @@ internal sealed class PendingRows(RowTable applied)
         int above = _rows.Find(key), below = above == 0 ? applied.Find(key) : 0;
         if (above == 0 && below == 0) return;
         ref var last = ref above != 0 ? ref _rows[above] : ref applied[below];
-        if (last.Owner != session || !IsThere(last)) return;
+        if (last.Owner != session || !Exists(last)) return;
         var value = above != 0 ? _rows.Value(above) : applied.Value(below);
         int row = Touch(key);
         SetAside(_rows[row].Value, _rows[row].ValueLength);
@@ -192,7 +192,7 @@ internal sealed class PendingRows(RowTable applied)
         if (side.Touched == 0)
         {
             if (_touchedCount == _touched.Length) Array.Resize(ref _touched, _touchedCount * 2);
-            _touched[_touchedCount++] = new Touched { Row = row, IsNew = isNew, Existed = IsThere(_rows[row]), Before = _rows[row] };
+            _touched[_touchedCount++] = new Touched { Row = row, IsNew = isNew, Existed = Exists(_rows[row]), Before = _rows[row] };
             side.Touched = _touchedCount;
             RequestBytes += key.Length + ChangeBytes;
             if (!isNew) _rows.SetPiece(row, 0, 0); // the piece is the touched one's now
@@ -207,22 +207,22 @@ internal sealed class PendingRows(RowTable applied)
         _sides.Cover(row);
         _sides[row] = default;
         ref var r = ref _rows[row];
-        if (below == 0) r.Marks |= RowMarks.Gone;
+        if (below == 0) r.Flags |= RowFlags.Deleted;
         else
         {
             ref var a = ref applied[below];
-            (r.Owner, r.Version, r.Created, r.Marks, r.ExpiresAt, r.Ttl) = (a.Owner, a.Version, a.Created, a.Marks, a.ExpiresAt, a.Ttl);
+            (r.Owner, r.Version, r.Created, r.Flags, r.ExpiresAt, r.Ttl) = (a.Owner, a.Version, a.Created, a.Flags, a.ExpiresAt, a.Ttl);
         }
         Queue(row);
         _sides[row].Sequence = long.MaxValue;
         return row;
     }
 
-    private void Change(int row, ReadOnlySpan<byte> value, long owner, RowMarks marks, RowChanges what, long version)
+    private void Change(int row, ReadOnlySpan<byte> value, long owner, RowFlags marks, RowChanges what, long version)
     {
         ref var touched = ref _touched[_sides[row].Touched - 1];
         ref var r = ref _rows[row];
-        if (!IsThere(r))
+        if (!Exists(r))
         {
             r.Created = version;
             r.ExpiresAt = r.Ttl = 0;
@@ -230,7 +230,7 @@ internal sealed class PendingRows(RowTable applied)
         }
         SetAside(r.Value, r.ValueLength);
         _rows.SetValueAside(row, value);
-        (r.Owner, r.Marks, r.Version) = (owner, RowMarks.Taken | marks, version);
+        (r.Owner, r.Flags, r.Version) = (owner, RowFlags.InUse | marks, version);
         touched.What |= what;
         RequestBytes += value.Length;
     }
@@ -239,7 +239,7 @@ internal sealed class PendingRows(RowTable applied)
     {
         ref var row = ref _rows[touched.Row];
         var what = touched.What;
-        bool isGone = (what & RowChanges.Gone) != 0, isNew = (what & RowChanges.New) != 0;
+        bool isGone = (what & RowChanges.Deleted) != 0, isNew = (what & RowChanges.New) != 0;
         var end = isNew ? default : (touched.Before.ExpiresAt, touched.Before.Ttl);
         if (!isGone && (row.ExpiresAt, row.Ttl) != end) what |= RowChanges.Expiry;
         if (what == RowChanges.None || (isGone && !touched.Existed)) return;
@@ -251,7 +251,7 @@ internal sealed class PendingRows(RowTable applied)
         if ((what & (RowChanges.Owner | RowChanges.New)) != 0)
         {
             into.Int64(row.Owner);
-            into.Bool((row.Marks & RowMarks.NotifiesOnEnd) != 0);
+            into.Bool((row.Flags & RowFlags.NotifiesOnEnd) != 0);
         }
         if ((what & RowChanges.Expiry) == 0) return;
         into.Int64(row.ExpiresAt);
@@ -310,7 +310,7 @@ internal enum RowChanges : byte
     New = 1,
     Value = 2,
     Owner = 4,
-    Gone = 8,
+    Deleted = 8,
 
     /// <summary>Its key is written whole, and not within the primitive that the transaction names.</summary>
     WholeKey = 16,

@@ -33,8 +33,8 @@ internal static class PrimitiveKinds
             [PrimitiveKind.WorkQueue] = work,
             [PrimitiveKind.Queue] = work,
             [PrimitiveKind.Barrier] = new BarrierPrimitive(),
-            [PrimitiveKind.Topic] = new Records(data, keepsAll: false),
-            [PrimitiveKind.Log] = new Records(data, keepsAll: true),
+            [PrimitiveKind.Topic] = new RecordLog(data, keepsAll: false),
+            [PrimitiveKind.Log] = new RecordLog(data, keepsAll: true),
             [PrimitiveKind.Groups] = new GroupCatalog(views),
         };
         all.Add(PrimitiveKind.Transaction, new Transaction(all));

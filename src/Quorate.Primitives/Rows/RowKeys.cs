@@ -15,31 +15,31 @@ internal static class RowKeys
     /// <summary>Bytes of the longest key below <see cref="Locks"/>: a tag, and the kind, name, zero and key of the locked row.</summary>
     public const int MaxLockKeyBytes = 1 + 1 + PrimitiveRequest.MaxNameBytes + 1 + MaxKeyBytes;
 
-    private const byte Own = 0, Used = 0, Due = 1, Session = 2, Fence = 3, Time = 4, Lock = 5, Reservation = 9, Recovery = 16,
+    private const byte Internal = 0, Used = 0, Due = 1, Session = 2, Fence = 3, Time = 4, Lock = 5, Reservation = 9, Recovery = 16,
         Family = 17;
 
     /// <summary>Marks the row store as used and is never deleted. Its value is empty, or one byte: the <see cref="RulesLevel"/>.</summary>
-    public static ReadOnlySpan<byte> WasUsed => [Own, Used];
+    public static ReadOnlySpan<byte> WasUsed => [Internal, Used];
 
     /// <summary>The row that holds the running time.</summary>
-    public static ReadOnlySpan<byte> RunningTime => [Own, Time];
+    public static ReadOnlySpan<byte> RunningTime => [Internal, Time];
 
     /// <summary>Gets the key of the row that holds the epoch of the last recovery. A state that was never recovered has none.</summary>
-    public static ReadOnlySpan<byte> RecoveredEpoch => [Own, Recovery];
+    public static ReadOnlySpan<byte> RecoveredEpoch => [Internal, Recovery];
 
     /// <summary>What the keys of all fence marks begin with.</summary>
-    public static ReadOnlySpan<byte> Fences => [Own, Fence];
+    public static ReadOnlySpan<byte> Fences => [Internal, Fence];
 
     /// <summary>Gets the prefix of the rows that record the locks of prepared transactions.</summary>
-    public static ReadOnlySpan<byte> Locks => [Own, Lock];
+    public static ReadOnlySpan<byte> Locks => [Internal, Lock];
 
     /// <summary>Gets the prefix of the rows that order contending transactions.</summary>
-    public static ReadOnlySpan<byte> Reservations => [Own, Reservation];
+    public static ReadOnlySpan<byte> Reservations => [Internal, Reservation];
 
     /// <summary>Gets the prefix of the rows that record the key families of maps.</summary>
-    public static ReadOnlySpan<byte> Families => [Own, Family];
+    public static ReadOnlySpan<byte> Families => [Internal, Family];
 
-    public static bool IsLock(ReadOnlySpan<byte> key) => key is [Own, Lock, ..];
+    public static bool IsLock(ReadOnlySpan<byte> key) => key is [Internal, Lock, ..];
 
     public static bool IsName(ReadOnlySpan<byte> name) => name.Length is > 0 and <= PrimitiveRequest.MaxNameBytes && !name.Contains((byte)0);
 
@@ -65,7 +65,7 @@ internal static class RowKeys
     }
 
     /// <summary>Where the due list begins.</summary>
-    public static ReadOnlySpan<byte> FirstDue => [Own, Due];
+    public static ReadOnlySpan<byte> FirstDue => [Internal, Due];
 
     /// <summary>Writes the key of a due list entry: the version at which it was queued, and the key of the row that ended.</summary>
     public static void WriteDue(ByteWriter into, long version, ReadOnlySpan<byte> full)
@@ -90,7 +90,7 @@ internal static class RowKeys
 
     public static void WriteSession(Span<byte> into, long session)
     {
-        (into[0], into[1]) = (Own, Session);
+        (into[0], into[1]) = (Internal, Session);
         BinaryPrimitives.WriteInt64BigEndian(into[2..], session);
     }
 
@@ -103,7 +103,7 @@ internal static class RowKeys
     public static bool IsAnswerOf(ReadOnlySpan<byte> key, long session, out long number)
     {
         number = 0;
-        if (key.Length != AnswerBytes || key[0] != Own || key[1] != Session
+        if (key.Length != AnswerBytes || key[0] != Internal || key[1] != Session
             || BinaryPrimitives.ReadInt64BigEndian(key[2..]) != session) return false;
         number = BinaryPrimitives.ReadInt64BigEndian(key[SessionBytes..]);
         return true;

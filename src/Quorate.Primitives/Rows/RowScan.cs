@@ -11,7 +11,7 @@ internal ref struct RowScan
     private readonly RowTable? _pending;
     private readonly bool _backwards;
     private readonly ReadOnlySpan<byte> _locked;
-    private SortedRows<AllRows>.Place _a, _p;
+    private SortedRows<AllRows>.Cursor _a, _p;
 
     /// <param name="rows">Whose rows, and how they are shown.</param>
     /// <param name="applied">The rows below.</param>
@@ -47,17 +47,17 @@ internal ref struct RowScan
             if (_backwards && applied != 0 && pending != 0) order = -order;
             var (table, found) = order < 0 ? (_applied, applied) : (_pending!, pending);
             var key = table.Key(found);
-            if (!key.StartsWith(_rows.Scope) || IsBehindLock(key)) return EndsAtLock(out row);
+            if (!key.StartsWith(_rows.Scope) || IsPastLock(key)) return EndsAtLock(out row);
             if (!prefix.IsEmpty && !key[_rows.Scope.Length..].StartsWith(prefix)) return false;
             if (order <= 0) _a = Step(_applied, _a);
             if (order >= 0) _p = Step(_pending!, _p);
-            if (!_rows.IsThere(table[found])) continue;
-            row = _rows.Show(table, found);
+            if (!_rows.Exists(table[found])) continue;
+            row = _rows.ToRow(table, found);
             return true;
         }
     }
 
-    private readonly bool IsBehindLock(ReadOnlySpan<byte> key) =>
+    private readonly bool IsPastLock(ReadOnlySpan<byte> key) =>
         !_locked.IsEmpty && (_backwards ? key.SequenceCompareTo(_locked) <= 0 : key.SequenceCompareTo(_locked) >= 0);
 
     private readonly bool EndsAtLock(out Row row)
@@ -66,6 +66,6 @@ internal ref struct RowScan
         return row.IsLocked;
     }
 
-    private readonly SortedRows<AllRows>.Place Step(RowTable table, SortedRows<AllRows>.Place place) =>
-        _backwards ? table.Previous(place) : table.Next(place);
+    private readonly SortedRows<AllRows>.Cursor Step(RowTable table, SortedRows<AllRows>.Cursor cursor) =>
+        _backwards ? table.Previous(cursor) : table.Next(cursor);
 }

@@ -15,7 +15,7 @@ internal sealed partial class RowStore
     /// <summary>
     /// Gets the number of changes that found their row in an unexpected state. Any value but 0 indicates a bug in prepare.
     /// </summary>
-    internal long Misfits { get; private set; }
+    internal long Mismatches { get; private set; }
 
     internal void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, ByteWriter result)
     {
@@ -24,14 +24,14 @@ internal sealed partial class RowStore
         long version = r.Int64(), number = r.Int64(), confirmed = r.Int64();
         var answer = r.Sized();
         var scope = r.Sized();
-        bool counts = version == context.Zxid, waits = version == Waits, changes = !r.AtEnd;
+        bool counts = version == context.Zxid, waits = version == PostponedVersion, changes = !r.AtEnd;
         Mutants.Swap(Mutant.SpaceVersionUnchecked, ref counts, true);
-        if (counts && !WasUsed) Insert(RowKeys.WasUsed, default, context.Zxid, context.Zxid, 0, RowMarks.None);
+        if (counts && !WasUsed) Insert(RowKeys.WasUsed, default, context.Zxid, context.Zxid, 0, RowFlags.None);
         while (counts && !r.AtEnd && r.Ok) ApplyChange(context.Zxid, scope, ref r);
         if (r.Failed)
             throw new InvariantException("Space.Transaction", $"index {context.Index}: {transaction.Length} bytes are no transaction");
         if (!counts && !waits) Skip();
-        else if (counts && context.Session != 0) Keep(context, number, confirmed, changes || IsKeptUnchanged(answer) ? answer : default);
+        else if (counts && context.Session != 0) RecordAnswer(context, number, confirmed, changes || IsKeptUnchanged(answer) ? answer : default);
         if (!context.WantsResult) return;
         result.Int64(number);
         if ((counts || waits) && answer.Length > 0) result.Bytes(answer);
@@ -47,9 +47,9 @@ internal sealed partial class RowStore
         long version = (long)epoch << 32;
         Span<byte> value = stackalloc byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32LittleEndian(value, epoch);
-        if (!WasUsed) Insert(RowKeys.WasUsed, default, version, version, 0, RowMarks.None);
+        if (!WasUsed) Insert(RowKeys.WasUsed, default, version, version, 0, RowFlags.None);
         if (_rows.Find(RowKeys.RecoveredEpoch) is not 0 and var earlier) Remove(earlier, version);
-        Insert(RowKeys.RecoveredEpoch, value, version, version, 0, RowMarks.None);
+        Insert(RowKeys.RecoveredEpoch, value, version, version, 0, RowFlags.None);
     }
 
     private void Skip()
@@ -84,20 +84,20 @@ internal sealed partial class RowStore
     private void Orphan(int row)
     {
         BeforeChange(row);
-        _digest -= PrintOf(row);
+        _digest -= FingerprintOf(row);
         _rows.SetOwner(row, StoredRow.Orphaned);
-        _digest += PrintOf(row);
+        _digest += FingerprintOf(row);
     }
 
     /// <summary>Queues a notification of a row's session end or expiry, if its primitive requested one.</summary>
     private void PutOnDueList(int row, long version)
     {
-        bool tells = (_rows[row].Marks & RowMarks.NotifiesOnEnd) != 0;
+        bool tells = (_rows[row].Flags & RowFlags.NotifiesOnEnd) != 0;
         Mutants.Swap(Mutant.SpaceEndUntold, ref tells, false);
         if (!tells) return;
         _due.Clear();
         RowKeys.WriteDue(_due, version, _rows.Key(row));
-        Insert(_due.Written, _rows.Value(row), version, _rows[row].Created, 0, RowMarks.None);
+        Insert(_due.Written, _rows.Value(row), version, _rows[row].Created, 0, RowFlags.None);
     }
 
     private void ApplyChange(long version, ReadOnlySpan<byte> scope, ref ByteReader r)
@@ -114,14 +114,14 @@ internal sealed partial class RowStore
         var value = (what & RowChanges.Value) != 0 ? r.Sized() : default;
         bool owns = (what & (RowChanges.Owner | RowChanges.New)) != 0;
         long owner = owns ? r.Int64() : 0;
-        var marks = owns && r.Bool() ? RowMarks.NotifiesOnEnd : RowMarks.None;
+        var marks = owns && r.Bool() ? RowFlags.NotifiesOnEnd : RowFlags.None;
         var end = (what & RowChanges.Expiry) != 0 ? new RowExpiry(r.Int64(), r.Int64()) : default;
         if (r.Failed || key.IsEmpty) return;
         int row = _rows.Find(key);
-        if (row == 0 && (what & RowChanges.New) == 0) Misfits++;
+        if (row == 0 && (what & RowChanges.New) == 0) Mismatches++;
         if (row != 0 && (what & RowChanges.Notify) != 0) PutOnDueList(row, version);
-        if (row != 0 && (what & (RowChanges.New | RowChanges.Gone)) != 0) Remove(row, version);
-        if ((what & RowChanges.Gone) != 0) return;
+        if (row != 0 && (what & (RowChanges.New | RowChanges.Deleted)) != 0) Remove(row, version);
+        if ((what & RowChanges.Deleted) != 0) return;
         if (row == 0 || (what & RowChanges.New) != 0) row = Insert(key, value, version, version, owner, marks, end);
         else Change(row, what, value, version, owner, marks, end);
         if (IsChange(what)) NotifyWatcher(key, version, isThere: true, _rows.Value(row));
@@ -133,38 +133,38 @@ internal sealed partial class RowStore
     private static bool IsChange(RowChanges what) => (what & (RowChanges.New | RowChanges.Value | RowChanges.Owner)) != 0;
 
     private int Insert(
-        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long version, long created, long owner, RowMarks marks, RowExpiry end = default)
+        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long version, long created, long owner, RowFlags marks, RowExpiry end = default)
     {
         _bucketWatcher?.Changing(BucketOf(Hash64.Of(key, 0)));
         int row = _rows.Add(key, value, owner);
-        BornDuringSnapshot(row);
+        CreatedDuringSnapshot(row);
         ref var r = ref _rows[row];
         (r.Version, r.Created) = (version, created);
-        r.Marks |= marks;
+        r.Flags |= marks;
         if (end != default) _rows.SetExpiry(row, end);
-        _digest += PrintOf(row);
+        _digest += FingerprintOf(row);
         return row;
     }
 
-    private void Change(int row, RowChanges what, ReadOnlySpan<byte> value, long version, long owner, RowMarks marks, RowExpiry end = default)
+    private void Change(int row, RowChanges what, ReadOnlySpan<byte> value, long version, long owner, RowFlags marks, RowExpiry end = default)
     {
         BeforeChange(row);
-        _digest -= PrintOf(row);
+        _digest -= FingerprintOf(row);
         if ((what & RowChanges.Value) != 0) _rows.SetValue(row, value);
         if ((what & RowChanges.Owner) != 0)
         {
             _rows.SetOwner(row, owner);
-            _rows[row].Marks = RowMarks.Taken | marks;
+            _rows[row].Flags = RowFlags.InUse | marks;
         }
         if ((what & RowChanges.Expiry) != 0) _rows.SetExpiry(row, end);
         if (IsChange(what)) _rows[row].Version = version;
-        _digest += PrintOf(row);
+        _digest += FingerprintOf(row);
     }
 
     private void Remove(int row, long version)
     {
         BeforeChange(row);
-        _digest -= PrintOf(row);
+        _digest -= FingerprintOf(row);
         NotifyWatcher(_rows.Key(row), version, isThere: false, default);
         _rows.Remove(row);
     }
@@ -172,7 +172,7 @@ internal sealed partial class RowStore
     private void NotifyWatcher(ReadOnlySpan<byte> full, long version, bool isThere, ReadOnlySpan<byte> value)
     {
         if (Watcher is null || !RowKeys.TrySplit(full, out var kind, out var name, out var key)) return;
-        Watcher.Changed(new RowChange { Kind = kind, Name = name, Key = key, Version = version, IsThere = isThere, Value = value });
+        Watcher.Changed(new RowChange { Kind = kind, Name = name, Key = key, Version = version, Exists = isThere, Value = value });
     }
 
     // ---- What is kept for a session: the number of its last command, and the answers that it has not confirmed (primitives.md §5)
@@ -199,7 +199,7 @@ internal sealed partial class RowStore
         for (int count = batch.Length; count == batch.Length;)
         {
             count = 0;
-            for (var place = _rows.Seek(firstKey); count < batch.Length && _rows.At(place) is not 0 and var row; place = _rows.Next(place))
+            for (var cursor = _rows.Seek(firstKey); count < batch.Length && _rows.At(cursor) is not 0 and var row; cursor = _rows.Next(cursor))
             {
                 if (!RowKeys.IsAnswerOf(_rows.Key(row), context.Session, out long kept) || kept > confirmed) break;
                 batch[count++] = row;
@@ -208,7 +208,7 @@ internal sealed partial class RowStore
         }
     }
 
-    private void Keep(in ApplyContext context, long number, long confirmed, ReadOnlySpan<byte> answer)
+    private void RecordAnswer(in ApplyContext context, long number, long confirmed, ReadOnlySpan<byte> answer)
     {
         Span<byte> key = stackalloc byte[RowKeys.AnswerBytes];
         RowKeys.WriteAnswer(key, context.Session, 0);
@@ -217,12 +217,12 @@ internal sealed partial class RowStore
         Span<byte> last = stackalloc byte[8];
         BinaryPrimitives.WriteInt64LittleEndian(last, number);
         int session = _rows.Find(key[..RowKeys.SessionBytes]);
-        if (session == 0) Insert(key[..RowKeys.SessionBytes], last, context.Zxid, context.Zxid, 0, RowMarks.None);
-        else Change(session, RowChanges.Value, last, context.Zxid, 0, RowMarks.None);
+        if (session == 0) Insert(key[..RowKeys.SessionBytes], last, context.Zxid, context.Zxid, 0, RowFlags.None);
+        else Change(session, RowChanges.Value, last, context.Zxid, 0, RowFlags.None);
         bool isKept = !answer.IsEmpty; // otherwise it only confirmed, or can be repeated
         Mutants.Swap(Mutant.SpaceAnswerNotKept, ref isKept, false);
         if (!isKept) return;
         RowKeys.WriteAnswer(key, context.Session, number);
-        Insert(key, answer, context.Zxid, context.Zxid, 0, RowMarks.None);
+        Insert(key, answer, context.Zxid, context.Zxid, 0, RowFlags.None);
     }
 }

@@ -18,10 +18,10 @@ internal sealed partial class RowStore
     /// <summary>Appends the bucket's rows, sorted; nothing for an empty one.</summary>
     internal void WriteBucket(int bucket, ByteWriter into)
     {
-        var place = _rows.SeekBucket(bucket);
-        if (!IsIn(bucket, place)) return;
+        var cursor = _rows.SeekBucket(bucket);
+        if (!IsIn(bucket, cursor)) return;
         into.Int32(SliceMark);
-        for (; IsIn(bucket, place); place = _rows.NextInBuckets(place)) Encode(_rows.AtBucket(place), into);
+        for (; IsIn(bucket, cursor); cursor = _rows.NextInBuckets(cursor)) Encode(_rows.AtBucket(cursor), into);
     }
 
     internal void RestoreBucket(ReadOnlySpan<byte> rows)
@@ -31,13 +31,13 @@ internal sealed partial class RowStore
         while (!_restoreBad && !r.AtEnd) _restoreBad = !RestoreRow(ref r);
     }
 
-    private bool IsIn(int bucket, SortedRows<RowsByBucket>.Place place) =>
-        _rows.AtBucket(place) is not 0 and var row && BucketOf(_rows[row].Hash) == bucket;
+    private bool IsIn(int bucket, SortedRows<RowsByBucket>.Cursor cursor) =>
+        _rows.AtBucket(cursor) is not 0 and var row && BucketOf(_rows[row].Hash) == bucket;
 
     private void NotifyBucketWatcher()
     {
         int last = -1;
-        for (var place = _rows.SeekBucket(0); _rows.AtBucket(place) is not 0 and var row; place = _rows.NextInBuckets(place))
+        for (var cursor = _rows.SeekBucket(0); _rows.AtBucket(cursor) is not 0 and var row; cursor = _rows.NextInBuckets(cursor))
         {
             int bucket = BucketOf(_rows[row].Hash);
             if (bucket != last) _bucketWatcher!.Changing(last = bucket);

@@ -9,7 +9,7 @@ namespace Quorate.Primitives;
 /// version, which apply checks.
 /// <code>
 /// transaction: Byte mark; Int64 version; Int64 number (0: none); Int64 confirmed; Sized answer; Sized scope; then changes
-/// One whose version is <see cref="Waits"/> changes nothing, and its number stays free: the answer is Locked or Unconfirmed.
+/// One whose version is <see cref="PostponedVersion"/> changes nothing, and its number stays free: the answer is Locked or Unconfirmed.
 /// change: Byte what; Sized key, relative to the scope unless WholeKey is set; Sized value with Value; Int64 owner, Bool tells its end with
 /// Owner or New; Int64 when it ends and Int64 its time to live with End
 /// </code>
@@ -17,7 +17,7 @@ namespace Quorate.Primitives;
 internal sealed partial class RowStore
 {
     /// <summary>The version that marks a postponed transaction.</summary>
-    private const long Waits = -1;
+    private const long PostponedVersion = -1;
 
     /// <summary>No transaction of the tree begins with it.</summary>
     internal const byte TransactionMark = 0xF0;
@@ -36,7 +36,7 @@ internal sealed partial class RowStore
     internal void Prepare(in PrepareContext context, ReadOnlySpan<byte> request, ByteWriter transaction)
     {
         _answer.Clear();
-        _waits = false;
+        _isPostponed = false;
         _view.BeginCommand(context, default, default, 0, 0);
         if (context.Session == 0 && context.Key.IsNone)
         {
@@ -65,9 +65,9 @@ internal sealed partial class RowStore
     {
         Run(context, command);
         // No transaction locks this row, so the client's member tells it at once to send the command again.
-        if (!_waits && _view.IsLed && _pending.RequestBytes == 0 && !_largeAnswers.TryAdd(context.Sequence, _answer.Length))
+        if (!_isPostponed && _view.HasLeader && _pending.RequestBytes == 0 && !_largeAnswers.TryAdd(context.Sequence, _answer.Length))
             Postpone([(byte)AnswerCode.Locked, .. RowKeys.WasUsed]);
-        if (!_waits) Take(context, command.Number);
+        if (!_isPostponed) RecordNumber(context, command.Number);
     }
 
     private void Run(in PrepareContext context, in PrimitiveRequest command)
@@ -95,7 +95,7 @@ internal sealed partial class RowStore
         }
         catch (LockedException)
         {
-            Postpone([(byte)AnswerCode.Locked, .. _locks.Met.Written]);
+            Postpone([(byte)AnswerCode.Locked, .. _locks.ConflictKey.Written]);
         }
         catch (UnconfirmedFenceException unconfirmed)
         {
@@ -131,12 +131,12 @@ internal sealed partial class RowStore
     private void Postpone(ReadOnlySpan<byte> answer)
     {
         _pending.Rollback();
-        _waits = true;
+        _isPostponed = true;
         _answer.Clear();
         _answer.Bytes(answer);
     }
 
-    private bool _waits; // for a row that the present request needs
+    private bool _isPostponed; // for a row that the present request needs
 
     private void Refuse(string reason)
     {
@@ -168,7 +168,7 @@ internal sealed partial class RowStore
     private void Write(in PrepareContext context, long number, long confirmed, ByteWriter transaction)
     {
         transaction.Byte(TransactionMark);
-        transaction.Int64(_waits ? Waits : context.Zxid);
+        transaction.Int64(_isPostponed ? PostponedVersion : context.Zxid);
         transaction.Int64(number);
         transaction.Int64(confirmed);
         transaction.Sized(_answer.Written);
@@ -219,7 +219,7 @@ internal sealed partial class RowStore
         return number;
     }
 
-    private void Take(in PrepareContext context, long number)
+    private void RecordNumber(in PrepareContext context, long number)
     {
         _numbers[context.Session] = (number, context.Sequence);
         _numbered.Enqueue((context.Sequence, context.Session));
@@ -234,7 +234,7 @@ internal sealed partial class RowStore
     internal void CollectDue(int max, List<byte[]> requests)
     {
         if (IsTimeDue(_now.Running)) requests.Add(TimeRequest());
-        for (var place = FirstDue(); max > 0 && _rows.At(place) is var row && IsDue(row); place = _rows.Next(place), max--)
+        for (var cursor = FirstDue(); max > 0 && _rows.At(cursor) is var row && IsDue(row); cursor = _rows.Next(cursor), max--)
         {
             var w = new ByteWriter(128);
             w.Int32(PrimitiveRequest.Marker);
@@ -243,12 +243,12 @@ internal sealed partial class RowStore
         }
     }
 
-    private SortedRows<AllRows>.Place FirstDue()
+    private SortedRows<AllRows>.Cursor FirstDue()
     {
         if (_dueTaken.Length == 0) return _rows.Seek(RowKeys.FirstDue);
-        var place = _rows.Seek(_dueTaken.Written);
-        int row = _rows.At(place);
-        return row != 0 && _rows.Key(row).SequenceEqual(_dueTaken.Written) ? _rows.Next(place) : place;
+        var cursor = _rows.Seek(_dueTaken.Written);
+        int row = _rows.At(cursor);
+        return row != 0 && _rows.Key(row).SequenceEqual(_dueTaken.Written) ? _rows.Next(cursor) : cursor;
     }
 
     private bool IsDue(int row) => row != 0 && RowKeys.IsDue(_rows.Key(row));

@@ -12,11 +12,11 @@ internal sealed partial class RowStore
 {
     internal const int SliceMark = -1;
     private const int RowBytes = 41;
-    private readonly RowsAhead _ahead = new();
+    private readonly SnapshotPreimages _ahead = new();
     private ulong[] _settled = [];
     private int _frozenLimit, _cursor, _frozenCount;
     private ulong _frozenDigest;
-    private bool _snapshotting, _headed;
+    private bool _snapshotting, _headerWritten;
 
     /// <summary>What the slices come to, about.</summary>
     internal long EncodedBytes => _rows.Count == 0 ? 0 : (long)_rows.Count * RowBytes + _rows.Bytes + 64;
@@ -32,7 +32,7 @@ internal sealed partial class RowStore
         AbandonSnapshot();
         if (_rows.Count == 0) return;
         _snapshotting = true;
-        _headed = false;
+        _headerWritten = false;
         (_frozenLimit, _cursor, _frozenCount, _frozenDigest) = (_rows.Limit, 1, _rows.Count, _digest);
         int words = (_frozenLimit + 63) >> 6;
         if (_settled.Length < words) _settled = new ulong[words + words / 4];
@@ -45,11 +45,11 @@ internal sealed partial class RowStore
         int start = into.Length;
         into.Int32(SliceMark);
         into.Int32(0);
-        if (!_headed)
+        if (!_headerWritten)
         {
             into.UInt64(_frozenDigest);
             into.Int32(_frozenCount);
-            _headed = true;
+            _headerWritten = true;
         }
         int rows = into.Length;
         bool isLevel = _ahead.MoveTo(into);
@@ -65,7 +65,7 @@ internal sealed partial class RowStore
             }
             _cursor += BitOperations.TrailingZeroCount(open);
             if (_cursor >= _frozenLimit) break;
-            if (_rows.IsTaken(_cursor)) Encode(_cursor, into);
+            if (_rows.IsInUse(_cursor)) Encode(_cursor, into);
             Settle(_cursor++);
         }
         into.PatchInt32(start + 4, into.Length - start - 8);
@@ -91,7 +91,7 @@ internal sealed partial class RowStore
         Settle(row);
     }
 
-    private void BornDuringSnapshot(int row)
+    private void CreatedDuringSnapshot(int row)
     {
 #if MUTANTS
         if (Mutants.On(Mutant.SpaceBornRowEncoded)) return;
@@ -111,7 +111,7 @@ internal sealed partial class RowStore
         into.Int64(r.Version);
         into.Int64(r.Created);
         into.Int64(r.Owner);
-        into.Byte((byte)(r.Marks & RowMarks.NotifiesOnEnd | (r.ExpiresAt != 0 ? RowMarks.HasExpiry : RowMarks.None)));
+        into.Byte((byte)(r.Flags & RowFlags.NotifiesOnEnd | (r.ExpiresAt != 0 ? RowFlags.HasExpiry : RowFlags.None)));
         if (r.ExpiresAt == 0) return;
         into.Int64(r.ExpiresAt);
         into.Int64(r.Ttl);
@@ -162,11 +162,11 @@ internal sealed partial class RowStore
         var key = r.Sized();
         var value = r.Sized();
         long version = r.Int64(), created = r.Int64(), owner = r.Int64();
-        var marks = (RowMarks)r.Byte();
-        var end = (marks & RowMarks.HasExpiry) != 0 ? new RowExpiry(r.Int64(), r.Int64()) : default;
+        var marks = (RowFlags)r.Byte();
+        var end = (marks & RowFlags.HasExpiry) != 0 ? new RowExpiry(r.Int64(), r.Int64()) : default;
         if (r.Failed || key.IsEmpty || key.Length > Limits.MaxEntryBytes) return false;
-        if ((marks & ~(RowMarks.NotifiesOnEnd | RowMarks.HasExpiry)) != 0 || _rows.Find(key) != 0) return false;
-        Insert(key, value, version, created, owner, marks & RowMarks.NotifiesOnEnd, end);
+        if ((marks & ~(RowFlags.NotifiesOnEnd | RowFlags.HasExpiry)) != 0 || _rows.Find(key) != 0) return false;
+        Insert(key, value, version, created, owner, marks & RowFlags.NotifiesOnEnd, end);
         return true;
     }
 }

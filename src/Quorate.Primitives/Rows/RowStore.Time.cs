@@ -32,7 +32,7 @@ internal sealed partial class RowStore
     private (long Running, long Clock) _now;
     private long _askedBefore = -1; // what was written when it asked last
     private long _timeTaken; // the sequence of the transaction that writes it down and is under way; 0: none is
-    private bool _isLed = true;
+    private bool _hasLeader = true;
 
     /// <summary>Some row will go by itself.</summary>
     internal bool HasExpiringRows => _rows.AtExpiring(_rows.FirstExpiring) != 0;
@@ -74,7 +74,7 @@ internal sealed partial class RowStore
     private long BeganAt(long written, long clockMillis)
     {
         if (_asked.Clock == 0) return clockMillis;
-        if (_isLed) return written == _asked.Running ? _asked.Clock : clockMillis;
+        if (_hasLeader) return written == _asked.Running ? _asked.Clock : clockMillis;
         long counted = _asked.Running + clockMillis - _asked.Clock;
         bool goesOn = written > _askedBefore && written <= counted && counted - _askedBefore <= MaxStepMillis;
         return goesOn ? clockMillis - (counted - written) : clockMillis;
@@ -83,8 +83,8 @@ internal sealed partial class RowStore
     /// <summary>Returns the running time from which a time to live set by this request counts.</summary>
     private long TtlStart(in PrepareContext context)
     {
-        _isLed = context.ClockMillis != 0;
-        long begin = _isLed ? RunningAt(context.ClockMillis) : WrittenRunning + MaxStepMillis;
+        _hasLeader = context.ClockMillis != 0;
+        long begin = _hasLeader ? RunningAt(context.ClockMillis) : WrittenRunning + MaxStepMillis;
         Mutants.Swap(Mutant.LifeByWallClock, ref begin, context.TimeMillis);
         return begin;
     }
@@ -97,13 +97,13 @@ internal sealed partial class RowStore
 
     private bool IsTimeDue(long running) =>
         _timeTaken == 0 && running >= _endsAgainAt && _rows.AtExpiring(_rows.FirstExpiring) is not 0 and var first
-        && (_rows[first].ExpiresAt <= running || running - WrittenRunning >= (_isLed ? WriteMillis : StepMillis)) && MayAsk(running);
+        && (_rows[first].ExpiresAt <= running || running - WrittenRunning >= (_hasLeader ? WriteMillis : StepMillis)) && MayAsk(running);
 
     /// <summary>
     /// Limits the rate of time requests without a leader. A request may be in flight or have no effect, because batch time pauses while
     /// clocks that were set back catch up. Repeating it every turn would fill the log.
     /// </summary>
-    private bool MayAsk(long running) => _isLed || WrittenRunning != _askedBefore || running - _asked.Running >= StepMillis;
+    private bool MayAsk(long running) => _hasLeader || WrittenRunning != _askedBefore || running - _asked.Running >= StepMillis;
 
     private byte[] TimeRequest()
     {
@@ -124,13 +124,13 @@ internal sealed partial class RowStore
     /// </param>
     private void PrepareTime(in PrepareContext context, long asked, long before)
     {
-        _isLed = context.ClockMillis != 0;
+        _hasLeader = context.ClockMillis != 0;
         long written = WrittenRunning, now = asked;
-        if (!_isLed && before != written) now = written;
-        else if (!_isLed) now = Math.Clamp(Witnessed(context, asked), written, written + MaxStepMillis);
+        if (!_hasLeader && before != written) now = written;
+        else if (!_hasLeader) now = Math.Clamp(Witnessed(context, asked), written, written + MaxStepMillis);
         Mutants.Swap(Mutant.LifeByWallClock, ref now, context.TimeMillis);
         _timeTaken = context.Sequence;
-        if (_isLed || before == written) WriteTime(context, now); // otherwise, the time since that write is lost
+        if (_hasLeader || before == written) WriteTime(context, now); // otherwise, the time since that write is lost
         ExpireRows(context, now);
     }
 
@@ -142,9 +142,9 @@ internal sealed partial class RowStore
     {
         int bytes = context.MaxBytes / 2;
         bool metLock = _resumeEnds != 0;
-        var place = metLock ? _rows.SeekExpiring(_resumeEnds, _resumeKey.Written) : _rows.FirstExpiring;
+        var cursor = metLock ? _rows.SeekExpiring(_resumeEnds, _resumeKey.Written) : _rows.FirstExpiring;
         _resumeEnds = 0;
-        for (int max = MaxEnded; _rows.AtExpiring(place) is not 0 and var row && _rows[row].ExpiresAt <= now; place = _rows.NextExpiring(place))
+        for (int max = MaxEnded; _rows.AtExpiring(cursor) is not 0 and var row && _rows[row].ExpiresAt <= now; cursor = _rows.NextExpiring(cursor))
         {
             if (max-- == 0 || bytes < 0)
             {
@@ -169,10 +169,10 @@ internal sealed partial class RowStore
     /// </summary>
     private void ForgetOutcome(in PrepareContext context, int row)
     {
-        bool isEnabled = _isLed || _view.Level >= RulesLevel.V1;
+        bool isEnabled = _hasLeader || _view.Level >= RulesLevel.V1;
         Mutants.Swap(Mutant.OutcomeForgottenLate, ref isEnabled, false);
         if (!isEnabled || !RowKeys.TrySplit(_rows.Key(row), out var kind, out var name, out var key)) return;
-        if (kind != PrimitiveKind.Transaction || (_rows[row].Marks & RowMarks.NotifiesOnEnd) == 0) return;
+        if (kind != PrimitiveKind.Transaction || (_rows[row].Flags & RowFlags.NotifiesOnEnd) == 0) return;
         _view.BeginCommand(context, kind, name, 0, 0);
         Transactions.Decisions.Forget(new Row { Key = key, Created = _rows[row].Created }, _view);
         _view.BeginCommand(context, default, default, 0, 0);
@@ -196,7 +196,7 @@ internal sealed partial class RowStore
             word[0] = _timeReports[i].Member;
             BinaryPrimitives.WriteInt64LittleEndian(word[1..], _timeReports[i].Running);
         }
-        _pending.Put(RowKeys.RunningTime, value, 0, RowMarks.None, default, context.Zxid);
+        _pending.Put(RowKeys.RunningTime, value, 0, RowFlags.None, default, context.Zxid);
     }
 
     private readonly List<(byte Member, long Running)> _timeReports = []; // of the request that is looked at
@@ -227,7 +227,7 @@ internal sealed partial class RowStore
     {
         int above = _pending.Rows.Find(_rows.Key(row));
         ref var last = ref above != 0 ? ref _pending.Rows[above] : ref _rows[row];
-        return _pending.IsThere(last) && last.ExpiresAt != 0 && last.ExpiresAt <= now;
+        return _pending.Exists(last) && last.ExpiresAt != 0 && last.ExpiresAt <= now;
     }
 
     /// <summary>Discards the local count when the member stops leading.</summary>

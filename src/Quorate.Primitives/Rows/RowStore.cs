@@ -99,7 +99,7 @@ internal sealed partial class RowStore
         {
             answer.Length = start;
             answer.Byte((byte)AnswerCode.Locked);
-            answer.Bytes(_locks.Met.Written);
+            answer.Bytes(_locks.ConflictKey.Written);
             return;
         }
         if (refusal is null) return;
@@ -111,7 +111,7 @@ internal sealed partial class RowStore
     /// <summary>Determines whether a session, as applied here, owns a row of a primitive whose kind and name match.</summary>
     public bool Owns(long session, Func<PrimitiveKind, ReadOnlySpan<byte>, bool> match)
     {
-        for (var place = _rows.SeekOwned(session); _rows.AtOwned(place) is not 0 and var row; place = _rows.NextOwned(place))
+        for (var cursor = _rows.SeekOwned(session); _rows.AtOwned(cursor) is not 0 and var row; cursor = _rows.NextOwned(cursor))
         {
             if (_rows[row].Owner != session) break;
             if (RowKeys.TrySplit(_rows.Key(row), out var kind, out var name, out _) && match(kind, name)) return true;
@@ -175,7 +175,7 @@ internal sealed partial class RowStore
         into.Int32(0);
         Span<byte> key = stackalloc byte[RowKeys.AnswerBytes];
         RowKeys.WriteAnswer(key, session, Math.Max(confirmed, 0) + 1);
-        for (var place = _rows.Seek(key); _rows.At(place) is not 0 and var row; place = _rows.Next(place))
+        for (var cursor = _rows.Seek(key); _rows.At(cursor) is not 0 and var row; cursor = _rows.Next(cursor))
         {
             if (!RowKeys.IsAnswerOf(_rows.Key(row), session, out long number)) break;
             into.Int64(number);
@@ -210,14 +210,14 @@ internal sealed partial class RowStore
     /// <summary>Gets the sum of the fingerprints of all rows, which is 0 for an empty store.</summary>
     internal ulong Digest => _digest;
 
-    private ulong PrintOf(int row)
+    private ulong FingerprintOf(int row)
     {
         ref var r = ref _rows[row];
         ulong h = Hash64.Mix(r.Hash, (ulong)r.Version);
         h = Hash64.Mix(h, (ulong)r.Created);
         h = Hash64.Mix(h, (ulong)r.Owner);
         if (r.ExpiresAt != 0) h = Hash64.Mix(Hash64.Mix(h, (ulong)r.ExpiresAt), (ulong)r.Ttl);
-        return Hash64.Of(_rows.Value(row), Hash64.Mix(h, (ulong)(r.Marks & RowMarks.NotifiesOnEnd)));
+        return Hash64.Of(_rows.Value(row), Hash64.Mix(h, (ulong)(r.Flags & RowFlags.NotifiesOnEnd)));
     }
 }
 
@@ -238,6 +238,6 @@ internal readonly ref struct RowChange
     public long Version { get; init; }
 
     /// <summary>False: it is gone, and has no value.</summary>
-    public bool IsThere { get; init; }
+    public bool Exists { get; init; }
     public ReadOnlySpan<byte> Value { get; init; }
 }

@@ -98,7 +98,7 @@ internal sealed class RowTable : IMeasuredState
     {
         int last = Limit - 1;
         ref var r = ref _rows[last];
-        if (IsTaken(last))
+        if (IsInUse(last))
         {
             int to = _free;
             _free = _rows[to].Next;
@@ -161,7 +161,7 @@ internal sealed class RowTable : IMeasuredState
 
     public ref StoredRow this[int row] => ref _rows[row];
 
-    public bool IsTaken(int row) => _rows.IsCovered(row) && (_rows[row].Marks & RowMarks.Taken) != 0;
+    public bool IsInUse(int row) => _rows.IsCovered(row) && (_rows[row].Flags & RowFlags.InUse) != 0;
 
     public ReadOnlySpan<byte> Key(int row) => _bytes.Span(_rows[row].Key, _rows[row].KeyLength);
 
@@ -178,13 +178,13 @@ internal sealed class RowTable : IMeasuredState
     }
 
     /// <summary>The place of the first row that is not before this key. Places hold until a row comes or goes.</summary>
-    public SortedRows<AllRows>.Place Seek(ReadOnlySpan<byte> key) => _order.Seek(0, key);
+    public SortedRows<AllRows>.Cursor Seek(ReadOnlySpan<byte> key) => _order.Seek(0, key);
 
-    public int At(SortedRows<AllRows>.Place place) => _order.At(place);
+    public int At(SortedRows<AllRows>.Cursor cursor) => _order.At(cursor);
 
-    public SortedRows<AllRows>.Place Next(SortedRows<AllRows>.Place place) => _order.Next(place);
+    public SortedRows<AllRows>.Cursor Next(SortedRows<AllRows>.Cursor cursor) => _order.Next(cursor);
 
-    public SortedRows<AllRows>.Place Previous(SortedRows<AllRows>.Place place) => _order.Previous(place);
+    public SortedRows<AllRows>.Cursor Previous(SortedRows<AllRows>.Cursor cursor) => _order.Previous(cursor);
 
     /// <summary>The first of what this session owns, by key; 0 when it owns nothing.</summary>
     public int FirstOwned(long session)
@@ -194,34 +194,34 @@ internal sealed class RowTable : IMeasuredState
     }
 
     /// <summary>Gets the place of the first row that a session owns. Rows of other owners follow its last one.</summary>
-    public SortedRows<RowsByOwner>.Place SeekOwned(long session) => _owned!.Seek(session, default);
+    public SortedRows<RowsByOwner>.Cursor SeekOwned(long session) => _owned!.Seek(session, default);
 
-    public int AtOwned(SortedRows<RowsByOwner>.Place place) => _owned!.At(place);
+    public int AtOwned(SortedRows<RowsByOwner>.Cursor cursor) => _owned!.At(cursor);
 
-    public SortedRows<RowsByOwner>.Place NextOwned(SortedRows<RowsByOwner>.Place place) => _owned!.Next(place);
+    public SortedRows<RowsByOwner>.Cursor NextOwned(SortedRows<RowsByOwner>.Cursor cursor) => _owned!.Next(cursor);
 
     /// <summary>Gets the place of the first row that ends at this time and has this key, or follows it.</summary>
-    public SortedRows<RowsByExpiry>.Place SeekExpiring(long ends, ReadOnlySpan<byte> key) => _expiring!.Seek(ends, key);
+    public SortedRows<RowsByExpiry>.Cursor SeekExpiring(long ends, ReadOnlySpan<byte> key) => _expiring!.Seek(ends, key);
 
     /// <summary>Where the rows begin that have an end, the next one first.</summary>
-    public SortedRows<RowsByExpiry>.Place FirstExpiring => _expiring!.Seek(0, default);
+    public SortedRows<RowsByExpiry>.Cursor FirstExpiring => _expiring!.Seek(0, default);
 
-    public int AtExpiring(SortedRows<RowsByExpiry>.Place place) => _expiring!.At(place);
+    public int AtExpiring(SortedRows<RowsByExpiry>.Cursor cursor) => _expiring!.At(cursor);
 
-    public SortedRows<RowsByExpiry>.Place NextExpiring(SortedRows<RowsByExpiry>.Place place) => _expiring!.Next(place);
+    public SortedRows<RowsByExpiry>.Cursor NextExpiring(SortedRows<RowsByExpiry>.Cursor cursor) => _expiring!.Next(cursor);
 
     /// <summary>From now on rows are found by bucket, too.</summary>
     public void OrderBuckets()
     {
         _buckets = new SortedRows<RowsByBucket>(_rows, _bytes);
-        for (var place = _order.Seek(0, default); _order.At(place) is not 0 and var row; place = _order.Next(place)) _buckets.Add(row);
+        for (var cursor = _order.Seek(0, default); _order.At(cursor) is not 0 and var row; cursor = _order.Next(cursor)) _buckets.Add(row);
     }
 
-    public SortedRows<RowsByBucket>.Place SeekBucket(int bucket) => _buckets!.Seek(bucket, default);
+    public SortedRows<RowsByBucket>.Cursor SeekBucket(int bucket) => _buckets!.Seek(bucket, default);
 
-    public int AtBucket(SortedRows<RowsByBucket>.Place place) => _buckets!.At(place);
+    public int AtBucket(SortedRows<RowsByBucket>.Cursor cursor) => _buckets!.At(cursor);
 
-    public SortedRows<RowsByBucket>.Place NextInBuckets(SortedRows<RowsByBucket>.Place place) => _buckets!.Next(place);
+    public SortedRows<RowsByBucket>.Cursor NextInBuckets(SortedRows<RowsByBucket>.Cursor cursor) => _buckets!.Next(cursor);
 
     /// <summary>A new row with this key and value; the caller fills in the rest, but for the owner.</summary>
     public int Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner)
@@ -233,7 +233,7 @@ internal sealed class RowTable : IMeasuredState
         {
             Hash = Hash64.Of(key, 0), Key = _bytes.Store(key), KeyLength = key.Length,
             Value = _bytes.Store(value), ValueLength = value.Length,
-            Owner = owner, Marks = RowMarks.Taken,
+            Owner = owner, Flags = RowFlags.InUse,
         };
         Index(row);
         Count++;

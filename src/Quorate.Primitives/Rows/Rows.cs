@@ -16,8 +16,8 @@ internal sealed class Rows
     private readonly KeyFamilies? _families;
     private readonly ByteWriter _key = new(256), _own = new(256);
     private IdFloor? _idFloor;
-    private int _scope, _restBytes, _finishBytes;
-    private long _rest, _runningMillis, _locksPassed, _locksPassedLast;
+    private int _scope, _remainingBytes, _finishBytes;
+    private long _remainingBudget, _runningMillis, _locksPassed, _locksPassedLast;
     private bool _reads, _isBudgeted, _finishes;
 
     internal Rows(RowTable applied, PendingRows pending, RowStoreLimits limits, RowLocks? locks = null, Fences? fences = null) =>
@@ -75,7 +75,7 @@ internal sealed class Rows
     public ReadOnlySpan<byte> Name => _key.Written[1..(_scope - 1)];
 
     /// <summary>Gets whether only the leader runs this command. Otherwise, every member runs it and must compute the same result.</summary>
-    public bool IsLed { get; private set; }
+    public bool HasLeader { get; private set; }
 
     /// <summary>Gets the level of rules that this command or read must follow (primitives.md §12).</summary>
     public RulesLevel Level => !_reads && LevelIn(_pending.Rows) is not RulesLevel.Initial and var raised ? raised : LevelIn(_applied);
@@ -93,8 +93,8 @@ internal sealed class Rows
         int found = foresees ? _pending.Rows.Find(full) : 0;
         var table = found != 0 ? _pending.Rows : _applied;
         if (found == 0) found = _applied.Find(full);
-        bool isThere = found != 0 && IsThere(table[found]);
-        row = isThere ? Show(table, found) : default;
+        bool isThere = found != 0 && Exists(table[found]);
+        row = isThere ? ToRow(table, found) : default;
         return isThere;
     }
 
@@ -118,7 +118,7 @@ internal sealed class Rows
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner = 0, bool tellsEnd = false, long lifeMillis = 0)
     {
         SpendChange(key, value);
-        _pending.Put(Changed(key), value, owner, tellsEnd ? RowMarks.NotifiesOnEnd : RowMarks.None, ExpiryOf(lifeMillis), Version);
+        _pending.Put(Changed(key), value, owner, tellsEnd ? RowFlags.NotifiesOnEnd : RowFlags.None, ExpiryOf(lifeMillis), Version);
     }
 
     /// <summary>Restarts a row's time to live, or removes it with 0. Does nothing if the row does not exist.</summary>
@@ -164,7 +164,7 @@ internal sealed class Rows
         SpendChange(key, default);
         _own.Clear();
         RowKeys.WriteDue(_own, Version, Full(key));
-        _pending.Put(_own.Written, default, 0, RowMarks.None, default, Version);
+        _pending.Put(_own.Written, default, 0, RowFlags.None, default, Version);
     }
 
     /// <summary>
@@ -172,10 +172,10 @@ internal sealed class Rows
     /// in the next command.
     /// </summary>
     public bool HasBudget => _finishes ? FinishHasCapacityFor(0)
-        : _rest > StoreLimits.RowBudget / 2 && _restBytes > 0 && _locksPassed <= StoreLimits.RowBudget / 2;
+        : _remainingBudget > StoreLimits.RowBudget / 2 && _remainingBytes > 0 && _locksPassed <= StoreLimits.RowBudget / 2;
 
     /// <summary>Switches the view to another primitive. The call keeps its budget.</summary>
-    public void Turn(PrimitiveKind kind, ReadOnlySpan<byte> name)
+    public void SwitchTo(PrimitiveKind kind, ReadOnlySpan<byte> name)
     {
         _key.Clear();
         RowKeys.WriteScope(_key, kind, name);
@@ -183,15 +183,15 @@ internal sealed class Rows
     }
 
     /// <summary>Rolls back all changes of this call.</summary>
-    public void TakeBack() => _pending.Rollback();
+    public void Rollback() => _pending.Rollback();
 
     // ---- Transactions that span partitions (Transactions/)
 
     /// <summary>Takes back this call's changes, but keeps the level that it has raised. The locks that follow depend on it.</summary>
-    internal void TakeBackKeepingLevel()
+    internal void RollbackKeepingLevel()
     {
         var level = Level;
-        TakeBack();
+        Rollback();
         if (level > Level) _pending.SetValue(RowKeys.WasUsed, [(byte)level], Version);
     }
 
@@ -234,7 +234,7 @@ internal sealed class Rows
     /// <summary>Postpones the request if the row is locked.</summary>
     internal void ThrowIfLocked(in Row row)
     {
-        if (row.IsLocked) throw Locks!.Meet(Full(row.Key));
+        if (row.IsLocked) throw Locks!.Conflict(Full(row.Key));
     }
 
     internal ReadOnlySpan<byte> FullKey(ReadOnlySpan<byte> key) => Full(key);
@@ -251,18 +251,18 @@ internal sealed class Rows
         (_runningMillis, ClockMillis) = (runningMillis, context.ClockMillis);
         Begin(kind, name);
         (_reads, Session, Number, Version, TimeMillis) = (false, context.Session, number, context.Zxid, context.TimeMillis);
-        (_restBytes, IsLed) = (context.MaxBytes / 2, context.ClockMillis != 0);
+        (_remainingBytes, HasLeader) = (context.MaxBytes / 2, context.ClockMillis != 0);
         _finishBytes = Math.Min(context.MaxBytes, StoreLimits.FinishBytes) / 4 * 3; // the rest is for the step that crosses the limit
     }
 
     /// <summary>
     /// Selects the store's internal rows below this key, for the same command or read as <paramref name="asker"/>. They have no budget.
     /// </summary>
-    internal void BeginOwn(Rows asker, ReadOnlySpan<byte> scope)
+    internal void BeginInternal(Rows asker, ReadOnlySpan<byte> scope)
     {
         _key.Clear();
         _key.Bytes(scope);
-        (_scope, _restBytes, _runningMillis, ReadSince) = (scope.Length, 0, asker._runningMillis, asker.ReadSince);
+        (_scope, _remainingBytes, _runningMillis, ReadSince) = (scope.Length, 0, asker._runningMillis, asker.ReadSince);
         (_reads, Session, Number, Version, TimeMillis) = (asker._reads, asker.Session, asker.Number, asker.Version, asker.TimeMillis);
     }
 
@@ -285,8 +285,8 @@ internal sealed class Rows
 
     private void Begin(PrimitiveKind kind, ReadOnlySpan<byte> name)
     {
-        Turn(kind, name);
-        (_rest, _isBudgeted, _finishes, IgnoresLocks) = (StoreLimits.RowBudget, true, false, false);
+        SwitchTo(kind, name);
+        (_remainingBudget, _isBudgeted, _finishes, IgnoresLocks) = (StoreLimits.RowBudget, true, false, false);
         _locksPassed = _locksPassedLast = 0;
     }
 
@@ -312,9 +312,9 @@ internal sealed class Rows
         return scan;
     }
 
-    internal bool IsThere(in StoredRow row) => _reads || _pending.IsThere(row);
+    internal bool Exists(in StoredRow row) => _reads || _pending.Exists(row);
 
-    internal Row Show(RowTable table, int found)
+    internal Row ToRow(RowTable table, int found)
     {
         ref var row = ref table[found];
         return new Row
@@ -366,8 +366,8 @@ internal sealed class Rows
     internal void Spend(int cost)
     {
         _pending.Work += cost;
-        _rest -= cost;
-        if (_rest < 0 && _isBudgeted) throw new FunctionException("it would have to look at too many rows at once");
+        _remainingBudget -= cost;
+        if (_remainingBudget < 0 && _isBudgeted) throw new FunctionException("it would have to look at too many rows at once");
     }
 
     /// <summary>A lock's key includes the name of the primitive. An older leader could never release one that exceeds a key.</summary>
@@ -382,7 +382,7 @@ internal sealed class Rows
         if (value.Length > Limits.MaxEntryBytes) throw new FunctionException("a value is larger than a log entry");
         Spend(ChangeCost);
         _pending.Work += value.Length / BytesPerWork;
-        _restBytes -= key.Length + value.Length + PendingRows.ChangeBytes;
+        _remainingBytes -= key.Length + value.Length + PendingRows.ChangeBytes;
     }
 }
 

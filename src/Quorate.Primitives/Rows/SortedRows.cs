@@ -61,25 +61,25 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     }
 
     /// <summary>A position in the order. It is valid until the order changes.</summary>
-    public readonly record struct Place(int Leaf, int Slot);
+    public readonly record struct Cursor(int Leaf, int Slot);
 
     /// <summary>The row at a place; 0 after the last.</summary>
-    public int At(Place place) => place.Leaf == 0 ? 0 : _nodes[place.Leaf].Slots[place.Slot];
+    public int At(Cursor cursor) => cursor.Leaf == 0 ? 0 : _nodes[cursor.Leaf].Slots[cursor.Slot];
 
-    public Place Next(Place place)
+    public Cursor Next(Cursor cursor)
     {
-        ref var leaf = ref _nodes[place.Leaf];
-        return place.Slot + 1 < leaf.Count ? place with { Slot = place.Slot + 1 } : new Place(leaf.Next, 0);
+        ref var leaf = ref _nodes[cursor.Leaf];
+        return cursor.Slot + 1 < leaf.Count ? cursor with { Slot = cursor.Slot + 1 } : new Cursor(leaf.Next, 0);
     }
 
     /// <summary>
     /// Returns the previous position. From the end, this is the last row; before the first row, it is a position without a row.
     /// </summary>
-    public Place Previous(Place place)
+    public Cursor Previous(Cursor cursor)
     {
-        if (place.Slot > 0) return place with { Slot = place.Slot - 1 };
-        int leaf = place.Leaf == 0 ? LastLeaf() : _nodes[place.Leaf].Previous;
-        return leaf == 0 ? default : new Place(leaf, _nodes[leaf].Count - 1);
+        if (cursor.Slot > 0) return cursor with { Slot = cursor.Slot - 1 };
+        int leaf = cursor.Leaf == 0 ? LastLeaf() : _nodes[cursor.Leaf].Previous;
+        return leaf == 0 ? default : new Cursor(leaf, _nodes[leaf].Count - 1);
     }
 
     private int LastLeaf()
@@ -90,7 +90,7 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     }
 
     /// <summary>The first row that is not before this key.</summary>
-    public Place Seek(long group, ReadOnlySpan<byte> key)
+    public Cursor Seek(long group, ReadOnlySpan<byte> key)
     {
         if (_root == 0) return default;
         int node = _root;
@@ -101,19 +101,19 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         }
         ref var leaf = ref _nodes[_sought = node];
         int slot = LowerBound(ref leaf, 0, group, key, orEqual: false);
-        return slot < leaf.Count ? new Place(node, slot) : new Place(leaf.Next, 0);
+        return slot < leaf.Count ? new Cursor(node, slot) : new Cursor(leaf.Next, 0);
     }
 
     public void Add(int row)
     {
         if (_root == 0)
         {
-            _root = TakeNode();
+            _root = AllocateNode();
             _levels = 1;
         }
         int sibling = Add(_root, _levels, row, TGroup.Of(rows[row]), KeyOf(row));
         if (sibling == 0) return;
-        int root = TakeNode();
+        int root = AllocateNode();
         ref var node = ref _nodes[root];
         node.Count = 2;
         (node.Slots[0], node.Slots[1]) = (_root, sibling);
@@ -131,12 +131,12 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         while (_levels > 1 && _nodes[_root].Count == 1)
         {
             int only = _nodes[_root].Slots[0];
-            GiveNode(_root);
+            FreeNode(_root);
             _root = only;
             _levels--;
         }
         if (_nodes[_root].Count > 0) return;
-        GiveNode(_root);
+        FreeNode(_root);
         _root = _levels = 0;
     }
 
@@ -235,7 +235,7 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
 
     private int Split(int at, int stays, int width)
     {
-        int sibling = TakeNode();
+        int sibling = AllocateNode();
         ref var node = ref _nodes[at];
         ref var next = ref _nodes[sibling];
         Span<int> from = node.Slots, to = next.Slots;
@@ -294,7 +294,7 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         ref var gone = ref _nodes[child];
         if (gone.Previous != 0) _nodes[gone.Previous].Next = gone.Next;
         if (gone.Next != 0) _nodes[gone.Next].Previous = gone.Previous;
-        GiveNode(child);
+        FreeNode(child);
     }
 
     private static void Close(ref Node node, int slot, int from)
@@ -303,7 +303,7 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         slots.Slice(from + slot + 1, node.Count - slot - 1).CopyTo(slots[(from + slot)..]);
     }
 
-    private int TakeNode()
+    private int AllocateNode()
     {
         int node = _free;
         if (node == 0) return _nodes.Extend();
@@ -312,7 +312,7 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         return node;
     }
 
-    private void GiveNode(int node)
+    private void FreeNode(int node)
     {
         if (node == _sought) _sought = 0;
         _nodes[node] = new Node { Next = _free };

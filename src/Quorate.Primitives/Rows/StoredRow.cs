@@ -34,9 +34,9 @@ internal struct StoredRow : IHashed
         set => _keyLengthAndMarks = (uint)value << 8 | (byte)_keyLengthAndMarks;
     }
 
-    public RowMarks Marks
+    public RowFlags Flags
     {
-        readonly get => (RowMarks)_keyLengthAndMarks;
+        readonly get => (RowFlags)_keyLengthAndMarks;
         set => _keyLengthAndMarks = _keyLengthAndMarks & ~0xffu | (byte)value;
     }
 
@@ -57,18 +57,18 @@ internal struct StoredRow : IHashed
 
 /// <summary>The flags of a stored row.</summary>
 [Flags]
-internal enum RowMarks : byte
+internal enum RowFlags : byte
 {
     None = 0,
 
     /// <summary>The slot holds a row.</summary>
-    Taken = 1,
+    InUse = 1,
 
     /// <summary>The primitive is notified through the due list when the row's session ends or the row expires.</summary>
     NotifiesOnEnd = 2,
 
     /// <summary>Among pending changes: the row will be gone.</summary>
-    Gone = 4,
+    Deleted = 4,
 
     /// <summary>Where rows are written: its end follows.</summary>
     HasExpiry = 8,

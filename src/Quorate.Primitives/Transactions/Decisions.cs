@@ -41,7 +41,7 @@ internal sealed class Decisions(TransactionParts parts)
 
     public static AnswerCode Begin(Rows rows, ByteWriter answer)
     {
-        rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
+        rows.SwitchTo(PrimitiveKind.Transaction, TransactionLog.Key);
         answer.Int64(Deciders.Register(rows));
         return AnswerCode.Done;
     }
@@ -53,7 +53,7 @@ internal sealed class Decisions(TransactionParts parts)
         _value.Clear();
         _value.Byte((byte)(isAsked ? StoredOutcome.CommittedAndQueried : StoredOutcome.Committed));
         var partitions = r.Bytes(r.Count(sizeof(int)) * sizeof(int));
-        bool checks = rows.IsLed || rows.Level >= RulesLevel.V1;
+        bool checks = rows.HasLeader || rows.Level >= RulesLevel.V1;
         Mutants.Swap(Mutant.DecisionNamesAnyPartition, ref checks, false);
         bool isGone = checks && !partitions.IsEmpty && IsAnyGone(partitions, rows);
         _value.Bytes(partitions);
@@ -62,7 +62,7 @@ internal sealed class Decisions(TransactionParts parts)
 #endif
         Span<byte> key = stackalloc byte[IdBytes];
         WriteKey(key, id);
-        rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
+        rows.SwitchTo(PrimitiveKind.Transaction, TransactionLog.Key);
         long decider = Deciders.Of(rows);
         bool isAnswered = rows.TryGet(key, out _), isOthers = id.Session != decider;
         Mutants.Swap(Mutant.DecidedAfterNever, ref isAnswered, false);
@@ -79,7 +79,7 @@ internal sealed class Decisions(TransactionParts parts)
         }
         var code = parts.Run(ref r, rows, answer);
         if (code != AnswerCode.Done || r.Failed) return code;
-        rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
+        rows.SwitchTo(PrimitiveKind.Transaction, TransactionLog.Key);
         if (_value.Length > 1 || isAsked) Keep(rows, key, _value.Written);
         return code;
     }
@@ -95,7 +95,7 @@ internal sealed class Decisions(TransactionParts parts)
         _partitions.Clear();
         for (var r = new ByteReader(partitions); !r.AtEnd;) _partitions.Add(r.Int32());
         _partitions.Sort();
-        rows.Turn(PrimitiveKind.Groups, GroupRow.CatalogKey);
+        rows.SwitchTo(PrimitiveKind.Groups, GroupRow.CatalogKey);
         GroupRow? group = null;
         for (int i = 0; i < _partitions.Count; i++)
         {
@@ -112,7 +112,7 @@ internal sealed class Decisions(TransactionParts parts)
 
     public static AnswerCode Settle(ref ByteReader r, Rows rows)
     {
-        rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
+        rows.SwitchTo(PrimitiveKind.Transaction, TransactionLog.Key);
         Span<byte> key = stackalloc byte[IdBytes];
         long decider = Deciders.Of(rows);
         for (int left = r.Count(IdBytes - 1); left > 0; left--)
@@ -154,7 +154,7 @@ internal sealed class Decisions(TransactionParts parts)
     {
         var id = TransactionId.Read(ref r);
         long since = r.AtEnd ? long.MaxValue : r.Int64();
-        rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
+        rows.SwitchTo(PrimitiveKind.Transaction, TransactionLog.Key);
         Span<byte> key = stackalloc byte[IdBytes];
         WriteKey(key, id);
         if (rows.TryGet(key, out var row))
@@ -215,7 +215,7 @@ internal sealed class Decisions(TransactionParts parts)
     {
         var id = TransactionId.Read(ref r);
         int partition = r.Int32();
-        rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
+        rows.SwitchTo(PrimitiveKind.Transaction, TransactionLog.Key);
         Span<byte> key = stackalloc byte[IdBytes];
         WriteKey(key, id);
         if (!rows.TryGet(key, out var row) || !IsCommitted(row.Value)) return AnswerCode.Done;
@@ -242,11 +242,11 @@ internal sealed class Decisions(TransactionParts parts)
     /// </summary>
     private static HashSet<int>? ExistingUnlessListed(int partition, Rows rows)
     {
-        if (!rows.IsLed && rows.Level < RulesLevel.V1) return null;
-        rows.Turn(PrimitiveKind.Groups, GroupRow.CatalogKey);
+        if (!rows.HasLeader && rows.Level < RulesLevel.V1) return null;
+        rows.SwitchTo(PrimitiveKind.Groups, GroupRow.CatalogKey);
         HashSet<int>? existing = CatalogRows.Find(rows, partition) is not null ? null
             : [.. CatalogRows.All(rows).SelectMany(static group => group.Partitions).Select(static p => p.Number)];
-        rows.Turn(PrimitiveKind.Transaction, TransactionLog.Key);
+        rows.SwitchTo(PrimitiveKind.Transaction, TransactionLog.Key);
         return existing;
     }
 

@@ -13,7 +13,7 @@ internal sealed class PreparedTransactions(TransactionParts parts)
 
     public AnswerCode Prepare(ref ByteReader r, Rows rows, ByteWriter answer)
     {
-        if (!rows.IsLed) throw new FunctionException("a cluster without a leader has no transactions that span partitions");
+        if (!rows.HasLeader) throw new FunctionException("a cluster without a leader has no transactions that span partitions");
         var id = TransactionId.Read(ref r);
         bool waits = r.Bool(), locksQueues = rows.Level >= RulesLevel.V1; // an older leader would never release such a lock
         var rest = r;
@@ -23,7 +23,7 @@ internal sealed class PreparedTransactions(TransactionParts parts)
         if (rows.Locks!.TryGet(rows, id, out _, out _)) throw new FunctionException($"the transaction {id} is prepared already");
         var code = parts.Run(ref r, rows, answer, waits);
         if (code != AnswerCode.Done || r.Failed) return code;
-        rows.TakeBackKeepingLevel();
+        rows.RollbackKeepingLevel();
         if (FindHeldPart(bytes, rows, waits) is >= 0 and var held)
         {
             answer.Int32(held);
@@ -81,7 +81,7 @@ internal sealed class PreparedTransactions(TransactionParts parts)
             Mutants.Swap(Mutant.FenceMarkStarved, ref yields, false);
             if (yields) return i;
             if (TransactionParts.IsItem(part)) continue;
-            rows.Turn(part.Kind, part.Name);
+            rows.SwitchTo(part.Kind, part.Name);
             try
             {
                 for (int changes = r.Int32(); changes > 0; changes--)
@@ -110,7 +110,7 @@ internal sealed class PreparedTransactions(TransactionParts parts)
             bool isFenced = mark.Kind != default;
             Mutants.Swap(Mutant.FenceUnlocked, ref isFenced, false);
             if (isFenced) rows.LockFence(mark, id);
-            rows.Turn(part.Kind, part.Name);
+            rows.SwitchTo(part.Kind, part.Name);
             if (!TransactionParts.IsItem(part))
                 for (int changes = r.Int32(); changes > 0; changes--) Lock(part, DataChange.Read(ref r), id, rows);
             else if (locksQueues) rows.Locks!.TakeAdding(rows, id);
@@ -157,7 +157,7 @@ internal sealed class PreparedTransactions(TransactionParts parts)
             var r = new ByteReader(part.Arguments);
             var mark = FenceMark.Read(ref r);
             if (mark.Kind != default && steps.TryTake(rows, 0)) rows.UnlockFence(mark, id);
-            rows.Turn(part.Kind, part.Name);
+            rows.SwitchTo(part.Kind, part.Name);
             if (TransactionParts.IsItem(part))
             {
                 if (steps.TryTake(rows, 0)) rows.Locks!.ReleaseAdding(rows, id);

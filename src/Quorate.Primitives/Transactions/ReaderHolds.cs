@@ -70,7 +70,7 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
         var r = new ByteReader(arguments);
         Span<byte> bytes = stackalloc byte[sizeof(int)];
         BinaryPrimitives.WriteInt32LittleEndian(bytes, Math.Max(arguments.Length, MinBytes));
-        own.BeginOwn(rows, RowKeys.Reservations);
+        own.BeginInternal(rows, RowKeys.Reservations);
         own.Put(Key(stackalloc byte[KeyBytes], what, TransactionId.Read(ref r)), bytes, lifeMillis: life);
     }
 
@@ -78,7 +78,7 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
     public void OnFinished(ByteReader arguments, Rows rows)
     {
         var key = Key(stackalloc byte[KeyBytes], Prepared, TransactionId.Read(ref arguments));
-        own.BeginOwn(rows, RowKeys.Reservations);
+        own.BeginInternal(rows, RowKeys.Reservations);
         if (!own.TryGet(key, out _)) return;
         own.Delete(key);
         _finishedAt = rows.ClockMillis;
@@ -88,7 +88,7 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
     public void OnSettled(ByteReader arguments, Rows rows)
     {
         Span<byte> key = stackalloc byte[KeyBytes], decision = stackalloc byte[Decisions.IdBytes];
-        own.BeginOwn(rows, RowKeys.Reservations);
+        own.BeginInternal(rows, RowKeys.Reservations);
         for (int left = arguments.Count(KeyBytes - 1); left > 0; left--)
         {
             var id = TransactionId.Read(ref arguments);
@@ -112,7 +112,7 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
 
     private int BytesOf(byte what, Rows rows)
     {
-        own.BeginOwn(rows, RowKeys.Reservations);
+        own.BeginInternal(rows, RowKeys.Reservations);
         int bytes = 0;
         for (var scan = own.Scan([what]); scan.TryNext(out var row) && row.Key[0] == what;)
             bytes += BinaryPrimitives.ReadInt32LittleEndian(row.Value);

@@ -46,7 +46,7 @@ internal sealed class Reservations(Rows own, RowLocks locks)
         foreach (ulong row in _rows)
         {
             if (!TryGetOlder(row, ticket, out var ahead)) continue;
-            if (isQueued) throw locks.Meet(own.FullKey(ahead.Key));
+            if (isQueued) throw locks.Conflict(own.FullKey(ahead.Key));
             isFirst = false;
         }
         foreach (ulong row in _rows) own.Put(KeyOf(row, ticket), default, rows.Session, lifeMillis: TtlMillis);
@@ -68,7 +68,7 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     /// <returns>The index of the part, or -1 if the transaction may proceed.</returns>
     public int FindBlockedPart(ByteReader parts, long ticket, Rows rows)
     {
-        own.BeginOwn(rows, RowKeys.Reservations);
+        own.BeginInternal(rows, RowKeys.Reservations);
         if (!own.TryGetFrom([Reservation], out var any) || any.Key[0] != Reservation) return -1;
         byte refusals = RefusalsOf(rows.Session);
         if (refusals == MaxRefusals) return -1;
@@ -86,7 +86,7 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     /// <summary>Checks whether any part uses a row that an older transaction has reserved. No session is let pass.</summary>
     public bool IsAnyReserved(ByteReader parts, long ticket, Rows rows)
     {
-        own.BeginOwn(rows, RowKeys.Reservations);
+        own.BeginInternal(rows, RowKeys.Reservations);
         _rows.Clear();
         for (int left = parts.Int32(); left > 0 && parts.Ok; left--) AddRows(TransactionPart.Read(ref parts));
         return HasOlder(ticket);
@@ -105,14 +105,14 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     /// <summary>Reads the rows of a request into <see cref="_rows"/> and returns its ticket.</summary>
     private long ReadRequest(ref ByteReader r, Rows rows)
     {
-        if (!rows.IsLed || rows.Level < RulesLevel.V1)
+        if (!rows.HasLeader || rows.Level < RulesLevel.V1)
             throw new FunctionException("cannot reserve rows: this needs a protocol with a leader and release 0.2.0 on all members");
         _rows.Clear();
         for (int left = r.Int32(); left > 0 && r.Ok; left--) AddRows(TransactionPart.Read(ref r));
         long ticket = r.Int64();
         if (ticket < 0 || _rows.Count is 0 or > TransactionLog.MaxReservedRows)
             throw new FunctionException($"a reservation needs 1 to {TransactionLog.MaxReservedRows} rows and a ticket of 0 or more");
-        own.BeginOwn(rows, RowKeys.Reservations);
+        own.BeginInternal(rows, RowKeys.Reservations);
         return ticket;
     }
 

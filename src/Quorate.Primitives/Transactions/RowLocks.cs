@@ -22,7 +22,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     private readonly List<int> _owned = [];
 
     /// <summary>The whole key of the row that the last <see cref="LockedException"/> was about.</summary>
-    public ByteWriter Met { get; } = new(256);
+    public ByteWriter ConflictKey { get; } = new(256);
 
     /// <summary>Gets or sets when a write first met a shared lock since readers last paused, by this leader's clock.</summary>
     public long? WriteBlockedAt { get; set; }
@@ -43,13 +43,13 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
         if (Mutants.On(asker.Reads ? Mutant.LockedRowRead : Mutant.LockedRowChanged)) return;
 #endif
         if (!alone && !asker.Reads) WriteBlockedAt ??= asker.ClockMillis;
-        throw Meet(key);
+        throw Conflict(key);
     }
 
-    public LockedException Meet(ReadOnlySpan<byte> key)
+    public LockedException Conflict(ReadOnlySpan<byte> key)
     {
-        Met.Clear();
-        Met.Bytes(key);
+        ConflictKey.Clear();
+        ConflictKey.Bytes(key);
         return new LockedException();
     }
 
@@ -60,7 +60,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     public ReadOnlySpan<byte> Next(Rows asker, ReadOnlySpan<byte> from, bool backwards)
     {
         if (!Any(asker) || asker.IgnoresLocks) return default;
-        own.BeginOwn(asker, RowKeys.Locks);
+        own.BeginInternal(asker, RowKeys.Locks);
         KeyOf(from);
         var scan = backwards ? own.ScanBack(_key.Written) : own.Scan(_key.Written);
         _bytes.Clear();
@@ -72,7 +72,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
         bool found;
         do found = scan.TryNext(_bytes.Written, out row);
         while (found && asker.Reads && row.Value[0] == 0);
-        if (!asker.TryPassLocks(own.Work - before - 1)) throw Meet(from);
+        if (!asker.TryPassLocks(own.Work - before - 1)) throw Conflict(from);
         return found ? row.Key[1..] : default;
     }
 
@@ -100,7 +100,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     {
         if (!Any(asker) || !TryGet(asker, AddingKeyOf(asker), out _, out var holders)) return;
         for (; !holders.IsEmpty; holders = holders[IdBytes..])
-            if (own.TryGet(KeyOf(ReadId(holders)), out var prepared) && prepared.Version <= asker.ReadSince) throw Meet(AddingKeyOf(asker));
+            if (own.TryGet(KeyOf(ReadId(holders)), out var prepared) && prepared.Version <= asker.ReadSince) throw Conflict(AddingKeyOf(asker));
     }
 
     private ReadOnlySpan<byte> AddingKeyOf(Rows asker)
@@ -124,7 +124,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
 
     public void Prepare(Rows asker, in TransactionId id, ReadOnlySpan<byte> parts)
     {
-        own.BeginOwn(asker, RowKeys.Locks);
+        own.BeginInternal(asker, RowKeys.Locks);
         _bytes.Clear();
         _bytes.Int64(asker.Session);
         _bytes.Bytes(parts);
@@ -134,7 +134,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
 
     public bool TryGet(Rows asker, in TransactionId id, out long session, out ReadOnlySpan<byte> parts)
     {
-        own.BeginOwn(asker, RowKeys.Locks);
+        own.BeginInternal(asker, RowKeys.Locks);
         bool isThere = own.TryGet(KeyOf(id), out var row);
         session = isThere ? BinaryPrimitives.ReadInt64LittleEndian(row.Value) : 0;
         parts = isThere ? row.Value[sizeof(long)..] : default;
@@ -143,7 +143,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
 
     public void Forget(Rows asker, in TransactionId id)
     {
-        own.BeginOwn(asker, RowKeys.Locks);
+        own.BeginInternal(asker, RowKeys.Locks);
         own.Delete(KeyOf(id));
         if (own.TryGet(KeyOf(id, Progress), out _)) own.Delete(KeyOf(id, Progress));
     }
@@ -151,7 +151,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     /// <summary>Gets how far earlier log entries have finished a transaction, or null if none has begun to.</summary>
     public FinishProgress? ProgressOf(Rows asker, in TransactionId id)
     {
-        own.BeginOwn(asker, RowKeys.Locks);
+        own.BeginInternal(asker, RowKeys.Locks);
         if (!own.TryGet(KeyOf(id, Progress), out var row)) return null;
         var r = new ByteReader(row.Value);
         return new FinishProgress(r.Bool(), r.Int32());
@@ -159,7 +159,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
 
     public void SetProgress(Rows asker, in TransactionId id, FinishProgress progress)
     {
-        own.BeginOwn(asker, RowKeys.Locks);
+        own.BeginInternal(asker, RowKeys.Locks);
         _value.Clear();
         _value.Bool(progress.IsCommitted);
         _value.Int32(progress.Steps);
@@ -169,7 +169,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     /// <summary>Returns the version of a row's lock, or 0 if the row is not locked.</summary>
     public long VersionOf(Rows asker, ReadOnlySpan<byte> key)
     {
-        own.BeginOwn(asker, RowKeys.Locks);
+        own.BeginInternal(asker, RowKeys.Locks);
         return own.TryGet(KeyOf(key), out var row) ? row.Version : 0;
     }
 
@@ -181,7 +181,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     public void KeepRowsOf(Rows asker, long session)
     {
         if (!Any(asker) || TryKeepOwned(asker, session)) return;
-        own.BeginOwn(asker, RowKeys.Locks);
+        own.BeginInternal(asker, RowKeys.Locks);
         bool found = own.TryGetFrom([Held], out var row);
         while (found && row.Key[0] == Held)
         {
@@ -197,7 +197,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     private bool TryKeepOwned(Rows asker, long session)
     {
         int left = applied.Locks + pending.Rows.Locks;
-        for (var place = applied.SeekOwned(session); applied.AtOwned(place) is not 0 and var row; place = applied.NextOwned(place))
+        for (var cursor = applied.SeekOwned(session); applied.AtOwned(cursor) is not 0 and var row; cursor = applied.NextOwned(cursor))
         {
             if (applied[row].Owner != session) break;
             if (left-- == 0) return false;
@@ -214,7 +214,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     public void Collect(Rows asker, long newest, List<TransactionId> into)
     {
         if (!Any(asker)) return;
-        own.BeginOwn(asker, RowKeys.Locks);
+        own.BeginInternal(asker, RowKeys.Locks);
         var scan = own.Scan([Prepared]);
         while (into.Count < MaxCollected && scan.TryNext(out var row) && row.Key[0] == Prepared)
             if (row.Version <= newest) into.Add(ReadId(row.Key[1..]));
@@ -224,7 +224,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
 
     private bool TryGet(Rows asker, ReadOnlySpan<byte> key, out bool alone, out ReadOnlySpan<byte> holders)
     {
-        own.BeginOwn(asker, RowKeys.Locks);
+        own.BeginInternal(asker, RowKeys.Locks);
         bool isHeld = own.TryGet(KeyOf(key), out var row);
         alone = isHeld && row.Value[0] != 0;
         holders = isHeld ? row.Value[1..] : default;

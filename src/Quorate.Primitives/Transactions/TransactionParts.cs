@@ -21,7 +21,7 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
     /// <param name="waits">Whether a locked row postpones the command instead of failing it with Busy.</param>
     public AnswerCode Run(ref ByteReader r, Rows rows, ByteWriter answer, bool waits = true)
     {
-        if (!rows.IsLed) return RunParts(ref r, rows, answer, waits);
+        if (!rows.HasLeader) return RunParts(ref r, rows, answer, waits);
         var parts = r;
         for (int left = r.Int32(); left > 0 && r.Ok; left--) TransactionPart.Read(ref r);
         long ticket = r.AtEnd ? Reservations.NoTicket : r.Int64();
@@ -59,7 +59,7 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
 
     private void RunUnfenced(in TransactionPart part, Rows rows)
     {
-        rows.Turn(part.Kind, part.Name);
+        rows.SwitchTo(part.Kind, part.Name);
         _answer.Clear();
         var r = new ByteReader(_arguments.Written);
         if (primitives[part.Kind].Command(part.Operation, ref r, rows, _answer) != AnswerCode.Done)
@@ -73,12 +73,12 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
         {
             var part = TransactionPart.Read(ref r);
             if (r.Failed) return AnswerCode.Invalid; // the caller reports it
-            var code = Do(part, i, rows, waits);
+            var code = RunPart(part, i, rows, waits);
             if (code == AnswerCode.Done) continue;
 #if MUTANTS
             if (!Mutants.On(Mutant.TransactionKeepsPart))
 #endif
-            rows.TakeBack();
+            rows.Rollback();
             answer.Int32(i);
             answer.Byte((byte)code);
             while (++i < count && !r.Failed) TransactionPart.Read(ref r);
@@ -87,13 +87,13 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
         return AnswerCode.Done;
     }
 
-    private AnswerCode Do(in TransactionPart part, int index, Rows rows, bool waits)
+    private AnswerCode RunPart(in TransactionPart part, int index, Rows rows, bool waits)
     {
         bool isItem = IsItem(part);
         if (!isItem && (DataOperation)part.Operation != DataOperation.Change) throw Refusal(part, "no transaction can do this");
         if (!isItem && part.Kind is < PrimitiveKind.Map or > PrimitiveKind.Countdown) throw Refusal(part, "it cannot take part");
         if (!RowKeys.IsName(part.Name)) throw Refusal(part, "this is no name");
-        rows.Turn(part.Kind, part.Name);
+        rows.SwitchTo(part.Kind, part.Name);
         if (isItem) ThrowIfSecond(part, rows);
         _answer.Clear();
         var r = new ByteReader(part.Arguments);

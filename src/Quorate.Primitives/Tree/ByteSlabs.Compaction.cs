@@ -36,7 +36,7 @@ internal sealed partial class ByteSlabs
             {
                 uint piece = _unfiltered[c];
                 _unfiltered[c] = BinaryPrimitives.ReadUInt32LittleEndian(Span(piece, 4));
-                if (!SlabOf(piece).IsDraining) Thread(piece, c);
+                if (!SlabOf(piece).IsDraining) PushFree(piece, c);
             }
         }
         return true;

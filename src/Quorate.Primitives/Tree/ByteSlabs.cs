@@ -90,7 +90,7 @@ internal sealed partial class ByteSlabs
         ref var slab = ref SlabOf(at);
         slab.Live -= size;
         _pieceBytes -= size;
-        if (!slab.IsDraining) Thread(at, c);
+        if (!slab.IsDraining) PushFree(at, c);
     }
 
     public void Clear()
@@ -139,7 +139,7 @@ internal sealed partial class ByteSlabs
 
     private void NextSlab()
     {
-        if (_current >= 0) GiveRest();
+        if (_current >= 0) FreeRemainder();
         if (_slabCount == _slabs.Length)
         {
             Array.Resize(ref _slabs, Math.Max(4, _slabCount * 2));
@@ -155,19 +155,19 @@ internal sealed partial class ByteSlabs
     }
 
     /// <summary>Cuts what the slab has left into pieces, so that nothing of it is lost.</summary>
-    private void GiveRest()
+    private void FreeRemainder()
     {
         int slab = _current, end = _slabs[slab].Length;
         while (end - _used >= 1 << UnitBits)
         {
             int room = Math.Min(end - _used, MaxPiece), c = ClassOf(room);
             if (SizeOf(c) > room) c--;
-            Thread((uint)(((long)slab << SlabBits) + _used >> UnitBits), c);
+            PushFree((uint)(((long)slab << SlabBits) + _used >> UnitBits), c);
             _used += SizeOf(c);
         }
     }
 
-    private void Thread(uint at, int c)
+    private void PushFree(uint at, int c)
     {
         BinaryPrimitives.WriteUInt32LittleEndian(Span(at, 4), _free[c]);
         _free[c] = at;

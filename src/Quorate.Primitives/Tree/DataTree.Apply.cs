@@ -103,15 +103,15 @@ internal sealed partial class DataTree
         BeforeChange(parent);
         int node = Insert(path, parent, data, isNull ? -1 : data.Length, _access.Intern(acl), owner, context.Zxid, context.TimeMillis);
         if (_quotas.Any) _quotas.Add(path, 1, data.Length);
-        NoteMade(path, node);
-        _digest -= StatPrint(parent);
+        OnNodeCreated(path, node);
+        _digest -= StatFingerprint(parent);
         ref var side = ref Side(parent);
         side.Cversion = Math.Max(side.Cversion, cversion);
         side.Pzxid = Math.Max(side.Pzxid, context.Zxid);
-        _digest += StatPrint(parent);
+        _digest += StatFingerprint(parent);
 
         sink.Event(TreeEvent.Created, path, context.Zxid, _rows[node].Access);
-        sink.Event(TreeEvent.ChildrenChanged, TreePaths.ShownParent(path), context.Zxid, _rows[parent].Access);
+        sink.Event(TreeEvent.ChildrenChanged, TreePaths.EventParent(path), context.Zxid, _rows[parent].Access);
         if (output is null) return;
         Done(output, op);
         output.Sized(path);
@@ -133,12 +133,12 @@ internal sealed partial class DataTree
             _quotas.Changed(path);
         }
         SetData(node, data, isNull ? -1 : data.Length);
-        _digest -= StatPrint(node);
+        _digest -= StatFingerprint(node);
         ref var side = ref Side(node);
         side.Version = version;
         side.Mzxid = context.Zxid;
         side.Mtime = context.TimeMillis;
-        _digest += StatPrint(node);
+        _digest += StatFingerprint(node);
 
         sink.Event(TreeEvent.DataChanged, path, context.Zxid, _rows[node].Access);
         Done(output, TreeOp.SetData);
@@ -153,12 +153,12 @@ internal sealed partial class DataTree
 
         sink.Changing(node);
         BeforeChange(node);
-        _digest -= StatPrint(node);
+        _digest -= StatFingerprint(node);
         int before = _rows[node].Access;
         _rows[node].Access = _access.Intern(acl);
         _access.Release(before);
         Side(node).Aversion = aversion;
-        _digest += StatPrint(node);
+        _digest += StatFingerprint(node);
 
         Done(output, TreeOp.SetAcl);
         if (output is not null) Stat(node).WriteTo(output.Take(TreeStat.Size));
@@ -176,16 +176,16 @@ internal sealed partial class DataTree
         if (_quotas.Any)
         {
             _quotas.Add(path, -1, -_rows[node].StoredLength);
-            _quotas.Gone(path);
+            _quotas.OnDeleted(path);
         }
         Delete(node, path.Length);
-        _digest -= StatPrint(parent);
+        _digest -= StatFingerprint(parent);
         ref var side = ref Side(parent);
         side.Pzxid = Math.Max(side.Pzxid, context.Zxid);
-        _digest += StatPrint(parent);
+        _digest += StatFingerprint(parent);
 
         sink.Event(TreeEvent.Deleted, path, context.Zxid, access);
-        sink.Event(TreeEvent.ChildrenChanged, TreePaths.ShownParent(path), context.Zxid, _rows[parent].Access);
+        sink.Event(TreeEvent.ChildrenChanged, TreePaths.EventParent(path), context.Zxid, _rows[parent].Access);
         _access.Release(access);
     }
 

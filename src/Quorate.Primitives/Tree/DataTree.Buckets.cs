@@ -89,7 +89,7 @@ internal sealed partial class DataTree : IBucketedMachine
     {
         _restored.Sort(static (x, y) => PathOf(x).SequenceCompareTo(PathOf(y)));
         bool whole = !_restoreBad;
-        foreach (var row in _restored) whole = whole && PlantRestored(row.Span);
+        foreach (var row in _restored) whole = whole && InsertRestored(row.Span);
         _restored.Clear();
         return whole && _nodes > 0;
     }
@@ -100,7 +100,7 @@ internal sealed partial class DataTree : IBucketedMachine
         return r.Sized();
     }
 
-    private bool PlantRestored(ReadOnlySpan<byte> row)
+    private bool InsertRestored(ReadOnlySpan<byte> row)
     {
         var r = new ByteReader(row);
         var path = r.Sized();
@@ -112,12 +112,12 @@ internal sealed partial class DataTree : IBucketedMachine
         bool root = path.Length == 1;
         int parent = root ? 0 : Find(TreePaths.Parent(path));
         if (root ? _nodes > 0 : parent == 0) return false;
-        int node = root ? PlantRoot(data, dataLength, _access.Intern(acl), czxid, ctime) : Insert(path, parent, data, dataLength, _access.Intern(acl), side.Owner, czxid, ctime);
+        int node = root ? InsertRoot(data, dataLength, _access.Intern(acl), czxid, ctime) : Insert(path, parent, data, dataLength, _access.Intern(acl), side.Owner, czxid, ctime);
         if (side is { Version: 0, Cversion: 0, Aversion: 0 } && side.Mzxid == czxid && side.Pzxid == czxid && side.Mtime == ctime) return true;
-        _digest -= StatPrint(node);
+        _digest -= StatFingerprint(node);
         ref var own = ref Side(node);
         (own.Mzxid, own.Pzxid, own.Mtime, own.Version, own.Cversion, own.Aversion) = (side.Mzxid, side.Pzxid, side.Mtime, side.Version, side.Cversion, side.Aversion);
-        _digest += StatPrint(node);
+        _digest += StatFingerprint(node);
         return true;
     }
 }

@@ -5,7 +5,7 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal sealed partial class DataTree : IDirectMachine
 {
-    public void BeginNobodys(ByteWriter request) => TreeRequests.Begin(request, []);
+    public void BeginAnonymousRequest(ByteWriter request) => TreeRequests.Begin(request, []);
 
     /// <summary>Returns the identity of a direct client: the scheme <c>key</c> and the text of its key.</summary>
     private static byte[] IdentityOf(in PublicKey key) => Identities.Encode([("key", key.ToString())]);
@@ -17,7 +17,7 @@ internal sealed partial class DataTree : IDirectMachine
         answer.Int32(error);
         if (error != TreeError.Ok) return;
         // What a member knows of the ensemble is its own: every replica has to answer alike.
-        bool isOwn = _rows[node].Shown == Shown.Ensemble;
+        bool isOwn = _rows[node].DataSource == NodeDataSource.Ensemble;
         (isOwn ? StoredStat(node) : Stat(node)).WriteTo(answer.Take(TreeStat.Size));
         answer.Bytes(isOwn ? Stored(node) : Data(node));
     }
@@ -29,7 +29,7 @@ internal sealed partial class DataTree : IDirectMachine
     public long ChangedBy(ReadOnlySpan<byte> query)
     {
         int node = Find(query);
-        if (node != 0 && _rows[node].Shown == Shown.Usage) return 0; // it changes without a transaction of its own
+        if (node != 0 && _rows[node].DataSource == NodeDataSource.Usage) return 0; // it changes without a transaction of its own
         if (node != 0) return Allows(Access(node), TreePerms.Read, []) ? Math.Max(Stat(node).Mzxid, Stat(node).Pzxid) : 0;
         return TreePaths.TryHash(query, out _) ? Stat(NearestAbove(query)).Pzxid : 0;
     }

@@ -13,12 +13,12 @@ internal sealed partial class DataTree
         {
             if (!_rows.IsCovered(node) || _rows[node].Access == NodeRow.FreeMark) continue;
             if (_rows[node].Side != 0 && NodeOwner.IsSession(_sides[_rows[node].Side].Owner)) continue;
-            _digest -= StatPrint(node);
+            _digest -= StatFingerprint(node);
             ref var side = ref Side(node);
             side.Version = Above(side.Version, count);
             side.Cversion = Above(side.Cversion, count);
             side.Aversion = Above(side.Aversion, count);
-            _digest += StatPrint(node);
+            _digest += StatFingerprint(node);
         }
     }
 

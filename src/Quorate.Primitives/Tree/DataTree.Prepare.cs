@@ -18,14 +18,14 @@ internal sealed partial class DataTree
     {
         int start = transaction.Length;
         var r = new ByteReader(request);
-        var asker = new Asker { Identities = r.Sized(), Source = MemberIdentitySource, Session = context.Session, TimeMillis = context.TimeMillis, MaxBytes = context.MaxBytes };
+        var requester = new Requester { Identities = r.Sized(), Source = MemberIdentitySource, Session = context.Session, TimeMillis = context.TimeMillis, MaxBytes = context.MaxBytes };
         if (!context.Key.IsNone)
         {
-            asker.Identities = IdentityOf(context.Key);
-            asker.Source = IdentitySource.ClientSignature;
+            requester.Identities = IdentityOf(context.Key);
+            requester.Source = IdentitySource.ClientSignature;
         }
         var op = (TreeOp)r.Byte();
-        int error = r.Failed ? TreeError.Marshalling : op == TreeOp.Multi ? PrepareMulti(asker, ref r, transaction) : PrepareAlone(op, asker, ref r, transaction);
+        int error = r.Failed ? TreeError.Marshalling : op == TreeOp.Multi ? PrepareMulti(requester, ref r, transaction) : PrepareAlone(op, requester, ref r, transaction);
         if (error == 0 && transaction.Length - start > context.MaxBytes) error = TreeError.Marshalling;
         if (error == 0)
         {
@@ -67,23 +67,23 @@ internal sealed partial class DataTree
         _preparedTo = 0;
     }
 
-    private int PrepareAlone(TreeOp op, in Asker asker, ref ByteReader r, ByteWriter transaction)
+    private int PrepareAlone(TreeOp op, in Requester requester, ref ByteReader r, ByteWriter transaction)
     {
-        if (op == TreeOp.SetAcl) return PrepareSetAcl(asker, ref r, transaction);
+        if (op == TreeOp.SetAcl) return PrepareSetAcl(requester, ref r, transaction);
         var sub = SubRequest.Read(op, ref r);
         if (!r.Ok || !r.AtEnd) return TreeError.Marshalling;
         return op switch
         {
             TreeOp.Check => TreeError.Marshalling,
-            TreeOp.DeleteContainer => PrepareDeleteContainer(asker, sub.Path, transaction),
-            _ => PrepareSub(asker, sub, transaction),
+            TreeOp.DeleteContainer => PrepareDeleteContainer(requester, sub.Path, transaction),
+            _ => PrepareSub(requester, sub, transaction),
         };
     }
 
     /// <summary>
     /// Prepares a multi. It is decoded completely first, because a malformed part fails the whole with -5 (zookeeper.md §1.5).
     /// </summary>
-    private int PrepareMulti(in Asker asker, ref ByteReader r, ByteWriter transaction)
+    private int PrepareMulti(in Requester requester, ref ByteReader r, ByteWriter transaction)
     {
         int count = r.Count(9);
         if (count > TreeRequests.MaxMultiOps) return TreeError.Marshalling;
@@ -100,9 +100,9 @@ internal sealed partial class DataTree
         TreeTransactions.Multi(transaction, count);
         for (int i = 0; i < count && failed < 0; i++)
         {
-            error = PrepareSub(asker, SubRequest.Read((TreeOp)again.Byte(), ref again), transaction);
+            error = PrepareSub(requester, SubRequest.Read((TreeOp)again.Byte(), ref again), transaction);
             if (error != 0) failed = i;
-            else if (transaction.Length - start > asker.MaxBytes) return TreeError.Marshalling;
+            else if (transaction.Length - start > requester.MaxBytes) return TreeError.Marshalling;
         }
         if (failed < 0) return 0;
 
@@ -118,29 +118,29 @@ internal sealed partial class DataTree
         return 0;
     }
 
-    private int PrepareSub(in Asker asker, in SubRequest sub, ByteWriter transaction) => sub.Op switch
+    private int PrepareSub(in Requester requester, in SubRequest sub, ByteWriter transaction) => sub.Op switch
     {
-        TreeOp.Delete => PrepareDelete(asker, sub.Path, sub.Version, transaction),
-        TreeOp.SetData => PrepareSetData(asker, sub, transaction),
-        TreeOp.Check => PrepareCheck(asker, sub, transaction),
-        _ => PrepareCreate(asker, sub, transaction),
+        TreeOp.Delete => PrepareDelete(requester, sub.Path, sub.Version, transaction),
+        TreeOp.SetData => PrepareSetData(requester, sub, transaction),
+        TreeOp.Check => PrepareCheck(requester, sub, transaction),
+        _ => PrepareCreate(requester, sub, transaction),
     };
 
-    private int PrepareCreate(in Asker asker, in SubRequest sub, ByteWriter transaction)
+    private int PrepareCreate(in Requester requester, in SubRequest sub, ByteWriter transaction)
     {
-        int error = ValidateMode(sub, asker.Session, out long owner);
+        int error = ValidateMode(sub, requester.Session, out long owner);
         if (error != 0) return error;
         if (sub.Path.IndexOf((byte)'/') < 0 || sub.Path.IndexOf((byte)0) >= 0) return TreeError.BadArguments;
-        if (!Normalize(sub.Acl, asker)) return TreeError.InvalidAcl;
+        if (!Normalize(sub.Acl, requester)) return TreeError.InvalidAcl;
         var parentPath = TreePaths.Parent(sub.Path);
-        if (!Look(parentPath, out ulong parentHash, out var parent)) return TreeError.NoNode;
-        if (!Allows(parent.Access, TreePerms.Create, asker.Identities, asker.Source)) return TreeError.NoAuth;
+        if (!TryLookUp(parentPath, out ulong parentHash, out var parent)) return TreeError.NoNode;
+        if (!Allows(parent.Access, TreePerms.Create, requester.Identities, requester.Source)) return TreeError.NoAuth;
 
         var path = sub.IsSequential ? WithSuffix(sub.Path, parent.Cversion) : sub.Path;
         if (!TreePaths.IsValid(path)) return TreeError.BadArguments;
-        if (Look(path, out ulong hash, out var node)) return TreeError.NodeExists;
+        if (TryLookUp(path, out ulong hash, out var node)) return TreeError.NodeExists;
         if (NodeOwner.IsSession(parent.Owner)) return TreeError.NoChildrenForEphemerals;
-        error = CheckQuota(path, 1, sub.Data.Length, asker.TimeMillis);
+        error = CheckQuota(path, 1, sub.Data.Length, requester.TimeMillis);
         if (error != 0) return error;
 
         // The stored counter sticks at its end (zookeeper.md §2.2).
@@ -149,17 +149,17 @@ internal sealed partial class DataTree
         changed.Children++;
         _pending.Change(parentHash, TreePaths.IsRoot(parentPath) ? "/"u8 : parentPath, parent, changed);
         int access = _access.Intern(_acl.Written);
-        var born = new NodeFacts { Exists = true, Access = access, Owner = owner, Mtime = asker.TimeMillis, DataLength = sub.Data.Length };
+        var born = new PendingNodeState { Exists = true, Access = access, Owner = owner, Mtime = requester.TimeMillis, DataLength = sub.Data.Length };
         _pending.Change(hash, path, node, born);
         _access.Release(access);
         TreeTransactions.Create(transaction, sub.Op, path, sub.Data, sub.DataIsNull, _acl.Written, owner, changed.Cversion);
         return 0;
     }
 
-    private bool Normalize(ReadOnlySpan<byte> requested, in Asker asker)
+    private bool Normalize(ReadOnlySpan<byte> requested, in Requester requester)
     {
         _acl.Clear();
-        return AccessRules.Normalize(requested, asker.Identities, asker.Source, _options.Rules, asker.MaxBytes, _acl);
+        return AccessRules.Normalize(requested, requester.Identities, requester.Source, _options.Rules, requester.MaxBytes, _acl);
     }
 
     /// <summary>
@@ -189,15 +189,15 @@ internal sealed partial class DataTree
         return 0;
     }
 
-    private int PrepareDelete(in Asker asker, ReadOnlySpan<byte> path, int version, ByteWriter transaction)
+    private int PrepareDelete(in Requester requester, ReadOnlySpan<byte> path, int version, ByteWriter transaction)
     {
         if (path.IndexOf((byte)'/') < 0 || path.IndexOf((byte)0) >= 0 || TreePaths.IsSpecial(path)) return TreeError.BadArguments;
-        if (!Look(TreePaths.Parent(path), out _, out var parent)) return TreeError.NoNode;
-        if (!Allows(parent.Access, TreePerms.Delete, asker.Identities, asker.Source)) return TreeError.NoAuth;
-        if (!Look(path, out ulong hash, out var node)) return TreeError.NoNode;
+        if (!TryLookUp(TreePaths.Parent(path), out _, out var parent)) return TreeError.NoNode;
+        if (!Allows(parent.Access, TreePerms.Delete, requester.Identities, requester.Source)) return TreeError.NoAuth;
+        if (!TryLookUp(path, out ulong hash, out var node)) return TreeError.NoNode;
         if (version != -1 && version != node.Version) return TreeError.BadVersion;
         if (node.Children > 0) return TreeError.NotEmpty;
-        Gone(path, hash, node);
+        PrepareRemoval(path, hash, node);
         TreeTransactions.Delete(transaction, TreeOp.Delete, path);
         return 0;
     }
@@ -205,56 +205,56 @@ internal sealed partial class DataTree
     /// <summary>
     /// Prepares a deletion by the sweep. The node must still be due, so one that was recreated since it was collected stays.
     /// </summary>
-    private int PrepareDeleteContainer(in Asker asker, ReadOnlySpan<byte> path, ByteWriter transaction)
+    private int PrepareDeleteContainer(in Requester requester, ReadOnlySpan<byte> path, ByteWriter transaction)
     {
-        if (asker.Session != 0) return TreeError.BadArguments;
-        if (!Look(path, out ulong hash, out var node)) return TreeError.NoNode;
+        if (requester.Session != 0) return TreeError.BadArguments;
+        if (!TryLookUp(path, out ulong hash, out var node)) return TreeError.NoNode;
         if (node.Children > 0) return TreeError.NotEmpty;
-        if (!IsDue(node.Owner, node.Cversion, node.Mtime, asker.TimeMillis)) return TreeError.BadVersion;
-        Gone(path, hash, node);
+        if (!IsDue(node.Owner, node.Cversion, node.Mtime, requester.TimeMillis)) return TreeError.BadVersion;
+        PrepareRemoval(path, hash, node);
         TreeTransactions.Delete(transaction, TreeOp.DeleteContainer, path);
         return 0;
     }
 
-    private int PrepareSetData(in Asker asker, in SubRequest sub, ByteWriter transaction)
+    private int PrepareSetData(in Requester requester, in SubRequest sub, ByteWriter transaction)
     {
-        int error = LookAllowed(asker, sub.Path, TreePerms.Write, out ulong hash, out var node);
+        int error = LookUpAuthorized(requester, sub.Path, TreePerms.Write, out ulong hash, out var node);
         if (error != 0) return error;
-        error = CheckQuota(sub.Path, 0, sub.Data.Length - node.DataLength, asker.TimeMillis);
+        error = CheckQuota(sub.Path, 0, sub.Data.Length - node.DataLength, requester.TimeMillis);
         if (error != 0) return error;
         if (sub.Version != -1 && sub.Version != node.Version) return TreeError.BadVersion;
         var changed = node;
         changed.DataLength = sub.Data.Length;
-        changed.Version = Following(node.Version);
-        changed.Mtime = asker.TimeMillis;
+        changed.Version = NextVersion(node.Version);
+        changed.Mtime = requester.TimeMillis;
         _pending.Change(hash, sub.Path, node, changed);
         TreeTransactions.SetData(transaction, sub.Path, sub.Data, sub.DataIsNull, changed.Version);
         return 0;
     }
 
-    private int PrepareCheck(in Asker asker, in SubRequest sub, ByteWriter transaction)
+    private int PrepareCheck(in Requester requester, in SubRequest sub, ByteWriter transaction)
     {
-        int error = LookAllowed(asker, sub.Path, TreePerms.Read, out _, out var node);
+        int error = LookUpAuthorized(requester, sub.Path, TreePerms.Read, out _, out var node);
         if (error != 0) return error;
         if (sub.Version != -1 && sub.Version != node.Version) return TreeError.BadVersion;
         TreeTransactions.Check(transaction);
         return 0;
     }
 
-    private int PrepareSetAcl(in Asker asker, ref ByteReader r, ByteWriter transaction)
+    private int PrepareSetAcl(in Requester requester, ref ByteReader r, ByteWriter transaction)
     {
         var path = r.Sized();
         var acl = SubRequest.ReadAcl(ref r);
         int version = r.Int32();
         if (!r.Ok || !r.AtEnd) return TreeError.Marshalling;
         if (!TreePaths.IsValid(path)) return TreeError.BadArguments;
-        if (!Normalize(acl, asker)) return TreeError.InvalidAcl;
-        int error = LookAllowed(asker, path, TreePerms.Admin, out ulong hash, out var node);
-        if (error == TreeError.NoAuth && MayOpen(asker, path, node)) error = 0;
+        if (!Normalize(acl, requester)) return TreeError.InvalidAcl;
+        int error = LookUpAuthorized(requester, path, TreePerms.Admin, out ulong hash, out var node);
+        if (error == TreeError.NoAuth && MayRepairAcl(requester, path, node)) error = 0;
         if (error != 0) return error;
         if (version != -1 && version != node.Aversion) return TreeError.BadVersion;
         var changed = node;
-        changed.Aversion = Following(node.Aversion);
+        changed.Aversion = NextVersion(node.Aversion);
         changed.Access = _access.Intern(_acl.Written);
         _pending.Change(hash, path, node, changed);
         _access.Release(changed.Access);
@@ -266,30 +266,30 @@ internal sealed partial class DataTree
     /// Checks whether the caller may replace a list that no client can satisfy, as the first release accepted. Normally <c>super</c> does
     /// that. Byzantine groups have no <c>super</c>, so the administrator of the nearest ancestor with a satisfiable list may.
     /// </summary>
-    private bool MayOpen(in Asker asker, ReadOnlySpan<byte> path, NodeFacts node)
+    private bool MayRepairAcl(in Requester requester, ReadOnlySpan<byte> path, PendingNodeState node)
     {
         if (!_options.IsByzantine || _options.Rules == TreeOptions.FirstRules) return false;
-        while (!TreePaths.IsRoot(path) && AccessRules.HasNoUsableAdmin(_access.BytesOf(node.Access), asker.Source))
+        while (!TreePaths.IsRoot(path) && AccessRules.HasNoUsableAdmin(_access.BytesOf(node.Access), requester.Source))
         {
             path = TreePaths.Parent(path);
-            if (!Look(path, out _, out node)) return false;
-            if (Allows(node.Access, TreePerms.Admin, asker.Identities, asker.Source)) return true;
+            if (!TryLookUp(path, out _, out node)) return false;
+            if (Allows(node.Access, TreePerms.Admin, requester.Identities, requester.Source)) return true;
         }
         return false;
     }
 
     /// <summary>Path, existence, permission, in this order.</summary>
-    private int LookAllowed(in Asker asker, ReadOnlySpan<byte> path, int perms, out ulong hash, out NodeFacts node)
+    private int LookUpAuthorized(in Requester requester, ReadOnlySpan<byte> path, int perms, out ulong hash, out PendingNodeState node)
     {
         hash = 0;
         node = default;
         if (!TreePaths.IsValid(path)) return TreeError.BadArguments;
-        if (!Look(path, out hash, out node)) return TreeError.NoNode;
-        return Allows(node.Access, perms, asker.Identities, asker.Source) ? 0 : TreeError.NoAuth;
+        if (!TryLookUp(path, out hash, out node)) return TreeError.NoNode;
+        return Allows(node.Access, perms, requester.Identities, requester.Source) ? 0 : TreeError.NoAuth;
     }
 
     /// <summary>A node as all prepared transactions leave it.</summary>
-    private bool Look(ReadOnlySpan<byte> path, out ulong hash, out NodeFacts facts)
+    private bool TryLookUp(ReadOnlySpan<byte> path, out ulong hash, out PendingNodeState facts)
     {
         facts = default;
         if (!TreePaths.TryHash(path, out hash)) return false;
@@ -301,10 +301,10 @@ internal sealed partial class DataTree
         return true;
     }
 
-    private NodeFacts FactsOf(int node)
+    private PendingNodeState FactsOf(int node)
     {
         ref var row = ref _rows[node];
-        var facts = new NodeFacts { Exists = true, Access = row.Access, Mtime = row.Ctime, DataLength = row.StoredLength };
+        var facts = new PendingNodeState { Exists = true, Access = row.Access, Mtime = row.Ctime, DataLength = row.StoredLength };
         if (row.Side == 0) return facts;
         ref var side = ref _sides[row.Side];
         facts.Version = side.Version;
@@ -318,16 +318,16 @@ internal sealed partial class DataTree
 
     private void EndOwned(ReadOnlySpan<byte> path, ulong hash, long session)
     {
-        if (Look(path, out _, out var node) && node.Owner == session) Gone(path, hash, node);
+        if (TryLookUp(path, out _, out var node) && node.Owner == session) PrepareRemoval(path, hash, node);
     }
 
     /// <summary>Records a pending deletion, and decrements the parent's child count.</summary>
-    private void Gone(ReadOnlySpan<byte> path, ulong hash, in NodeFacts node)
+    private void PrepareRemoval(ReadOnlySpan<byte> path, ulong hash, in PendingNodeState node)
     {
         _pending.Change(hash, path, node, default);
         var parentPath = TreePaths.Parent(path);
         if (parentPath.IsEmpty) parentPath = "/"u8;
-        Look(parentPath, out ulong parentHash, out var parent);
+        TryLookUp(parentPath, out ulong parentHash, out var parent);
         var changed = parent;
         changed.Children--;
         _pending.Change(parentHash, parentPath, parent, changed);
@@ -343,10 +343,10 @@ internal sealed partial class DataTree
     }
 
     // -1 in a request means any version, so none may be -1.
-    private static int Following(int version) => unchecked(version + 1) is var next && next == -1 ? 0 : next;
+    private static int NextVersion(int version) => unchecked(version + 1) is var next && next == -1 ? 0 : next;
 
     /// <summary>The identities, session and limits of the request that is being prepared.</summary>
-    private ref struct Asker
+    private ref struct Requester
     {
         public ReadOnlySpan<byte> Identities;
         public IdentitySource Source;

@@ -12,7 +12,7 @@ internal sealed partial class DataTree
     /// <summary>0 when there is none; a string that can be no path is none. The empty path is the root.</summary>
     public int Find(ReadOnlySpan<byte> path) => TreePaths.TryHash(path, out ulong hash) ? Find(hash, path) : 0;
 
-    public TreeStat Stat(int node) => _rows[node].Shown == Shown.AsStored ? StoredStat(node) : ShownStat(node);
+    public TreeStat Stat(int node) => _rows[node].DataSource == NodeDataSource.AsStored ? StoredStat(node) : ComputedStat(node);
 
     private TreeStat StoredStat(int node)
     {
@@ -25,14 +25,14 @@ internal sealed partial class DataTree
     }
 
     /// <summary>The data; empty also when it is null.</summary>
-    public ReadOnlySpan<byte> Data(int node) => _rows[node].Shown == Shown.AsStored ? Stored(node) : ShownData(node);
+    public ReadOnlySpan<byte> Data(int node) => _rows[node].DataSource == NodeDataSource.AsStored ? Stored(node) : ComputedData(node);
 
     /// <summary>The data in an array that no later change touches: the node's own where the data is large, else a copy.</summary>
     public byte[] KeepData(int node) =>
-        (IsShown(node) ? null : _slabs.OwnArray(_rows[node].Data, _rows[node].StoredLength)) ?? Data(node).ToArray();
+        (IsComputed(node) ? null : _slabs.OwnArray(_rows[node].Data, _rows[node].StoredLength)) ?? Data(node).ToArray();
 
     /// <summary>What the node shows is made for each read, and changes without a transaction of its own.</summary>
-    public bool IsShown(int node) => _rows[node].Shown != Shown.AsStored;
+    public bool IsComputed(int node) => _rows[node].DataSource != NodeDataSource.AsStored;
 
     /// <summary>The zxid that made the node.</summary>
     public long Czxid(int node) => _rows[node].Czxid;
@@ -93,7 +93,7 @@ internal sealed partial class DataTree
     {
         if (node == Root) return _nodes - 1;
         long count = 0;
-        for (int at = Below(node, node); at != 0; at = Below(at, node)) count++;
+        for (int at = NextInSubtree(node, node); at != 0; at = NextInSubtree(at, node)) count++;
         return count;
     }
 
@@ -162,7 +162,7 @@ internal sealed partial class DataTree
     }
 
     /// <summary>Returns the next node of a subtree in preorder, or 0 after the last, so a subtree can be walked in slices.</summary>
-    public int Below(int node, int top)
+    public int NextInSubtree(int node, int top)
     {
         int child = FirstChild(node);
         if (child != 0) return child;

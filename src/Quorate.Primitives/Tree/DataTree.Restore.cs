@@ -45,7 +45,7 @@ internal sealed partial class DataTree
     public bool EndRestore()
     {
         if (!(_restored.Count > 0 ? EndBuckets() : EndRows())) return false;
-        FindShown();
+        FindComputedNodes();
         _isRestoring = false;
         return true;
     }
@@ -85,7 +85,7 @@ internal sealed partial class DataTree
             }
             reached++;
             _index.Add(node);
-            _digest += DataPrint(node) + StatPrint(node);
+            _digest += DataFingerprint(node) + StatFingerprint(node);
             _pathAndDataBytes += Math.Max(1, length) + row.StoredLength;
             if (row.Side != 0 && _sides[row.Side].Owner is var owner && owner != NodeOwner.None) Own(node, owner);
             int next = FirstChild(node);

@@ -15,7 +15,7 @@ internal sealed partial class DataTree
     /// <param name="text">Server lines and a version.</param>
     /// <param name="zxid">As of which it shows that: a client that comes back and saw less has missed the change.</param>
     /// <param name="timeMillis">When it changed.</param>
-    public void ShowEnsemble(byte[]? text, long zxid, long timeMillis)
+    public void SetEnsemble(byte[]? text, long zxid, long timeMillis)
     {
         _ensemble = text;
         _ensembleZxid = zxid;
@@ -23,30 +23,30 @@ internal sealed partial class DataTree
     }
 
     /// <summary>Marks the rows whose data is computed, after a restore.</summary>
-    private void FindShown()
+    private void FindComputedNodes()
     {
         _quotas.Clear();
-        if (Find("/zookeeper/config"u8) is not 0 and var config) _rows[config].Shown = Shown.Ensemble;
+        if (Find("/zookeeper/config"u8) is not 0 and var config) _rows[config].DataSource = NodeDataSource.Ensemble;
         int home = Find("/zookeeper/quota"u8);
         if (home == 0) return;
-        for (int node = Below(home, home); node != 0; node = Below(node, home)) NoteMade(ScratchPath(node), node);
+        for (int node = NextInSubtree(home, home); node != 0; node = NextInSubtree(node, home)) OnNodeCreated(ScratchPath(node), node);
     }
 
-    private void NoteMade(ReadOnlySpan<byte> path, int node)
+    private void OnNodeCreated(ReadOnlySpan<byte> path, int node)
     {
-        if (_quotas.Made(path, node)) _rows[node].Shown = Shown.Usage;
+        if (_quotas.OnCreated(path, node)) _rows[node].DataSource = NodeDataSource.Usage;
     }
 
-    private ReadOnlySpan<byte> ShownData(int node)
+    private ReadOnlySpan<byte> ComputedData(int node)
     {
-        if (_rows[node].Shown == Shown.Usage) return Counted(_quotas.OfStats(node)).Text;
+        if (_rows[node].DataSource == NodeDataSource.Usage) return Counted(_quotas.OfStats(node)).Text;
         return _ensemble ?? Stored(node);
     }
 
-    private TreeStat ShownStat(int node)
+    private TreeStat ComputedStat(int node)
     {
         var stat = StoredStat(node);
-        if (_rows[node].Shown == Shown.Usage) return stat with { DataLength = ShownData(node).Length };
+        if (_rows[node].DataSource == NodeDataSource.Usage) return stat with { DataLength = ComputedData(node).Length };
         if (_ensemble is null) return stat;
         return stat with { Mzxid = _ensembleZxid, Mtime = _ensembleMillis, Version = -1, DataLength = _ensemble.Length };
     }
@@ -56,7 +56,7 @@ internal sealed partial class DataTree
         if (quota.IsCounted) return quota;
         int top = Find(quota.Path);
         long nodes = 0, bytes = 0;
-        for (int node = top; node != 0; node = Below(node, top))
+        for (int node = top; node != 0; node = NextInSubtree(node, top))
         {
             nodes++;
             bytes += _rows[node].StoredLength;
@@ -73,12 +73,12 @@ internal sealed partial class DataTree
     {
         if (!_options.EnforceQuota || !_quotas.Any) return 0;
         Quota? nearest = null;
-        foreach (var quota in _quotas.Over(path))
+        foreach (var quota in _quotas.Covering(path))
             if (quota.LimitsRow != 0) nearest = quota;
         if (nearest is null) return 0;
         Counted(nearest);
         var limits = nearest.Limits ??= QuotaLimits.Parse(Stored(nearest.LimitsRow));
-        long nodesAfter = nearest.Nodes + nearest.NodesAhead + nodes, bytesAfter = nearest.Bytes + nearest.BytesAhead + bytes;
+        long nodesAfter = nearest.Nodes + nearest.PendingNodes + nodes, bytesAfter = nearest.Bytes + nearest.PendingBytes + bytes;
         if (nodes != 0 && !Fits(nearest, "nodes", nodesAfter, limits.HardNodes, limits.Nodes, timeMillis)) return TreeError.QuotaExceeded;
         if (bytes != 0 && !Fits(nearest, "bytes", bytesAfter, limits.HardBytes, limits.Bytes, timeMillis)) return TreeError.QuotaExceeded;
         return 0;

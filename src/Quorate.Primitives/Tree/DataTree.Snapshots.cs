@@ -12,7 +12,7 @@ internal sealed partial class DataTree
     private const uint SnapshotMark = 0x31_54_44_51;   // QDT1
     private const int SnapshotRowBytes = 41;
     private const int SnapshotSideBytes = 44;
-    private readonly RowsAhead _ahead = new();
+    private readonly SnapshotPreimages _ahead = new();
     private ulong[] _settled = [];
     private int _frozenLimit, _cursor;
     private bool _snapshotting;
@@ -86,7 +86,7 @@ internal sealed partial class DataTree
         Settle(node);
     }
 
-    private void BornDuringSnapshot(int node)
+    private void CreatedDuringSnapshot(int node)
     {
 #if MUTANTS
         if (Mutants.On(Mutant.BornRowEncoded)) return;

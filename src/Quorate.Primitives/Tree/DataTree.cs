@@ -4,11 +4,11 @@ namespace Quorate.Primitives.Tree;
 /// The ZooKeeper data tree (README.md). Znodes are struct rows with names and data in slabs and one index by path hash, so there is no
 /// object per znode. This file has the state and its basic mutations.
 /// </summary>
-internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepingMachine, ISettledMachine, INumberingMachine
+internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepingMachine, IConfigurableMachine, INumberingMachine
 {
     private const int Root = 1;
 
-    private readonly TreeOptions _own;
+    private readonly TreeOptions _configured;
     private readonly IEventLog? _log;
     private TreeOptions _options;
     private readonly StructPool<NodeRow> _rows = new();
@@ -25,26 +25,26 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     /// <param name="eventLog">The log for exceeded quotas.</param>
     public DataTree(TreeOptions? options = null, IEventLog? eventLog = null)
     {
-        _own = _options = options ?? new TreeOptions();
+        _configured = _options = options ?? new TreeOptions();
         _log = eventLog;
-        _quotas.Holds = _options.EnforceQuota;
+        _quotas.IsEnforced = _options.EnforceQuota;
         _index = new HashIndex<NodeRow>(_rows);
         _owned = new OwnedLists(_sides, _rows);
         _pending = new PendingChanges(_access, _quotas);
         _byAge = CompareAge;
         _byName = CompareNames;
         _byPath = ComparePaths;
-        PlantInitial();
+        InsertInitialNodes();
     }
 
     /// <summary>Gets the locally configured settings. A group switches to them once all of its members have them.</summary>
-    public byte[] Settings => _own.Encode();
+    public byte[] Settings => _configured.Encode();
 
-    public bool Settle(ReadOnlySpan<byte> settings)
+    public bool ApplySettings(ReadOnlySpan<byte> settings)
     {
         if (TreeOptions.Decode(settings) is not { } options) return false;
-        _options = options with { IsByzantine = _own.IsByzantine };
-        _quotas.Holds = _options.EnforceQuota;
+        _options = options with { IsByzantine = _configured.IsByzantine };
+        _quotas.IsEnforced = _options.EnforceQuota;
         return true;
     }
 
@@ -69,21 +69,21 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     public long SlabBytes => _slabs.Reserved;
 
     /// <summary>What a new server has: all stats zero (zookeeper.md §2.2).</summary>
-    private void PlantInitial()
+    private void InsertInitialNodes()
     {
         _access.Hold(AccessLists.Open);
-        PlantRoot(default, 0, AccessLists.Open, 0, 0);
+        InsertRoot(default, 0, AccessLists.Open, 0, 0);
 
-        Plant("/zookeeper"u8, AccessLists.Open);
-        Plant("/zookeeper/quota"u8, AccessLists.Open);
-        int config = Plant("/zookeeper/config"u8, AccessLists.ReadOnly);
-        _digest -= StatPrint(config);
+        InsertBuiltIn("/zookeeper"u8, AccessLists.Open);
+        InsertBuiltIn("/zookeeper/quota"u8, AccessLists.Open);
+        int config = InsertBuiltIn("/zookeeper/config"u8, AccessLists.ReadOnly);
+        _digest -= StatFingerprint(config);
         Side(config).Aversion = -1;
-        _digest += StatPrint(config);
-        _rows[config].Shown = Shown.Ensemble;
+        _digest += StatFingerprint(config);
+        _rows[config].DataSource = NodeDataSource.Ensemble;
     }
 
-    private int PlantRoot(ReadOnlySpan<byte> data, int dataLength, int access, long zxid, long timeMillis)
+    private int InsertRoot(ReadOnlySpan<byte> data, int dataLength, int access, long zxid, long timeMillis)
     {
         int root = TakeRow();
         ref var row = ref _rows[root];
@@ -98,11 +98,11 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         _nameAndDataBytes = data.Length;
         _index.Add(root);
         _buckets?.Add(root);
-        _digest = DataPrint(root) + StatPrint(root);
+        _digest = DataFingerprint(root) + StatFingerprint(root);
         return root;
     }
 
-    private int Plant(ReadOnlySpan<byte> path, int access)
+    private int InsertBuiltIn(ReadOnlySpan<byte> path, int access)
     {
         _access.Hold(access);
         return Insert(path, Find(TreePaths.Parent(path)), default, dataLength: 0, access, NodeOwner.None, zxid: 0, timeMillis: 0);
@@ -134,7 +134,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         _nodes++;
         _pathAndDataBytes += path.Length + data.Length;
         _nameAndDataBytes += name.Length + data.Length;
-        _digest += DataPrint(node) + StatPrint(node);
+        _digest += DataFingerprint(node) + StatFingerprint(node);
         return node;
     }
 
@@ -142,7 +142,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     private void Delete(int node, int pathLength)
     {
         ref var row = ref _rows[node];
-        _digest -= DataPrint(node) + StatPrint(node);
+        _digest -= DataFingerprint(node) + StatFingerprint(node);
         _pathAndDataBytes -= pathLength + row.StoredLength;
         _nameAndDataBytes -= row.NameLength + row.StoredLength;
         _nodes--;
@@ -170,12 +170,12 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     private void SetData(int node, ReadOnlySpan<byte> data, int dataLength)
     {
         ref var row = ref _rows[node];
-        _digest -= DataPrint(node);
+        _digest -= DataFingerprint(node);
         _pathAndDataBytes += data.Length - row.StoredLength;
         _nameAndDataBytes += data.Length - row.StoredLength;
         row.Data = _slabs.Replace(row.Data, row.StoredLength, data);
         row.DataLength = dataLength;
-        _digest += DataPrint(node);
+        _digest += DataFingerprint(node);
     }
 
     private int TakeRow()
@@ -187,7 +187,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
             _rows[node] = default;
         }
         else node = _rows.Extend();
-        BornDuringSnapshot(node);
+        CreatedDuringSnapshot(node);
         return node;
     }
 
@@ -255,13 +255,13 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     }
 
     // The digest is a sum over all nodes of two prints, so that a change of stat need not read the data, nor the other way round.
-    private ulong DataPrint(int node)
+    private ulong DataFingerprint(int node)
     {
         ref var row = ref _rows[node];
         return Hash64.Of(_slabs.Span(row.Data, row.StoredLength), Hash64.Mix(row.PathHash, (ulong)row.DataLength));
     }
 
-    private ulong StatPrint(int node)
+    private ulong StatFingerprint(int node)
     {
         ref var row = ref _rows[node];
         ulong h = Hash64.Mix(row.PathHash, (ulong)row.Czxid);

@@ -1,7 +1,7 @@
 namespace Quorate.Primitives.Tree;
 
 /// <summary>The source of the data that a read of a node returns.</summary>
-internal enum Shown
+internal enum NodeDataSource
 {
     AsStored,
 
@@ -45,7 +45,7 @@ internal struct NodeRow : IHashed
     public int Side;
 
     /// <summary>The source of the node's data. It is not part of the state, and a restore rebuilds it.</summary>
-    public Shown Shown;
+    public NodeDataSource DataSource;
 
     public readonly int StoredLength => Math.Max(0, DataLength);
 }

@@ -1,7 +1,7 @@
 namespace Quorate.Primitives.Tree;
 
 /// <summary>The state of a node that prepare needs.</summary>
-internal struct NodeFacts
+internal struct PendingNodeState
 {
     public bool Exists;
     public int Access, Version, Cversion, Aversion, Children;
@@ -26,7 +26,7 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
     public int Count { get; private set; }
 
     /// <summary>The facts of a node that an entry names; <paramref name="entry"/> is 0 when none does.</summary>
-    public bool TryGet(ulong hash, ReadOnlySpan<byte> path, out NodeFacts facts, out int entry)
+    public bool TryGet(ulong hash, ReadOnlySpan<byte> path, out PendingNodeState facts, out int entry)
     {
         entry = Find(hash, path);
         facts = entry == 0 ? default : _entries[entry].Facts;
@@ -34,9 +34,9 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
     }
 
     /// <summary>Changes a node's facts from <paramref name="before"/> to <paramref name="after"/>, to be taken back until Commit. The entry holds the access list that it names.</summary>
-    public void Change(ulong hash, ReadOnlySpan<byte> path, in NodeFacts before, in NodeFacts after)
+    public void Change(ulong hash, ReadOnlySpan<byte> path, in PendingNodeState before, in PendingNodeState after)
     {
-        if (quotas.Holds) quotas.Expect(path, (after.Exists ? 1 : 0) - (before.Exists ? 1 : 0), after.DataLength - before.DataLength);
+        if (quotas.IsEnforced) quotas.Expect(path, (after.Exists ? 1 : 0) - (before.Exists ? 1 : 0), after.DataLength - before.DataLength);
         int i = Find(hash, path);
         bool isNew = i == 0;
         if (isNew) i = Add(hash, path);
@@ -99,7 +99,7 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
 
     public int NextOwned(int entry) => _entries[entry].OwnedNext;
 
-    public ref readonly NodeFacts Facts(int entry) => ref _entries[entry].Facts;
+    public ref readonly PendingNodeState Facts(int entry) => ref _entries[entry].Facts;
 
     public ReadOnlySpan<byte> Path(int entry) => _paths.Span(_entries[entry].Path, _entries[entry].PathLength);
 
@@ -196,7 +196,7 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
     /// <summary>A node with a pending change.</summary>
     private struct Entry
     {
-        public NodeFacts Facts;
+        public PendingNodeState Facts;
         public ulong Hash;
         public long Sequence, LinkedTo;
         public uint Path;
@@ -206,7 +206,7 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
     /// <summary>The previous state of an entry that the current request changed.</summary>
     private struct Undo
     {
-        public NodeFacts Facts;
+        public PendingNodeState Facts;
         public int Entry;
         public bool IsNew;
     }

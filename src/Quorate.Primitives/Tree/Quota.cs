@@ -29,9 +29,9 @@ internal sealed class Quota(byte[] path)
     public long Bytes { get; private set; }
 
     /// <summary>What prepared and not yet applied transactions will add.</summary>
-    public long NodesAhead { get; set; }
+    public long PendingNodes { get; set; }
 
-    public long BytesAhead { get; set; }
+    public long PendingBytes { get; set; }
 
     /// <summary>The log time at which its last line was written.</summary>
     public long LoggedAt { get; set; } = long.MinValue;

@@ -6,7 +6,7 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal sealed class QuotaTable
 {
-    private static ReadOnlySpan<byte> Home => "/zookeeper/quota"u8;
+    private static ReadOnlySpan<byte> QuotaRoot => "/zookeeper/quota"u8;
 
     private readonly Dictionary<ulong, Quota> _byHash = [];
     private readonly Dictionary<int, Quota> _byStats = [];
@@ -20,10 +20,10 @@ internal sealed class QuotaTable
     public bool Any => _byHash.Count > 0;
 
     /// <summary>Gets or sets whether pending usage is tracked (enforceQuota), so that limits also hold for overlapping requests.</summary>
-    public bool Holds { get; set; }
+    public bool IsEnforced { get; set; }
 
     /// <summary>Returns the quotas that cover a path, from the root down. The list is valid until the next call.</summary>
-    public List<Quota> Over(ReadOnlySpan<byte> path)
+    public List<Quota> Covering(ReadOnlySpan<byte> path)
     {
         _over.Clear();
         ulong hash = TreePaths.RootHash;
@@ -42,18 +42,18 @@ internal sealed class QuotaTable
     /// <summary>A change that was applied.</summary>
     public void Add(ReadOnlySpan<byte> path, int nodes, long bytes)
     {
-        foreach (var quota in Over(path)) quota.Add(nodes, bytes);
+        foreach (var quota in Covering(path)) quota.Add(nodes, bytes);
     }
 
     /// <summary>Counts a change that is being prepared, until <see cref="Rollback"/>, or until it is applied.</summary>
     public void Expect(ReadOnlySpan<byte> path, int nodes, long bytes)
     {
         if (!Any || (nodes == 0 && bytes == 0)) return;
-        foreach (var quota in Over(path))
+        foreach (var quota in Covering(path))
         {
             _uncommitted.Add(new Ahead(quota, 0, nodes, bytes));
-            quota.NodesAhead += nodes;
-            quota.BytesAhead += bytes;
+            quota.PendingNodes += nodes;
+            quota.PendingBytes += bytes;
         }
     }
 
@@ -78,7 +78,7 @@ internal sealed class QuotaTable
     public Quota OfStats(int row) => _byStats[row];
 
     /// <summary>A node was made; true when it is some quota's zookeeper_stats.</summary>
-    public bool Made(ReadOnlySpan<byte> path, int row)
+    public bool OnCreated(ReadOnlySpan<byte> path, int row)
     {
         if (!TryTarget(path, out var target, out bool isStats)) return false;
         TreePaths.TryHash(target, out ulong hash);
@@ -97,10 +97,10 @@ internal sealed class QuotaTable
     public void Renumber(ReadOnlySpan<byte> path, int from, int to)
     {
         _byStats.Remove(from);
-        Made(path, to);
+        OnCreated(path, to);
     }
 
-    public void Gone(ReadOnlySpan<byte> path)
+    public void OnDeleted(ReadOnlySpan<byte> path)
     {
         if (!TryTarget(path, out var target, out bool isStats)) return;
         TreePaths.TryHash(target, out ulong hash);
@@ -128,8 +128,8 @@ internal sealed class QuotaTable
 
     private static void Forget(in Ahead ahead)
     {
-        ahead.Quota.NodesAhead -= ahead.Nodes;
-        ahead.Quota.BytesAhead -= ahead.Bytes;
+        ahead.Quota.PendingNodes -= ahead.Nodes;
+        ahead.Quota.PendingBytes -= ahead.Bytes;
     }
 
     /// <summary>/zookeeper/quota/PATH/zookeeper_limits and .../zookeeper_stats are PATH's; without a path in between, the root's.</summary>
@@ -137,11 +137,11 @@ internal sealed class QuotaTable
     {
         target = default;
         isStats = false;
-        if (!path.StartsWith(Home) || path.Length <= Home.Length || path[Home.Length] != '/') return false;
+        if (!path.StartsWith(QuotaRoot) || path.Length <= QuotaRoot.Length || path[QuotaRoot.Length] != '/') return false;
         var name = TreePaths.Name(path);
         isStats = name.SequenceEqual("zookeeper_stats"u8);
         if (!isStats && !name.SequenceEqual("zookeeper_limits"u8)) return false;
-        target = path[Home.Length..^(name.Length + 1)];
+        target = path[QuotaRoot.Length..^(name.Length + 1)];
         return true;
     }
 

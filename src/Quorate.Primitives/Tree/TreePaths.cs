@@ -37,7 +37,7 @@ internal static class TreePaths
     public static ReadOnlySpan<byte> Parent(ReadOnlySpan<byte> path) => path[..path.LastIndexOf((byte)'/')];
 
     /// <summary>The parent's path as events show it.</summary>
-    public static ReadOnlySpan<byte> ShownParent(ReadOnlySpan<byte> path)
+    public static ReadOnlySpan<byte> EventParent(ReadOnlySpan<byte> path)
     {
         int slash = path.LastIndexOf((byte)'/');
         return slash == 0 ? path[..1] : path[..slash];

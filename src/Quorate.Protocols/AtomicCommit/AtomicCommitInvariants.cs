@@ -6,10 +6,10 @@ namespace Quorate.Protocols.AtomicCommit;
 /// </summary>
 internal abstract class AtomicCommitInvariants
 {
-    private readonly SortedDictionary<TransactionId, Known> _known = [];
+    private readonly SortedDictionary<TransactionId, TransactionHistory> _known = [];
 
     /// <summary>What has been observed of one transaction.</summary>
-    protected sealed class Known
+    protected sealed class TransactionHistory
     {
         public ReplicaId[] Participants { get; set; } = [];
         public SortedDictionary<ReplicaId, ResourceReply> Votes { get; private init; } = [];
@@ -23,7 +23,7 @@ internal abstract class AtomicCommitInvariants
         public SortedDictionary<ReplicaId, bool> Outcomes { get; private init; } = [];
         public bool? Answered { get; set; }
 
-        public Known Copy() => new()
+        public TransactionHistory Copy() => new()
         {
             Participants = Participants, Votes = new(Votes), Prepared = new(Prepared), Committed = new(Committed), IsDecided = IsDecided,
             Outcomes = new(Outcomes), Answered = Answered,
@@ -39,7 +39,7 @@ internal abstract class AtomicCommitInvariants
     public abstract AtomicCommitInvariants Copy();
 
     /// <summary>A client asks for its commit.</summary>
-    public void Asked(CommitRequest request) => Of(request.Id).Participants = request.Participants;
+    public void OnRequested(CommitRequest request) => Of(request.Id).Participants = request.Participants;
 
     /// <summary>A resource has said how it votes; its first word counts.</summary>
     public void Voted(ReplicaId by, TransactionId id, ResourceReply vote) => Of(id).Votes.TryAdd(by, vote);
@@ -86,7 +86,7 @@ internal abstract class AtomicCommitInvariants
         }
     }
 
-    protected static void AllVoted(Known t, TransactionId id)
+    protected static void AllVoted(TransactionHistory t, TransactionId id)
     {
         foreach (var p in t.Participants)
         {
@@ -95,13 +95,13 @@ internal abstract class AtomicCommitInvariants
         }
     }
 
-    protected Known Of(TransactionId id)
+    protected TransactionHistory Of(TransactionId id)
     {
-        if (!_known.TryGetValue(id, out var t)) _known.Add(id, t = new Known());
+        if (!_known.TryGetValue(id, out var t)) _known.Add(id, t = new TransactionHistory());
         return t;
     }
 
-    protected void TakeFrom(AtomicCommitInvariants other)
+    protected void CopyFrom(AtomicCommitInvariants other)
     {
         foreach (var (id, t) in other._known) _known.Add(id, t.Copy());
     }

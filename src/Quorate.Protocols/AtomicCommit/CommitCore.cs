@@ -154,13 +154,13 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
         {
             message.Id.AddTo(ref print);
             print.Add(message.GetType().Name.Length);
-            print.Add(Left(after, durable));
+            print.Add(PendingTickets(after, durable));
         }
     }
 
     private protected abstract void AddTransactions(ref Fingerprint print, Ticket durable);
 
-    private protected static long Left(Ticket ticket, Ticket durable) => ticket > durable ? ticket.Value - durable.Value : 0;
+    private protected static long PendingTickets(Ticket ticket, Ticket durable) => ticket > durable ? ticket.Value - durable.Value : 0;
 
     private protected static void Add(ref Fingerprint print, ReplicaId[] members)
     {

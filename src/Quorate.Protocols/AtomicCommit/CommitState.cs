@@ -37,5 +37,5 @@ internal abstract class CommitState
 
     public SortedSet<Due> Timers { get; } = [];
     public List<LoopbackMessage> Loopback { get; } = [];
-    public RecordShelf Records { get; } = new();
+    public RecordTracker Records { get; } = new();
 }

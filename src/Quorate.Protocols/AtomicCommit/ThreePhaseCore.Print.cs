@@ -10,12 +10,12 @@ internal sealed partial class ThreePhaseCore
             t.Id.AddTo(ref print);
             print.Add((ulong)t.State);
             print.Add(t.Attempt);
-            print.Add(Left(t.Ticket, durable));
+            print.Add(PendingTickets(t.Ticket, durable));
             print.Add(t.Restarted);
-            print.Add(t.OnlyRead);
+            print.Add(t.IsReadOnly);
             print.Add(t.Done);
             Add(ref print, t.AlsoRestarted);
-            Add(ref print, t.Unaware);
+            Add(ref print, t.Unacknowledged);
             print.Add(t.Deadline == Instant.Never);
             if (t.Lead is not { } lead) continue;
             print.Add(lead.Attempt);

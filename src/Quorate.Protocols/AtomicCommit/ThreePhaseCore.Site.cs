@@ -35,7 +35,7 @@ internal sealed partial class ThreePhaseCore
         switch (says)
         {
             case ResourceReply.Yes or ResourceReply.ReadOnly:
-                t.OnlyRead = says == ResourceReply.ReadOnly;
+                t.IsReadOnly = says == ResourceReply.ReadOnly;
                 t.State = SiteState.Waiting;
                 t.Ticket = Write(t);
                 ArmTakeover(t);
@@ -76,7 +76,7 @@ internal sealed partial class ThreePhaseCore
     /// <summary>
     /// Who has not voted need not: it undoes its part, and knows nothing more. Its resource may also have been asked by a late copy.
     /// </summary>
-    private Site? Unvoted(Site? t)
+    private Site? DropIfUnvoted(Site? t)
     {
         if (t is not { State: SiteState.Asked, Lead: null }) return t;
         S.Sites.Remove(t.Id);
@@ -85,7 +85,7 @@ internal sealed partial class ThreePhaseCore
 
     private void OnStateRequest(ReplicaId from, Site? t, StateRequest m)
     {
-        t = Unvoted(t);
+        t = DropIfUnvoted(t);
         if (t is null)
         {
             SendToResource(ResourceCommand.Abort, m.Id); // before any question that may still come
@@ -114,7 +114,7 @@ internal sealed partial class ThreePhaseCore
 
     private void OnDecision(ReplicaId from, Site? t, Decision m)
     {
-        t = Unvoted(t);
+        t = DropIfUnvoted(t);
         if (t is null)
         {
             if (!m.Commits) SendToResource(ResourceCommand.Abort, m.Id);
@@ -135,19 +135,19 @@ internal sealed partial class ThreePhaseCore
     {
         if (t.IsDecided) return;
         t.State = commits ? SiteState.Committed : SiteState.Aborted;
-        t.Unaware = [.. t.Participants.Where(p => p != S.Self && p != by)];
+        t.Unacknowledged = [.. t.Participants.Where(p => p != S.Self && p != by)];
         t.Restarted = false;
         t.Ticket = Write(t);
         Arm(t, Instant.Never);
         S.Deciding.Enqueue(t.Id);
     }
 
-    private void Act(Site t)
+    private void ApplyDecision(Site t)
     {
         bool commits = t.State == SiteState.Committed;
         if (t.Proposal is { } asked && commits) _out.Answer(asked, AnswerKind.Done);
         else if (t.Proposal is { } refused) _out.Answer(refused, AnswerKind.Refused, reason: "it was aborted");
-        if (t.OnlyRead) t.Done = true;
+        if (t.IsReadOnly) t.Done = true;
         else if (!t.Done) SendToResource(commits ? ResourceCommand.Commit : ResourceCommand.Abort, t.Id);
         if (t.Lead is not null) SendDecision(t);
         else Arm(t, _now + _options.RepeatMicros);
@@ -157,19 +157,19 @@ internal sealed partial class ThreePhaseCore
 
     private void SendDecision(Site t)
     {
-        foreach (var p in t.Unaware) Send(p, new Decision(t.Id, t.State == SiteState.Committed));
+        foreach (var p in t.Unacknowledged) Send(p, new Decision(t.Id, t.State == SiteState.Committed));
         Arm(t, _now + _options.RepeatMicros);
     }
 
     private void OnAcknowledged(Site t, ReplicaId who)
     {
-        t.Unaware = [.. t.Unaware.Where(p => p != who)];
+        t.Unacknowledged = [.. t.Unacknowledged.Where(p => p != who)];
         ForgetIfKnown(t);
     }
 
     private void ForgetIfKnown(Site t)
     {
-        if (t.Unaware.Length > 0 || !t.Done || t.Ticket > S.Durable) return;
+        if (t.Unacknowledged.Length > 0 || !t.Done || t.Ticket > S.Durable) return;
         Arm(t, Instant.Never);
         S.Sites.Remove(t.Id);
         Close(t);
@@ -217,17 +217,17 @@ internal sealed partial class ThreePhaseCore
     private Ticket Write(Site t)
     {
         t.Record = S.Records.Put(new RecordOwner(false, t.Id), t.Record);
-        return _out.PersistRecord(t.Record, new ThreePhaseRecord(t.Id, t.State, t.Attempt, t.OnlyRead, false, t.Participants).Encode());
+        return _out.PersistRecord(t.Record, new ThreePhaseRecord(t.Id, t.State, t.Attempt, t.IsReadOnly, false, t.Participants).Encode());
     }
 
     private void Close(Site t)
     {
-        _out.PersistRecord(S.Records.Close(t.Record), new ThreePhaseRecord(t.Id, t.State, t.Attempt, t.OnlyRead, true, []).Encode());
-        if (S.Records.Stale(_options.DeadRecords) is { } owner) Write(S.Sites[owner.Id]);
-        if (S.Records.LetGo(_options.DeadRecords) is > 0 and var first) _out.PersistRecordsFrom(first);
+        _out.PersistRecord(S.Records.Close(t.Record), new ThreePhaseRecord(t.Id, t.State, t.Attempt, t.IsReadOnly, true, []).Encode());
+        if (S.Records.FindStale(_options.DeadRecords) is { } owner) Write(S.Sites[owner.Id]);
+        if (S.Records.Truncate(_options.DeadRecords) is > 0 and var first) _out.PersistRecordsFrom(first);
     }
 
-    private void Recall(ThreePhaseRecord record)
+    private void Replay(ThreePhaseRecord record)
     {
         long former = S.Sites.Remove(record.Id, out var older) ? older.Record : 0;
         if (record.Closed)
@@ -237,11 +237,11 @@ internal sealed partial class ThreePhaseCore
         }
         var t = new Site
         {
-            Id = record.Id, Participants = record.Participants, State = record.State, Attempt = record.Attempt, OnlyRead = record.OnlyRead,
+            Id = record.Id, Participants = record.Participants, State = record.State, Attempt = record.Attempt, IsReadOnly = record.OnlyRead,
             Record = S.Records.Put(new RecordOwner(false, record.Id), former),
         };
         t.Restarted = !t.IsDecided;
-        if (t.IsDecided) t.Unaware = [.. t.Participants.Where(p => p != S.Self)];
+        if (t.IsDecided) t.Unacknowledged = [.. t.Participants.Where(p => p != S.Self)];
         S.Sites.Add(t.Id, t);
     }
 }

@@ -21,10 +21,10 @@ internal sealed partial class ThreePhaseCore : CommitCore<ThreePhaseState>
 
     private protected override void Resume(Recovered recovered)
     {
-        foreach (var record in recovered.Records) Recall(ThreePhaseRecord.Decode(record.Span));
+        foreach (var record in recovered.Records) Replay(ThreePhaseRecord.Decode(record.Span));
         foreach (var t in S.Sites.Values.ToArray())
         {
-            if (t.IsDecided) Act(t);
+            if (t.IsDecided) ApplyDecision(t);
             else Inquire(t);
         }
     }
@@ -33,7 +33,7 @@ internal sealed partial class ThreePhaseCore : CommitCore<ThreePhaseState>
 
     private protected override void OnDecided(TransactionId id)
     {
-        if (S.Sites.TryGetValue(id, out var t)) Act(t);
+        if (S.Sites.TryGetValue(id, out var t)) ApplyDecision(t);
     }
 
     private protected override void OnDue(Due due)

@@ -47,7 +47,7 @@ internal sealed class ThreePhaseGlobalInvariants(IThreePhaseWitness? witness) : 
     public override AtomicCommitInvariants Copy()
     {
         var copy = new ThreePhaseGlobalInvariants(witness);
-        copy.TakeFrom(this);
+        copy.CopyFrom(this);
         return copy;
     }
 

@@ -51,7 +51,7 @@ internal sealed class Site
     public long? Proposal { get; set; }
 
     /// <summary>Its resource only read and holds nothing: it votes Yes all the same, since it takes part in what follows.</summary>
-    public bool OnlyRead { get; set; }
+    public bool IsReadOnly { get; set; }
 
     /// <summary>It was restarted in doubt: it takes no part until somebody tells it the outcome, or all are as it is.</summary>
     public bool Restarted { get; set; }
@@ -60,7 +60,7 @@ internal sealed class Site
     public ReplicaId[] AlsoRestarted { get; set; } = [];
 
     /// <summary>Once it is decided: who may not know yet. The outcome is kept for them.</summary>
-    public ReplicaId[] Unaware { get; set; } = [];
+    public ReplicaId[] Unacknowledged { get; set; } = [];
 
     /// <summary>Its resource has done what was decided.</summary>
     public bool Done { get; set; }

@@ -16,14 +16,14 @@ internal sealed partial class TwoPhaseCore
         else
         {
             var members = request.Participants.Distinct().Order().ToArray();
-            var t = new Coordinated { Id = id, Participants = members, Votes = new Vote[members.Length], Proposal = proposal };
+            var t = new CoordinatorTransaction { Id = id, Participants = members, Votes = new Vote[members.Length], Proposal = proposal };
             t.GiveUpAt = _now + _options.VoteMicros;
             S.Coordinated.Add(id, t);
             RequestVotes(t);
         }
     }
 
-    private void RequestVotes(Coordinated t)
+    private void RequestVotes(CoordinatorTransaction t)
     {
         for (int i = 0; i < t.Participants.Length; i++)
             if (t.Votes[i] == Vote.None) Send(t.Participants[i], new Prepare(t.Id, t.Participants));
@@ -49,7 +49,7 @@ internal sealed partial class TwoPhaseCore
     }
 
     /// <summary>Rule 4: who only read needs no outcome. Where nobody else is there, nothing is written.</summary>
-    private void Decide(Coordinated t)
+    private void Decide(CoordinatorTransaction t)
     {
         t.Participants = [.. t.Participants.Where((_, i) => t.Votes[i] == Vote.Yes)];
         t.Votes = [];
@@ -73,14 +73,14 @@ internal sealed partial class TwoPhaseCore
     }
 
     /// <summary>Rule 5: only what is durable is told, to the client and to participants.</summary>
-    private void Announce(Coordinated t)
+    private void Announce(CoordinatorTransaction t)
     {
         t.Phase = CoordinatorPhase.Committed;
         _out.Answer(t.Proposal, AnswerKind.Done);
         SendCommit(t);
     }
 
-    private void SendCommit(Coordinated t)
+    private void SendCommit(CoordinatorTransaction t)
     {
         foreach (var p in t.Participants) Send(p, new Decision(t.Id, true));
         Arm(t, _now + _options.RepeatMicros);
@@ -89,7 +89,7 @@ internal sealed partial class TwoPhaseCore
     /// <summary>
     /// Rule 6: nothing is written, and nobody need acknowledge it. Who misses the word asks, and is told the same by rule 8.
     /// </summary>
-    private void Abort(Coordinated t, string reason)
+    private void Abort(CoordinatorTransaction t, string reason)
     {
         _out.Answer(t.Proposal, AnswerKind.Refused, reason: reason);
         foreach (var p in t.Participants) Send(p, new Decision(t.Id, false));
@@ -121,14 +121,14 @@ internal sealed partial class TwoPhaseCore
         else if (!S.RecordsLost || id.Run == S.Run) Send(from, new Decision(id, false));
     }
 
-    private void CoordinatorDue(Coordinated t)
+    private void CoordinatorDue(CoordinatorTransaction t)
     {
         if (t.Phase == CoordinatorPhase.Committed) SendCommit(t);
         else if (t.GiveUpAt <= _now) Abort(t, $"resource {t.Participants[Array.IndexOf(t.Votes, Vote.None)].Value} did not answer in time");
         else RequestVotes(t);
     }
 
-    private void Drop(Coordinated t)
+    private void Drop(CoordinatorTransaction t)
     {
         Arm(t, Instant.Never);
         S.Coordinated.Remove(t.Id);

@@ -16,11 +16,11 @@ internal sealed partial class TwoPhaseCore
             if (outcome != Outcome.Committed) Send(m.Id.Coordinator, new Voted(m.Id, outcome == Outcome.ReadOnly ? Vote.ReadOnly : Vote.No));
             return;
         }
-        S.Joined.Add(m.Id, new Joined { Id = m.Id, Participants = m.Participants });
+        S.Joined.Add(m.Id, new ParticipantTransaction { Id = m.Id, Participants = m.Participants });
         SendToResource(ResourceCommand.Prepare, m.Id);
     }
 
-    private void SendYes(Joined t)
+    private void SendYes(ParticipantTransaction t)
     {
         var after = t.Ticket;
         Mutants.Swap(Mutant.CommitYesBeforeDisk, ref after, Ticket.None);
@@ -37,7 +37,7 @@ internal sealed partial class TwoPhaseCore
         switch (word.Reply)
         {
             case ResourceReply.Yes when t is { Phase: ParticipantPhase.Asked }:
-                Promise(t);
+                RecordPrepared(t);
                 SendYes(t);
                 break;
             case ResourceReply.ReadOnly when t is { Phase: ParticipantPhase.Asked }:
@@ -71,14 +71,14 @@ internal sealed partial class TwoPhaseCore
 #if MUTANTS
                 if (Mutants.On(Mutant.CommitOrphanIgnored)) break;
 #endif
-                S.Joined.Add(word.Id, t = new Joined { Id = word.Id });
-                Promise(t);
+                S.Joined.Add(word.Id, t = new ParticipantTransaction { Id = word.Id });
+                RecordPrepared(t);
                 Inquire(t);
                 break;
         }
     }
 
-    private void Promise(Joined t)
+    private void RecordPrepared(ParticipantTransaction t)
     {
         t.Phase = ParticipantPhase.Prepared;
         t.Ticket = Write(t);
@@ -95,7 +95,7 @@ internal sealed partial class TwoPhaseCore
     }
 
     /// <summary>Rule 9.</summary>
-    private void OnCommit(TransactionId id, Joined? t)
+    private void OnCommit(TransactionId id, ParticipantTransaction? t)
     {
         if (t is null)
         {
@@ -124,7 +124,7 @@ internal sealed partial class TwoPhaseCore
     /// <summary>
     /// Rule 10: who has committed takes no abort. A late question is answered so by a coordinator that has forgotten the commit.
     /// </summary>
-    private void OnAbort(TransactionId id, Joined? t)
+    private void OnAbort(TransactionId id, ParticipantTransaction? t)
     {
         if (t is null)
         {
@@ -136,14 +136,14 @@ internal sealed partial class TwoPhaseCore
         if (takes) Undo(t);
     }
 
-    private void Undo(Joined t)
+    private void Undo(ParticipantTransaction t)
     {
         t.Phase = ParticipantPhase.Undoing;
         Arm(t, Instant.Never);
         SendToResource(ResourceCommand.Abort, t.Id);
     }
 
-    private void End(Joined t, Outcome outcome)
+    private void End(ParticipantTransaction t, Outcome outcome)
     {
         Close(RecordKind.Closed, t.Id, t.Record);
         Arm(t, Instant.Never);
@@ -163,7 +163,7 @@ internal sealed partial class TwoPhaseCore
 
     // ---- In doubt
 
-    private void ParticipantDue(Joined t)
+    private void ParticipantDue(ParticipantTransaction t)
     {
 #if MUTANTS
         if (Mutants.On(Mutant.CommitDoubtIsAbort) && t.Inquiries > 3)
@@ -176,10 +176,10 @@ internal sealed partial class TwoPhaseCore
     }
 
     /// <summary>Rule 11. While nobody knows, or who does is silent, it waits: this is where two-phase commit blocks.</summary>
-    private void Inquire(Joined t)
+    private void Inquire(ParticipantTransaction t)
     {
         Send(t.Id.Coordinator, new Inquiry(t.Id, S.Run));
-        if (++t.Inquiries > _options.InquiriesAlone)
+        if (++t.Inquiries > _options.CoordinatorOnlyInquiries)
         {
             foreach (var p in t.Participants)
                 if (p != S.Self && p != t.Id.Coordinator) Send(p, new Inquiry(t.Id, S.Run));

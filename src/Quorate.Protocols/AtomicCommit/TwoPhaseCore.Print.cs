@@ -11,7 +11,7 @@ internal sealed partial class TwoPhaseCore
             print.Add((ulong)t.Phase);
             Add(ref print, t.Participants);
             foreach (var vote in t.Votes) print.Add((ulong)vote);
-            print.Add(Left(t.Ticket, durable));
+            print.Add(PendingTickets(t.Ticket, durable));
         }
         print.Add(S.Coordinated.Count);
         foreach (var t in S.Joined.Values)
@@ -19,8 +19,8 @@ internal sealed partial class TwoPhaseCore
             t.Id.AddTo(ref print);
             print.Add((ulong)t.Phase);
             Add(ref print, t.Participants);
-            print.Add(Left(t.Ticket, durable));
-            print.Add(t.Inquiries > _options.InquiriesAlone);
+            print.Add(PendingTickets(t.Ticket, durable));
+            print.Add(t.Inquiries > _options.CoordinatorOnlyInquiries);
         }
         print.Add(S.Joined.Count);
         foreach (var id in S.OutcomeOrder)
@@ -28,6 +28,6 @@ internal sealed partial class TwoPhaseCore
             id.AddTo(ref print);
             print.Add((ulong)S.Outcomes[id]);
         }
-        print.Add(Left(S.LastCommitted, durable));
+        print.Add(PendingTickets(S.LastCommitted, durable));
     }
 }

@@ -3,15 +3,15 @@ namespace Quorate.Protocols.AtomicCommit;
 /// <summary>Writes durable records and recovers from them at startup (§2.5).</summary>
 internal sealed partial class TwoPhaseCore
 {
-    private static readonly ReplicaId[] s_nobody = [];
+    private static readonly ReplicaId[] s_noMembers = [];
 
-    private Ticket Write(Coordinated t)
+    private Ticket Write(CoordinatorTransaction t)
     {
         t.Record = S.Records.Put(new RecordOwner(true, t.Id), t.Record);
         return _out.PersistRecord(t.Record, new TwoPhaseRecord(RecordKind.Decided, t.Id, t.Participants).Encode());
     }
 
-    private Ticket Write(Joined t)
+    private Ticket Write(ParticipantTransaction t)
     {
         var kind = t.Phase == ParticipantPhase.Committed ? RecordKind.Committed : RecordKind.Prepared;
         t.Record = S.Records.Put(new RecordOwner(false, t.Id), t.Record);
@@ -22,25 +22,25 @@ internal sealed partial class TwoPhaseCore
     private void Close(RecordKind kind, TransactionId id, long former)
     {
         if (former == 0) return;
-        _out.PersistRecord(S.Records.Close(former), new TwoPhaseRecord(kind, id, s_nobody).Encode());
-        if (S.Records.Stale(_options.DeadRecords) is { } owner)
+        _out.PersistRecord(S.Records.Close(former), new TwoPhaseRecord(kind, id, s_noMembers).Encode());
+        if (S.Records.FindStale(_options.DeadRecords) is { } owner)
         {
             // The new one says what the old one said, so whoever waits for that need not wait for this.
             if (owner.Coordinates) Write(S.Coordinated[owner.Id]);
             else Write(S.Joined[owner.Id]);
         }
-        if (S.Records.LetGo(_options.DeadRecords) is > 0 and var first) _out.PersistRecordsFrom(first);
+        if (S.Records.Truncate(_options.DeadRecords) is > 0 and var first) _out.PersistRecordsFrom(first);
     }
 
     // ---- Start
 
-    private void Recall(TwoPhaseRecord record)
+    private void Replay(TwoPhaseRecord record)
     {
         var id = record.Id;
         bool coordinates = record.Kind is RecordKind.Decided or RecordKind.Ended;
         long former = 0;
         if (coordinates && S.Coordinated.Remove(id, out var told)) former = told.Record;
-        if (!coordinates && S.Joined.Remove(id, out var joined)) former = joined.Record;
+        if (!coordinates && S.Joined.Remove(id, out var transaction)) former = transaction.Record;
         if (record.Kind is RecordKind.Ended or RecordKind.Closed)
         {
             S.Records.Close(former);
@@ -50,12 +50,12 @@ internal sealed partial class TwoPhaseCore
         if (coordinates)
         {
             const CoordinatorPhase Told = CoordinatorPhase.Committed;
-            S.Coordinated.Add(id, new Coordinated { Id = id, Participants = record.Members, Phase = Told, Record = number });
+            S.Coordinated.Add(id, new CoordinatorTransaction { Id = id, Participants = record.Members, Phase = Told, Record = number });
         }
         else
         {
             var phase = record.Kind == RecordKind.Committed ? ParticipantPhase.Committed : ParticipantPhase.Prepared;
-            S.Joined.Add(id, new Joined { Id = id, Participants = record.Members, Phase = phase, Record = number });
+            S.Joined.Add(id, new ParticipantTransaction { Id = id, Participants = record.Members, Phase = phase, Record = number });
         }
     }
 
@@ -65,7 +65,7 @@ internal sealed partial class TwoPhaseCore
     private protected override void Resume(Recovered recovered)
     {
         S.RecordsLost = recovered.RecordsLost;
-        foreach (var record in recovered.Records) Recall(TwoPhaseRecord.Decode(record.Span));
+        foreach (var record in recovered.Records) Replay(TwoPhaseRecord.Decode(record.Span));
         foreach (var t in S.Coordinated.Values) SendCommit(t);
         foreach (var t in S.Joined.Values)
         {

@@ -44,7 +44,7 @@ internal sealed partial class TwoPhaseCore : CommitCore<TwoPhaseState>
         }
     }
 
-    private void Arm(Coordinated t, long at) => t.Deadline = Arm(new Due(t.Deadline, true, t.Id), at);
+    private void Arm(CoordinatorTransaction t, long at) => t.Deadline = Arm(new Due(t.Deadline, true, t.Id), at);
 
-    private void Arm(Joined t, long at) => t.Deadline = Arm(new Due(t.Deadline, false, t.Id), at);
+    private void Arm(ParticipantTransaction t, long at) => t.Deadline = Arm(new Due(t.Deadline, false, t.Id), at);
 }

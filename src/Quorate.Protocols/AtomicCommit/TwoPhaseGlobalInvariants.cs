@@ -40,7 +40,7 @@ internal sealed class TwoPhaseGlobalInvariants : AtomicCommitInvariants
     public override AtomicCommitInvariants Copy()
     {
         var copy = new TwoPhaseGlobalInvariants();
-        copy.TakeFrom(this);
+        copy.CopyFrom(this);
         return copy;
     }
 }

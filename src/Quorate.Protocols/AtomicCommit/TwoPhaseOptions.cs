@@ -10,7 +10,7 @@ internal sealed record TwoPhaseOptions
     public long RepeatMicros { get; init; } = 200_000;
 
     /// <summary>The number of inquiries sent only to the coordinator before the other participants are also asked (§2.4).</summary>
-    public int InquiriesAlone { get; init; } = 2;
+    public int CoordinatorOnlyInquiries { get; init; } = 2;
 
     /// <summary>The number of outcomes cached for participants in doubt. A cache miss never causes a wrong answer.</summary>
     public int Outcomes { get; init; } = 4096;

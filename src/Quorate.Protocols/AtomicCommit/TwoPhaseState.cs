@@ -17,7 +17,7 @@ internal enum CoordinatorPhase : byte
 /// The coordinator's state for a transaction, from the request until all participants acknowledge. An aborted transaction is dropped
 /// immediately.
 /// </summary>
-internal sealed class Coordinated
+internal sealed class CoordinatorTransaction
 {
     public required TransactionId Id { get; init; }
 
@@ -33,9 +33,9 @@ internal sealed class Coordinated
     /// <summary>Its newest record; 0 for none.</summary>
     public long Record { get; set; }
 
-    public Coordinated Copy()
+    public CoordinatorTransaction Copy()
     {
-        var copy = (Coordinated)MemberwiseClone();
+        var copy = (CoordinatorTransaction)MemberwiseClone();
         copy.Votes = [.. Votes];
         return copy;
     }
@@ -58,7 +58,7 @@ internal enum ParticipantPhase : byte
 }
 
 /// <summary>A participant's state for a transaction, from the vote request until the resource has applied the outcome.</summary>
-internal sealed class Joined
+internal sealed class ParticipantTransaction
 {
     public required TransactionId Id { get; init; }
     public ReplicaId[] Participants { get; set; } = [];
@@ -70,7 +70,7 @@ internal sealed class Joined
     public long Deadline { get; set; } = Instant.Never;
     public long Record { get; set; }
 
-    public Joined Copy() => (Joined)MemberwiseClone();
+    public ParticipantTransaction Copy() => (ParticipantTransaction)MemberwiseClone();
 }
 
 /// <summary>The local outcome of a transaction, cached for participants that are in doubt.</summary>
@@ -104,8 +104,8 @@ internal sealed class TwoPhaseState : CommitState
     /// <summary>An earlier life's records are gone: it cannot presume anything of those lives.</summary>
     public bool RecordsLost { get; set; }
 
-    public SortedDictionary<TransactionId, Coordinated> Coordinated { get; } = [];
-    public SortedDictionary<TransactionId, Joined> Joined { get; } = [];
+    public SortedDictionary<TransactionId, CoordinatorTransaction> Coordinated { get; } = [];
+    public SortedDictionary<TransactionId, ParticipantTransaction> Joined { get; } = [];
 
     /// <summary>The newest outcomes, and the order in which they came.</summary>
     public Dictionary<TransactionId, Outcome> Outcomes { get; } = [];

@@ -9,8 +9,8 @@ internal sealed partial class TreeCore
         {
             if (FlowOf(from, range.Source, range.Incarnation) is not { } flow) continue;
             Adopt(flow, range.Reach, from);
-            if (m.Answers && flow.Lacks) OnAnswer(flow, from, range);
-            else OnNews(flow, from, range);
+            if (m.Answers && flow.HasGap) OnAnswer(flow, from, range);
+            else OnAnnouncement(flow, from, range);
         }
     }
 
@@ -20,10 +20,10 @@ internal sealed partial class TreeCore
         if (reach.Version <= flow.Reach.Version) return;
         bool changed = flow.Reach.Members != reach.Members;
         flow.Reach = reach;
-        if (changed && flow.Kept.Count > 0) ScheduleAnnouncement(flow, Depending(flow) - from, _options.AnnounceMicros);
+        if (changed && flow.Kept.Count > 0) ScheduleAnnouncement(flow, LazyPeers(flow) - from, _options.AnnounceMicros);
     }
 
-    private void OnNews(TreeFlow flow, ReplicaId from, in TreeRange range)
+    private void OnAnnouncement(TreeFlow flow, ReplicaId from, in TreeRange range)
     {
         if (from == flow.Source && range.First > flow.Next && (flow.Next > 0 || range.Last < range.First))
             SkipTo(flow, range.First); // what the source does not keep nobody keeps; and whoever is new begins behind it
@@ -31,8 +31,8 @@ internal sealed partial class TreeCore
         flow.Top = Math.Max(flow.Top, range.Last);
         if (S.Up.Has(from)) flow.Holders |= from;
         if (S.Up.Has(range.Ask)) flow.Hint = range.Ask;
-        if (flow.Feeder == from && flow.Early.Count == 0 && flow.Asks == 0) AskAgain(flow, from);
-        else Want(flow, flow.Feeder.IsNone ? 0 : _options.WaitMicros);
+        if (flow.Parent == from && flow.Early.Count == 0 && flow.Grafts == 0) GraftAgain(flow, from);
+        else ScheduleGraft(flow, flow.Parent.IsNone ? 0 : _options.WaitMicros);
     }
 
     /// <summary>What was asked for is not all there.</summary>
@@ -50,53 +50,53 @@ internal sealed partial class TreeCore
             if (from == flow.Source || S.Up.IsWithin(flow.Gone)) SkipTo(flow, flow.Floor);
             else SendGraft(flow);
         }
-        else if (range.Last >= flow.Next && flow.Asks == 0) AskAgain(flow, from); // it sent as much as one request may bring
+        else if (range.Last >= flow.Next && flow.Grafts == 0) GraftAgain(flow, from); // it sent as much as one request may bring
         else if (range.Last < flow.Next && !(flow.Holders - flow.Asked).IsEmpty) SendGraft(flow);
     }
 
     /// <summary>That one has more, and nothing of it is on its way.</summary>
-    private void AskAgain(TreeFlow flow, ReplicaId whom)
+    private void GraftAgain(TreeFlow flow, ReplicaId whom)
     {
         if (flow.Hint.IsNone) flow.Hint = whom;
         SendGraft(flow);
     }
 
     /// <summary>Asks for what is missing after that time, unless somebody will be asked anyway: it may be on its way.</summary>
-    private void Want(TreeFlow flow, long delayMicros)
+    private void ScheduleGraft(TreeFlow flow, long delayMicros)
     {
-        if (!flow.Lacks || flow.AskAt != Instant.Never) return;
+        if (!flow.HasGap || flow.GraftAt != Instant.Never) return;
         if (delayMicros == 0)
         {
             SendGraft(flow);
             return;
         }
-        flow.AskAt = S.Now + delayMicros;
+        flow.GraftAt = S.Now + delayMicros;
         S.Lacking.Add(flow);
     }
 
     /// <summary>There was progress, or nothing is missing any more.</summary>
-    private void Rest(TreeFlow flow)
+    private void ResetGrafts(TreeFlow flow)
     {
         flow.Asked = flow.Gone = default;
         flow.Floor = long.MaxValue;
-        flow.Asks = 0;
-        if (!flow.Lacks) (flow.Holders, flow.Hint) = (default, default);
-        if (flow.AskAt == Instant.Never) return;
-        flow.AskAt = Instant.Never;
+        flow.Grafts = 0;
+        if (!flow.HasGap) (flow.Holders, flow.Hint) = (default, default);
+        if (flow.GraftAt == Instant.Never) return;
+        flow.GraftAt = Instant.Never;
         S.Lacking.Remove(flow);
     }
 
     /// <summary>One after the other (rule 5).</summary>
     private void SendGraft(TreeFlow flow)
     {
-        if (flow.Asks >= _options.MaxGrafts)
+        if (flow.Grafts >= _options.MaxGrafts)
         {
             GiveUp(flow);
             return;
         }
-        if (flow.AskAt == Instant.Never) S.Lacking.Add(flow);
-        flow.AskAt = S.Now + (_options.GraftTimeoutMicros << flow.Asks++ / 4);
-        var whom = WhomToAsk(flow);
+        if (flow.GraftAt == Instant.Never) S.Lacking.Add(flow);
+        flow.GraftAt = S.Now + (_options.GraftTimeoutMicros << flow.Grafts++ / 4);
+        var whom = ChooseGraftPeer(flow);
         if (whom.IsNone)
         {
             flow.Asked = default; // all were: next time they are asked again
@@ -111,10 +111,10 @@ internal sealed partial class TreeCore
     /// <summary>
     /// Whom the source named, then who said to have it, then anybody; the source before others. Each member begins with another one.
     /// </summary>
-    private ReplicaId WhomToAsk(TreeFlow flow)
+    private ReplicaId ChooseGraftPeer(TreeFlow flow)
     {
         var left = S.Up - flow.Asked;
-        Mutants.Swap(Mutant.TreeAsksOneOnly, ref left, flow.Asks > 1 ? default : S.Up);
+        Mutants.Swap(Mutant.TreeAsksOneOnly, ref left, flow.Grafts > 1 ? default : S.Up);
         if (left.Has(flow.Hint)) return flow.Hint;
         var holders = left & flow.Holders;
         if (!holders.IsEmpty) left = holders;
@@ -133,7 +133,7 @@ internal sealed partial class TreeCore
             return;
         }
         flow.Top = 0; // it may still come
-        Rest(flow);
+        ResetGrafts(flow);
     }
 
     private void SkipTo(TreeFlow flow, long number)
@@ -144,9 +144,9 @@ internal sealed partial class TreeCore
         Mutants.Swap(Mutant.TreeMissedUnsaid, ref missed, 0);
         flow.Missed += missed;
         flow.Next = number;
-        Rest(flow);
+        ResetGrafts(flow);
         Advance(flow);
-        Want(flow, _options.WaitMicros);
+        ScheduleGraft(flow, _options.WaitMicros);
     }
 
     private void OnGraft(ReplicaId from, TreeGraft m)

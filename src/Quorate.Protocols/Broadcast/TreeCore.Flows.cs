@@ -24,16 +24,16 @@ internal sealed partial class TreeCore
         while (at > 0 && flow.Early[at - 1].Number >= m.Number) at--;
         if (at < flow.Early.Count && flow.Early[at].Number == m.Number)
         {
-            OnDouble(flow, from, flow.Early[at].From);
+            OnDuplicate(flow, from, flow.Early[at].From);
             return;
         }
-        if (from == flow.Source || flow.Feeder.IsNone || flow.Asked.Has(from)) flow.Feeder = from;
+        if (from == flow.Source || flow.Parent.IsNone || flow.Asked.Has(from)) flow.Parent = from;
         var packet = new TreePacket(m, from, S.Now);
         flow.Early.Insert(at, packet);
         S.EarlyBytes += packet.Bytes;
         Advance(flow);
         while (S.EarlyBytes > _options.EarlyBytes) GiveUp(flow); // of this flow: the others did not grow
-        Want(flow, flow.Feeder == from ? 0 : _options.WaitMicros);
+        ScheduleGraft(flow, flow.Parent == from ? 0 : _options.WaitMicros);
     }
 
     /// <summary>The flow of that source in that life; null when the message says nothing here.</summary>
@@ -74,7 +74,7 @@ internal sealed partial class TreeCore
     {
         while (flow.Early.Count > 0) SkipTo(flow, flow.Early[0].Number);
         flow.Top = 0;
-        Rest(flow);
+        ResetGrafts(flow);
         while (flow.Kept.Count > 0) S.KeptBytes -= flow.Kept.TakeFirst().Bytes;
         S.Order = new Queue<TreeFlow>(S.Order.Where(f => f != flow));
     }
@@ -93,20 +93,20 @@ internal sealed partial class TreeCore
             flow.Next = packet.Number + 1;
             _out.Deliveries.Add(new TreeDelivery(flow.Source, flow.Incarnation, packet.Number, packet.Message.Payload, flow.Missed));
             (flow.HasDelivered, flow.Missed) = (true, 0);
-            Take(flow, packet with { At = S.Now });
+            RetainAndForward(flow, packet with { At = S.Now });
         }
         if (done == 0) return;
         flow.Early.RemoveRange(0, done);
-        Rest(flow);
-        Want(flow, _options.WaitMicros);
+        ResetGrafts(flow);
+        ScheduleGraft(flow, _options.WaitMicros);
     }
 
     /// <summary>Keeps a delivered message for those who lack it, and passes it on (rule 11).</summary>
-    private void Take(TreeFlow flow, in TreePacket packet)
+    private void RetainAndForward(TreeFlow flow, in TreePacket packet)
     {
         var others = S.Up - packet.From - flow.Source;
         foreach (var peer in others & flow.Eager) Send(peer, packet.Message);
-        ScheduleAnnouncement(flow, (Depending(flow) & others) - flow.Eager, _options.AnnounceMicros);
+        ScheduleAnnouncement(flow, (LazyPeers(flow) & others) - flow.Eager, _options.AnnounceMicros);
         flow.Kept.Add(packet);
         S.Order.Enqueue(flow);
         S.KeptBytes += packet.Bytes;
@@ -124,7 +124,7 @@ internal sealed partial class TreeCore
 
     private void OnOld(TreeFlow flow, ReplicaId from, long number)
     {
-        if (IsKept(flow, number)) OnDouble(flow, from, flow.Kept[flow.Kept.IndexAfter(number - 1)].From);
+        if (IsKept(flow, number)) OnDuplicate(flow, from, flow.Kept[flow.Kept.IndexAfter(number - 1)].From);
         else Late++;
     }
 
@@ -135,13 +135,13 @@ internal sealed partial class TreeCore
     }
 
     /// <summary>Two bring the same messages. One of them is enough: the source itself, or else whoever did it before (rule 6).</summary>
-    private void OnDouble(TreeFlow flow, ReplicaId from, ReplicaId first)
+    private void OnDuplicate(TreeFlow flow, ReplicaId from, ReplicaId first)
     {
-        Doubles++;
+        Duplicates++;
         if (from == first) return; // it answered twice
-        bool stays = from == flow.Source || !S.Up.Has(first) || (first != flow.Source && flow.Feeder == from);
+        bool stays = from == flow.Source || !S.Up.Has(first) || (first != flow.Source && flow.Parent == from);
         Mutants.Swap(Mutant.TreeSourceForgone, ref stays, false);
-        flow.Feeder = stays ? from : first;
+        flow.Parent = stays ? from : first;
         var goes = stays ? first : from;
 #if MUTANTS
         if (Mutants.On(Mutant.TreeDoublesKept)) return;

@@ -8,13 +8,13 @@ internal sealed partial class TreeCore
     {
         Enter(now, into);
         if (peer == S.Self || peer.IsNone) return;
-        if (S.Up.Has(peer)) Part(peer); // what was on the old link may be lost
+        if (S.Up.Has(peer)) RemovePeer(peer); // what was on the old link may be lost
         S.Up |= peer;
-        SayReach();
+        UpdateReach();
         if (HasEagerCapacity(S.Own)) S.Own.Eager |= peer;
         var ranges = new List<TreeRange>();
         foreach (var flow in S.Flows)
-            if (flow == S.Own ? flow.Last > 0 : flow.Kept.Count > 0 && Depending(flow).Has(peer)) ranges.Add(RangeOf(flow, peer));
+            if (flow == S.Own ? flow.Last > 0 : flow.Kept.Count > 0 && LazyPeers(flow).Has(peer)) ranges.Add(RangeOf(flow, peer));
 #if MUTANTS
         if (Mutants.On(Mutant.TreeUpUntold)) return;
 #endif
@@ -26,15 +26,15 @@ internal sealed partial class TreeCore
     {
         Enter(now, into);
         if (!S.Up.Has(peer)) return;
-        Part(peer);
-        SayReach();
+        RemovePeer(peer);
+        UpdateReach();
 #if MUTANTS
         if (Mutants.On(Mutant.TreeDownUntold)) return;
 #endif
 
         // What it lacks of the own messages it can only have from others, and they have to know that (rule 3).
         if (S.Own.Kept.Count > 0) ScheduleAnnouncement(S.Own, S.Up, _options.AnnounceMicros);
-        if (S.Find(peer) is { Kept.Count: > 0 } flow) ScheduleAnnouncement(flow, Depending(flow), _options.AnnounceMicros); // it may have ended in the middle
+        if (S.Find(peer) is { Kept.Count: > 0 } flow) ScheduleAnnouncement(flow, LazyPeers(flow), _options.AnnounceMicros); // it may have ended in the middle
     }
 
     /// <summary>
@@ -61,7 +61,7 @@ internal sealed partial class TreeCore
         }
     }
 
-    private void Part(ReplicaId peer)
+    private void RemovePeer(ReplicaId peer)
     {
         S.Up -= peer;
         S.ToAnnounce -= peer;
@@ -75,10 +75,10 @@ internal sealed partial class TreeCore
         }
     }
 
-    private void SayReach() => S.Own.Reach = new TreeReach(S.Own.Reach.Version + 1, S.Up);
+    private void UpdateReach() => S.Own.Reach = new TreeReach(S.Own.Reach.Version + 1, S.Up);
 
     /// <summary>Whom the source does not reach itself: they have its messages from others, or not at all (rule 3).</summary>
-    private MemberSet Depending(TreeFlow flow)
+    private MemberSet LazyPeers(TreeFlow flow)
     {
         if (flow == S.Own) return S.Up - flow.Eager;
         var reached = S.Up.Has(flow.Source) ? flow.Reach.Members : default;
@@ -117,11 +117,11 @@ internal sealed partial class TreeCore
     private TreeRange RangeOf(TreeFlow flow, ReplicaId to)
     {
         long first = flow.Kept.Count > 0 ? flow.Kept[0].Number : Math.Max(flow.Next, 1);
-        return new TreeRange(flow.Source, flow.Incarnation, first, Math.Max(flow.Last, 0), flow.Reach, flow == S.Own ? Deputy(to) : default);
+        return new TreeRange(flow.Source, flow.Incarnation, first, Math.Max(flow.Last, 0), flow.Reach, flow == S.Own ? RelayFor(to) : default);
     }
 
     /// <summary>Who has the own messages for a member that they do not go to: each of the eager ones has its share (rule 9).</summary>
-    private ReplicaId Deputy(ReplicaId of)
+    private ReplicaId RelayFor(ReplicaId of)
     {
         if (S.Own.Eager.Has(of) || S.Own.Eager.Count < _options.MaxDirect) return ReplicaId.None;
         int turn = of.Value % S.Own.Eager.Count;

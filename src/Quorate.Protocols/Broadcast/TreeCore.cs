@@ -28,7 +28,7 @@ internal sealed partial class TreeCore
     public long Late { get; private set; }
 
     /// <summary>Messages that came a second time.</summary>
-    public long Doubles { get; private set; }
+    public long Duplicates { get; private set; }
 
     public void CheckInvariants() => TreeInvariants.CheckLocal(this, _shadow);
 
@@ -56,7 +56,7 @@ internal sealed partial class TreeCore
     {
         Enter(now, into);
         var message = new TreeGossip(S.Self, S.Own.Incarnation, S.Own.Next++, S.Own.Reach, payload);
-        Take(S.Own, new TreePacket(message, S.Self, S.Now));
+        RetainAndForward(S.Own, new TreePacket(message, S.Self, S.Now));
     }
 
     public void Receive(Instant now, ReplicaId from, TreeMessage message, TreeOutbox into)
@@ -77,7 +77,7 @@ internal sealed partial class TreeCore
         Expire();
         if (S.Now >= S.AnnounceAt) SendAnnouncements();
         for (int i = S.Lacking.Count - 1; i >= 0; i--)
-            if (S.Now >= S.Lacking[i].AskAt) SendGraft(S.Lacking[i]);
+            if (S.Now >= S.Lacking[i].GraftAt) SendGraft(S.Lacking[i]);
     }
 
     /// <summary>Monotone micros of the next deadline. Never: nothing is kept, missing or to be told.</summary>
@@ -86,7 +86,7 @@ internal sealed partial class TreeCore
         get
         {
             long earliest = S.AnnounceAt;
-            foreach (var flow in S.Lacking) earliest = Math.Min(earliest, flow.AskAt);
+            foreach (var flow in S.Lacking) earliest = Math.Min(earliest, flow.GraftAt);
             return S.Order.Count == 0 ? earliest : Math.Min(earliest, OldestAt + _options.KeepMicros * 5 / 4); // many at once
         }
     }

@@ -4,7 +4,7 @@ namespace Quorate.Protocols.Broadcast;
 internal sealed class TreeShadow
 {
     internal readonly (ulong Life, long Next)[] Seen = new (ulong, long)[256];
-    internal int Looks;
+    internal int Checks;
 }
 
 /// <summary>Checks the local invariants listed in README.md. The simulator checks those that span members.</summary>
@@ -15,7 +15,7 @@ internal static class TreeInvariants
         var s = core.State;
         long kept = 0, early = 0;
         int count = 0;
-        bool isWhole = shadow.Looks++ % 32 == 0; // all that is kept is added up now and then only
+        bool isWhole = shadow.Checks++ % 32 == 0; // all that is kept is added up now and then only
         foreach (var flow in s.Flows)
         {
             ref var seen = ref shadow.Seen[flow.Source.Value];
@@ -42,8 +42,8 @@ internal static class TreeInvariants
         Invariant.That((flow.Eager | flow.ToAnnounce | flow.Holders | flow.Asked).IsWithin(s.Up), "LinkedOnly",
             $"{flow.Source}: eager {flow.Eager}, owed {flow.ToAnnounce}, holders {flow.Holders}, asked {flow.Asked}, linked {s.Up}");
         Invariant.That(flow.ToAnnounce.IsWithin(s.ToAnnounce), "NobodyForgotten", $"{flow.Source}: {flow.ToAnnounce} are owed, {s.ToAnnounce} will be told");
-        Invariant.That(flow.Lacks == s.Lacking.Contains(flow) && flow.Lacks == (flow.AskAt != Instant.Never), "MissingIsAskedFor",
-            $"{flow.Source} at {flow.Next}, top {flow.Top}, {flow.Early.Count} early, asked at {flow.AskAt}");
+        Invariant.That(flow.HasGap == s.Lacking.Contains(flow) && flow.HasGap == (flow.GraftAt != Instant.Never), "MissingIsAskedFor",
+            $"{flow.Source} at {flow.Next}, top {flow.Top}, {flow.Early.Count} early, asked at {flow.GraftAt}");
         long last = flow.Next;
         foreach (var packet in flow.Early)
         {

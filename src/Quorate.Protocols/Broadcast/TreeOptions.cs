@@ -21,7 +21,7 @@ internal sealed record TreeOptions
     /// <summary>The number of requests after which a message is abandoned. A count, unlike a time, is unaffected by pauses.</summary>
     public int MaxGrafts { get; init; } = 16;
 
-    /// <summary>How long messages are retained for repair. It must exceed <see cref="AskingMicros"/>.</summary>
+    /// <summary>How long messages are retained for repair. It must exceed <see cref="MaxGraftingMicros"/>.</summary>
     public long KeepMicros { get; init; } = 30_000_000;
 
     /// <summary>The maximum size of all retained messages. The oldest are dropped first.</summary>
@@ -34,7 +34,7 @@ internal sealed record TreeOptions
     public int AnswerBytes { get; init; } = 256 << 10;
 
     /// <summary>The maximum total time spent requesting one message.</summary>
-    public long AskingMicros
+    public long MaxGraftingMicros
     {
         get
         {
@@ -48,8 +48,8 @@ internal sealed record TreeOptions
     public void Check()
     {
         if (MaxDirect < 1) throw new ArgumentException($"{nameof(MaxDirect)} must be at least 1, but is {MaxDirect}");
-        if (KeepMicros <= AskingMicros)
+        if (KeepMicros <= MaxGraftingMicros)
             throw new ArgumentException(
-                $"messages are kept for {KeepMicros} µs but requested for up to {AskingMicros} µs: keep them longer");
+                $"messages are kept for {KeepMicros} µs but requested for up to {MaxGraftingMicros} µs: keep them longer");
     }
 }

@@ -13,7 +13,7 @@ internal readonly record struct TreePacket(TreeGossip Message, ReplicaId From, l
 }
 
 /// <summary>The delivered messages of one source that are still retained, in order.</summary>
-internal sealed class TreeShelf
+internal sealed class TreeMessageBuffer
 {
     private readonly List<TreePacket> _packets = [];
     private int _start;
@@ -67,7 +67,7 @@ internal sealed class TreeFlow(ReplicaId source, ulong life)
     public long Missed { get; set; }
 
     public TreeReach Reach { get; set; }
-    public TreeShelf Kept { get; } = new();
+    public TreeMessageBuffer Kept { get; } = new();
 
     /// <summary>Came before their turn, in their order.</summary>
     public List<TreePacket> Early { get; } = [];
@@ -79,7 +79,7 @@ internal sealed class TreeFlow(ReplicaId source, ulong life)
     public MemberSet ToAnnounce { get; set; }
 
     /// <summary>Who brings the messages.</summary>
-    public ReplicaId Feeder { get; set; }
+    public ReplicaId Parent { get; set; }
 
     // ---- While something is missing
 
@@ -98,12 +98,12 @@ internal sealed class TreeFlow(ReplicaId source, ulong life)
     /// <summary>Whom to ask first.</summary>
     public ReplicaId Hint { get; set; }
 
-    public int Asks { get; set; }
-    public long AskAt { get; set; } = Instant.Never;
+    public int Grafts { get; set; }
+    public long GraftAt { get; set; } = Instant.Never;
 
     public long Last => Next - 1;
 
-    public bool Lacks => Early.Count > 0 || Top >= Math.Max(Next, 1);
+    public bool HasGap => Early.Count > 0 || Top >= Math.Max(Next, 1);
 
     public void Forget(ReplicaId peer)
     {
@@ -112,7 +112,7 @@ internal sealed class TreeFlow(ReplicaId source, ulong life)
         Holders -= peer;
         Asked -= peer;
         Gone -= peer;
-        if (Feeder == peer) Feeder = ReplicaId.None;
+        if (Parent == peer) Parent = ReplicaId.None;
         if (Hint == peer) Hint = ReplicaId.None;
     }
 }

@@ -59,22 +59,22 @@ internal sealed partial class CasPaxosCore
     private void Promise(string key, Register register, Ballot ballot)
     {
         register.Acceptor.Promised = ballot;
-        Keep(key, register);
+        PersistRegister(key, register);
     }
 
     private void Vote(string key, Register register, Ballot ballot, in Payload state, Ballot next)
     {
         register.Acceptor.Vote(ballot, state, next);
-        Keep(key, register);
+        PersistRegister(key, register);
     }
 
-    private void Keep(string key, Register register)
+    private void PersistRegister(string key, Register register)
     {
         S.Registers[key] = register;
         _shadow.Touched.Add(key);
         register.Ticket = Persist(RegisterRecord.Of(key, register.Acceptor));
         if (RegisterState.IsLive(register.Acceptor.Value)) UnmarkDeleted(key);
         else MarkDeleted(key);
-        if (key == Epoch.Key && register.Acceptor.Value.Length > 0) LookSoon(); // the next epoch may be decided, and whoever proposed it may be gone
+        if (key == Epoch.Key && register.Acceptor.Value.Length > 0) ScheduleGroupCheck(); // the next epoch may be decided, and whoever proposed it may be gone
     }
 }

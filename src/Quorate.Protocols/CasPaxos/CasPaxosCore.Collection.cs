@@ -14,7 +14,7 @@ internal sealed partial class CasPaxosCore
     private void MarkDeleted(string key)
     {
         if (S.Deleted.ContainsKey(key)) return;
-        long due = S.LastNow + _options.CollectAfterMicros + S.Chance.Below(_options.CollectAfterMicros);
+        long due = S.LastNow + _options.CollectAfterMicros + S.Rng.Below(_options.CollectAfterMicros);
         S.Deleted.Add(key, due);
         S.Timers.Add(new Due(due, DueKind.Collect, key));
     }
@@ -33,14 +33,14 @@ internal sealed partial class CasPaxosCore
 
     /// <summary>Not while the group changes, and not while a newcomer catches up: it may have read what is to be erased, and is asked nothing before it votes (README rule 14).</summary>
     private bool MayCollect => S.Votes && S.Change is null && S.RescannedUntil <= S.LastNow
-        && !S.Epoch.SomebodyJoins;
+        && !S.Epoch.HasJoiningMember;
 
     private void CollectNext()
     {
         if (S.Collecting is not null || S.Ready.Count == 0 || S.LastNow < S.CollectAgainAt) return;
         if (!MayCollect)
         {
-            S.CollectAgainAt = S.LastNow + (S.Epoch.SomebodyJoins ? _options.CollectPauseMicros : 2 * _options.RoundTimeoutMicros); // the next epoch looks at once
+            S.CollectAgainAt = S.LastNow + (S.Epoch.HasJoiningMember ? _options.CollectPauseMicros : 2 * _options.RoundTimeoutMicros); // the next epoch looks at once
             return;
         }
         string key = S.Ready.Min!;
@@ -67,13 +67,13 @@ internal sealed partial class CasPaxosCore
         switch (step)
         {
             case CollectStep.Confirm:
-                Want(new Wanted(new RegisterChange(ChangeKind.Read, c.Key), [], S.LastNow + _options.RoundTimeoutMicros, 0) { Confirms = true });
+                Enqueue(new Wanted(new RegisterChange(ChangeKind.Read, c.Key), [], S.LastNow + _options.RoundTimeoutMicros, 0) { Confirms = true });
                 break;
             case CollectStep.Age:
-                c.OwnTicket = GrowOlder(c.Key, c.Confirmed);
+                c.OwnTicket = IncrementAge(c.Key, c.Confirmed);
                 break;
             case CollectStep.Fence:
-                c.OwnTicket = StopListening(ages);
+                c.OwnTicket = FenceAges(ages);
                 break;
             case CollectStep.Erase:
                 Erase(c.Key, c.Confirmed);
@@ -140,7 +140,7 @@ internal sealed partial class CasPaxosCore
         if (S.Collecting is not { } c) return;
         S.Collecting = null;
         S.CollectPause = Math.Clamp(S.CollectPause * 2, _options.RoundTimeoutMicros, Math.Max(_options.RoundTimeoutMicros, _options.CollectPauseMicros));
-        S.CollectAgainAt = S.LastNow + S.CollectPause / 2 + S.Chance.Below(S.CollectPause);
+        S.CollectAgainAt = S.LastNow + S.CollectPause / 2 + S.Rng.Below(S.CollectPause);
         if (!S.Deleted.Remove(c.Key, out long due)) return; // it has a value, or is erased
         S.Timers.Remove(new Due(due, DueKind.Collect, c.Key));
         S.Deleted.Add(c.Key, S.CollectAgainAt);
@@ -155,8 +155,8 @@ internal sealed partial class CasPaxosCore
         var after = Ticket.None;
         switch (m.Step)
         {
-            case CollectStep.Age: after = GrowOlder(m.Key, m.Confirmed); break;
-            case CollectStep.Fence: after = StopListening(m.Ages); break;
+            case CollectStep.Age: after = IncrementAge(m.Key, m.Confirmed); break;
+            case CollectStep.Fence: after = FenceAges(m.Ages); break;
             case CollectStep.Erase:
                 Erase(m.Key, m.Confirmed);
                 after = _out.LastTicket; // of an erasure that was asked for twice, too
@@ -167,7 +167,7 @@ internal sealed partial class CasPaxosCore
     }
 
     /// <summary>Step b. What it has proposed of the register and cannot follow any more is unknown; what it has not proposed yet begins anew, above.</summary>
-    private Ticket GrowOlder(string key, Ballot confirmed)
+    private Ticket IncrementAge(string key, Ballot confirmed)
     {
         S.Ages = S.Ages with { Age = S.Ages.Age + 1, Floor = Math.Max(S.Ages.Floor, confirmed.Round) };
         var ticket = Persist(RegisterRecord.Of(S.Ages));
@@ -182,12 +182,12 @@ internal sealed partial class CasPaxosCore
             GiveUp(key, proposer, attempt);
             return ticket;
         }
-        if (attempt.Phase != ProposerPhase.Waiting) Lose(key, proposer, attempt);
+        if (attempt.Phase != ProposerPhase.Waiting) AbandonBallot(key, proposer, attempt);
         return ticket;
     }
 
     /// <summary>Step c.</summary>
-    private Ticket StopListening((ReplicaId Id, long Age)[] ages)
+    private Ticket FenceAges((ReplicaId Id, long Age)[] ages)
     {
         S.Ages = S.Ages.WithLeast(ages);
         return Persist(RegisterRecord.Of(S.Ages));

@@ -18,10 +18,10 @@ internal sealed partial class CasPaxosCore
     }
 
     /// <summary>No ballot of some register is left in this epoch: the next one is opened, with the same members.</summary>
-    private void SpendRounds()
+    private void OnRoundsExhausted()
     {
         S.RoundsSpent = true;
-        LookSoon();
+        ScheduleGroupCheck();
     }
 
     /// <summary>Requests only: an answer names the ballot or the token that it is to, and those are of one epoch.</summary>
@@ -43,7 +43,7 @@ internal sealed partial class CasPaxosCore
     }
 
     /// <summary>Rule 11: what counts is (member, directory) of the own epoch.</summary>
-    private bool TakesFrom(in Sender from)
+    private bool AcceptsSender(in Sender from)
     {
         if (S.InactiveReason is not null) return false;
         if (S.Epoch.Configuration.Names(from.Id, from.Directory)) return true;
@@ -83,7 +83,7 @@ internal sealed partial class CasPaxosCore
             if (m.Id != S.Self && next.Configuration.Find(m.Id) is null) SendEpoch(m.Id);
         foreach (var m in next.Configuration.Members)
             if (m.Id != S.Self) SendEpoch(m.Id);
-        Stand();
+        UpdateRole();
         if (S.Collecting is not null) CollectFailed();
         if (S.Change is { } change)
         {
@@ -92,9 +92,9 @@ internal sealed partial class CasPaxosCore
                 own ? null : "another membership change completed first");
         }
         LeaveBallots();
-        S.LookPause = 0;
+        S.GroupCheckBackoff = 0;
         S.CollectAgainAt = Math.Min(S.CollectAgainAt, S.LastNow + _options.RoundTimeoutMicros);
-        LookSoon();
+        ScheduleGroupCheck();
     }
 
     private bool Joins(Epoch epoch) => epoch.Configuration.Find(S.Self) is { Voter: false } me && me.Directory == S.Directory;
@@ -118,7 +118,7 @@ internal sealed partial class CasPaxosCore
     }
 
     /// <summary>Takes its place in the epoch.</summary>
-    private void Stand()
+    private void UpdateRole()
     {
         var me = S.Epoch.Configuration.Find(S.Self);
         S.Voters = S.Epoch.Configuration.VoterCount;
@@ -143,9 +143,9 @@ internal sealed partial class CasPaxosCore
             if (proposer.Attempt is { } attempt)
             {
                 if (S.InactiveReason is not null || attempt.Wanted.Decides || attempt.Wanted.Confirms) GiveUp(key, proposer, attempt);
-                else if (attempt.Phase != ProposerPhase.Waiting) Lose(key, proposer, attempt);
+                else if (attempt.Phase != ProposerPhase.Waiting) AbandonBallot(key, proposer, attempt);
             }
-            if (proposer.Round is not null) AskAgain(key, proposer);
+            if (proposer.Round is not null) RetryReads(key, proposer);
             else if (proposer.IsIdle) S.Proposers.Remove(key);
         }
         if (S.InactiveReason is not null) ForgetDeleted();
@@ -167,6 +167,6 @@ internal sealed partial class CasPaxosCore
         var register = RegisterOf(key);
         if (accepted <= register.Acceptor.Accepted || accepted < register.Acceptor.Promised) return;
         register.Acceptor.Vote(accepted, state);
-        Keep(key, register);
+        PersistRegister(key, register);
     }
 }

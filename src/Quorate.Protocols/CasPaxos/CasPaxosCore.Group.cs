@@ -11,36 +11,36 @@ internal sealed partial class CasPaxosCore
     {
         S.Linked[peer] = directory;
         if (S.Epoch.Number > 0 || S.InactiveReason is not null) SendEpoch(peer); // epoch 0 is the formed list, which everybody has
-        if (!S.Votes || MayBeDecided() || SomebodyIsNew()) LookSoon(); // it may have come back with another directory, or be the one that was lacking for a majority
+        if (!S.Votes || MayBeDecided() || HasReplacedDirectory()) ScheduleGroupCheck(); // it may have come back with another directory, or be the one that was lacking for a majority
     }
 
     /// <summary>After a random wait, so that not all of them begin the same change at once.</summary>
-    private void LookSoon() => LookIn(_options.RoundTimeoutMicros);
+    private void ScheduleGroupCheck() => ScheduleGroupCheckIn(_options.RoundTimeoutMicros);
 
-    private void LookIn(long micros) => S.LookAt = Math.Min(S.LookAt, S.LastNow + micros / 2 + S.Chance.Below(micros));
+    private void ScheduleGroupCheckIn(long micros) => S.GroupCheckAt = Math.Min(S.GroupCheckAt, S.LastNow + micros / 2 + S.Rng.Below(micros));
 
-    private void LookLater()
+    private void BackOffGroupCheck()
     {
-        S.LookPause = Math.Clamp(S.LookPause * 2, _options.RoundTimeoutMicros, Math.Max(_options.RoundTimeoutMicros, _options.LookPauseMicros));
-        LookIn(S.LookPause);
+        S.GroupCheckBackoff = Math.Clamp(S.GroupCheckBackoff * 2, _options.RoundTimeoutMicros, Math.Max(_options.RoundTimeoutMicros, _options.MaxGroupCheckMicros));
+        ScheduleGroupCheckIn(S.GroupCheckBackoff);
     }
 
     /// <summary>Is there something to be done about the group? When there is nothing it does not look again until something happens.</summary>
-    private void Look()
+    private void CheckGroup()
     {
-        S.LookAt = Instant.Never;
+        S.GroupCheckAt = Instant.Never;
         if (S.InactiveReason is not null)
         {
             foreach (var m in S.Epoch.Configuration.Members)
                 if (m.Id != S.Self) SendEpoch(m.Id); // whoever knows a newer one answers with it
-            LookLater();
+            BackOffGroupCheck();
             return;
         }
         if (S.Change is not null) return; // its end looks again
         if (MayBeDecided())
         {
-            Want(new Wanted(new RegisterChange(ChangeKind.Read, Epoch.Key), [], S.LastNow + _options.RequestTimeoutMicros, 0));
-            LookLater();
+            Enqueue(new Wanted(new RegisterChange(ChangeKind.Read, Epoch.Key), [], S.LastNow + _options.RequestTimeoutMicros, 0));
+            BackOffGroupCheck();
         }
         else if (NextStep() is { } next) BeginChange(next, 0);
     }
@@ -75,7 +75,7 @@ internal sealed partial class CasPaxosCore
         return step;
     }
 
-    private bool SomebodyIsNew()
+    private bool HasReplacedDirectory()
     {
         foreach (var m in S.Epoch.Configuration.Members)
             if (S.Linked.TryGetValue(m.Id, out ulong directory) && directory != m.Directory) return true;
@@ -97,7 +97,7 @@ internal sealed partial class CasPaxosCore
     }
 
     /// <summary>An operator's word.</summary>
-    private void WantChange(in Proposal p)
+    private void ProposeGroupChange(in Proposal p)
     {
         string? wrong = S.InactiveReason is { } aside ? "this member is not participating: " + aside
             : !S.Votes ? "this member is catching up: ask another one"
@@ -125,7 +125,7 @@ internal sealed partial class CasPaxosCore
         change.Decides = true;
         change.Deadline = Instant.Never;
         var next = new Epoch(S.Epoch.Number + 1, change.Next);
-        Want(new Wanted(new RegisterChange(ChangeKind.Write, Epoch.Key, next.Encode()), [], S.LastNow + _options.RequestTimeoutMicros, 0) { Decides = true });
+        Enqueue(new Wanted(new RegisterChange(ChangeKind.Write, Epoch.Key, next.Encode()), [], S.LastNow + _options.RequestTimeoutMicros, 0) { Decides = true });
     }
 
     private void EndChange(AnswerKind answer, string? reason)
@@ -135,6 +135,6 @@ internal sealed partial class CasPaxosCore
         if (change.Proposal != 0) _out.Answer(change.Proposal, answer, reason: answer == AnswerKind.Done ? null : reason);
         else if (answer != AnswerKind.Done) _out.Log("a change of the group did not come about, and is tried again", level: 1);
         S.CollectAgainAt = Math.Min(S.CollectAgainAt, S.LastNow + _options.RoundTimeoutMicros);
-        if (answer != AnswerKind.Done) LookLater();
+        if (answer != AnswerKind.Done) BackOffGroupCheck();
     }
 }

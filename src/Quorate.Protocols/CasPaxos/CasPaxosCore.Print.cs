@@ -42,7 +42,7 @@ internal sealed partial class CasPaxosCore
         print.Add(S.Epoch.Number);
         print.Add(S.Epoch.Configuration.Encode());
         print.Add(Pending(S.EpochTicket, durable));
-        print.Add(S.LookAt != Instant.Never);
+        print.Add(S.GroupCheckAt != Instant.Never);
         print.Add(S.RoundsSpent);
         print.Add(S.Listed?.Length ?? -1);
         foreach (var (id, directory) in S.Linked)

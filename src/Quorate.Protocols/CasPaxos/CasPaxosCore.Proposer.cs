@@ -11,7 +11,7 @@ internal sealed partial class CasPaxosCore
         return proposer;
     }
 
-    private void Want(Wanted wanted)
+    private void Enqueue(Wanted wanted)
     {
         var proposer = ProposerOf(wanted.Change.Key);
         proposer.Queue.Enqueue(wanted);
@@ -55,8 +55,8 @@ internal sealed partial class CasPaxosCore
         var ballot = Above(round);
         if (ballot.IsNone)
         {
-            SpendRounds();
-            Lose(key, proposer, attempt);
+            OnRoundsExhausted();
+            AbandonBallot(key, proposer, attempt);
             return;
         }
         attempt.Ballot = ballot;
@@ -126,7 +126,7 @@ internal sealed partial class CasPaxosCore
         }
         else if (S.Votes) attempt.Conflicts.Add(S.Self);
         SendToOthers(new RegisterAccept(key, attempt.Ballot, attempt.State, attempt.Next, S.Ages.Age));
-        LoseIfHopeless(key, proposer, attempt);
+        AbandonIfNoQuorum(key, proposer, attempt);
     }
 
     /// <summary>Rule 5: enough voted.</summary>
@@ -174,17 +174,17 @@ internal sealed partial class CasPaxosCore
         proposer.RoundSeen = Math.Max(proposer.RoundSeen, m.Promised.Round);
         if (proposer.Attempt is not { Phase: ProposerPhase.Preparing or ProposerPhase.Accepting } attempt || m.Ballot != attempt.Ballot) return;
         attempt.Conflicts.Add(from);
-        LoseIfHopeless(m.Key, proposer, attempt);
+        AbandonIfNoQuorum(m.Key, proposer, attempt);
     }
 
-    private void LoseIfHopeless(string key, Proposer proposer, Attempt attempt)
+    private void AbandonIfNoQuorum(string key, Proposer proposer, Attempt attempt)
     {
         int needed = attempt.Wanted.Confirms && attempt.Phase == ProposerPhase.Accepting ? S.Voters : Quorum;
-        if (attempt.Phase is ProposerPhase.Preparing or ProposerPhase.Accepting && S.Voters - attempt.Conflicts.Count < needed) Lose(key, proposer, attempt);
+        if (attempt.Phase is ProposerPhase.Preparing or ProposerPhase.Accepting && S.Voters - attempt.Conflicts.Count < needed) AbandonBallot(key, proposer, attempt);
     }
 
     /// <summary>A random wait, from a width that doubles (paxos.md §4.8); or nobody waits any more.</summary>
-    private void Lose(string key, Proposer proposer, Attempt attempt)
+    private void AbandonBallot(string key, Proposer proposer, Attempt attempt)
     {
         attempt.OwnTicket = Ticket.None;
         if (attempt.Wanted.GiveUpAt <= S.LastNow)
@@ -194,14 +194,14 @@ internal sealed partial class CasPaxosCore
         }
         attempt.Phase = ProposerPhase.Waiting;
         attempt.Backoff = Math.Clamp(attempt.Backoff * 2, _options.BackoffMinMicros, _options.BackoffMaxMicros);
-        SetDeadline(key, attempt, S.LastNow + S.Chance.Below(attempt.Backoff));
+        SetDeadline(key, attempt, S.LastNow + S.Rng.Below(attempt.Backoff));
     }
 
     private void AttemptDue(string key)
     {
         if (!S.Proposers.TryGetValue(key, out var proposer) || proposer.Attempt is not { } attempt) return;
         attempt.Deadline = Instant.Never; // taken off the timers
-        if (attempt.Phase != ProposerPhase.Waiting) Lose(key, proposer, attempt);
+        if (attempt.Phase != ProposerPhase.Waiting) AbandonBallot(key, proposer, attempt);
         else if (attempt.Wanted.GiveUpAt <= S.LastNow) GiveUp(key, proposer, attempt);
         else BeginBallot(key, proposer, attempt);
     }

@@ -9,7 +9,7 @@ namespace Quorate.Protocols.CasPaxos;
 /// </summary>
 internal sealed partial class CasPaxosCore
 {
-    private void WantRead(string key, long proposal)
+    private void EnqueueRead(string key, long proposal)
     {
         var proposer = ProposerOf(key);
         proposer.Reads.Add((proposal, S.LastNow + _options.RequestTimeoutMicros));
@@ -89,7 +89,7 @@ internal sealed partial class CasPaxosCore
             giveUpAt = Math.Max(giveUpAt, reads[i].GiveUpAt);
         }
         EndRound(key, proposer);
-        Want(new Wanted(new RegisterChange(ChangeKind.Read, key), proposals, giveUpAt, 0));
+        Enqueue(new Wanted(new RegisterChange(ChangeKind.Read, key), proposals, giveUpAt, 0));
     }
 
     private void EndRound(string key, Proposer proposer)
@@ -109,10 +109,10 @@ internal sealed partial class CasPaxosCore
             ReadByChange(key, proposer);
             return;
         }
-        AskAgain(key, proposer);
+        RetryReads(key, proposer);
     }
 
-    private void AskAgain(string key, Proposer proposer)
+    private void RetryReads(string key, Proposer proposer)
     {
         foreach (var (proposal, giveUpAt) in proposer.Round!.Reads)
         {

@@ -27,7 +27,7 @@ internal sealed partial class CasPaxosCore
     private void OwnPage(GroupChange change)
     {
         change.OwnTicket = Ticket.None;
-        TakePage(change, S.Self, PageBehind(change.After, change.Token));
+        TakePage(change, S.Self, PageAfter(change.After, change.Token));
     }
 
     private void OnRescanReply(ReplicaId from, RescanReply m)
@@ -47,7 +47,7 @@ internal sealed partial class CasPaxosCore
         Compare(change);
         change.Deadline = Instant.Never; // reads have their own
         change.GiveUpAt = S.LastNow + _options.RequestTimeoutMicros;
-        ReadOn(change);
+        ContinueReads(change);
     }
 
     /// <summary>What is to be read of the registers up to where every page reaches.</summary>
@@ -63,15 +63,15 @@ internal sealed partial class CasPaxosCore
             }
         foreach (var (key, (highest, count)) in named)
             if (count < Quorum || (!S.Votes && RegisterOf(key).Acceptor.Accepted != highest)) change.ToRead.Enqueue(key);
-        change.Looked += named.Count;
+        change.Scanned += named.Count;
     }
 
-    private void ReadOn(GroupChange change)
+    private void ContinueReads(GroupChange change)
     {
         while (change.Reading.Count < Limits.RegisterRescanReads && change.ToRead.TryDequeue(out string? key))
         {
             change.Reading.Add(key);
-            WantRead(key, 0);
+            EnqueueRead(key, 0);
         }
         if (change.Reading.Count > 0) return;
         if (change.ReadFailed) EndChange(AnswerKind.Busy, "no majority answered in time");
@@ -88,7 +88,7 @@ internal sealed partial class CasPaxosCore
     {
         if (S.Change is not { Reads: true } change || !change.Reading.Remove(key)) return;
         change.ReadFailed |= !done;
-        ReadOn(change);
+        ContinueReads(change);
     }
 
     private void PageDue(GroupChange change)
@@ -105,11 +105,11 @@ internal sealed partial class CasPaxosCore
         S.RescannedUntil = S.LastNow + 2 * _options.RoundTimeoutMicros;
         var after = _out.LastTicket;
         Mutants.Swap(Mutant.RegisterRescanUngated, ref after, Ticket.None);
-        _out.Send(from, PageBehind(m.After, m.Token), after);
+        _out.Send(from, PageAfter(m.After, m.Token), after);
     }
 
     /// <summary>The own registers behind a key. Which there are is listed once an epoch: what came into being in the epoch itself needs no rescan.</summary>
-    private RescanReply PageBehind(string after, long token)
+    private RescanReply PageAfter(string after, long token)
     {
         if (S.Listed is null || after.Length == 0) S.Listed = [.. S.Registers.Keys];
         int at = Array.BinarySearch(S.Listed, after, StringComparer.Ordinal);

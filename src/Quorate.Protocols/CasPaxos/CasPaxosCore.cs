@@ -46,7 +46,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
         S.Self = recovered.Self;
         S.Directory = recovered.Directory;
         S.Run = recovered.Run;
-        S.Chance = new Prng(recovered.Seed);
+        S.Rng = new Prng(recovered.Seed);
         S.Log = recovered.Log.Copy();
         S.Snapshot = recovered.Snapshot;
         S.LastToken = (long)((recovered.Run << 32) & long.MaxValue); // rule 9: no answer to a question of an earlier run is one to this run's
@@ -57,11 +57,11 @@ internal sealed partial class CasPaxosCore : IProtocolCore
         S.Epoch = new Epoch(Math.Max(0, (long)S.Log.LastTerm - 1), recovered.Configurations.Count > 0 ? recovered.Configurations[^1].Configuration : ClusterConfiguration.None);
         foreach (var record in recovered.Records) Recover(record);
         if (S.Ages.Epoch != S.Epoch.Number) S.Ages = RegisterAges.None with { Epoch = S.Epoch.Number };
-        Stand();
+        UpdateRole();
         if (S.InactiveReason is null)
             foreach (var (key, register) in S.Registers)
                 if (!RegisterState.IsLive(register.Acceptor.Value)) MarkDeleted(key);
-        if (!S.Votes) LookSoon();
+        if (!S.Votes) ScheduleGroupCheck();
         _out.Log("recovered: registers, last, epoch", S.Registers.Count, S.Log.Last, S.Epoch.Number);
     }
 
@@ -84,7 +84,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
             SendEpoch(from.Id);
             return;
         }
-        if (!TakesFrom(from)) return;
+        if (!AcceptsSender(from)) return;
         switch (m)
         {
             case RegisterPrepare p: OnPrepare(from.Id, p); break;
@@ -107,13 +107,13 @@ internal sealed partial class CasPaxosCore : IProtocolCore
         Enter(now, outbox);
         foreach (ref readonly var p in proposals)
         {
-            if (p.Kind == ProposalKind.Configuration) WantChange(p);
+            if (p.Kind == ProposalKind.Configuration) ProposeGroupChange(p);
             else if (p.Kind != ProposalKind.Change || RegisterChange.Decode(p.Payload.Span) is not { } change)
                 _out.Answer(p.Id, AnswerKind.Refused, reason: "the proposal is not a valid register change");
             else if (S.InactiveReason is { } why) _out.Answer(p.Id, AnswerKind.Refused, reason: "this member is not participating: " + why);
             else if (S.QueuedBytes + p.Payload.Length > _options.MaxQueuedBytes || (S.LogSpaceLow && change.Kind != ChangeKind.Read)) _out.Answer(p.Id, AnswerKind.Busy);
-            else if (change.Kind == ChangeKind.Read) WantRead(change.Key, p.Id);
-            else Want(new Wanted(change, [p.Id], S.LastNow + _options.RequestTimeoutMicros, p.Payload.Length));
+            else if (change.Kind == ChangeKind.Read) EnqueueRead(change.Key, p.Id);
+            else Enqueue(new Wanted(change, [p.Id], S.LastNow + _options.RequestTimeoutMicros, p.Payload.Length));
         }
     }
 
@@ -151,7 +151,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
         }
         if (S.Collecting is { } c && c.Deadline <= S.LastNow) CollectFailed();
         if (S.Change is { } change && change.Deadline <= S.LastNow) PageDue(change);
-        if (S.LookAt <= S.LastNow) Look();
+        if (S.GroupCheckAt <= S.LastNow) CheckGroup();
         CollectNext();
     }
 
@@ -161,7 +161,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
     {
         get
         {
-            long next = Math.Min(S.LookAt, S.Timers.Count > 0 ? S.Timers.Min.Micros : Instant.Never);
+            long next = Math.Min(S.GroupCheckAt, S.Timers.Count > 0 ? S.Timers.Min.Micros : Instant.Never);
             if (S.Change is { } change) next = Math.Min(next, change.Deadline);
             if (S.Collecting is { } c) return Math.Min(next, c.Deadline);
             return S.Ready.Count > 0 ? Math.Min(next, S.CollectAgainAt) : next;

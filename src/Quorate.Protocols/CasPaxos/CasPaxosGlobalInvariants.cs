@@ -158,7 +158,7 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
     }
 
     /// <summary>What was acknowledged of a register before a question was asked; given back with its answer.</summary>
-    public (long Version, bool Live) Asked(string key) => _acknowledged.GetValueOrDefault(key);
+    public (long Version, bool Live) OnRequested(string key) => _acknowledged.GetValueOrDefault(key);
 
     /// <summary>A change or read is answered: what it saw is not older than what was acknowledged before it was asked (ReadFresh).</summary>
     public void Answered(RegisterChange change, RegisterResult result, (long Version, bool Live) before)

@@ -7,13 +7,13 @@ internal sealed class CasPaxosShadow
 {
     public SortedDictionary<string, (Ballot Promised, Ballot Accepted)> Acceptors { get; } = new(StringComparer.Ordinal);
     public List<string> Touched { get; } = [];
-    public bool Aside { get; set; }
+    public bool Inactive { get; set; }
     public long Epoch { get; set; }
     public RegisterAges Ages { get; set; } = RegisterAges.None;
 
     public CasPaxosShadow Copy()
     {
-        var copy = new CasPaxosShadow { Ages = Ages, Aside = Aside, Epoch = Epoch };
+        var copy = new CasPaxosShadow { Ages = Ages, Inactive = Inactive, Epoch = Epoch };
         foreach (var (key, acceptor) in Acceptors) copy.Acceptors.Add(key, acceptor);
         copy.Touched.AddRange(Touched);
         return copy;
@@ -45,8 +45,8 @@ internal static class CasPaxosInvariants
         foreach (var (id, age) in shadow.Ages.Min) Invariant.That(s.Ages.MinOf(id) >= age, "AgesGrow", $"listened to {id} from age {age} on, then from {s.Ages.MinOf(id)}");
         shadow.Ages = s.Ages;
         Invariant.That(s.Delivered <= s.Log.Last, "DeliverInOrder", $"delivered {s.Delivered}, last {s.Log.Last}");
-        Invariant.That(s.InactiveReason is null || !shadow.Aside || shadow.Touched.Count == 0, "AsideIsSilent", "it promises or votes, and may have forgotten what it promised");
-        shadow.Aside = s.InactiveReason is not null;
+        Invariant.That(s.InactiveReason is null || !shadow.Inactive || shadow.Touched.Count == 0, "AsideIsSilent", "it promises or votes, and may have forgotten what it promised");
+        shadow.Inactive = s.InactiveReason is not null;
         Invariant.That(s.QueuedBytes >= 0 && s.QueuedBytes <= core.Options.MaxQueuedBytes, "QueueBounded", $"{s.QueuedBytes} bytes wait");
     }
 

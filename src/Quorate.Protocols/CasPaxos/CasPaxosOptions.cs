@@ -37,5 +37,5 @@ internal sealed record CasPaxosOptions
     public int RescanKeys { get; init; } = Limits.RegisterRescanKeys;
 
     /// <summary>The maximum backoff between automatic membership changes.</summary>
-    public long LookPauseMicros { get; init; } = Limits.GroupLookPauseMicros;
+    public long MaxGroupCheckMicros { get; init; } = Limits.GroupRejoinPauseMicros;
 }

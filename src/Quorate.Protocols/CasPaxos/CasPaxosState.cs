@@ -138,7 +138,7 @@ internal sealed class GroupChange
     public SortedSet<string> Reading = new(StringComparer.Ordinal);
     public bool Reads;               // its keys are being read
     public bool ReadFailed;
-    public long Looked;              // registers so far
+    public long Scanned;              // registers so far
     public Ticket OwnTicket;         // the own page counts when this one is durable
     public long Deadline = Instant.Never;
 
@@ -158,7 +158,7 @@ internal sealed class CasPaxosState
     public ReplicaId Self;
     public ulong Directory;
     public ulong Run;
-    public Prng Chance;
+    public Prng Rng;
     public long LastNow;
 
     // ---- The own log
@@ -184,8 +184,8 @@ internal sealed class CasPaxosState
     public SortedDictionary<ReplicaId, ulong> Linked = []; // directories of those that are there
     public GroupChange? Change;
     public string[]? Listed;         // keys for rescans of this epoch, sorted
-    public long LookAt = Instant.Never;
-    public long LookPause;
+    public long GroupCheckAt = Instant.Never;
+    public long GroupCheckBackoff;
     public long RescannedUntil;      // somebody changes the group
     public bool RoundsSpent;         // some register has no ballot left in this epoch
     public bool LossLogged;

@@ -34,7 +34,7 @@ internal sealed record Epoch(long Number, ClusterConfiguration Configuration)
     }
 
     /// <summary>Somebody with a directory has no vote yet and is catching up.</summary>
-    public bool SomebodyJoins
+    public bool HasJoiningMember
     {
         get
         {

@@ -14,7 +14,7 @@ internal static class Logarithm
     ];
 
     /// <summary>1000 · log10(n), within one part in fifty above 100, and never falling; 0 for whatever is below 2.</summary>
-    public static int OfTen(int n)
+    public static int Log10(int n)
     {
         int whole = 0;
         while (n > 100)

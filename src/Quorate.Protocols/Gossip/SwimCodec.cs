@@ -6,7 +6,7 @@ namespace Quorate.Protocols.Gossip;
 internal static class SwimCodec
 {
     private const byte Format = 1;
-    private const int RumourBytes = 25, HoldingBytes = 17, PropertyBytes = 6;
+    private const int RumorBytes = 25, SummaryBytes = 17, PropertyBytes = 6;
 
     /// <summary>The message kinds of the wire format.</summary>
     private enum Kind : byte
@@ -20,7 +20,7 @@ internal static class SwimCodec
         SyncRows,
     }
 
-    public static int SizeOf(in Rumour rumour) => RumourBytes + (rumour.Properties is not { } p ? 0
+    public static int SizeOf(in Rumor rumor) => RumorBytes + (rumor.Properties is not { } p ? 0
         : PropertyBytes + Encoding.UTF8.GetByteCount(p.Address) + Encoding.UTF8.GetByteCount(p.Version)
             + Encoding.UTF8.GetByteCount(p.Labels) + Encoding.UTF8.GetByteCount(p.Name));
 
@@ -60,7 +60,7 @@ internal static class SwimCodec
                 break;
             case SyncRows m:
                 Begin(into, Kind.SyncRows, m);
-                WriteRumours(into, m.Rows);
+                WriteRumors(into, m.Rows);
                 into.Int32(m.Wanted.Count);
                 foreach (var id in m.Wanted) into.UInt64(id.Value);
                 break;
@@ -74,16 +74,16 @@ internal static class SwimCodec
         if (r.Byte() != Format) return null;
         var kind = (Kind)r.Byte();
         PeerId from = new(r.UInt64()), to = new(r.UInt64());
-        var rumours = ReadRumours(ref r);
+        var rumours = ReadRumors(ref r);
         SwimMessage? message = kind switch
         {
-            Kind.Ping => new Ping(from, to, r.UInt32()) { Rumours = rumours },
-            Kind.PingRequest => new PingRequest(from, to, r.UInt32(), new PeerId(r.UInt64())) { Rumours = rumours },
-            Kind.Ack => new Ack(from, to, r.UInt32(), r.Bool()) { Rumours = rumours },
-            Kind.Gossip => new GossipMessage(from, to) { Rumours = rumours },
-            Kind.SyncAsk => new SyncAsk(from, to, r.UInt64()) { Rumours = rumours },
-            Kind.SyncDigest => new SyncDigest(from, to, ReadHoldings(ref r)) { Rumours = rumours },
-            Kind.SyncRows => new SyncRows(from, to, ReadRumours(ref r), ReadIds(ref r)) { Rumours = rumours },
+            Kind.Ping => new Ping(from, to, r.UInt32()) { Rumors = rumours },
+            Kind.PingRequest => new PingRequest(from, to, r.UInt32(), new PeerId(r.UInt64())) { Rumors = rumours },
+            Kind.Ack => new Ack(from, to, r.UInt32(), r.Bool()) { Rumors = rumours },
+            Kind.Gossip => new GossipMessage(from, to) { Rumors = rumours },
+            Kind.SyncAsk => new SyncAsk(from, to, r.UInt64()) { Rumors = rumours },
+            Kind.SyncDigest => new SyncDigest(from, to, ReadSummaries(ref r)) { Rumors = rumours },
+            Kind.SyncRows => new SyncRows(from, to, ReadRumors(ref r), ReadIds(ref r)) { Rumors = rumours },
             _ => null,
         };
         return r.Ok && r.AtEnd && !from.IsNone && !to.IsNone ? message : null;
@@ -94,20 +94,20 @@ internal static class SwimCodec
         into.Byte((byte)kind);
         into.UInt64(message.From.Value);
         into.UInt64(message.To.Value);
-        WriteRumours(into, message.Rumours);
+        WriteRumors(into, message.Rumors);
     }
 
-    private static void WriteRumours(ByteWriter into, IReadOnlyList<Rumour> rumours)
+    private static void WriteRumors(ByteWriter into, IReadOnlyList<Rumor> rumours)
     {
         into.Int32(rumours.Count);
-        foreach (var rumour in rumours)
+        foreach (var rumor in rumours)
         {
-            into.UInt64(rumour.Id.Value);
-            into.Byte((byte)rumour.State);
-            Write(into, rumour.Incarnation);
-            into.UInt64(rumour.By.Value);
-            if (rumour.State != PeerState.Alive) continue;
-            var p = rumour.Properties!;
+            into.UInt64(rumor.Id.Value);
+            into.Byte((byte)rumor.State);
+            Write(into, rumor.Incarnation);
+            into.UInt64(rumor.By.Value);
+            if (rumor.State != PeerState.Alive) continue;
+            var p = rumor.Properties!;
             into.Byte((byte)p.Kind);
             into.Byte(p.Load);
             WriteText(into, p.Address);
@@ -130,18 +130,18 @@ internal static class SwimCodec
         Encoding.UTF8.GetBytes(text, into.Take(bytes));
     }
 
-    private static Rumour[] ReadRumours(ref ByteReader r)
+    private static Rumor[] ReadRumors(ref ByteReader r)
     {
-        int count = r.Count(RumourBytes);
+        int count = r.Count(RumorBytes);
         if (count == 0) return [];
-        var rumours = new Rumour[count];
+        var rumours = new Rumor[count];
         for (int i = 0; i < count; i++)
         {
             var id = new PeerId(r.UInt64());
             var state = ReadState(ref r);
             var incarnation = ReadIncarnation(ref r);
             var by = new PeerId(r.UInt64());
-            rumours[i] = new Rumour(id, state, incarnation, by, state == PeerState.Alive ? ReadProperties(ref r) : null);
+            rumours[i] = new Rumor(id, state, incarnation, by, state == PeerState.Alive ? ReadProperties(ref r) : null);
             if (id.IsNone || by.IsNone) r.Fail();
         }
         return rumours;
@@ -167,12 +167,12 @@ internal static class SwimCodec
     private static string ReadText(ref ByteReader r) => Encoding.UTF8.GetString(r.Bytes(r.Byte()));
 
     /// <summary>They come in the order of the ids, each once: the receiver walks along its own table.</summary>
-    private static Holding[] ReadHoldings(ref ByteReader r)
+    private static PeerSummary[] ReadSummaries(ref ByteReader r)
     {
-        var holdings = new Holding[r.Count(HoldingBytes)];
+        var holdings = new PeerSummary[r.Count(SummaryBytes)];
         for (int i = 0; i < holdings.Length; i++)
         {
-            holdings[i] = new Holding(new PeerId(r.UInt64()), ReadState(ref r), ReadIncarnation(ref r));
+            holdings[i] = new PeerSummary(new PeerId(r.UInt64()), ReadState(ref r), ReadIncarnation(ref r));
             if (holdings[i].Id.CompareTo(i == 0 ? PeerId.None : holdings[i - 1].Id) <= 0) r.Fail();
         }
         return holdings;

@@ -17,14 +17,14 @@ internal sealed partial class SwimCore
         properties.Check();
         Enter(now, outbox);
         var known = S.Find(client);
-        if (client == S.Self || S.Leaving || known is { Speaker.IsNone: false } && known.Speaker == client) return;
+        if (client == S.Self || S.Leaving || known is { Owner.IsNone: false } && known.Owner == client) return;
         if (known is null && S.Peers.Count >= _options.MaxPeers) return;
         if (known is { IsConnected: true } && known.Incarnation.Start == connection && known.Properties == properties) return;
         if (known is not null && known.Incarnation.Start > connection) return; // it has gone elsewhere since
         var incarnation = known?.Incarnation.Start == connection ? known.Incarnation.Next : new Incarnation(connection, 0);
         if (known is null) S.Peers.Insert(~S.IndexOf(client), known = new SwimPeer(client));
         known.IsConnected = true;
-        Believe(known, new Rumour(client, PeerState.Alive, incarnation, S.Self, properties));
+        MarkAlive(known, new Rumor(client, PeerState.Alive, incarnation, S.Self, properties));
     }
 
     /// <summary>Reports that a client's connection closed. A client that did not announce its departure gets time to reconnect.</summary>
@@ -34,35 +34,35 @@ internal sealed partial class SwimCore
         if (S.Find(client) is not { IsConnected: true } known || known.Incarnation.Start != connection) return;
         known.IsConnected = false;
         var state = leaves ? PeerState.Left : PeerState.Suspect;
-        OnRumor(new Rumour(client, state, known.Incarnation, S.Self));
+        OnRumor(new Rumor(client, state, known.Incarnation, S.Self));
     }
 
     /// <summary>
     /// Handles a rumor about a local client (rule 19): refutes accusations of a connected client, and corrects claims that an absent client
     /// is connected here.
     /// </summary>
-    private bool IsAnswered(in Rumour rumour)
+    private bool AnswerForClient(in Rumor rumor)
     {
-        var known = S.Find(rumour.Id);
+        var known = S.Find(rumor.Id);
         if (known is { IsConnected: true })
         {
-            if (rumour.Incarnation < known.Incarnation || rumour == RumorOf(known)) return true;
-            bool isAccused = rumour.State != PeerState.Alive && rumour.Incarnation.Start == known.Incarnation.Start;
+            if (rumor.Incarnation < known.Incarnation || rumor == RumorOf(known)) return true;
+            bool isAccused = rumor.State != PeerState.Alive && rumor.Incarnation.Start == known.Incarnation.Start;
             Mutants.Swap(Mutant.SwimClientUndefended, ref isAccused, false);
             if (isAccused)
             {
-                if (IsPlausible(rumour, known.Incarnation))
-                    Believe(known, new Rumour(known.Id, PeerState.Alive, rumour.Incarnation.Next, S.Self, known.Properties));
+                if (IsPlausible(rumor, known.Incarnation))
+                    MarkAlive(known, new Rumor(known.Id, PeerState.Alive, rumor.Incarnation.Next, S.Self, known.Properties));
                 return true;
             }
-            known.IsConnected = rumour.Incarnation == known.Incarnation; // else it is connected elsewhere by now
+            known.IsConnected = rumor.Incarnation == known.Incarnation; // else it is connected elsewhere by now
             return false;
         }
-        bool isStranger = rumour.State == PeerState.Alive && rumour.By == S.Self && known is not { IsHere: true };
+        bool isStranger = rumor.State == PeerState.Alive && rumor.By == S.Self && known is not { IsLive: true };
         Mutants.Swap(Mutant.SwimStrangerKept, ref isStranger, false);
         if (!isStranger) return false;
-        if (known is not null && known.Incarnation >= rumour.Incarnation) Spread(known, S.Self);
-        else OnDeadOrLeft(new Rumour(rumour.Id, PeerState.Dead, rumour.Incarnation, S.Self));
+        if (known is not null && known.Incarnation >= rumor.Incarnation) Spread(known, S.Self);
+        else OnDeadOrLeft(new Rumor(rumor.Id, PeerState.Dead, rumor.Incarnation, S.Self));
         return true;
     }
 
@@ -73,12 +73,12 @@ internal sealed partial class SwimCore
         for (int i = 0; i < S.Peers.Count; i++)
         {
             var peer = S.Peers[i];
-            if (peer.Speaker == member && peer.Id != member && peer.State == PeerState.Alive)
-                OnSuspect(new Rumour(peer.Id, PeerState.Suspect, peer.Incarnation, S.Self));
+            if (peer.Owner == member && peer.Id != member && peer.State == PeerState.Alive)
+                OnSuspect(new Rumor(peer.Id, PeerState.Suspect, peer.Incarnation, S.Self));
         }
     }
 
     /// <summary>Its member saw the connection break. Where the member itself is gone, its clients may find out much later.</summary>
     private long ReconnectTimeout(SwimPeer client, PeerId accuser) =>
-        accuser == client.Speaker ? _options.ShortestSuspicionMicros(S.Here) : _options.MoveMicros;
+        accuser == client.Owner ? _options.ShortestSuspicionMicros(S.Participants) : _options.MoveMicros;
 }

@@ -3,11 +3,11 @@ namespace Quorate.Protocols.Gossip;
 /// <summary>Probes one peer at a time (rules 4, 6, 9, 11).</summary>
 internal sealed partial class SwimCore
 {
-    private readonly List<PeerId> _drawn = []; // of one draw; empty between steps
+    private readonly List<PeerId> _sample = []; // of one draw; empty between steps
 
-    private void TendProbe()
+    private void AdvanceProbe()
     {
-        if (S.Probe is { Answered: false } open && S.Now >= open.AskOthersAt) AskOthers(open);
+        if (S.Probe is { Answered: false } open && S.Now >= open.AskOthersAt) ProbeIndirectly(open);
         if (S.Probe is { Answered: false } failed && S.Now >= failed.EndsAt)
         {
             S.Probe = null;
@@ -22,7 +22,7 @@ internal sealed partial class SwimCore
             AskOthersAt = S.Now + _options.ProbeTimeoutMicros * slower,
             EndsAt = S.Now + Math.Min(_options.ProbeMicros, _options.FailMicros) * slower,
         };
-        Send(new Ping(S.Self, target, S.LastNumber) { Rumours = Riding(target) });
+        Send(new Ping(S.Self, target, S.LastNumber) { Rumors = Piggyback(target) });
     }
 
     /// <summary>Selects doubted peers first, and then all peers in a random order that is reshuffled every round (rule 4).</summary>
@@ -32,20 +32,20 @@ internal sealed partial class SwimCore
         {
             var doubt = S.Doubted[0];
             S.Doubted.RemoveAt(0);
-            if (S.Find(doubt.Id) is { TakesPart: true } peer && peer.Incarnation <= doubt.Incarnation) return peer.Id;
+            if (S.Find(doubt.Id) is { IsParticipant: true } peer && peer.Incarnation <= doubt.Incarnation) return peer.Id;
         }
         for (int pass = 0; pass < 2; pass++)
         {
             while (S.NextOfRound < S.Round.Count)
             {
                 var id = S.Round[S.NextOfRound++];
-                if (S.Find(id) is { TakesPart: true }) return id;
+                if (S.Find(id) is { IsParticipant: true }) return id;
             }
             S.NextOfRound = 0;
             S.Round.Clear();
             foreach (var peer in S.Peers)
-                if (peer.TakesPart && peer.Id != S.Self) S.Round.Add(peer.Id);
-            Draw(S.Round, S.Round.Count);
+                if (peer.IsParticipant && peer.Id != S.Self) S.Round.Add(peer.Id);
+            Sample(S.Round, S.Round.Count);
         }
         return PeerId.None;
     }
@@ -53,34 +53,34 @@ internal sealed partial class SwimCore
     /// <summary>A newcomer gets a random place, so that everybody is probed within two rounds.</summary>
     private void EnterRound(PeerId id)
     {
-        int at = (int)S.Chance.Below(S.Round.Count + 1);
+        int at = (int)S.Rng.Below(S.Round.Count + 1);
         S.Round.Insert(at, id);
         if (at < S.NextOfRound) S.NextOfRound++;
     }
 
     /// <summary>Probes through other peers, in case only the direct path has failed (rule 6).</summary>
-    private void AskOthers(Probe probe)
+    private void ProbeIndirectly(Probe probe)
     {
-        _drawn.Clear();
+        _sample.Clear();
         foreach (var peer in S.Peers)
-            if (peer is { State: PeerState.Alive, TakesPart: true } && peer.Id != S.Self && peer.Id != probe.Target) _drawn.Add(peer.Id);
-        int helpers = Draw(_drawn, _options.Helpers);
+            if (peer is { State: PeerState.Alive, IsParticipant: true } && peer.Id != S.Self && peer.Id != probe.Target) _sample.Add(peer.Id);
+        int helpers = Sample(_sample, _options.IndirectProbes);
         for (int i = 0; i < helpers; i++)
-            Send(new PingRequest(S.Self, _drawn[i], probe.Number, probe.Target) { Rumours = Riding(_drawn[i]) });
+            Send(new PingRequest(S.Self, _sample[i], probe.Number, probe.Target) { Rumors = Piggyback(_sample[i]) });
         S.Probe = probe with { AskOthersAt = Instant.Never, Silent = helpers, HadHelpers = helpers > 0 };
     }
 
     /// <summary>Handles a failed probe. Intermediaries that sent no nack lower the local health (rule 9).</summary>
     private void Fail(Probe probe)
     {
-        Feel(probe.HadHelpers ? probe.Silent : 1);
-        if (S.Find(probe.Target) is not { IsHere: true } peer) return;
+        AdjustHealth(probe.HadHelpers ? probe.Silent : 1);
+        if (S.Find(probe.Target) is not { IsLive: true } peer) return;
         _out.Diagnostics.Add(new SwimDiagnostic(SwimDiagnosticKind.ProbeFailed, peer.Id, peer.Incarnation));
-        OnSuspect(new Rumour(peer.Id, PeerState.Suspect, peer.Incarnation, S.Self));
+        OnSuspect(new Rumor(peer.Id, PeerState.Suspect, peer.Incarnation, S.Self));
         NotifySuspect(peer);
     }
 
-    private void Feel(int worse)
+    private void AdjustHealth(int worse)
     {
         Mutants.Swap(Mutant.SwimFeelsWell, ref worse, 0);
         S.Health = Math.Clamp(S.Health + worse, 0, _options.MaxHealthScore);
@@ -90,31 +90,31 @@ internal sealed partial class SwimCore
     {
         if (S.Probe is { Answered: false } probe && probe.Number == message.Number)
         {
-            if (message.Answers) Feel(-1);
+            if (message.Answers) AdjustHealth(-1);
             S.Probe = message.Answers ? probe with { Answered = true } : probe with { Silent = Math.Max(0, probe.Silent - 1) };
             return;
         }
-        int at = S.Errands.FindIndex(e => e.Number == message.Number);
+        int at = S.IndirectProbes.FindIndex(e => e.Number == message.Number);
         if (at < 0) return; // too late
-        var errand = S.Errands[at];
-        S.Errands.RemoveAt(at);
-        Send(new Ack(S.Self, errand.For, errand.TheirNumber, true) { Rumours = Riding(errand.For) });
+        var errand = S.IndirectProbes[at];
+        S.IndirectProbes.RemoveAt(at);
+        Send(new Ack(S.Self, errand.For, errand.TheirNumber, true) { Rumors = Piggyback(errand.For) });
     }
 
     private void OnPingRequest(PingRequest message)
     {
-        S.Errands.Add(new Errand(++S.LastNumber, message.From, message.Number, S.Now + _options.ProbeTimeoutMicros));
-        Send(new Ping(S.Self, message.Target, S.LastNumber) { Rumours = Riding(message.Target) });
+        S.IndirectProbes.Add(new IndirectProbe(++S.LastNumber, message.From, message.Number, S.Now + _options.ProbeTimeoutMicros));
+        Send(new Ping(S.Self, message.Target, S.LastNumber) { Rumors = Piggyback(message.Target) });
     }
 
     /// <summary>Sends a nack for each indirect probe that has timed out.</summary>
-    private void TendErrands()
+    private void ExpireIndirectProbes()
     {
-        while (S.Errands.Count > 0 && S.Now >= S.Errands[0].NackAt)
+        while (S.IndirectProbes.Count > 0 && S.Now >= S.IndirectProbes[0].NackAt)
         {
-            var errand = S.Errands[0];
-            S.Errands.RemoveAt(0);
-            Send(new Ack(S.Self, errand.For, errand.TheirNumber, false) { Rumours = Riding(errand.For) });
+            var probe = S.IndirectProbes[0];
+            S.IndirectProbes.RemoveAt(0);
+            Send(new Ack(S.Self, probe.For, probe.TheirNumber, false) { Rumors = Piggyback(probe.For) });
         }
     }
 }

@@ -6,10 +6,10 @@ internal sealed partial class SwimCore
     private static readonly Comparison<SwimPeer> s_freshFirst =
         (a, b) => a.Sends != b.Sends ? a.Sends.CompareTo(b.Sends) : b.Order.CompareTo(a.Order);
 
-    private readonly List<Rumour> _riding = []; // of one message; empty between steps
+    private readonly List<Rumor> _piggyback = []; // of one message; empty between steps
 
     /// <summary>How often each peer sends a rumour: enough that all but certainly everybody hears it.</summary>
-    private int MaxSends => _options.Repeats * ((Logarithm.OfTen(S.Here + 1) + 999) / 1000);
+    private int MaxSends => _options.RetransmitFactor * ((Logarithm.Log10(S.Participants + 1) + 999) / 1000);
 
     /// <summary>The row has news: they take the place of the older ones about that peer (rule 16).</summary>
     private void Spread(SwimPeer peer, PeerId by)
@@ -22,28 +22,28 @@ internal sealed partial class SwimCore
         if (S.GossipAt == Instant.Never) S.GossipAt = Math.Max(S.Now, S.LastGossip + _options.GossipMicros);
     }
 
-    private static Rumour RumorOf(SwimPeer peer) =>
+    private static Rumor RumorOf(SwimPeer peer) =>
         new(peer.Id, peer.State, peer.Incarnation, peer.By, peer.State == PeerState.Alive ? peer.Properties : null);
 
     /// <summary>
     /// Selects the rumors to piggyback. A suspected or dead receiver gets the rumor about itself, so that it can refute (rule 8), and no
     /// gossip, which would probably be lost.
     /// </summary>
-    private Rumour[] Riding(PeerId to, bool introduces = false)
+    private Rumor[] Piggyback(PeerId to, bool introduces = false)
     {
-        _riding.Clear();
+        _piggyback.Clear();
         var accused = S.Find(to) is { State: not PeerState.Alive } peer ? peer : null;
         Mutants.Swap(Mutant.SwimAccusedUntold, ref accused, null);
-        if (accused is not null) _riding.Add(RumorOf(accused));
-        if (introduces) _riding.Add(RumorOf(S.Own));
+        if (accused is not null) _piggyback.Add(RumorOf(accused));
+        if (introduces) _piggyback.Add(RumorOf(S.Own));
         if (accused is null && S.Hot.Count > 0) AddFreshest(introduces ? S.Own : null);
-        return _riding.Count == 0 ? [] : [.. _riding];
+        return _piggyback.Count == 0 ? [] : [.. _piggyback];
     }
 
     private void AddFreshest(SwimPeer? introduced)
     {
         S.Hot.Sort(s_freshFirst);
-        int room = _options.RumourBytes, max = MaxSends;
+        int room = _options.RumorBytes, max = MaxSends;
         Mutants.Swap(Mutant.SwimRumoursNeverEnd, ref max, int.MaxValue);
         foreach (var peer in S.Hot)
         {
@@ -51,29 +51,29 @@ internal sealed partial class SwimCore
             var word = RumorOf(peer);
             room -= SwimCodec.SizeOf(word);
             if (room < 0) break;
-            _riding.Add(word);
+            _piggyback.Add(word);
             peer.Sends++;
             if (peer.Sends >= max) peer.Hot = false;
         }
         S.Hot.RemoveAll(p => !p.Hot);
     }
 
-    private void SpreadRumours()
+    private void SpreadRumors()
     {
         S.GossipAt = Instant.Never;
         S.LastGossip = S.Now;
-        _drawn.Clear();
+        _sample.Clear();
         foreach (var peer in S.Peers)
-            if (peer.TakesPart && peer.Id != S.Self) _drawn.Add(peer.Id);
-        int count = Draw(_drawn, _options.GossipPeers);
+            if (peer.IsParticipant && peer.Id != S.Self) _sample.Add(peer.Id);
+        int count = Sample(_sample, _options.GossipPeers);
         for (int i = 0; i < count && S.Hot.Count > 0; i++)
-            Send(new GossipMessage(S.Self, _drawn[i]) { Rumours = Riding(_drawn[i]) });
+            Send(new GossipMessage(S.Self, _sample[i]) { Rumors = Piggyback(_sample[i]) });
         if (S.Hot.Count > 0) S.GossipAt = S.Now + _options.GossipMicros;
     }
 
     /// <summary>Notifies the accused peer directly (rule 8).</summary>
     private void NotifySuspect(SwimPeer peer)
     {
-        if (peer.Speaker == peer.Id) Send(new GossipMessage(S.Self, peer.Id) { Rumours = Riding(peer.Id) });
+        if (peer.Owner == peer.Id) Send(new GossipMessage(S.Self, peer.Id) { Rumors = Piggyback(peer.Id) });
     }
 }

@@ -8,56 +8,56 @@ internal sealed partial class SwimCore
 
     private void Sync()
     {
-        _drawn.Clear();
+        _sample.Clear();
         foreach (var peer in S.Peers)
-            if (peer.TakesPart && peer.Id != S.Self) _drawn.Add(peer.Id);
-        bool alone = _drawn.Count == 0;
-        if (Draw(_drawn, 1) == 1) RequestSync(_drawn[0]);
+            if (peer.IsParticipant && peer.Id != S.Self) _sample.Add(peer.Id);
+        bool alone = _sample.Count == 0;
+        if (Sample(_sample, 1) == 1) RequestSync(_sample[0]);
 
         // And one of those that are lost: after a partition nobody else would look for the other side. A seed that left may be back, and
         // whoever was apart meanwhile has nobody else to ask.
-        _drawn.Clear();
+        _sample.Clear();
         foreach (var peer in S.Peers)
-            if (peer.State == PeerState.Dead && (peer.Speaker == peer.Id || peer.Speaker.IsNone)) _drawn.Add(peer.Id);
+            if (peer.State == PeerState.Dead && (peer.Owner == peer.Id || peer.Owner.IsNone)) _sample.Add(peer.Id);
         foreach (var seed in S.Seeds)
-            if (seed != S.Self && S.Find(seed) is null or { State: PeerState.Left }) _drawn.Add(seed);
-        if (Draw(_drawn, 1) == 1) RequestSync(_drawn[0]);
+            if (seed != S.Self && S.Find(seed) is null or { State: PeerState.Left }) _sample.Add(seed);
+        if (Sample(_sample, 1) == 1) RequestSync(_sample[0]);
         long pause = alone ? _options.JoinMicros : _options.SyncMicros;
-        S.SyncAt = S.Now + S.Chance.Between(pause * 3 / 4, pause * 5 / 4);
+        S.SyncAt = S.Now + S.Rng.Between(pause * 3 / 4, pause * 5 / 4);
     }
 
     /// <summary>Whoever asks introduces itself: the other one may never have heard of it.</summary>
     private void RequestSync(PeerId of) =>
-        Send(new SyncAsk(S.Self, of, PrintOfTable()) { Rumours = Riding(of, introduces: true) });
+        Send(new SyncAsk(S.Self, of, TableFingerprint()) { Rumors = Piggyback(of, introduces: true) });
 
     /// <summary>Of who is there, and by which word. Ends are forgotten at different times, so they are not in it.</summary>
-    private ulong PrintOfTable()
+    private ulong TableFingerprint()
     {
         var print = new Fingerprint();
         foreach (var peer in S.Peers)
-            if (peer.IsHere) print.Add((long)peer.Id.Value, peer.Told.Start, peer.Told.Counter);
+            if (peer.IsLive) print.Add((long)peer.Id.Value, peer.PropertiesIncarnation.Start, peer.PropertiesIncarnation.Counter);
         return print.Value;
     }
 
     private void OnSyncAsk(SyncAsk message)
     {
-        if (message.Print == PrintOfTable()) return;
-        var holdings = new Holding[S.Peers.Count];
-        for (int i = 0; i < holdings.Length; i++) holdings[i] = HoldingOf(S.Peers[i]);
-        Send(new SyncDigest(S.Self, message.From, holdings) { Rumours = Riding(message.From) });
+        if (message.Print == TableFingerprint()) return;
+        var holdings = new PeerSummary[S.Peers.Count];
+        for (int i = 0; i < holdings.Length; i++) holdings[i] = SummaryOf(S.Peers[i]);
+        Send(new SyncDigest(S.Self, message.From, holdings) { Rumors = Piggyback(message.From) });
     }
 
     /// <summary>A suspicion is no part of it: it travels by rumours alone.</summary>
-    private static Holding HoldingOf(SwimPeer peer) =>
-        peer.IsHere ? new Holding(peer.Id, PeerState.Alive, peer.Told) : new Holding(peer.Id, peer.State, peer.Incarnation);
+    private static PeerSummary SummaryOf(SwimPeer peer) =>
+        peer.IsLive ? new PeerSummary(peer.Id, PeerState.Alive, peer.PropertiesIncarnation) : new PeerSummary(peer.Id, peer.State, peer.Incarnation);
 
-    private static Rumour RowOf(SwimPeer peer) =>
-        peer.IsHere ? new Rumour(peer.Id, PeerState.Alive, peer.Told, peer.Speaker, peer.Properties)
-            : new Rumour(peer.Id, peer.State, peer.Incarnation, peer.By);
+    private static Rumor RowOf(SwimPeer peer) =>
+        peer.IsLive ? new Rumor(peer.Id, PeerState.Alive, peer.PropertiesIncarnation, peer.Owner, peer.Properties)
+            : new Rumor(peer.Id, peer.State, peer.Incarnation, peer.By);
 
     private void OnSyncDigest(SyncDigest message)
     {
-        var rows = new List<Rumour>();
+        var rows = new List<Rumor>();
         var wanted = new List<PeerId>();
         int mine = 0;
         foreach (var theirs in message.Holdings) // both are in the order of the ids
@@ -73,22 +73,22 @@ internal sealed partial class SwimCore
     }
 
     /// <summary>An end that the other one does not know, or has forgotten, is nothing to it (rule 10).</summary>
-    private static void Offer(SwimPeer peer, List<Rumour> rows)
+    private static void Offer(SwimPeer peer, List<Rumor> rows)
     {
-        if (peer.IsHere) rows.Add(RowOf(peer));
+        if (peer.IsLive) rows.Add(RowOf(peer));
     }
 
-    private void Compare(SwimPeer mine, in Holding theirs, PeerId from, List<Rumour> rows, List<PeerId> wanted)
+    private void Compare(SwimPeer mine, in PeerSummary theirs, PeerId from, List<Rumor> rows, List<PeerId> wanted)
     {
-        var held = HoldingOf(mine);
+        var held = SummaryOf(mine);
         int order = held.Incarnation.CompareTo(theirs.Incarnation);
         if (order == 0) order = held.State.CompareTo(theirs.State);
-        if (order == 0 || (!mine.IsHere && theirs.State != PeerState.Alive)) return;
+        if (order == 0 || (!mine.IsLive && theirs.State != PeerState.Alive)) return;
         if (order > 0) rows.Add(RowOf(mine));
         else if (theirs.State == PeerState.Alive && mine.Id != S.Self) wanted.Add(theirs.Id);
         else
         {
-            OnSyncedDeparture(new Rumour(theirs.Id, theirs.State, theirs.Incarnation, from), from);
+            OnSyncedDeparture(new Rumor(theirs.Id, theirs.State, theirs.Incarnation, from), from);
             if (mine.Id == S.Self) rows.Add(RowOf(mine));
         }
     }
@@ -101,9 +101,9 @@ internal sealed partial class SwimCore
             else OnSyncedDeparture(row, message.From);
         }
         if (message.Wanted.Count == 0) return;
-        var rows = new List<Rumour>();
+        var rows = new List<Rumor>();
         foreach (var id in message.Wanted)
-            if (rows.Count < MaxRows && S.Find(id) is { IsHere: true } peer) rows.Add(RowOf(peer));
+            if (rows.Count < MaxRows && S.Find(id) is { IsLive: true } peer) rows.Add(RowOf(peer));
         if (rows.Count > 0) Send(new SyncRows(S.Self, message.From, rows, []));
     }
 
@@ -111,26 +111,26 @@ internal sealed partial class SwimCore
     /// Handles a departure reported by table synchronization. The report may be stale, so the peer is only notified and probed (rule 11),
     /// unless it left voluntarily or the report is from the client's own member.
     /// </summary>
-    private void OnSyncedDeparture(in Rumour rumour, PeerId from)
+    private void OnSyncedDeparture(in Rumor rumor, PeerId from)
     {
-        var known = S.Find(rumour.Id);
-        bool itself = rumour.Id == S.Self || rumour.State == PeerState.Left || known?.IsConnected == true || known?.Speaker == from;
+        var known = S.Find(rumor.Id);
+        bool itself = rumor.Id == S.Self || rumor.State == PeerState.Left || known?.IsConnected == true || known?.Owner == from;
         Mutants.Swap(Mutant.SwimHearsayKills, ref itself, true);
         if (itself)
         {
-            OnRumor(rumour);
+            OnRumor(rumor);
             return;
         }
-        if (known is not { IsHere: true } peer || rumour.Incarnation < peer.Incarnation) return;
-        if (!IsPlausible(rumour, peer.Incarnation)) return;
-        if (!peer.TakesPart)
+        if (known is not { IsLive: true } peer || rumor.Incarnation < peer.Incarnation) return;
+        if (!IsPlausible(rumor, peer.Incarnation)) return;
+        if (!peer.IsParticipant)
         {
-            Send(new GossipMessage(S.Self, peer.Speaker) { Rumours = [rumour] });
+            Send(new GossipMessage(S.Self, peer.Owner) { Rumors = [rumor] });
             return;
         }
         foreach (var doubt in S.Doubted)
             if (doubt.Id == peer.Id) return;
-        S.Doubted.Add(new Holding(peer.Id, rumour.State, rumour.Incarnation));
-        Send(new GossipMessage(S.Self, peer.Id) { Rumours = [rumour] });
+        S.Doubted.Add(new PeerSummary(peer.Id, rumor.State, rumor.Incarnation));
+        Send(new GossipMessage(S.Self, peer.Id) { Rumors = [rumor] });
     }
 }

@@ -6,7 +6,7 @@ namespace Quorate.Protocols.Gossip;
 /// <param name="Properties">What it says about itself.</param>
 /// <param name="Seeds">Whom it asks about the others, now and whenever it lost one of them.</param>
 /// <param name="Seed">Of all its chance.</param>
-internal sealed record SwimBirth(PeerId Self, uint Start, PeerProperties Properties, IReadOnlyList<PeerId> Seeds, ulong Seed);
+internal sealed record SwimStartOptions(PeerId Self, uint Start, PeerProperties Properties, IReadOnlyList<PeerId> Seeds, ulong Seed);
 
 /// <summary>
 /// Implements the SWIM failure detector with the Lifeguard extensions as a deterministic core. Its output is a hint and never affects a
@@ -30,27 +30,27 @@ internal sealed partial class SwimCore
     public Incarnation Incarnation => S.Own.Incarnation;
 
     /// <summary>Whether the departure has been announced, so that the process can exit.</summary>
-    public bool HasLeft => S.Leaving && (!S.Own.Hot || S.Here == 0);
+    public bool HasLeft => S.Leaving && (!S.Own.Hot || S.Participants == 0);
 
     public void CheckInvariants() => SwimInvariants.CheckLocal(this, _shadow);
 
     // ---- The inputs
 
-    public void Start(Instant now, SwimBirth birth, SwimOutbox outbox)
+    public void Start(Instant now, SwimStartOptions birth, SwimOutbox outbox)
     {
         birth.Properties.Check();
         _out = outbox;
         S.LastMicros = S.Now = now.Micros;
-        S.Chance = new Prng(birth.Seed);
+        S.Rng = new Prng(birth.Seed);
         S.Self = birth.Self;
         S.Seeds = [.. birth.Seeds];
         uint start = birth.Start;
         Mutants.Swap(Mutant.SwimStartForgotten, ref start, 1u);
-        S.Own = new SwimPeer(S.Self) { State = PeerState.Alive, Speaker = S.Self };
+        S.Own = new SwimPeer(S.Self) { State = PeerState.Alive, Owner = S.Self };
         S.Peers.Add(S.Own);
-        S.Here = 1;
+        S.Participants = 1;
         AnnounceSelf(new Incarnation(start, 0), birth.Properties);
-        S.ProbeAt = S.Now + S.Chance.Below(_options.ProbeMicros);
+        S.ProbeAt = S.Now + S.Rng.Below(_options.ProbeMicros);
         S.SyncAt = S.Now + _options.JoinMicros;
         foreach (var seed in S.Seeds)
             if (seed != S.Self) RequestSync(seed);
@@ -66,10 +66,10 @@ internal sealed partial class SwimCore
             _out.Diagnostics.Add(new SwimDiagnostic(SwimDiagnosticKind.Misdirected, message.To, default)); // rule 5
             return;
         }
-        foreach (var rumour in message.Rumours) OnRumor(rumour);
+        foreach (var rumor in message.Rumors) OnRumor(rumor);
         switch (message)
         {
-            case Ping m: Send(new Ack(S.Self, m.From, m.Number, true) { Rumours = Riding(m.From) }); break;
+            case Ping m: Send(new Ack(S.Self, m.From, m.Number, true) { Rumors = Piggyback(m.From) }); break;
             case PingRequest m: OnPingRequest(m); break;
             case Ack m: OnAck(m); break;
             case SyncAsk m: OnSyncAsk(m); break;
@@ -90,20 +90,20 @@ internal sealed partial class SwimCore
             return;
         }
 #endif
-        AskOthers(probe); // no answer will come, and it says nothing about this peer's own health (rule 6)
+        ProbeIndirectly(probe); // no answer will come, and it says nothing about this peer's own health (rule 6)
     }
 
     /// <summary>Reports that the link to a peer broke. That peer is probed next.</summary>
-    public void Doubt(Instant now, PeerId id, SwimOutbox outbox)
+    public void OnLinkDown(Instant now, PeerId id, SwimOutbox outbox)
     {
         Enter(now, outbox);
-        if (S.Leaving || S.Find(id) is not { TakesPart: true } peer) return;
-        S.Doubted.Insert(0, new Holding(id, PeerState.Suspect, peer.Incarnation));
+        if (S.Leaving || S.Find(id) is not { IsParticipant: true } peer) return;
+        S.Doubted.Insert(0, new PeerSummary(id, PeerState.Suspect, peer.Incarnation));
         S.ProbeAt = Math.Min(S.ProbeAt, S.Probe is { Answered: false } open ? Math.Max(S.Now, open.EndsAt) : S.Now);
     }
 
     /// <summary>Reports that a link to a peer came up, which triggers a table comparison.</summary>
-    public void Meet(Instant now, PeerId id, SwimOutbox outbox)
+    public void OnLinkUp(Instant now, PeerId id, SwimOutbox outbox)
     {
         Enter(now, outbox);
         if (!S.Leaving) RequestSync(id);
@@ -121,7 +121,7 @@ internal sealed partial class SwimCore
             // Loads change all the time, and each change would go to everybody (rule 14).
             bool news = properties.Load != S.Own.Properties!.Load;
             S.Waiting = news ? properties : null;
-            S.LoadAt = news ? S.ToldAt + _options.LoadMicros * S.Here : Instant.Never;
+            S.LoadAt = news ? S.AnnouncedAt + _options.LoadMicros * S.Participants : Instant.Never;
         }
     }
 
@@ -133,7 +133,7 @@ internal sealed partial class SwimCore
         S.Leaving = true;
         S.LeaveBy = S.Now + _options.LeaveMicros;
         S.Own.State = PeerState.Left;
-        S.Here--;
+        S.Participants--;
         S.ProbeAt = S.SyncAt = S.LoadAt = Instant.Never;
         S.Probe = null;
         Spread(S.Own, S.Self);
@@ -142,13 +142,13 @@ internal sealed partial class SwimCore
     public void Wake(Instant now, SwimOutbox outbox)
     {
         Enter(now, outbox);
-        TendErrands();
-        TendProbe();
-        TendPeers();
+        ExpireIndirectProbes();
+        AdvanceProbe();
+        ExpirePeers();
         if (S.Now >= S.LoadAt) AnnounceSelf(S.Own.Incarnation.Next, S.Waiting!);
-        if (S.Now >= S.GossipAt) SpreadRumours();
+        if (S.Now >= S.GossipAt) SpreadRumors();
         if (S.Now >= S.SyncAt) Sync();
-        if (S.Now >= S.LeaveBy) GiveLeavingUp();
+        if (S.Now >= S.LeaveBy) StopAnnouncingLeave();
     }
 
     /// <summary>Monotone micros of the next deadline.</summary>
@@ -159,7 +159,7 @@ internal sealed partial class SwimCore
             long earliest = Math.Min(Math.Min(S.ProbeAt, S.PeerAt), Math.Min(S.GossipAt, S.SyncAt));
             earliest = Math.Min(earliest, Math.Min(S.LoadAt, S.LeaveBy));
             if (S.Probe is { Answered: false } probe) earliest = Math.Min(earliest, Math.Min(probe.AskOthersAt, probe.EndsAt));
-            if (S.Errands.Count > 0) earliest = Math.Min(earliest, S.Errands[0].NackAt);
+            if (S.IndirectProbes.Count > 0) earliest = Math.Min(earliest, S.IndirectProbes[0].NackAt);
             if (earliest == Instant.Never) return Instant.Never;
 
             // A gap counts only so much, so a farther deadline needs a look in between.
@@ -183,16 +183,16 @@ internal sealed partial class SwimCore
     /// <summary>Announces this peer with a new incarnation. Only this method raises it (rule 1).</summary>
     private void AnnounceSelf(Incarnation incarnation, PeerProperties properties)
     {
-        S.Own.Incarnation = S.Own.Told = incarnation;
+        S.Own.Incarnation = S.Own.PropertiesIncarnation = incarnation;
         S.Own.Properties = properties;
         S.Waiting = null;
         S.LoadAt = Instant.Never;
-        S.ToldAt = S.Now;
+        S.AnnouncedAt = S.Now;
         Spread(S.Own, S.Self);
     }
 
     /// <summary>Nobody takes its word any more; the others will find out.</summary>
-    private void GiveLeavingUp()
+    private void StopAnnouncingLeave()
     {
         S.LeaveBy = Instant.Never;
         S.Own.Hot = false;
@@ -200,12 +200,12 @@ internal sealed partial class SwimCore
     }
 
     /// <summary>Moves up to <paramref name="count"/> random peers to the front of the list and returns their number.</summary>
-    private int Draw(List<PeerId> among, int count)
+    private int Sample(List<PeerId> among, int count)
     {
         count = Math.Min(count, among.Count);
         for (int i = 0; i < count; i++)
         {
-            int other = i + (int)S.Chance.Below(among.Count - i);
+            int other = i + (int)S.Rng.Below(among.Count - i);
             (among[i], among[other]) = (among[other], among[i]);
         }
         return count;

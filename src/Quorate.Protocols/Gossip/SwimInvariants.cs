@@ -15,9 +15,9 @@ internal static class SwimInvariants
     public static void CheckLocal(SwimCore core, SwimShadow shadow)
     {
         var s = core.State;
-        shadow.MaxParticipants = Math.Max(shadow.MaxParticipants, s.Here);
+        shadow.MaxParticipants = Math.Max(shadow.MaxParticipants, s.Participants);
         CheckOrder(s, shadow);
-        CheckRumours(core, s, shadow);
+        CheckRumors(core, s, shadow);
         if (shadow.Leaving)
             Invariant.That(s.Own.State == PeerState.Left && s.Own.Incarnation == shadow.Own, "LeftIsLeft", $"{s.Self} speaks again");
         Invariant.That(s.Own.Incarnation >= shadow.Own, "OnlySelfRaises", $"{s.Self} fell from {shadow.Own} to {s.Own.Incarnation}");
@@ -30,8 +30,8 @@ internal static class SwimInvariants
         int was = 0, here = 0;
         foreach (var peer in s.Peers)
         {
-            if (peer.TakesPart) here++;
-            Invariant.That(!peer.IsHere || peer.Properties is not null, "OverrideOrder", $"{peer.Id} is here, and said nothing");
+            if (peer.IsParticipant) here++;
+            Invariant.That(!peer.IsLive || peer.Properties is not null, "OverrideOrder", $"{peer.Id} is here, and said nothing");
             while (was < shadow.Rows.Count && shadow.Rows[was].Id.CompareTo(peer.Id) < 0) was++;
             if (was == shadow.Rows.Count || shadow.Rows[was].Id != peer.Id) continue;
             var (_, state, incarnation) = shadow.Rows[was];
@@ -40,15 +40,15 @@ internal static class SwimInvariants
             Invariant.That(peer.State >= state, state >= PeerState.Dead ? "DeadStaysDead" : "OverrideOrder",
                 $"{peer.Id} was {state} at {incarnation} and is {peer.State}");
         }
-        Invariant.That(here == s.Here, "OverrideOrder", $"{s.Here} counted, {here} take part");
+        Invariant.That(here == s.Participants, "OverrideOrder", $"{s.Participants} counted, {here} take part");
         shadow.Rows.Clear();
         foreach (var peer in s.Peers) shadow.Rows.Add((peer.Id, peer.State, peer.Incarnation));
     }
 
     /// <summary>M7: one rumour a peer, and each has an end.</summary>
-    private static void CheckRumours(SwimCore core, SwimState s, SwimShadow shadow)
+    private static void CheckRumors(SwimCore core, SwimState s, SwimShadow shadow)
     {
-        int max = core.Options.Repeats * ((Logarithm.OfTen(shadow.MaxParticipants + 1) + 999) / 1000);
+        int max = core.Options.RetransmitFactor * ((Logarithm.Log10(shadow.MaxParticipants + 1) + 999) / 1000);
         int hot = 0;
         foreach (var peer in s.Peers)
         {

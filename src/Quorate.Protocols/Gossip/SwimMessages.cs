@@ -6,13 +6,13 @@ namespace Quorate.Protocols.Gossip;
 /// <param name="Incarnation">Up to which of its own words that holds.</param>
 /// <param name="By">Who says so: its own word, a suspicion's accuser, who declared it dead.</param>
 /// <param name="Properties">With <see cref="PeerState.Alive"/>, and with nothing else.</param>
-internal readonly record struct Rumour(PeerId Id, PeerState State, Incarnation Incarnation, PeerId By, PeerProperties? Properties = null);
+internal readonly record struct Rumor(PeerId Id, PeerState State, Incarnation Incarnation, PeerId By, PeerProperties? Properties = null);
 
 /// <summary>A summary of one row of the peer table.</summary>
 /// <param name="Id">Who.</param>
 /// <param name="State">Alive (or suspect), dead or left.</param>
 /// <param name="Incarnation">Of its newest properties; of its end, when it is gone.</param>
-internal readonly record struct Holding(PeerId Id, PeerState State, Incarnation Incarnation);
+internal readonly record struct PeerSummary(PeerId Id, PeerState State, Incarnation Incarnation);
 
 /// <summary>
 /// The base class of SWIM messages. Each names its sender and receiver, because addresses can be reassigned (rule 5), and can carry
@@ -22,7 +22,7 @@ internal abstract class SwimMessage(PeerId from, PeerId to) : ProtocolMessage
 {
     public PeerId From { get; } = from;
     public PeerId To { get; } = to;
-    public IReadOnlyList<Rumour> Rumours { get; init; } = [];
+    public IReadOnlyList<Rumor> Rumors { get; init; } = [];
 }
 
 /// <summary>Probes a peer directly.</summary>
@@ -59,14 +59,14 @@ internal sealed class SyncAsk(PeerId from, PeerId to, ulong print) : SwimMessage
 }
 
 /// <summary>Summarizes the sender's table.</summary>
-internal sealed class SyncDigest(PeerId from, PeerId to, IReadOnlyList<Holding> holdings) : SwimMessage(from, to)
+internal sealed class SyncDigest(PeerId from, PeerId to, IReadOnlyList<PeerSummary> holdings) : SwimMessage(from, to)
 {
-    public IReadOnlyList<Holding> Holdings { get; } = holdings;
+    public IReadOnlyList<PeerSummary> Holdings { get; } = holdings;
 }
 
 /// <summary>Carries the rows that the receiver lacks and lists those that the sender needs.</summary>
-internal sealed class SyncRows(PeerId from, PeerId to, IReadOnlyList<Rumour> rows, IReadOnlyList<PeerId> wanted) : SwimMessage(from, to)
+internal sealed class SyncRows(PeerId from, PeerId to, IReadOnlyList<Rumor> rows, IReadOnlyList<PeerId> wanted) : SwimMessage(from, to)
 {
-    public IReadOnlyList<Rumour> Rows { get; } = rows;
+    public IReadOnlyList<Rumor> Rows { get; } = rows;
     public IReadOnlyList<PeerId> Wanted { get; } = wanted;
 }

@@ -13,7 +13,7 @@ internal sealed record SwimOptions
     public long FailMicros { get; init; } = long.MaxValue;
 
     /// <summary>The number of peers asked to probe indirectly.</summary>
-    public int Helpers { get; init; } = 3;
+    public int IndirectProbes { get; init; } = 3;
 
     /// <summary>The shortest suspicion in probe intervals, times the logarithm of the number of peers.</summary>
     public int SuspicionFactor { get; init; } = 2;
@@ -37,7 +37,7 @@ internal sealed record SwimOptions
     public int GossipPeers { get; init; } = 3;
 
     /// <summary>The number of times that a peer sends a rumor, multiplied by the logarithm of the number of peers.</summary>
-    public int Repeats { get; init; } = 4;
+    public int RetransmitFactor { get; init; } = 4;
 
     /// <summary>The interval between table comparisons.</summary>
     public long SyncMicros { get; init; } = 10_000_000;
@@ -46,7 +46,7 @@ internal sealed record SwimOptions
     public long JoinMicros { get; init; } = 1_000_000;
 
     /// <summary>How long a dead or departed peer is remembered. It must exceed the lifetime of stale rumors.</summary>
-    public long MemoryMicros { get; init; } = 60_000_000;
+    public long TombstoneMicros { get; init; } = 60_000_000;
 
     /// <summary>The maximum time that a leaving peer spends announcing it.</summary>
     public long LeaveMicros { get; init; } = 5_000_000;
@@ -58,12 +58,12 @@ internal sealed record SwimOptions
     public int MaxPeers { get; init; } = 3_000;
 
     /// <summary>The maximum size of the rumors piggybacked on one message.</summary>
-    public int RumourBytes { get; init; } = 1_200;
+    public int RumorBytes { get; init; } = 1_200;
 
     /// <summary>The most that a gap between two steps counts toward timeouts, so that a local pause does not fail other peers.</summary>
     public long MaxCountedGapMicros { get; init; } = 400_000;
 
     /// <summary>Returns the minimum time that a suspect has to refute in a group of the given size.</summary>
     public long ShortestSuspicionMicros(int peers) =>
-        Math.Max(MinSuspicionMicros, SuspicionFactor * ProbeMicros * Math.Max(1000, Logarithm.OfTen(peers)) / 1000);
+        Math.Max(MinSuspicionMicros, SuspicionFactor * ProbeMicros * Math.Max(1000, Logarithm.Log10(peers)) / 1000);
 }

@@ -11,13 +11,13 @@ internal sealed class SwimPeer(PeerId id)
     public PeerProperties? Properties { get; set; }
 
     /// <summary>The incarnation that <see cref="Properties"/> came with. An accusation may know a later one.</summary>
-    public Incarnation Told { get; set; }
+    public Incarnation PropertiesIncarnation { get; set; }
 
     /// <summary>Who said the newest word.</summary>
     public PeerId By { get; set; }
 
     /// <summary>Who speaks for it: itself, or the member that a client is connected to (rule 18). None: only its end is known.</summary>
-    public PeerId Speaker { get; set; }
+    public PeerId Owner { get; set; }
 
     /// <summary>It is a client that is connected here.</summary>
     public bool IsConnected { get; set; }
@@ -39,10 +39,10 @@ internal sealed class SwimPeer(PeerId id)
     /// <summary>Who suspects it: the first one, and then whoever confirmed it independently.</summary>
     public List<PeerId> Accusers { get; } = [];
 
-    public bool IsHere => State is PeerState.Alive or PeerState.Suspect;
+    public bool IsLive => State is PeerState.Alive or PeerState.Suspect;
 
     /// <summary>It answers probes, and passes rumours on.</summary>
-    public bool TakesPart => IsHere && Speaker == Id;
+    public bool IsParticipant => IsLive && Owner == Id;
 }
 
 /// <summary>The probe in progress. At most one runs at a time.</summary>
@@ -65,14 +65,14 @@ internal readonly record struct Probe(PeerId Target, uint Number)
 }
 
 /// <summary>A probe performed on behalf of another peer.</summary>
-internal readonly record struct Errand(uint Number, PeerId For, uint TheirNumber, long NackAt);
+internal readonly record struct IndirectProbe(uint Number, PeerId For, uint TheirNumber, long NackAt);
 
 /// <summary>The complete state of a <see cref="SwimCore"/>.</summary>
 internal sealed class SwimState
 {
     public PeerId Self;
     public SwimPeer Own = null!; // its own row of the table, once it started
-    public Prng Chance;
+    public Prng Rng;
 
     /// <summary>Monotone micros without what the process slept.</summary>
     public long Now;
@@ -83,7 +83,7 @@ internal sealed class SwimState
     public List<SwimPeer> Peers = [];
 
     /// <summary>Who takes part, the own row among them.</summary>
-    public int Here;
+    public int Participants;
 
     /// <summary>The first deadline of a row, or earlier.</summary>
     public long PeerAt = Instant.Never;
@@ -96,12 +96,12 @@ internal sealed class SwimState
     public int NextOfRound;
 
     /// <summary>Others believe that they are gone: they are probed first (rule 11).</summary>
-    public List<Holding> Doubted = [];
+    public List<PeerSummary> Doubted = [];
 
     public Probe? Probe;
     public uint LastNumber;
     public long ProbeAt = Instant.Never;
-    public List<Errand> Errands = [];
+    public List<IndirectProbe> IndirectProbes = [];
 
     /// <summary>0: well. Each point makes its probes slower (rule 9).</summary>
     public int Health;
@@ -116,7 +116,7 @@ internal sealed class SwimState
     /// <summary>A new load waits for its turn.</summary>
     public PeerProperties? Waiting;
     public long LoadAt = Instant.Never;
-    public long ToldAt;
+    public long AnnouncedAt;
 
     public bool Leaving;
     public long LeaveBy = Instant.Never;

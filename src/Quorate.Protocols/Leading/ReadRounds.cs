@@ -180,9 +180,9 @@ internal abstract class ReadRounds
             outbox.Answer(proposal, AnswerKind.Busy);
             return ForwardResult.Refused;
         }
-        foreach (ref readonly var v in outbox.Verbs)
+        foreach (ref readonly var v in outbox.Actions)
         {
-            if (v.Kind != VerbKind.Send || v.To != leader || !IsRequest(v.Message, LastToken)) continue;
+            if (v.Kind != OutboxActionKind.Send || v.To != leader || !IsRequest(v.Message, LastToken)) continue;
             Forwarded.Add(new ForwardedRead(proposal, LastToken));
             return ForwardResult.Joined;
         }

@@ -23,7 +23,7 @@ internal sealed partial class MultiPaxosCore
         if (m.Ballot > S.Promised)
         {
             bool handedOver = !m.HandedOverBy.IsNone && m.HandedOverBy == S.Promised;
-            if ((Sticky(from.Id) && !handedOver) || Leased(from.Id, m.HandedOverBy) || m.Ballot.Round - S.Promised.Round > Limits.MaxRoundJump)
+            if ((IsSticky(from.Id) && !handedOver) || IsLeased(from.Id, m.HandedOverBy) || m.Ballot.Round - S.Promised.Round > Limits.MaxRoundJump)
             {
                 Rules.Reached(Rule.PrepareIgnored);
                 _out.Log("prepare ignored: a leader was heard", m.Ballot.Round, from.Id.Value);
@@ -65,10 +65,10 @@ internal sealed partial class MultiPaxosCore
         {
             S.Log.TryTermOf(slot, out ulong ballot);
             long last = S.Log.LastOfTermAt(slot);
-            while (mark < S.Mark.Count && S.Mark[mark].Index < slot) mark++;
-            bool lost = mark < S.Mark.Count && S.Mark[mark].Index == slot;
+            while (mark < S.Damaged.Count && S.Damaged[mark].Index < slot) mark++;
+            bool lost = mark < S.Damaged.Count && S.Damaged[mark].Index == slot;
             if (lost) last = slot;
-            else if (mark < S.Mark.Count) last = Math.Min(last, S.Mark[mark].Index - 1);
+            else if (mark < S.Damaged.Count) last = Math.Min(last, S.Damaged[mark].Index - 1);
             Mutants.Swap(Mutant.SlotsPromiseReportsPromised, ref ballot, S.Promised.Term);
             runs.Add(new AcceptedRun(slot, last, ballot, lost));
             slot = last + 1;
@@ -80,7 +80,7 @@ internal sealed partial class MultiPaxosCore
     private void OnFetch(Sender from, Fetch m)
     {
         long whole = S.Log.Last;
-        foreach (var d in S.Mark)
+        foreach (var d in S.Damaged)
             if (d.Index >= m.First) whole = Math.Min(whole, d.Index - 1);
         if (S.BaseLost || m.First > whole) return;
         Rules.Reached(Rule.ValuesHandedOver);
@@ -164,7 +164,7 @@ internal sealed partial class MultiPaxosCore
         if (m.Known.Index > S.Chosen && m.Known.Index <= m.Chosen) TakeKnown(m.Ballot, m.Known);
         foreach (var run in m.Restamped)
         {
-            long slot = S.AcceptedUpTo + 1, whole = S.WholeTo;
+            long slot = S.AcceptedUpTo + 1, whole = S.IntactUpTo;
             if (run.Last < slot) continue;
             if (run.First > slot) return;
             while (slot <= Math.Min(run.Last, whole))
@@ -208,7 +208,7 @@ internal sealed partial class MultiPaxosCore
     /// any stamp at least as high has the same value.
     /// </summary>
     private bool IsHeld(long index, ulong ballot) =>
-        index <= S.Chosen || (S.Log.TryTermOf(index, out ulong own) && !S.IsMarked(index) && (own == ballot || (own > ballot && ballot != S.Promised.Term)));
+        index <= S.Chosen || (S.Log.TryTermOf(index, out ulong own) && !S.IsDamaged(index) && (own == ballot || (own > ballot && ballot != S.Promised.Term)));
 
     /// <summary>Returns the stamp to write. It never decreases, even when a damaged value is restored from an older ballot.</summary>
     private ulong StampFor(long index, ulong ballot) => S.Log.TryTermOf(index, out ulong own) && own > ballot ? own : ballot;
@@ -227,13 +227,13 @@ internal sealed partial class MultiPaxosCore
             S.Spans.Add(new WriteSpan(first, first + over - 1, _out.PersistPut(first, stamp, entries[..over])));
         }
         if (over < entries.Length) S.Spans.Add(new WriteSpan(first + over, first + entries.Length - 1, _out.PersistAppend(first + over, stamp, entries[over..])));
-        if (over > 0 && S.Mark.Count > 0) Repaired(first, first + over - 1);
+        if (over > 0 && S.Damaged.Count > 0) Repaired(first, first + over - 1);
         if (over > 0) S.Configurations.RemoveAll(c => c.Index >= first && c.Index < first + over);
         for (int i = 0; i < entries.Length; i++)
         {
             if (i < over) S.Log.Put(first + i, stamp, entries[i].Payload.Length);
             else S.Log.Append(stamp, entries[i].Payload.Length);
-            if (entries[i].Kind == EntryKind.Configuration) NoteConfiguration(first + i, entries[i].Payload);
+            if (entries[i].Kind == EntryKind.Configuration) TrackConfiguration(first + i, entries[i].Payload);
         }
         _batch.Clear();
     }
@@ -275,7 +275,7 @@ internal sealed partial class MultiPaxosCore
         if (m.Count == 0 && upTo <= S.AckedUpTo && gate <= S.AckedGate) return; // an earlier reply waits for the same ticket
         S.AckedUpTo = upTo;
         S.AckedGate = gate;
-        _out.Send(from.Id, AcceptedOf(m, upTo, ruling: S.Ruling), gate);
+        _out.Send(from.Id, AcceptedOf(m, upTo, ruling: S.ActiveConfigSlot), gate);
     }
 
     private Accepted AcceptedOf(Accept m, long upTo, long missed = 0, long ruling = -1) => new()
@@ -283,7 +283,7 @@ internal sealed partial class MultiPaxosCore
         Ballot = m.Ballot,
         UpTo = upTo,
         Missed = missed,
-        Ruling = ruling >= 0 ? ruling : S.PromisePending ? 0 : S.Ruling,
+        Ruling = ruling >= 0 ? ruling : S.PromisePending ? 0 : S.ActiveConfigSlot,
         Round = m.Round,
         LeaseMicros = GrantLease(m.Ballot),
         Run = S.Run,
@@ -306,7 +306,7 @@ internal sealed partial class MultiPaxosCore
     /// <summary>
     /// Returns whether a valid lease blocks this request, because it comes from neither the holder nor its designated successor.
     /// </summary>
-    private bool Leased(ReplicaId asker, Ballot handedOverBy)
+    private bool IsLeased(ReplicaId asker, Ballot handedOverBy)
     {
 #if MUTANTS
         if (Mutants.On(Mutant.SlotsLeaseIgnored)) return false;

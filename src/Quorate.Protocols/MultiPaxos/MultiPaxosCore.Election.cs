@@ -15,8 +15,8 @@ internal sealed partial class MultiPaxosCore
     private void ArmElection(long min = -1)
     {
         if (min < 0) min = _options.ElectionTimeoutMicros;
-        if (S.LogSpaceLow || S.Mark.Count > 0) min += _options.ElectionSpreadMicros;
-        S.ElectionDeadline = S.SelfVotes ? S.CountedNow + min + S.Chance.Below(_options.ElectionSpreadMicros) : Instant.Never;
+        if (S.LogSpaceLow || S.Damaged.Count > 0) min += _options.ElectionSpreadMicros;
+        S.ElectionDeadline = S.SelfVotes ? S.CountedNow + min + S.Rng.Below(_options.ElectionSpreadMicros) : Instant.Never;
     }
 
     /// <summary>A ballot was lost: it waits a random time, from a width that doubles, so that two candidates do not overtake each other for ever.</summary>
@@ -26,13 +26,13 @@ internal sealed partial class MultiPaxosCore
         Rules.Reached(Rule.BallotBackedOff);
         long width = Math.Min(_options.BackoffMaxMicros, _options.BackoffMinMicros << Math.Min(S.LostBallots, 20));
         S.LostBallots++;
-        S.ElectionDeadline = S.CountedNow + _options.HintStaggerMicros + S.Chance.Below(width);
+        S.ElectionDeadline = S.CountedNow + _options.HintStaggerMicros + S.Rng.Below(width);
     }
 
     /// <summary>Somebody else stands: he gets time to finish, and no more. One who fails again and again must not hold up the only one who reaches enough.</summary>
     private void YieldToCandidate()
     {
-        long min = S.CountedNow + _options.ElectionTimeoutMicros / 2 + S.Chance.Below(_options.ElectionSpreadMicros);
+        long min = S.CountedNow + _options.ElectionTimeoutMicros / 2 + S.Rng.Below(_options.ElectionSpreadMicros);
         if (S.SelfVotes) S.ElectionDeadline = S.ElectionDeadline == Instant.Never ? min : Math.Max(S.ElectionDeadline, min);
     }
 
@@ -41,7 +41,7 @@ internal sealed partial class MultiPaxosCore
     private void BecomeFollower(ReplicaId leader, string reason)
     {
         bool changed = S.Role != Role.Follower;
-        if (S.Role == Role.Leader) GiveLeadershipUp();
+        if (S.Role == Role.Leader) ReleaseLeadership();
         if (S.Leader != leader) S.Reads.RefuseForwarded(_out);
         if (changed) _out.Log("follower: " + reason, S.Promised.Round, S.Promised.Owner.Value);
         S.Role = Role.Follower;
@@ -60,7 +60,7 @@ internal sealed partial class MultiPaxosCore
     }
 
     /// <summary>What only a leader has goes; whatever was proposed and not chosen is unknown, never refused.</summary>
-    private void GiveLeadershipUp()
+    private void ReleaseLeadership()
     {
         S.Reads.EndLeadership(_out);
         if (S.ChangeProposal != 0) _out.Answer(S.ChangeProposal, AnswerKind.Unknown, reason: "leadership was lost");
@@ -70,14 +70,14 @@ internal sealed partial class MultiPaxosCore
         S.TransferSent = false;
         S.HeartbeatDeadline = S.QuorumDeadline = S.TransferDeadline = Instant.Never;
         S.Peers = [];
-        S.Tip = S.TermStart = S.StopAt = S.LeaseEnd = 0;
+        S.LastProposed = S.TermStart = S.StopAt = S.LeaseEnd = 0;
         S.Leader = ReplicaId.None;
     }
 
     private void OnElectionTimeout()
     {
         if (S.Role == Role.Leader) S.ElectionDeadline = Instant.Never;
-        else if (Leased(S.Self, Ballot.None)) S.ElectionDeadline = S.CountedNow + S.LeasedUntil - S.LastNow; // its own acceptor gave its word, too
+        else if (IsLeased(S.Self, Ballot.None)) S.ElectionDeadline = S.CountedNow + S.LeasedUntil - S.LastNow; // its own acceptor gave its word, too
         else if (MayCampaign) BecomePreCandidate();
         else ArmElection();
     }
@@ -101,7 +101,7 @@ internal sealed partial class MultiPaxosCore
             // The others may not have seen the reset yet: ask again soon, a few times.
             Rules.Reached(Rule.PrePrepareAskedOnHint);
             S.HintedTries++;
-            S.ElectionDeadline = S.CountedNow + 4 * _options.HintStaggerMicros + S.Chance.Below(2 * _options.HintStaggerMicros);
+            S.ElectionDeadline = S.CountedNow + 4 * _options.HintStaggerMicros + S.Rng.Below(2 * _options.HintStaggerMicros);
         }
         else ArmElection();
         _out.Log("asks before it stands, for round", NextBallot.Round);
@@ -111,7 +111,7 @@ internal sealed partial class MultiPaxosCore
     }
 
     /// <summary>A leader was heard within the least time-out; a leader counts itself heard while it hears a quorum. The leader that asks by itself leads no more.</summary>
-    private bool Sticky(ReplicaId asker)
+    private bool IsSticky(ReplicaId asker)
     {
         if (S.Role == Role.Leader) return true;
         if (S.LeaderSuspected || asker == S.Leader) return false;
@@ -121,9 +121,9 @@ internal sealed partial class MultiPaxosCore
     /// <summary>No timer, no promise. A round that was promised already is another candidate's: let it finish.</summary>
     private void OnPrePrepare(Sender from, PrePrepare m)
     {
-        bool granted = m.Ballot.Round > S.Promised.Round && !Sticky(from.Id) && !Leased(from.Id, Ballot.None);
+        bool granted = m.Ballot.Round > S.Promised.Round && !IsSticky(from.Id) && !IsLeased(from.Id, Ballot.None);
         Rules.Reached(Rule.PrePrepareGranted, granted);
-        Rules.Reached(Rule.PrePrepareRefusedSticky, Sticky(from.Id));
+        Rules.Reached(Rule.PrePrepareRefusedSticky, IsSticky(from.Id));
         Rules.Reached(Rule.PrePrepareRefusedTaken, m.Ballot.Round <= S.Promised.Round);
         _out.Send(from.Id, new PrePrepareReply(m.Ballot, granted, S.Promised, Known, !S.BaseLost));
     }
@@ -132,16 +132,16 @@ internal sealed partial class MultiPaxosCore
     {
         S.SeenRound = Math.Max(S.SeenRound, m.Promised.Round);
         if (S.Role != Role.PreCandidate) return;
-        long ruling = S.Ruling;
+        long ruling = S.ActiveConfigSlot;
         bool behind = !TakeKnown(m.Promised, m.Chosen);
-        if (S.Ruling != ruling)
+        if (S.ActiveConfigSlot != ruling)
         {
             CampaignAgain();
             return;
         }
         Count(new Answer(from.Id, from.Directory, m.Granted, behind && m.Feeds ? m.Chosen.Index : 0));
         if (m.Granted) CampaignIfConnected();
-        else GiveUpIfHopeless();
+        else AbortIfDefeated();
     }
 
     /// <summary>Distinct voters, never replies. A grant stays one.</summary>
@@ -163,7 +163,7 @@ internal sealed partial class MultiPaxosCore
         Answer ahead = default;
         foreach (var a in S.Answers)
             if (a.Granted && a.Chosen > Math.Max(S.Chosen, ahead.Chosen)) ahead = a;
-        if (ahead.Chosen > 0) AskForValues(ahead.Id, S.Chosen + 1, ahead.Chosen);
+        if (ahead.Chosen > 0) FetchValues(ahead.Id, S.Chosen + 1, ahead.Chosen);
         else BecomeCandidate(Ballot.None);
     }
 
@@ -171,7 +171,7 @@ internal sealed partial class MultiPaxosCore
         QuorumSystem.Reached(S.Configuration, QuorumPhase.Election, answers) >= 1 && QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, answers) >= 1;
 
     /// <summary>So many refused that it cannot win any more: it does not wait the time-out out.</summary>
-    private void GiveUpIfHopeless()
+    private void AbortIfDefeated()
     {
         if (Reaches(new AnswerValues(S, false))) return;
         Rules.Reached(Rule.HopelessGivenUp);
@@ -238,14 +238,14 @@ internal sealed partial class MultiPaxosCore
         S.QuorumDeadline = Math.Min(heard, S.CountedNow) + _options.ElectionTimeoutMicros + 1;
     }
 
-    private long QuorumContactAt => QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, new PeerValues(S, Counted.Contact, S.CountedNow));
+    private long QuorumContactAt => QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, new PeerValues(S, VoterValue.Contact, S.CountedNow));
 
     // ---- Hints
 
     private void OnLinkDown(ReplicaId peer)
     {
         if (S.Fetching.From == peer) S.Fetching = default;
-        if (S.Role == Role.Leader) AskLater(peer);
+        if (S.Role == Role.Leader) RequestLogLater(peer);
         else if (S.Role == Role.Follower && peer == S.Leader) SuspectLeader();
     }
 
@@ -255,7 +255,7 @@ internal sealed partial class MultiPaxosCore
         int rank = Succession.RankOf(S.Self, S.Configuration, S.Leader, _options.Rotation);
         if (!S.LeaderSuspected) S.HintedTries = 0;
         S.LeaderSuspected = true;
-        if (S.SelfVotes && S.Mark.Count == 0) S.ElectionDeadline = Math.Min(S.ElectionDeadline, S.CountedNow + (1 + rank) * _options.HintStaggerMicros);
+        if (S.SelfVotes && S.Damaged.Count == 0) S.ElectionDeadline = Math.Min(S.ElectionDeadline, S.CountedNow + (1 + rank) * _options.HintStaggerMicros);
         Rules.Reached(Rule.LeaderSuspected);
         _out.Log("the leader is suspected", S.Leader.Value, rank);
     }
@@ -308,7 +308,7 @@ internal sealed partial class MultiPaxosCore
 
     private void HandOverIfCaughtUp(PeerProgress p)
     {
-        if (S.TransferTarget != p.Id || S.TransferSent || p.Match != S.Tip) return;
+        if (S.TransferTarget != p.Id || S.TransferSent || p.Match != S.LastProposed) return;
         S.TransferSent = true;
         SendHandOver(p.Id);
     }
@@ -321,7 +321,7 @@ internal sealed partial class MultiPaxosCore
         _out.Send(to, new HandOver(S.Promised));
     }
 
-    private void GiveTransferUp()
+    private void AbortTransfer()
     {
         Rules.Reached(Rule.HandOverGivenUp);
         if (S.TransferProposal != 0) _out.Answer(S.TransferProposal, AnswerKind.Busy, reason: "the target did not take over in time");
@@ -334,7 +334,7 @@ internal sealed partial class MultiPaxosCore
 
     private void OnHandOver(Sender from, HandOver m)
     {
-        if (m.Ballot != S.Promised || m.Ballot.Owner != from.Id || from.Old || S.Role == Role.Leader || !MayCampaign || S.Mark.Count > 0) return;
+        if (m.Ballot != S.Promised || m.Ballot.Owner != from.Id || from.Old || S.Role == Role.Leader || !MayCampaign || S.Damaged.Count > 0) return;
         BecomeCandidate(m.Ballot);
     }
 }

@@ -20,7 +20,7 @@ internal sealed partial class MultiPaxosCore
         }
         // No whole snapshot reaches the log's begin: what is below is lost, and only somebody's snapshot brings it back.
         Rules.Reached(Rule.StateLost);
-        Invariant.That(S.Mark.Count > 0, "BoundaryKnown", "the log begins above every snapshot, and nothing is marked as damaged");
+        Invariant.That(S.Damaged.Count > 0, "BoundaryKnown", "the log begins above every snapshot, and nothing is marked as damaged");
         S.BaseLost = true;
         S.Snapshot = default;
     }
@@ -29,7 +29,7 @@ internal sealed partial class MultiPaxosCore
     {
         S.Promised = Ballot.Of(promise.Term);
         S.LeaseRecorded = (long)promise.VoteDirectory;
-        S.Ruling = Math.Max((long)promise.Extra, S.ConfigurationAsOf(Math.Max(S.Snapshot.Index, S.Log.BeginIndex)).Index);
+        S.ActiveConfigSlot = Math.Max((long)promise.Extra, S.ConfigurationAsOf(Math.Max(S.Snapshot.Index, S.Log.BeginIndex)).Index);
 #if MUTANTS
         if (Mutants.On(Mutant.SlotsBallotReusedAfterRestart)) S.Promised = Ballot.None;
         if (Mutants.On(Mutant.SlotsLeaseForgottenAtRestart)) S.LeaseRecorded = 0;
@@ -44,7 +44,7 @@ internal sealed partial class MultiPaxosCore
     /// <summary>Up to the ruling configuration everything was delivered in an earlier life, so it is chosen, and stands here as it was decided; but for what is damaged, until that is healed.</summary>
     private void DeliverKnown()
     {
-        long known = Math.Min(S.Ruling, S.WholeTo);
+        long known = Math.Min(S.ActiveConfigSlot, S.IntactUpTo);
         if (S.BaseLost || known <= S.Chosen) return;
         Rules.Reached(Rule.ChosenByAnEarlierLife);
         DeliverTo(known);
@@ -52,17 +52,17 @@ internal sealed partial class MultiPaxosCore
 
     // ---- Damage
 
-    private long HighestOfMark() => S.Mark.Count == 0 ? 0 : S.Mark[^1].Index;
+    private long HighestDamagedIndex() => S.Damaged.Count == 0 ? 0 : S.Damaged[^1].Index;
 
     private void Repaired(long first, long last)
     {
-        for (int i = S.Mark.Count - 1; i >= 0; i--)
+        for (int i = S.Damaged.Count - 1; i >= 0; i--)
         {
-            var d = S.Mark[i];
+            var d = S.Damaged[i];
             if (d.Index < first || d.Index > last) continue;
             Rules.Reached(Rule.LostValueHealed);
             _out.Log("damaged entry brought back: index, round", d.Index, (long)(d.Term >> 8), level: 1);
-            S.Mark.RemoveAt(i);
+            S.Damaged.RemoveAt(i);
         }
     }
 
@@ -78,30 +78,30 @@ internal sealed partial class MultiPaxosCore
         }
         Rules.Reached(Rule.LossAccepted);
         S.AcceptedLoss = m.Proposal;
-        LoseFrom(m.Indexes.Min());
+        DiscardFrom(m.Indexes.Min());
         S.AcceptedTicket = _out.LastTicket;
         if (S.AcceptedTicket <= S.Durable) AnswerAcceptedLoss();
     }
 
     /// <summary>Everything of the log from there on goes: what a later leader computed rests on what is lost.</summary>
-    private void LoseFrom(long index)
+    private void DiscardFrom(long index)
     {
-        foreach (var d in S.Mark)
+        foreach (var d in S.Damaged)
             if (d.Index >= index) _out.Log("damaged entry leaves the mark, an operator accepts its loss: index, round", d.Index, (long)(d.Term >> 8), level: 2);
-        if (S.Log.Last > HighestOfMark()) _out.Log("whole entries above go with it: from, to", HighestOfMark() + 1, S.Log.Last, level: 2);
+        if (S.Log.Last > HighestDamagedIndex()) _out.Log("whole entries above go with it: from, to", HighestDamagedIndex() + 1, S.Log.Last, level: 2);
         ForgetFrom(index);
         S.Spans.RemoveAll(w => w.First >= index);
         S.AckedUpTo = 0;
         _out.PersistCut(index - 1);
-        if (S.Ruling < index) return;
-        S.Ruling = S.ConfigurationAsOf(index - 1).Index;
+        if (S.ActiveConfigSlot < index) return;
+        S.ActiveConfigSlot = S.ConfigurationAsOf(index - 1).Index;
         PersistPromise();
         OnConfigurationChanged();
     }
 
     private void ForgetFrom(long index)
     {
-        S.Mark.RemoveAll(d => d.Index >= index);
+        S.Damaged.RemoveAll(d => d.Index >= index);
         S.Log.TruncateAfter(index - 1);
         S.Configurations.RemoveAll(c => c.Index >= index);
     }
@@ -114,27 +114,27 @@ internal sealed partial class MultiPaxosCore
 
     private string? ValidateAcceptedLoss(IReadOnlyList<long> indexes)
     {
-        if (S.Mark.Count == 0) return "nothing is damaged at this member";
-        if (indexes.Count == 0) return "no index was specified; the damaged indexes are " + MarkAsText();
+        if (S.Damaged.Count == 0) return "nothing is damaged at this member";
+        if (indexes.Count == 0) return "no index was specified; the damaged indexes are " + FormatDamagedIndexes();
         if (!S.Leader.IsNone && !S.LeaderSuspected && S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros)
             return $"member {S.Leader.Value} is the leader and will repair the damage: nothing needs to be accepted";
         long lowest = indexes.Min();
         foreach (long index in indexes)
         {
-            if (!S.IsMarked(index)) return $"index {index} is not damaged; the damaged indexes are {MarkAsText()}";
+            if (!S.IsDamaged(index)) return $"index {index} is not damaged; the damaged indexes are {FormatDamagedIndexes()}";
             if (S.BaseLost && index == S.Log.BeginIndex)
                 return $"index {index} is the snapshot that the log begins on: only a leader's snapshot can restore it";
         }
-        foreach (var d in S.Mark)
+        foreach (var d in S.Damaged)
             if (d.Index > lowest && !indexes.Contains(d.Index))
                 return $"index {d.Index} is also damaged and would be lost with index {lowest}: specify it as well";
         return null;
     }
 
     /// <summary>The first of the mark, and how many there are.</summary>
-    private string MarkAsText()
+    private string FormatDamagedIndexes()
     {
-        var first = S.Mark.Take(8).Select(d => d.Index.ToString(CultureInfo.InvariantCulture));
-        return string.Join(", ", first) + (S.Mark.Count > 8 ? string.Create(CultureInfo.InvariantCulture, $" and {S.Mark.Count - 8} more, up to {HighestOfMark()}") : "");
+        var first = S.Damaged.Take(8).Select(d => d.Index.ToString(CultureInfo.InvariantCulture));
+        return string.Join(", ", first) + (S.Damaged.Count > 8 ? string.Create(CultureInfo.InvariantCulture, $" and {S.Damaged.Count - 8} more, up to {HighestDamagedIndex()}") : "");
     }
 }

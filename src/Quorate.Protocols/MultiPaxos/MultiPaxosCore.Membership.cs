@@ -27,7 +27,7 @@ internal sealed partial class MultiPaxosCore
         {
             Rules.Reached(Rule.StopProposed);
             S.ChangeProposal = p.Id;
-            S.StopAt = ++S.Tip;
+            S.StopAt = ++S.LastProposed;
             _batch.Add(new Entry(EntryKind.Configuration, Payload.Of(next.Encode())));
         }
     }
@@ -62,7 +62,7 @@ internal sealed partial class MultiPaxosCore
     }
 
     /// <summary>A vote for a configuration, kept beside the log; it rules when it is chosen.</summary>
-    private void NoteConfiguration(long index, in Payload payload)
+    private void TrackConfiguration(long index, in Payload payload)
     {
         var configuration = ClusterConfiguration.Decode(payload.Span);
         Invariant.That(configuration is not null, "ConfigurationReadable", $"entry {index} is no configuration");
@@ -74,7 +74,7 @@ internal sealed partial class MultiPaxosCore
     /// <summary>Another configuration rules.</summary>
     private void OnConfigurationChanged()
     {
-        _out.Log("configuration at", S.Ruling);
+        _out.Log("configuration at", S.ActiveConfigSlot);
         if (S.Role == Role.Leader) SyncPeers();
         else if (S.Role == Role.Follower && (!S.SelfVotes || S.ElectionDeadline == Instant.Never)) ArmElection();
     }
@@ -108,7 +108,7 @@ internal sealed partial class MultiPaxosCore
     /// </summary>
     private void SwitchWhenKnown()
     {
-        long known = QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, new PeerValues(S, Counted.Ruling, S.PromisePending ? 0 : S.Ruling));
+        long known = QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, new PeerValues(S, VoterValue.ActiveConfigSlot, S.PromisePending ? 0 : S.ActiveConfigSlot));
         Mutants.Swap(Mutant.SlotsSwitchedUnknown, ref known, S.StopAt);
         if (known < S.StopAt) return;
         Rules.Reached(Rule.Switched);
@@ -117,7 +117,7 @@ internal sealed partial class MultiPaxosCore
         foreach (var p in S.Peers) SendHeartbeat(p);
         if (MayCampaign)
         {
-            GiveLeadershipUp();
+            ReleaseLeadership();
             BecomeCandidate(Ballot.None);
             return;
         }

@@ -13,7 +13,7 @@ internal sealed partial class MultiPaxosCore
         print.Add((ulong)S.Self.Value);
         print.Add(S.Promised.Term);
         print.Add(S.SeenRound - S.Promised.Round);
-        print.Add(S.Ruling);
+        print.Add(S.ActiveConfigSlot);
         S.Log.AddTo(ref print);
         foreach (var c in S.Configurations)
         {
@@ -26,7 +26,7 @@ internal sealed partial class MultiPaxosCore
         print.Add(S.Chosen);
         print.Add(S.PromisePending ? S.PromiseTicket.Value - durable.Value : 0);
         S.Spans.AddTo(ref print, durable);
-        foreach (var d in S.Mark) print.Add(d.Index);
+        foreach (var d in S.Damaged) print.Add(d.Index);
         print.Add(S.BaseLost);
         print.Add(S.LeaderSuspected);
         print.Add(S.Reads.Forwarded.Count);
@@ -81,7 +81,7 @@ internal sealed partial class MultiPaxosCore
 
     private void AddLeader(ref Fingerprint print)
     {
-        print.Add(S.Tip);
+        print.Add(S.LastProposed);
         print.Add(S.TermStart);
         print.Add(S.StopAt);
         print.Add(S.Connected);
@@ -98,7 +98,7 @@ internal sealed partial class MultiPaxosCore
             print.Add(p.Next);
             print.Add(p.Delayed);
             print.Add(p.Flights.Count);
-            print.Add(p.Ruling);
+            print.Add(p.ActiveConfigSlot);
             print.Add(p.AckedRound - S.Reads.Confirmed);
         }
     }

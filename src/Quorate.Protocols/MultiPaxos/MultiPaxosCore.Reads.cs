@@ -48,8 +48,8 @@ internal sealed partial class MultiPaxosCore
     {
         if (S.Role != Role.Leader) return;
         if (_options.LeaseMicros > 0 && !S.LeaseGivenUp)
-            S.LeaseEnd = QuorumSystem.Reached(S.Configuration, WritePhase, new PeerValues(S, Counted.LeaseEnd, long.MaxValue));
-        long round = QuorumSystem.Reached(S.Configuration, WritePhase, new PeerValues(S, Counted.Round, S.Round));
+            S.LeaseEnd = QuorumSystem.Reached(S.Configuration, WritePhase, new PeerValues(S, VoterValue.LeaseEnd, long.MaxValue));
+        long round = QuorumSystem.Reached(S.Configuration, WritePhase, new PeerValues(S, VoterValue.Round, S.Round));
         if (!S.Reads.Confirm(round, S.Peers, _options.ServeWithoutLeaderMicros, ref S.MayServeUntil)) return;
         Rules.Reached(Rule.RoundAnsweredByAQuorum);
         if (S.Reads.AnswerConfirmed(_out)) StartReadRound();

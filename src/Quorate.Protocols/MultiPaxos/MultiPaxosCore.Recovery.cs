@@ -29,7 +29,7 @@ internal sealed partial class MultiPaxosCore
     private bool TakeKnown(Ballot promised, KnownChosen known)
     {
         if (known.Index <= S.Chosen) return true;
-        if (S.BaseLost || S.WholeTo < known.Index || !S.Log.Matches(known.Index, known.Ballot)) return false;
+        if (S.BaseLost || S.IntactUpTo < known.Index || !S.Log.Matches(known.Index, known.Ballot)) return false;
         Rules.Reached(Rule.ChosenByEqualStamp);
         if (promised > S.Promised) PromiseTo(promised);
         DeliverTo(known.Index);
@@ -55,7 +55,7 @@ internal sealed partial class MultiPaxosCore
         if (at < 0) S.Reports.Add(report);
         else S.Reports[at] = report;
         if (IsComplete(report)) LeadIfPromised();
-        else AskForMore(report);
+        else RequestRestOfReport(report);
     }
 
     /// <summary>A long report comes in parts; until it is whole, the promise is worth nothing (paxos.md, bug 11). Null: a part that does not go on behind what came before.</summary>
@@ -79,7 +79,7 @@ internal sealed partial class MultiPaxosCore
         return r.Last <= r.Chosen.Index || (r.Runs.Length > 0 && r.Runs[^1].Last >= r.Last);
     }
 
-    private void AskForMore(Report r) => _out.Send(r.From, new Prepare(S.Promised, r.Runs.Length == 0 ? r.Chosen.Index + 1 : r.Runs[^1].Last + 1, true, Ballot.None));
+    private void RequestRestOfReport(Report r) => _out.Send(r.From, new Prepare(S.Promised, r.Runs.Length == 0 ? r.Chosen.Index + 1 : r.Runs[^1].Last + 1, true, Ballot.None));
 
     /// <summary>The own acceptor's word; it counts when its promise is durable (paxos.md §3.3.7).</summary>
     private Report OwnReport() => new(S.Self, S.Directory, S.Run, Known, !S.BaseLost, S.Log.Last, RunsFrom(S.Chosen + 1, int.MaxValue));
@@ -92,11 +92,11 @@ internal sealed partial class MultiPaxosCore
             TakeChoices();
             return;
         }
-        long ruling = S.Ruling;
+        long ruling = S.ActiveConfigSlot;
         Report? ahead = null;
         foreach (var r in S.Reports)
             if (IsComplete(r) && !TakeKnown(S.Promised, r.Chosen) && r.Feeds && r.Chosen.Index > (ahead?.Chosen.Index ?? 0)) ahead = r;
-        if (S.Ruling != ruling)
+        if (S.ActiveConfigSlot != ruling)
         {
             CampaignAgain();
             return;
@@ -105,7 +105,7 @@ internal sealed partial class MultiPaxosCore
         var usable = S.Reports.FindAll(r => IsComplete(r) && r.Chosen.Index <= S.Chosen);
         Mutants.Swap(Mutant.SlotsForgottenIsFree, ref usable, S.Reports);
         usable.Add(OwnReport());
-        var choices = S.Chosen < S.Ruling ? null : OpenRange.Choose(S.Configuration, usable, S.Self, OpenFrom);
+        var choices = S.Chosen < S.ActiveConfigSlot ? null : OpenRange.Choose(S.Configuration, usable, S.Self, OpenFrom);
         if (choices is not null)
         {
             S.Choices = choices;
@@ -113,7 +113,7 @@ internal sealed partial class MultiPaxosCore
             S.Fetching = default;
             TakeChoices();
         }
-        else if (ahead is not null) AskForValues(ahead.From, S.Chosen + 1, ahead.Chosen.Index);
+        else if (ahead is not null) FetchValues(ahead.From, S.Chosen + 1, ahead.Chosen.Index);
     }
 
     /// <summary>The first slot that phase 1 is about: behind what is known as chosen, never behind the own last (paxos.md, bug 11).</summary>
@@ -138,10 +138,10 @@ internal sealed partial class MultiPaxosCore
             var c = S.Choices[S.ChoicesTaken];
             if (c.Ballot != 0 && c.Holder != S.Self)
             {
-                AskForValues(c.Holder, c.First, c.Last);
+                FetchValues(c.Holder, c.First, c.Last);
                 return;
             }
-            if (c.Ballot == 0) CloseHole(c.First, c.Last);
+            if (c.Ballot == 0) FillWithNoops(c.First, c.Last);
             else Restamp(c.First, StopIn(c.First, c.Last) is var stop and > 0 ? stop : c.Last);
             S.ChoicesTaken++;
             if (EndAtStop(c.First, c.Last)) break;
@@ -179,7 +179,7 @@ internal sealed partial class MultiPaxosCore
     }
 
     /// <summary>A quorum accepted nothing there, so nothing was or will be chosen below this ballot (PMS §3). The no-op closes the term of whatever was computed behind the hole.</summary>
-    private void CloseHole(long first, long last)
+    private void FillWithNoops(long first, long last)
     {
         Rules.Reached(Rule.HoleClosed);
         _out.Log("a hole is closed: from, to", first, last, level: 1);
@@ -189,7 +189,7 @@ internal sealed partial class MultiPaxosCore
 
     // ---- Values of others
 
-    private void AskForValues(ReplicaId holder, long first, long last)
+    private void FetchValues(ReplicaId holder, long first, long last)
     {
         if (S.Fetching.From == holder && S.Fetching.First == first && S.CountedNow < S.Fetching.Deadline) return;
         Rules.Reached(Rule.ValuesAskedFor);
@@ -216,7 +216,7 @@ internal sealed partial class MultiPaxosCore
     /// <summary>What the sender knows as chosen. False: this was no use, or other quorums rule now.</summary>
     private bool TakeChosen(Values m)
     {
-        long last = Math.Min(m.Last, m.Chosen), ruling = S.Ruling;
+        long last = Math.Min(m.Last, m.Chosen), ruling = S.ActiveConfigSlot;
         if (m.First != S.Chosen + 1 || last < m.First) return false;
         if (m.Promised > S.Promised)
         {
@@ -226,7 +226,7 @@ internal sealed partial class MultiPaxosCore
         TakeEntries(m.First, m.Entries.Span[..(int)(last - m.First + 1)]);
         DeliverTo(last);
         DeliverKnown();
-        if (S.Ruling == ruling) return S.Role != Role.Follower;
+        if (S.ActiveConfigSlot == ruling) return S.Role != Role.Follower;
         CampaignAgain();
         return false;
     }

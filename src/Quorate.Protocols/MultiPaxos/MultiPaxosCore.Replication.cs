@@ -20,7 +20,7 @@ internal sealed partial class MultiPaxosCore
         {
             room -= p.Payload.Length;
             _batch.Add(new Entry(EntryKind.Command, p.Payload));
-            S.Tip++;
+            S.LastProposed++;
         }
     }
 
@@ -37,18 +37,18 @@ internal sealed partial class MultiPaxosCore
         S.Reads.BeginLeadership();
         S.QuorumDeadline = S.CountedNow + _options.ElectionTimeoutMicros;
         S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
-        S.Tip = S.StopAt > 0 ? S.StopAt : S.Log.Last;
+        S.LastProposed = S.StopAt > 0 ? S.StopAt : S.Log.Last;
         S.Connected = true;
         SyncPeers();
         _out.Log("leader in round", S.Promised.Round);
         if (S.StopAt == 0) OpenTerm();
         foreach (var r in S.Reports)
-            if (IsComplete(r) && S.Peer(r.From) is { } p && p.Directory == r.Directory && NoteRun(p, r.Run)) Feed(p, r);
+            if (IsComplete(r) && S.Peer(r.From) is { } p && p.Directory == r.Directory && TrackRun(p, r.Run)) StartStreaming(p, r);
         foreach (var p in S.Peers)
         {
             if (p.State != PeerMode.Asked) continue;
             if (S.Configuration.IsVoter(p.Id, p.Directory)) p.AskedRound = S.Round + 1; // its promise may be on the way
-            else Ask(p);
+            else RequestLog(p);
         }
         StartRound();
         Broadcast();
@@ -61,7 +61,7 @@ internal sealed partial class MultiPaxosCore
     /// </summary>
     private void OpenTerm()
     {
-        S.TermStart = ++S.Tip;
+        S.TermStart = ++S.LastProposed;
         var payload = new byte[TermOpenedBytes];
         payload[0] = S.Configuration.VoterCount > 1 ? (byte)1 : (byte)0;
         System.Buffers.Binary.BinaryPrimitives.WriteUInt64LittleEndian(payload.AsSpan(1), S.Promised.Term);
@@ -82,7 +82,7 @@ internal sealed partial class MultiPaxosCore
         StartRound();
         foreach (var p in S.Peers)
         {
-            if (p.State == PeerMode.Asked && p.AskedRound < 0) Ask(p);
+            if (p.State == PeerMode.Asked && p.AskedRound < 0) RequestLog(p);
             SendHeartbeat(p);
         }
     }
@@ -102,19 +102,19 @@ internal sealed partial class MultiPaxosCore
     private void SendEntries(PeerProgress p)
     {
         if (p.Delayed || p.State != PeerMode.Fed) return;
-        if (TakesOnlySnapshots(p))
+        if (RequiresSnapshot(p))
         {
             if (HasRecentContact(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // a silent peer gets only heartbeats
             return;
         }
-        while (p.TryReserve(S.Log, S.Tip, Window, out long first, out long last)) SendAccept(p, first - 1, last);
+        while (p.TryReserve(S.Log, S.LastProposed, Window, out long first, out long last)) SendAccept(p, first - 1, last);
     }
 
     /// <summary>Sends an empty Accept with the chosen slot and the round. It also detects lost messages when the window is full.</summary>
     private void SendHeartbeat(PeerProgress p)
     {
         // Do not name entries that have not left yet, or the peer would report them as missed.
-        long behind = p.State == PeerMode.Fed && !p.Delayed && !TakesOnlySnapshots(p) ? p.Next - 1 : 0;
+        long behind = p.State == PeerMode.Fed && !p.Delayed && !RequiresSnapshot(p) ? p.Next - 1 : 0;
         SendAccept(p, behind, behind);
     }
 
@@ -144,15 +144,15 @@ internal sealed partial class MultiPaxosCore
     /// <summary>
     /// Requests the peer's promise again to learn what its log holds, at first contact or after message loss (paxos.md §3.3.2).
     /// </summary>
-    private void Ask(PeerProgress p)
+    private void RequestLog(PeerProgress p)
     {
         Rules.Reached(Rule.PeerAskedForItsLog);
-        StopFeeding(p);
+        StopStreaming(p);
         p.AskedRound = p.LastAsked = S.Round;
         _out.Send(p.Id, new Prepare(S.Promised, S.Chosen + 1, false, Ballot.None));
     }
 
-    private static void StopFeeding(PeerProgress p)
+    private static void StopStreaming(PeerProgress p)
     {
         p.State = PeerMode.Asked;
         p.AskedRound = -1;
@@ -164,15 +164,15 @@ internal sealed partial class MultiPaxosCore
     }
 
     /// <summary>Handles an undelivered message or a link reset. The next heartbeat requests the peer's promise.</summary>
-    private void AskLater(ReplicaId peer)
+    private void RequestLogLater(ReplicaId peer)
     {
-        if (S.Role == Role.Leader && S.Peer(peer) is { } p) StopFeeding(p);
+        if (S.Role == Role.Leader && S.Peer(peer) is { } p) StopStreaming(p);
     }
 
     private void OnUndelivered(ReplicaId to)
     {
         if (S.Fetching.From == to) S.Fetching = default;
-        AskLater(to);
+        RequestLogLater(to);
     }
 
     private void ReceiveLogReport(Sender from, Promised m)
@@ -182,10 +182,10 @@ internal sealed partial class MultiPaxosCore
         p.LogReport = told;
         if (!IsComplete(p.LogReport))
         {
-            AskForMore(p.LogReport);
+            RequestRestOfReport(p.LogReport);
             return;
         }
-        Feed(p, p.LogReport);
+        StartStreaming(p, p.LogReport);
         SendEntries(p);
         if (p.Known.Index > 0 || p.Restamped.Length > 0) SendHeartbeat(p);
         AdvanceChosen();
@@ -195,25 +195,25 @@ internal sealed partial class MultiPaxosCore
     /// Starts replicating at the first slot where the peer's log differs. Chosen slots match up to the highest one with an equal stamp.
     /// After that, a slot matches if the peer accepted it in the ballot in which phase 1 found its value.
     /// </summary>
-    private void Feed(PeerProgress p, Report r)
+    private void StartStreaming(PeerProgress p, Report r)
     {
-        StopFeeding(p);
+        StopStreaming(p);
         p.State = PeerMode.Fed;
         p.NeedsSnapshot = !r.Feeds;
         long known = HighestEqual(r);
         if (known > r.Chosen.Index && S.Log.TryTermOf(known, out ulong stamp)) p.Known = new KnownChosen(known, stamp);
         long next = Math.Max(known, r.Chosen.Index) + 1;
         var restamped = new List<AcceptedRun>();
-        while (next <= S.Tip && r.TryRunAt(next, out var run, out long until) && !run.Lost)
+        while (next <= S.LastProposed && r.TryRunAt(next, out var run, out long until) && !run.Lost)
         {
-            long end = Math.Min(Math.Min(until, S.Tip), LastOfSource(next, out ulong source));
+            long end = Math.Min(Math.Min(until, S.LastProposed), LastOfSource(next, out ulong source));
             if (run.Ballot != S.Promised.Term && run.Ballot != source) break;
             if (restamped.Count == _options.MaxPromiseRuns) break;
             restamped.Add(new AcceptedRun(next, end, run.Ballot));
             next = end + 1;
         }
         p.Restamped = [.. restamped];
-        p.Match = Math.Max(p.Match, Math.Min(r.Chosen.Index, S.Tip));
+        p.Match = Math.Max(p.Match, Math.Min(r.Chosen.Index, S.LastProposed));
         p.Next = Math.Max(next, p.Match + 1); // the report may predate an acknowledgment
     }
 
@@ -260,23 +260,23 @@ internal sealed partial class MultiPaxosCore
 
     private void OnLinkUp(LinkUp m)
     {
-        if (S.Role != Role.Leader || S.Peer(m.Peer) is not { } p || p.Directory != m.Directory || !NoteRun(p, m.Run)) return;
-        Ask(p);
+        if (S.Role != Role.Leader || S.Peer(m.Peer) is not { } p || p.Directory != m.Directory || !TrackRun(p, m.Run)) return;
+        RequestLog(p);
     }
 
     /// <summary>
     /// Discards a peer's acknowledgments when it has restarted, because its disk may have lost entries (storage.md §2.4). Returns false if
     /// the message is from an earlier run.
     /// </summary>
-    private bool NoteRun(PeerProgress p, ulong run)
+    private bool TrackRun(PeerProgress p, ulong run)
     {
         if (run < p.Run) return false;
         if (run == p.Run) return true;
         if (p.Run != 0)
         {
             Rules.Reached(Rule.PeersNewRunForgotten);
-            p.Match = p.Ruling = 0;
-            StopFeeding(p);
+            p.Match = p.ActiveConfigSlot = 0;
+            StopStreaming(p);
         }
         p.Run = run;
         p.NeedsSnapshot = false;
@@ -293,14 +293,14 @@ internal sealed partial class MultiPaxosCore
         Mutants.Swap(Mutant.SlotsStaleVoteCounted, ref current, true);
         if (S.Role != Role.Leader || !current || AcceptSender(from, m.Run, m.SentMicros) is not { } p) return;
         if (!from.Old) TakeRound(p, m);
-        p.Ruling = Math.Max(p.Ruling, m.Ruling);
+        p.ActiveConfigSlot = Math.Max(p.ActiveConfigSlot, m.Ruling);
         if (m.Missed > p.Match && p.State == PeerMode.Fed)
         {
             Rules.Reached(Rule.MissedHeardOf);
-            if (p.LastAsked < S.Round) Ask(p);
-            else StopFeeding(p); // request its promise at most once per round
+            if (p.LastAsked < S.Round) RequestLog(p);
+            else StopStreaming(p); // request its promise at most once per round
         }
-        else if (p.State == PeerMode.Asked && m.Round > p.AskedRound) Ask(p); // the peer is alive, so its promise was lost
+        else if (p.State == PeerMode.Asked && m.Round > p.AskedRound) RequestLog(p); // the peer is alive, so its promise was lost
         TakeUpTo(p, m.UpTo);
         ConfirmRounds();
         AdvanceChosen();
@@ -313,16 +313,16 @@ internal sealed partial class MultiPaxosCore
     /// </summary>
     private PeerProgress? AcceptSender(Sender from, ulong run, long sentMicros)
     {
-        if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !NoteRun(p, run)) return null;
+        if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !TrackRun(p, run)) return null;
         p.RecordContact(from, S.CountedNow, sentMicros);
         return p;
     }
 
     private void TakeUpTo(PeerProgress p, long upTo)
     {
-        Invariant.That(upTo <= S.Tip || S.StopAt > 0, "AcceptedTruth", $"{p.Id} accepted up to {upTo}, {S.Tip} was proposed last");
-        p.Acknowledge(Math.Min(upTo, S.Tip)); // after a stop, a peer may know of later slots
-        if (p.State == PeerMode.Snapshot && p.Match >= Math.Min(p.SnapshotIndex, S.Log.BeginIndex)) Ask(p); // the reply was lost
+        Invariant.That(upTo <= S.LastProposed || S.StopAt > 0, "AcceptedTruth", $"{p.Id} accepted up to {upTo}, {S.LastProposed} was proposed last");
+        p.Acknowledge(Math.Min(upTo, S.LastProposed)); // after a stop, a peer may know of later slots
+        if (p.State == PeerMode.Snapshot && p.Match >= Math.Min(p.SnapshotIndex, S.Log.BeginIndex)) RequestLog(p); // the reply was lost
         HandOverIfCaughtUp(p);
     }
 
@@ -335,8 +335,8 @@ internal sealed partial class MultiPaxosCore
     private void AdvanceChosen()
     {
         long own = S.DurableIndex;
-        Mutants.Swap(Mutant.SlotsCountSelfAtPropose, ref own, S.Tip);
-        long upTo = QuorumSystem.Reached(S.Configuration, WritePhase, new PeerValues(S, Counted.Match, Math.Min(own, S.Tip)));
+        Mutants.Swap(Mutant.SlotsCountSelfAtPropose, ref own, S.LastProposed);
+        long upTo = QuorumSystem.Reached(S.Configuration, WritePhase, new PeerValues(S, VoterValue.Match, Math.Min(own, S.LastProposed)));
         if (upTo > S.Chosen)
         {
             Rules.Reached(Rule.ChosenByCounting);
@@ -345,7 +345,7 @@ internal sealed partial class MultiPaxosCore
             Rules.Reached(Rule.BallotOpened, opens);
             if (opens && S.Reads.Open(S.Chosen)) StartReadRound();
             foreach (var p in S.Peers)
-                if (p.State == PeerMode.Fed && p.Next > S.Tip && p.CommitSent < S.Chosen) SendHeartbeat(p); // for follower reads
+                if (p.State == PeerMode.Fed && p.Next > S.LastProposed && p.CommitSent < S.Chosen) SendHeartbeat(p); // for follower reads
         }
         if (S.StopAt > 0 && S.Chosen >= S.StopAt) SwitchWhenKnown();
     }

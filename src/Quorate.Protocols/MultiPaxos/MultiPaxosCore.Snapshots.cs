@@ -57,7 +57,7 @@ internal sealed partial class MultiPaxosCore
     private void SendSnapshot(PeerProgress p)
     {
         Rules.Reached(Rule.StateSent);
-        StopFeeding(p);
+        StopStreaming(p);
         p.State = PeerMode.Snapshot;
         p.SnapshotIndex = S.Snapshot.Index;
         _out.Send(p.Id, new Install(S.Promised, S.ConfigurationAsOf(S.Snapshot.Index), new BodyHandle(S.Snapshot, 0, 0)));
@@ -71,17 +71,17 @@ internal sealed partial class MultiPaxosCore
         if (m.TooOld && p.State == PeerMode.Snapshot) p.RefusedSnapshot = p.SnapshotIndex;
         if (p.State != PeerMode.Snapshot) return;
         // Where it stands now its promise tells. When the snapshot came to nothing there, nothing is sent at once: the next beat asks.
-        if (m.UpTo < p.SnapshotIndex) StopFeeding(p);
-        else Ask(p);
+        if (m.UpTo < p.SnapshotIndex) StopStreaming(p);
+        else RequestLog(p);
     }
 
-    private bool TakesOnlySnapshots(PeerProgress p) => p.Next - 1 < S.Log.BeginIndex || p.NeedsSnapshot;
+    private bool RequiresSnapshot(PeerProgress p) => p.Next - 1 < S.Log.BeginIndex || p.NeedsSnapshot;
 
     /// <summary>A peer that lost what its log begins on refused the stored snapshot, or there is none: until a newer one is made it stays marked and serves nobody (storage.md §4.5).</summary>
     private bool WantsSnapshot()
     {
         foreach (var p in S.Peers)
-            if (p.State != PeerMode.Asked && TakesOnlySnapshots(p)
+            if (p.State != PeerMode.Asked && RequiresSnapshot(p)
                 && p.RefusedSnapshot >= S.Snapshot.Index && HasRecentContact(p)) return true;
         return false;
     }
@@ -131,14 +131,14 @@ internal sealed partial class MultiPaxosCore
         else S.Log.Reset(snapshot.Index, snapshot.Term);
         S.Configurations.RemoveAll(c => c.Index <= snapshot.Index || !keepTail);
         S.Configurations.Insert(0, m.Configuration);
-        S.Mark.RemoveAll(d => d.Index <= snapshot.Index || !keepTail);
+        S.Damaged.RemoveAll(d => d.Index <= snapshot.Index || !keepTail);
         S.Snapshot = snapshot;
         S.BaseLost = false;
         S.Chosen = S.Applied = snapshot.Index;
         S.AckedUpTo = 0;
-        if (m.Configuration.Index > S.Ruling)
+        if (m.Configuration.Index > S.ActiveConfigSlot)
         {
-            S.Ruling = m.Configuration.Index;
+            S.ActiveConfigSlot = m.Configuration.Index;
             PersistPromise();
         }
         OnConfigurationChanged();

@@ -8,12 +8,12 @@ internal sealed partial class MultiPaxosCore : ICoreMetricsSource
         words.Info("promised", "the promised ballot, as round and owner", S.Promised.ToString());
         words.Gauge("chosen", "the slot up to which all values are known to be chosen", S.Chosen);
         words.Gauge("accepted", "the slot up to which all values are chosen or accepted in the promised ballot", S.AcceptedUpTo);
-        words.Gauge("configuration", "the slot of the active configuration, or 0 for the initial one", S.Ruling);
+        words.Gauge("configuration", "the slot of the active configuration, or 0 for the initial one", S.ActiveConfigSlot);
         words.Gauge("log.begin", "the slot just before the first log entry", S.Log.BeginIndex);
         words.Gauge("log.last", "the last slot of the log", S.Log.Last);
         words.Gauge("log.durable", "the last slot that is durable on this member", S.DurableIndex);
         if (S.Role != Role.Leader) return;
-        words.Gauge("proposed", "the last slot that was proposed", S.Tip);
+        words.Gauge("proposed", "the last slot that was proposed", S.LastProposed);
         words.Gauge("round", "the latest heartbeat round that the leader started", S.Round);
         words.Gauge("round.confirmed", "the latest round that a quorum acknowledged", S.Reads.Confirmed);
         foreach (var p in S.Peers)

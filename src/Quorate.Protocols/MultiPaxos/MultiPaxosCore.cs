@@ -44,10 +44,10 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         S.Self = recovered.Self;
         S.Directory = recovered.Directory;
         S.Run = recovered.Run;
-        S.Chance = new Prng(recovered.Seed);
+        S.Rng = new Prng(recovered.Seed);
         S.Snapshot = recovered.Snapshot;
         S.Log = recovered.Log.Copy();
-        S.Mark.AddRange(recovered.Mark);
+        S.Damaged.AddRange(recovered.Mark);
         S.Configurations.AddRange(recovered.Configurations);
         RecoverBase();
         // A joining member's first configuration is only a vote and may be replaced, which leaves it with an empty configuration.
@@ -91,7 +91,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
     public void Propose(Instant now, ReadOnlySpan<Proposal> proposals, Outbox outbox)
     {
         Enter(now, outbox);
-        long first = S.Tip + 1;
+        long first = S.LastProposed + 1;
         int room = MayPropose();
         bool reads = false;
         foreach (ref readonly var p in proposals)
@@ -106,7 +106,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
                 default: _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal"); break;
             }
         }
-        bool proposed = S.Role == Role.Leader && S.Tip >= first;
+        bool proposed = S.Role == Role.Leader && S.LastProposed >= first;
         if (proposed) PersistBatch(first, S.Promised.Term);
         if (reads) StartReadRound();
         if (proposed) Broadcast();
@@ -129,7 +129,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         if (S.Role == Role.Leader)
         {
             if (S.CountedNow >= S.QuorumDeadline) CheckQuorum();
-            if (S.CountedNow >= S.TransferDeadline) GiveTransferUp();
+            if (S.CountedNow >= S.TransferDeadline) AbortTransfer();
             if (S.CountedNow >= S.HeartbeatDeadline) Heartbeat();
         }
         if (S.CountedNow >= S.ElectionDeadline) OnElectionTimeout();
@@ -154,7 +154,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         bool leads = S.Role == Role.Leader;
         var role = S.Role == Role.Follower && !S.SelfVotes ? Role.Learner : S.Role;
         long serve = leads && S.SoleVoter ? Instant.Never : S.MayServeUntil;
-        return new ReplicaStatus(role, S.Promised.Term, S.Leader, MayPropose(), serve, S.Chosen, Math.Max(S.ProvenChosen, leads ? S.Chosen : 0), leads ? Math.Max(S.Ruling, S.StopAt) : S.Ruling, S.Mark.Count, HighestOfMark(), leads && WantsSnapshot());
+        return new ReplicaStatus(role, S.Promised.Term, S.Leader, MayPropose(), serve, S.Chosen, Math.Max(S.ProvenChosen, leads ? S.Chosen : 0), leads ? Math.Max(S.ActiveConfigSlot, S.StopAt) : S.ActiveConfigSlot, S.Damaged.Count, HighestDamagedIndex(), leads && WantsSnapshot());
     }
 
     /// <summary>
@@ -163,8 +163,8 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
     /// </summary>
     private int MayPropose()
     {
-        if (S.Role != Role.Leader || S.Transferring || S.StopAt > 0 || S.Tip - S.Chosen >= _options.MaxOpenSlots) return 0;
-        long open = S.Log.BytesOf(S.Chosen + 1, S.Tip);
+        if (S.Role != Role.Leader || S.Transferring || S.StopAt > 0 || S.LastProposed - S.Chosen >= _options.MaxOpenSlots) return 0;
+        long open = S.Log.BytesOf(S.Chosen + 1, S.LastProposed);
         long room = _options.MaxUncommittedBytes - open;
         if (open <= TermOpenedBytes) room = Math.Max(room, _options.MaxEntryBytes);
         return (int)Math.Clamp(room, 0, int.MaxValue);
@@ -214,7 +214,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
     private void PersistPromise()
     {
         S.LeaseRecorded = _options.LeaseMicros;
-        S.PromiseTicket = _out.PersistPromise(new Promise(S.Promised.Term, S.Promised.Owner.Value, (ulong)S.LeaseRecorded, (ulong)S.Ruling));
+        S.PromiseTicket = _out.PersistPromise(new Promise(S.Promised.Term, S.Promised.Owner.Value, (ulong)S.LeaseRecorded, (ulong)S.ActiveConfigSlot));
     }
 
     /// <summary>
@@ -227,8 +227,8 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         _out.Deliver(S.Chosen + 1, index);
         S.Chosen = index;
         long ruling = S.ConfigurationAsOf(index).Index;
-        if (ruling <= S.Ruling) return;
-        S.Ruling = ruling;
+        if (ruling <= S.ActiveConfigSlot) return;
+        S.ActiveConfigSlot = ruling;
         PersistPromise();
         OnConfigurationChanged();
     }

@@ -71,12 +71,12 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
     {
         ulong ballot = s.Promised.Term;
         if (witness.DurablePromise(s.Self).Term < ballot) return false; // a crash may still undo it: nobody has heard of it yet
-        if (!_campaigns.TryAdd(ballot, s.RulingAt) && s.Role == Role.Candidate)
-            Invariant.That(_campaigns[ballot].Index == s.Ruling, "QuorumsMeet", $"{s.Self} stands in {s.Promised} under the configuration at {s.Ruling}, it began under {_campaigns[ballot].Index}");
+        if (!_campaigns.TryAdd(ballot, s.ActiveConfig) && s.Role == Role.Candidate)
+            Invariant.That(_campaigns[ballot].Index == s.ActiveConfigSlot, "QuorumsMeet", $"{s.Self} stands in {s.Promised} under the configuration at {s.ActiveConfigSlot}, it began under {_campaigns[ballot].Index}");
         if (s.Role != Role.Leader || !_led.Add(ballot)) return false;
         HighestLed = s.Promised > HighestLed ? s.Promised : HighestLed;
         Invariant.That(QuorumSystem.Reached(_campaigns[ballot].Configuration, QuorumPhase.Election, new DurablePromises(witness, ballot)) >= 1, "PromiseDurable", $"{s.Self} leads {s.Promised} without a quorum of durable promises"); // P1a
-        for (long slot = s.Log.First; slot <= Math.Min(s.Tip, _chosen.Count); slot++)
+        for (long slot = s.Log.First; slot <= Math.Min(s.LastProposed, _chosen.Count); slot++)
             if (DecisionAt(slot) is { Ballot: > 0 } decision && decision.Ballot < ballot && s.Log.TryTermOf(slot, out ulong stamp) && Find(slot, stamp) is not null) Agrees(slot, stamp, "P2c", s.Self); // PMS §2.2; what this very step writes Written looks at
         return true;
     }
@@ -213,11 +213,11 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
     }
 
     /// <summary>An entry left a replica's mark, and no operator said so: a vote as high stands there again, or a snapshot holds it (storage.md §2.4).</summary>
-    public static void Unmarked(ReplicaId id, LogMap log, DamagedEntry entry) =>
+    public static void OnDamageCleared(ReplicaId id, LogMap log, DamagedEntry entry) =>
         Invariant.That(log.BeginIndex >= entry.Index || (log.TryTermOf(entry.Index, out ulong stamp) && stamp >= entry.Term), "MarkTruth", $"{id} forgot that it lost its vote {entry}");
 
     /// <summary>A replica's permission grew: when it sent what the proof echoes, nobody led a higher ballot yet (sessions.md §6.2). Both times are the world's.</summary>
-    public static void Permitted(ReplicaId id, Ballot ballot, long sentAt, Ballot higher, long higherLedAt) =>
+    public static void OnServePermitted(ReplicaId id, Ballot ballot, long sentAt, Ballot higher, long higherLedAt) =>
         Invariant.That(higher <= ballot || higherLedAt >= sentAt, "ServeProven", $"{id} serves by a proof of {ballot} for {sentAt}, while {higher} was led from {higherLedAt}");
 
     /// <summary>Nobody begins to lead a higher ballot while a replica may still answer reads by its lease (paxos.md §4.6.2). One who leads a lower one late gets nothing accepted.</summary>

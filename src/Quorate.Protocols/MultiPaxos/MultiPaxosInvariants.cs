@@ -12,7 +12,7 @@ internal sealed class MultiPaxosShadow
     internal long StopAt;
     internal long Open;
     internal long Round;
-    internal long Ruling;
+    internal long ActiveConfig;
     internal TermRun[] Runs = [];
     internal long Last;
 
@@ -28,16 +28,16 @@ internal static class MultiPaxosInvariants
         CheckSteps(s, shadow);
         CheckStamps(s, shadow);
         CheckLog(s);
-        CheckMark(s);
+        CheckDamaged(s);
         if (s.Role == Role.Leader) CheckLeader(core, s, shadow);
         shadow.Promised = s.Promised;
         shadow.Chosen = s.Chosen;
         shadow.Role = s.Role;
-        shadow.Tip = s.Tip;
+        shadow.Tip = s.LastProposed;
         shadow.StopAt = s.StopAt;
-        shadow.Open = s.Role == Role.Leader ? s.Tip - s.Chosen : 0;
+        shadow.Open = s.Role == Role.Leader ? s.LastProposed - s.Chosen : 0;
         shadow.Round = s.Round;
-        shadow.Ruling = s.Ruling;
+        shadow.ActiveConfig = s.ActiveConfigSlot;
     }
 
     private static void CheckSteps(MultiPaxosState s, MultiPaxosShadow shadow)
@@ -81,38 +81,38 @@ internal static class MultiPaxosInvariants
         }
         for (int i = 0; i < s.Configurations.Count; i++)
             Invariant.That(s.Configurations[i].Index <= log.Last && (i == 0 || s.Configurations[i].Index > s.Configurations[i - 1].Index), "ConfigurationIsAVote", $"configuration at {s.Configurations[i].Index}");
-        Invariant.That(s.Ruling <= s.Chosen || s.Mark.Count > 0, "OnlyChosenRules", $"ruled by {s.Ruling}, chosen {s.Chosen}"); // paxos.md §4.7.2
-        Invariant.That(s.ConfigurationAsOf(Math.Max(s.Chosen, s.Ruling)).Index <= s.Ruling, "OnlyChosenRules", $"ruled by {s.Ruling}, though {s.ConfigurationAsOf(s.Chosen).Index} is chosen");
+        Invariant.That(s.ActiveConfigSlot <= s.Chosen || s.Damaged.Count > 0, "OnlyChosenRules", $"ruled by {s.ActiveConfigSlot}, chosen {s.Chosen}"); // paxos.md §4.7.2
+        Invariant.That(s.ConfigurationAsOf(Math.Max(s.Chosen, s.ActiveConfigSlot)).Index <= s.ActiveConfigSlot, "OnlyChosenRules", $"ruled by {s.ActiveConfigSlot}, though {s.ConfigurationAsOf(s.Chosen).Index} is chosen");
     }
 
     /// <summary>storage.md §2.4, §4.5.</summary>
-    private static void CheckMark(MultiPaxosState s)
+    private static void CheckDamaged(MultiPaxosState s)
     {
-        Invariant.That(s.Mark.Count > 0 || !s.BaseLost, "MarkHoldsTheLostBase", $"the log begins at {s.Log.BeginIndex} on nothing, and the mark is empty");
-        for (int i = 0; i < s.Mark.Count; i++)
+        Invariant.That(s.Damaged.Count > 0 || !s.BaseLost, "MarkHoldsTheLostBase", $"the log begins at {s.Log.BeginIndex} on nothing, and the mark is empty");
+        for (int i = 0; i < s.Damaged.Count; i++)
         {
-            bool isBase = s.BaseLost && s.Mark[i].Index == s.Log.BeginIndex;
-            Invariant.That(isBase || (s.Mark[i].Index > s.Chosen && s.Mark[i].Index <= s.Log.Last), "NothingDeliveredOverTheMark", $"{s.Mark[i].Index} is damaged, chosen {s.Chosen}, last {s.Log.Last}");
-            Invariant.That(i == 0 || s.Mark[i].Index > s.Mark[i - 1].Index, "MarkAscends", $"{s.Mark[i]} behind {s.Mark[i - 1]}");
+            bool isBase = s.BaseLost && s.Damaged[i].Index == s.Log.BeginIndex;
+            Invariant.That(isBase || (s.Damaged[i].Index > s.Chosen && s.Damaged[i].Index <= s.Log.Last), "NothingDeliveredOverTheMark", $"{s.Damaged[i].Index} is damaged, chosen {s.Chosen}, last {s.Log.Last}");
+            Invariant.That(i == 0 || s.Damaged[i].Index > s.Damaged[i - 1].Index, "MarkAscends", $"{s.Damaged[i]} behind {s.Damaged[i - 1]}");
         }
-        Invariant.That(s.Role != Role.Leader || s.Mark.Count == 0 || s.Mark[0].Index > s.Tip, "NothingProposedOverTheMark", $"leads with {s.Mark.Count} damaged entries");
+        Invariant.That(s.Role != Role.Leader || s.Damaged.Count == 0 || s.Damaged[0].Index > s.LastProposed, "NothingProposedOverTheMark", $"leads with {s.Damaged.Count} damaged entries");
     }
 
     private static void CheckLeader(MultiPaxosCore core, MultiPaxosState s, MultiPaxosShadow shadow)
     {
         bool same = shadow.Role == Role.Leader && shadow.Promised == s.Promised;
-        Invariant.That(s.Tip == s.Log.Last || s.StopAt > 0, "LogShape", $"proposed up to {s.Tip}, the log ends at {s.Log.Last}");
-        Invariant.That(s.StopAt == 0 || s.Tip == s.StopAt, "NothingAfterStop", $"stopped at {s.StopAt}, proposed up to {s.Tip}"); // PMS §3
-        Invariant.That(!same || shadow.StopAt == 0 || s.Tip == shadow.Tip, "NothingAfterStop", $"proposed {s.Tip} behind the stop at {shadow.StopAt}");
-        Invariant.That(!same || shadow.Open < core.Options.MaxOpenSlots || s.Tip - s.Chosen <= shadow.Open + 1, "AlphaBound", $"{shadow.Open} slots were open, now {s.Tip - s.Chosen}"); // PMS §3: α; a stop may follow
-        if (s.Chosen < s.Tip)
-            Invariant.That(s.Log.Matches(s.Chosen + 1, s.Promised.Term) && s.Log.LastOfTermAt(s.Chosen + 1) >= s.Tip, "ProposedInOwnBallot", $"open from {s.Chosen + 1} to {s.Tip}"); // paxos.md §4.3.5
+        Invariant.That(s.LastProposed == s.Log.Last || s.StopAt > 0, "LogShape", $"proposed up to {s.LastProposed}, the log ends at {s.Log.Last}");
+        Invariant.That(s.StopAt == 0 || s.LastProposed == s.StopAt, "NothingAfterStop", $"stopped at {s.StopAt}, proposed up to {s.LastProposed}"); // PMS §3
+        Invariant.That(!same || shadow.StopAt == 0 || s.LastProposed == shadow.Tip, "NothingAfterStop", $"proposed {s.LastProposed} behind the stop at {shadow.StopAt}");
+        Invariant.That(!same || shadow.Open < core.Options.MaxOpenSlots || s.LastProposed - s.Chosen <= shadow.Open + 1, "AlphaBound", $"{shadow.Open} slots were open, now {s.LastProposed - s.Chosen}"); // PMS §3: α; a stop may follow
+        if (s.Chosen < s.LastProposed)
+            Invariant.That(s.Log.Matches(s.Chosen + 1, s.Promised.Term) && s.Log.LastOfTermAt(s.Chosen + 1) >= s.LastProposed, "ProposedInOwnBallot", $"open from {s.Chosen + 1} to {s.LastProposed}"); // paxos.md §4.3.5
         foreach (var r in s.Reads.Pending)
             Invariant.That(r.Index < 0 || s.TermIsOpen, "ReadFresh", $"read at {r.Index}, the ballot opened at {s.TermStart}, chosen {s.Chosen}"); // paxos.md §4.3.7
         foreach (var p in s.Peers)
         {
-            Invariant.That(p.State != PeerMode.Fed || (p.Match < p.Next && p.Next <= s.Tip + 1), "UpToBelowNext",
-                $"{p.Id}: up to {p.Match}, next {p.Next}, proposed {s.Tip}");
+            Invariant.That(p.State != PeerMode.Fed || (p.Match < p.Next && p.Next <= s.LastProposed + 1), "UpToBelowNext",
+                $"{p.Id}: up to {p.Match}, next {p.Next}, proposed {s.LastProposed}");
             Invariant.That(p.AckedRound <= s.Round, "ReadFresh", $"{p.Id} acknowledged round {p.AckedRound}, {s.Round} began last");
             long bytes = 0;
             foreach (var f in p.Flights) bytes += f.Bytes;

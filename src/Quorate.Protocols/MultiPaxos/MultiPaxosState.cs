@@ -25,7 +25,7 @@ internal sealed class MultiPaxosState
     public Ballot Promised;
 
     /// <summary>The slot of the active configuration, which is the latest one known to be chosen. 0 is the initial configuration.</summary>
-    public long Ruling;
+    public long ActiveConfigSlot;
 
     /// <summary>The longest lease that this replica may have granted under its promise.</summary>
     public long LeaseRecorded;
@@ -74,7 +74,7 @@ internal sealed class MultiPaxosState
     public List<WriteSpan> Spans = [];
 
     /// <summary>The damaged entries, which are votes whose values are lost (storage.md §2.4).</summary>
-    public List<DamagedEntry> Mark = [];
+    public List<DamagedEntry> Damaged = [];
 
     /// <summary>
     /// Whether no intact snapshot reaches the start of the log. Only installing a snapshot at or above that index restores the state
@@ -133,7 +133,7 @@ internal sealed class MultiPaxosState
 
     public bool LogSpaceLow;
     public bool Retiring;
-    public Prng Chance;
+    public Prng Rng;
 
     // Candidate state.
 
@@ -154,7 +154,7 @@ internal sealed class MultiPaxosState
     /// <summary>
     /// The last slot proposed in this ballot, followed by the slot of its first entry, which must be chosen before reads are served.
     /// </summary>
-    public long Tip;
+    public long LastProposed;
     public long TermStart;
 
     /// <summary>
@@ -189,9 +189,9 @@ internal sealed class MultiPaxosState
     public bool TransferSent;
 
     /// <summary>Gets the active configuration, which is the latest chosen one.</summary>
-    public ConfigurationAt RulingAt => ConfigurationAsOf(Ruling);
+    public ConfigurationAt ActiveConfig => ConfigurationAsOf(ActiveConfigSlot);
 
-    public ClusterConfiguration Configuration => Configurations.Count == 0 ? ClusterConfiguration.None : RulingAt.Configuration;
+    public ClusterConfiguration Configuration => Configurations.Count == 0 ? ClusterConfiguration.None : ActiveConfig.Configuration;
 
     /// <summary>Gets the highest index up to which the log would survive a crash.</summary>
     public long DurableIndex
@@ -205,12 +205,12 @@ internal sealed class MultiPaxosState
     }
 
     /// <summary>Gets the index up to which the log is readable, which is just before the first damaged entry.</summary>
-    public long WholeTo
+    public long IntactUpTo
     {
         get
         {
             long whole = Log.Last;
-            foreach (var d in Mark)
+            foreach (var d in Damaged)
                 if (d.Index <= whole) whole = d.Index - 1;
             return whole;
         }
@@ -226,18 +226,18 @@ internal sealed class MultiPaxosState
         {
             if (BaseLost) return 0;
             bool goesOn = Chosen < Log.Last && Log.Matches(Chosen + 1, Promised.Term);
-            return Math.Min(goesOn ? Log.LastOfTermAt(Chosen + 1) : Chosen, WholeTo);
+            return Math.Min(goesOn ? Log.LastOfTermAt(Chosen + 1) : Chosen, IntactUpTo);
         }
     }
 
-    public bool IsMarked(long index)
+    public bool IsDamaged(long index)
     {
-        foreach (var d in Mark)
+        foreach (var d in Damaged)
             if (d.Index == index) return true;
         return false;
     }
 
-    public bool SelfVotes => Configuration.IsVoter(Self, Directory) || OutgoingNames(Self, Directory);
+    public bool SelfVotes => Configuration.IsVoter(Self, Directory) || IsOutgoingVoter(Self, Directory);
 
     /// <summary>Gets whether this replica is the only voter.</summary>
     public bool SoleVoter
@@ -278,7 +278,7 @@ internal sealed class MultiPaxosState
         copy.Log = Log.Copy();
         copy.Configurations = [.. Configurations];
         copy.Spans = [.. Spans];
-        copy.Mark = [.. Mark];
+        copy.Damaged = [.. Damaged];
         copy.Answers = [.. Answers];
         copy.Reports = [.. Reports];
         copy.Choices = [.. Choices];
@@ -287,7 +287,7 @@ internal sealed class MultiPaxosState
         return copy;
     }
 
-    private bool OutgoingNames(ReplicaId id, ulong directory)
+    private bool IsOutgoingVoter(ReplicaId id, ulong directory)
     {
         foreach (var m in Configuration.Outgoing)
             if (m.Id == id && m.Directory == directory && m.Voter) return true;

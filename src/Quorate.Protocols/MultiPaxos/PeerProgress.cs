@@ -44,7 +44,7 @@ internal sealed class PeerProgress(ReplicaId id, ulong directory) : PeerWindow(i
     public long RefusedSnapshot;
 
     /// <summary>The latest configuration that the peer durably knows to be chosen.</summary>
-    public long Ruling;
+    public long ActiveConfigSlot;
 
     /// <summary>The time until which the peer promises nothing to others, on the leader's clock and allowing for drift.</summary>
     public long LeaseEnd;
@@ -54,10 +54,10 @@ internal sealed class PeerProgress(ReplicaId id, ulong directory) : PeerWindow(i
 }
 
 /// <summary>Selects the value that the leader counts for each voter.</summary>
-internal enum Counted : byte { Match, Round, Contact, LeaseEnd, Ruling }
+internal enum VoterValue : byte { Match, Round, Contact, LeaseEnd, ActiveConfigSlot }
 
 /// <summary>Supplies the selected value for each voter. The leader's own value is passed in.</summary>
-internal readonly struct PeerValues(MultiPaxosState state, Counted what, long own) : IVoterValues
+internal readonly struct PeerValues(MultiPaxosState state, VoterValue what, long own) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
     {
@@ -65,11 +65,11 @@ internal readonly struct PeerValues(MultiPaxosState state, Counted what, long ow
         if (state.Peer(voter.Id) is not { } p || p.Directory != voter.Directory) return -1;
         return what switch
         {
-            Counted.Match => p.Match,
-            Counted.Round => p.AckedRound,
-            Counted.Contact => p.Contact,
-            Counted.LeaseEnd => p.LeaseEnd,
-            _ => p.Ruling,
+            VoterValue.Match => p.Match,
+            VoterValue.Round => p.AckedRound,
+            VoterValue.Contact => p.Contact,
+            VoterValue.LeaseEnd => p.LeaseEnd,
+            _ => p.ActiveConfigSlot,
         };
     }
 }

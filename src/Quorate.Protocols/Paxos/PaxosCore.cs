@@ -44,7 +44,7 @@ internal sealed class PaxosCore : IProtocolCore
         _out = outbox;
         S.Self = recovered.Self;
         S.Directory = recovered.Directory;
-        S.Chance = new Prng(recovered.Seed);
+        S.Rng = new Prng(recovered.Seed);
         S.Log = recovered.Log.Copy();
         if (recovered.Configurations.Count > 0) S.Configuration = recovered.Configurations[^1].Configuration;
         foreach (var record in recovered.Records)
@@ -65,10 +65,10 @@ internal sealed class PaxosCore : IProtocolCore
         foreach (ref readonly var p in proposals)
         {
             if (p.Kind != ProposalKind.Command) _out.Answer(p.Id, AnswerKind.Refused, reason: "Paxos accepts only commands");
-            else S.Wanted.Add((p.Id, p.Payload));
+            else S.Pending.Add((p.Id, p.Payload));
         }
         if (S.IsChosen) AnswerAll();
-        else if (S.Wanted.Count > 0 && S.Phase == ProposerPhase.Idle) BeginBallot(now);
+        else if (S.Pending.Count > 0 && S.Phase == ProposerPhase.Idle) BeginBallot(now);
     }
 
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
@@ -85,7 +85,7 @@ internal sealed class PaxosCore : IProtocolCore
             case Accept a: OnAccept(from.Id, a); break;
             case Accepted a: OnAccepted(from.Id, a.Ballot); break;
             case Rejected r: OnRejected(r, now); break;
-            case Chosen c: Learnt(c.Value); break;
+            case Chosen c: OnChosen(c.Value); break;
             case Learn when S.IsChosen: _out.Send(from.Id, new Chosen(S.Acceptor.Accepted, S.Chosen)); break;
         }
     }
@@ -108,7 +108,7 @@ internal sealed class PaxosCore : IProtocolCore
         _out = outbox;
         if (now.Micros < S.Deadline) return;
         if (S.Phase == ProposerPhase.Waiting || _options.BackoffMinMicros == 0) BeginBallot(now);
-        else Lose(now); // a time-out leaves the outcome unknown: the retry goes through phase 1 with a new ballot (rule 6)
+        else AbandonBallot(now); // a time-out leaves the outcome unknown: the retry goes through phase 1 with a new ballot (rule 6)
     }
 
     // ---- Proposer
@@ -138,7 +138,7 @@ internal sealed class PaxosCore : IProtocolCore
         S.Promises.Add(from, m.Accepted, m.Value);
         if (S.Promises.Count < Quorum) return;
         S.Phase = ProposerPhase.Accepting;
-        S.Proposed = S.Promises.Highest.IsNone ? S.Wanted[0].Value : S.Promises.Value;
+        S.Proposed = S.Promises.Highest.IsNone ? S.Pending[0].Value : S.Promises.Value;
         S.Deadline = now.Micros + _options.RoundTimeoutMicros;
         S.OwnTicket = Ticket.None;
         if (S.Acceptor.MayAccept(S.Ballot)) S.OwnTicket = Vote(S.Ballot, S.Proposed);
@@ -151,22 +151,22 @@ internal sealed class PaxosCore : IProtocolCore
         S.Votes.Add(from);
         if (S.Votes.Count < Quorum) return;
         SendToOthers(new Chosen(S.Ballot, S.Proposed), Ticket.None);
-        Learnt(S.Proposed);
+        OnChosen(S.Proposed);
     }
 
     private void OnRejected(Rejected m, Instant now)
     {
         if (m.Promised.Round <= S.RoundSeen + Limits.MaxRoundJump) S.RoundSeen = Math.Max(S.RoundSeen, m.Promised.Round);
-        if (m.Ballot == S.Ballot && S.Phase is ProposerPhase.Preparing or ProposerPhase.Accepting) Lose(now);
+        if (m.Ballot == S.Ballot && S.Phase is ProposerPhase.Preparing or ProposerPhase.Accepting) AbandonBallot(now);
     }
 
     /// <summary>Rule 6: a random wait, from a width that doubles, so that of two duellists one gets through (paxos.md §4.8).</summary>
-    private void Lose(Instant now)
+    private void AbandonBallot(Instant now)
     {
         S.Phase = ProposerPhase.Waiting;
         S.OwnTicket = Ticket.None;
         S.Backoff = Math.Clamp(S.Backoff * 2, _options.BackoffMinMicros, _options.BackoffMaxMicros);
-        S.Deadline = now.Micros + S.Chance.Below(S.Backoff);
+        S.Deadline = now.Micros + S.Rng.Below(S.Backoff);
     }
 
     // ---- Acceptor
@@ -233,7 +233,7 @@ internal sealed class PaxosCore : IProtocolCore
 
     // ---- Learner
 
-    private void Learnt(in Payload value)
+    private void OnChosen(in Payload value)
     {
         if (S.IsChosen)
         {
@@ -252,12 +252,12 @@ internal sealed class PaxosCore : IProtocolCore
     /// <summary>Rule 8: "decided", or "another value was": never "not chosen".</summary>
     private void AnswerAll()
     {
-        foreach (var (id, value) in S.Wanted)
+        foreach (var (id, value) in S.Pending)
         {
             if (value.Span.SequenceEqual(S.Chosen.Span)) _out.Answer(id, AnswerKind.Done);
             else _out.Answer(id, AnswerKind.Refused, reason: "another value was chosen");
         }
-        S.Wanted.Clear();
+        S.Pending.Clear();
     }
 
     private void Deliver()
@@ -292,7 +292,7 @@ internal sealed class PaxosCore : IProtocolCore
         print.Add((ulong)S.Phase);
         print.Add(S.Ballot.Number);
         print.Add(S.RoundSeen);
-        print.Add(S.Wanted.Count);
+        print.Add(S.Pending.Count);
         S.Promises.AddTo(ref print);
         S.Votes.AddTo(ref print);
         print.Add((ulong)S.Proposed.Checksum);

@@ -23,7 +23,7 @@ internal sealed class PaxosState
     public ClusterConfiguration Configuration = ClusterConfiguration.None;
     public LogMap Log = new();
     public Ticket Durable;
-    public Prng Chance;
+    public Prng Rng;
 
     // ---- Acceptor, durable (its newest record in the own log)
     public Acceptor Acceptor;
@@ -36,7 +36,7 @@ internal sealed class PaxosState
     public ProposerPhase Phase;
     public Ballot Ballot;
     public long RoundSeen;
-    public List<(long Id, Payload Value)> Wanted = [];
+    public List<(long Id, Payload Value)> Pending = [];
     public PromiseTally Promises = new();
     public VoteTally Votes = new();
     public Payload Proposed = Payload.Empty;
@@ -52,7 +52,7 @@ internal sealed class PaxosState
     {
         var copy = (PaxosState)MemberwiseClone();
         copy.Log = Log.Copy();
-        copy.Wanted = [.. Wanted];
+        copy.Pending = [.. Pending];
         copy.Written = [.. Written];
         copy.Promises = Promises.Copy();
         copy.Votes = Votes.Copy();

@@ -61,7 +61,7 @@ internal sealed class MembershipTable(Membership membership, int checkpointEvery
         var wanted = Digest.Of(approval.Wanted.Encode());
         _approvals.RemoveAll(a => a.Directory == origin);
         _approvals.Add((origin, wanted));
-        if (_approvals.Count(a => a.Wanted == wanted) < latest.Weak) return ApprovalOutcome.Counted;
+        if (_approvals.Count(a => a.Wanted == wanted) < latest.WeakQuorum) return ApprovalOutcome.Counted;
         _approvals.Clear();
         Membership = Membership.With(new Electorate(latest.Number + 1, Boundary(slot), approval.Wanted));
         return ApprovalOutcome.Scheduled;

@@ -67,7 +67,7 @@ internal sealed class Batch
         var w = new ByteWriter(HeadBytes + envelopes.Length * Envelope.HeadBytes);
         w.Int64(stampMillis);
         w.Int32(envelopes.Length);
-        foreach (var e in envelopes) e.WriteNames(w);
+        foreach (var e in envelopes) e.WriteIdentity(w);
         return Digest.Of(w.Written);
     }
 }

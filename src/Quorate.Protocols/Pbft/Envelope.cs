@@ -57,12 +57,12 @@ internal sealed class Envelope(EnvelopeKind kind, ulong origin, Digest digest, R
         var w = new ByteWriter(96);
         domain.Write(w);
         w.Byte((byte)StatementTag.Envelope);
-        WriteNames(w);
+        WriteIdentity(w);
         return Digest.Of(w.Written);
     }
 
     /// <summary>What a batch's digest covers of it: not the signature, of which there may be several that hold (pbft.md §10).</summary>
-    internal void WriteNames(ByteWriter w)
+    internal void WriteIdentity(ByteWriter w)
     {
         w.Byte((byte)Kind);
         w.UInt64(Origin);
@@ -71,7 +71,7 @@ internal sealed class Envelope(EnvelopeKind kind, ulong origin, Digest digest, R
 
     public void Write(ByteWriter w)
     {
-        WriteNames(w);
+        WriteIdentity(w);
         w.Byte((byte)Signature.Length);
         w.Bytes(Signature.Span);
         w.Sized(Body.Span);

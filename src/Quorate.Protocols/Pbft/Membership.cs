@@ -17,7 +17,7 @@ internal sealed class Electorate
         Configuration = configuration;
         Voters = [.. configuration.Members.Where(m => m.Voter).Select(m => new Signer(m.Id, m.Directory))];
         Quorum = Byzantine.Quorum(Voters.Length);
-        Weak = Byzantine.Weak(Voters.Length);
+        WeakQuorum = Byzantine.Weak(Voters.Length);
     }
 
     public uint Number { get; }
@@ -29,7 +29,7 @@ internal sealed class Electorate
     public int Quorum { get; }
 
     /// <summary>f + 1.</summary>
-    public int Weak { get; }
+    public int WeakQuorum { get; }
 
     public Signer PrimaryOf(View view) => Voters.Length == 0 ? default : Voters[(int)(view.Number % (ulong)Voters.Length)];
 
@@ -91,7 +91,7 @@ internal sealed class Membership
     public Electorate Latest => Electorates[^1];
 
     /// <summary>Whose votes decide a slot; null for one of a past that is not known any more.</summary>
-    public Electorate? Ruling(long slot)
+    public Electorate? ElectorateAt(long slot)
     {
         for (int i = Electorates.Length - 1; i >= 0; i--)
             if (Electorates[i].Above < slot) return Electorates[i];

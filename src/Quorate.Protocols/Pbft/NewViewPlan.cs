@@ -62,7 +62,7 @@ internal sealed class NewViewPlan
     }
 
     /// <summary>These orders say the plan, every slot of it and nothing else, in this view and by its primary.</summary>
-    public bool IsSaidBy(Signed<PrePrepare>[] orders, View view, Signer primary)
+    public bool Matches(Signed<PrePrepare>[] orders, View view, Signer primary)
     {
         if (orders.Length != Chosen.Length) return false;
         for (int i = 0; i < orders.Length; i++)

@@ -72,14 +72,14 @@ internal readonly record struct ClientOperation(long Sequence, ReadOnlyMemory<by
 internal sealed class PbftClient(PublicKey key, Electorate members, long firstSequence, PbftClientOptions options)
 {
     /// <summary>An operation submitted by the caller.</summary>
-    private readonly record struct Wish(long Proposal, ReadOnlyMemory<byte> Operation, bool Reads);
+    private readonly record struct PendingOperation(long Proposal, ReadOnlyMemory<byte> Operation, bool Reads);
 
     private readonly ulong _origin = key.Number;
-    private readonly Queue<Wish> _waiting = [];
+    private readonly Queue<PendingOperation> _waiting = [];
     private Reply?[] _replies = new Reply?[members.Voters.Length];
     private Electorate _members = members;
-    private Wish _wish;          // that is under way
-    private Envelope? _asked;    // in the order
+    private PendingOperation _current;          // that is under way
+    private Envelope? _request;    // in the order
     private ClientRead? _read;   // past it
     private long _sequence = firstSequence - 1, _reads, _timeout;
 
@@ -88,21 +88,21 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
 
     /// <summary>The number of the operation that is under way or was last.</summary>
     public long Sequence => _sequence;
-    public bool IsIdle => _asked is null && _read is null && _waiting.Count == 0;
+    public bool IsIdle => _request is null && _read is null && _waiting.Count == 0;
 
     /// <summary>The last answer was a read's that had no place in the order.</summary>
-    public bool WasPastOrder { get; private set; }
+    public bool WasFastRead { get; private set; }
 
     /// <summary>
     /// Whether f + 1 members report a newer electorate. With fast reads, no reply counts until <see cref="Follow"/> is called.
     /// </summary>
-    public bool IsBehind => options.FastReads && _replies.Count(r => r?.Configuration > _members.Number) >= _members.Weak;
+    public bool IsBehind => options.FastReads && _replies.Count(r => r?.Configuration > _members.Number) >= _members.WeakQuorum;
 
     /// <summary>An operation; its answer comes as <see cref="AnswerKind.Value"/> under this number. One that only reads may be answered past the order.</summary>
-    public void Ask(Instant now, long proposal, ReadOnlyMemory<byte> operation, Outbox outbox, bool reads = false)
+    public void Submit(Instant now, long proposal, ReadOnlyMemory<byte> operation, Outbox outbox, bool reads = false)
     {
-        _waiting.Enqueue(new Wish(proposal, operation, reads));
-        if (_asked is null && _read is null) AskNext(now, outbox);
+        _waiting.Enqueue(new PendingOperation(proposal, operation, reads));
+        if (_request is null && _read is null) SubmitNext(now, outbox);
     }
 
     /// <summary>Switches to a new electorate, discards earlier replies and resends the pending operation.</summary>
@@ -111,43 +111,43 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
         _members = members;
         _replies = new Reply?[members.Voters.Length];
         if (_read is not null) Order(now, outbox);
-        else if (_asked is not null) Send(now, inFull: true, outbox);
+        else if (_request is not null) Send(now, inFull: true, outbox);
     }
 
     public void Receive(Instant now, Signer from, Reply reply, Outbox outbox)
     {
         int place = _members.IndexOf(from);
-        if (place < 0 || reply.Sequence != (_read?.Number ?? _sequence) || (_asked is null && _read is null)) return;
+        if (place < 0 || reply.Sequence != (_read?.Number ?? _sequence) || (_request is null && _read is null)) return;
         if (reply.Result is { } said && Digest.Of(said) != reply.Digest) return;
         if (reply.Result is not null || _replies[place]?.Result is null || _replies[place]!.Configuration < reply.Configuration) _replies[place] = reply; // a digest may be followed by the result, and a long one that is asked for again by a newer one
-        if (Believed() is { } result)
+        if (AgreedResult() is { } result)
         {
-            WasPastOrder = _read is not null;
-            Rules.Reached(Rule.PbftReadPastOrder, WasPastOrder);
-            (_asked, _read) = (null, null);
+            WasFastRead = _read is not null;
+            Rules.Reached(Rule.PbftReadPastOrder, WasFastRead);
+            (_request, _read) = (null, null);
             NextWake = Instant.Never;
-            outbox.AnswerValue(_wish.Proposal, Payload.Of(result));
-            if (_waiting.Count > 0) AskNext(now, outbox);
+            outbox.AnswerValue(_current.Proposal, Payload.Of(result));
+            if (_waiting.Count > 0) SubmitNext(now, outbox);
         }
-        else if (_read is not null && IsHopeless) GiveUpReading(now, outbox);
+        else if (_read is not null && IsQuorumImpossible) FallBackToOrdering(now, outbox);
     }
 
     /// <summary>Not enough in time: asked again, everybody in full, after waits that double (C99 §4.1); and a read gets a place in the order.</summary>
     public void Wake(Instant now, Outbox outbox)
     {
         if (now.Micros < NextWake) return;
-        if (_read is not null) GiveUpReading(now, outbox);
-        else if (_asked is not null)
+        if (_read is not null) FallBackToOrdering(now, outbox);
+        else if (_request is not null)
         {
             _timeout = Math.Min(2 * _timeout, options.MaxTimeoutMicros);
             Send(now, inFull: true, outbox);
         }
     }
 
-    private void AskNext(Instant now, Outbox outbox)
+    private void SubmitNext(Instant now, Outbox outbox)
     {
-        _wish = _waiting.Dequeue();
-        if (options.FastReads && _wish.Reads) Read(now, outbox);
+        _current = _waiting.Dequeue();
+        if (options.FastReads && _current.Reads) Read(now, outbox);
         else Order(now, outbox);
     }
 
@@ -155,13 +155,13 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     private void Read(Instant now, Outbox outbox)
     {
         Array.Clear(_replies);
-        _read = new ClientRead(_origin, --_reads, _wish.Operation);
+        _read = new ClientRead(_origin, --_reads, _current.Operation);
         foreach (var m in _members.Voters) outbox.Send(m.Id, _read);
         NextWake = now.Micros + options.TimeoutMicros / 4;
     }
 
     /// <summary>A member that was kept in the dark, a write that some have not executed yet: whatever the reason, the order has the answer (pbft.md §7.5 (2)).</summary>
-    private void GiveUpReading(Instant now, Outbox outbox)
+    private void FallBackToOrdering(Instant now, Outbox outbox)
     {
 #if MUTANTS
         if (Mutants.On(Mutant.PbftReadsWithoutEnd))
@@ -180,42 +180,42 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
         _sequence++;
         _timeout = options.TimeoutMicros;
         Array.Clear(_replies);
-        byte[] body = new ClientOperation(_sequence, _wish.Operation, key).Encode();
-        _asked = new Envelope(EnvelopeKind.Direct, _origin, Digest.Of(body), body);
+        byte[] body = new ClientOperation(_sequence, _current.Operation, key).Encode();
+        _request = new Envelope(EnvelopeKind.Direct, _origin, Digest.Of(body), body);
         Send(now, inFull: false, outbox);
     }
 
     private void Send(Instant now, bool inFull, Outbox outbox)
     {
-        foreach (var m in _members.Voters) outbox.Send(m.Id, new ClientRequest(_asked!, inFull));
+        foreach (var m in _members.Voters) outbox.Send(m.Id, new ClientRequest(_request!, inFull));
         NextWake = now.Micros + _timeout;
     }
 
     /// <summary>How many must say the same: f + 1, one of which does not lie; a quorum where that must have been seen by every other quorum.</summary>
-    private int Enough
+    private int RequiredReplies
     {
         get
         {
 #if MUTANTS
             if (Mutants.On(Mutant.PbftClientBelievesOne)) return 1;
-            if (Mutants.On(Mutant.PbftWeakAnswersBesideReads) && _read is null) return _members.Weak;
+            if (Mutants.On(Mutant.PbftWeakAnswersBesideReads) && _read is null) return _members.WeakQuorum;
 #endif
-            return options.FastReads ? _members.Quorum : _members.Weak;
+            return options.FastReads ? _members.Quorum : _members.WeakQuorum;
         }
     }
 
     /// <summary>Returns the result that enough members agree on, if at least one sent it in full.</summary>
-    private byte[]? Believed()
+    private byte[]? AgreedResult()
     {
         foreach (var candidate in _replies)
-            if (SayingAs(candidate, out var result) >= Enough && result is not null) return result;
+            if (CountMatching(candidate, out var result) >= RequiredReplies && result is not null) return result;
         return null;
     }
 
     /// <summary>Whether agreement is impossible, regardless of the outstanding replies.</summary>
-    private bool IsHopeless => _replies.Max(r => SayingAs(r, out _)) + _replies.Count(static r => r is null) < Enough;
+    private bool IsQuorumImpossible => _replies.Max(r => CountMatching(r, out _)) + _replies.Count(static r => r is null) < RequiredReplies;
 
-    private int SayingAs(Reply? said, out byte[]? result)
+    private int CountMatching(Reply? said, out byte[]? result)
     {
         int alike = 0;
         result = null;

@@ -2,7 +2,7 @@ namespace Quorate.Protocols.Pbft;
 
 /// <summary>
 /// Encodes PBFT messages. Format 1 is a format byte, a kind byte and the little-endian fields. Counts are validated before any allocation.
-/// The host verifies signatures after decoding (<see cref="Claims"/>).
+/// The host verifies signatures after decoding (<see cref="SignatureClaims"/>).
 /// </summary>
 internal sealed class PbftCodec : IProtocolCodec
 {

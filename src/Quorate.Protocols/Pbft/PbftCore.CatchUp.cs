@@ -15,7 +15,7 @@ internal sealed partial class PbftCore
         {
             if (slot is not { Order: { } order, Batch: null } || slot.Number <= S.Log.Last) continue;
             Rules.Reached(Rule.PbftBatchAskedFor);
-            if (NextPeer(static p => p.LastStatus is not null) is { } peer) _out.Send(peer.Who.Id, new GetBody(slot.Number, order.Statement.Digest));
+            if (NextPeer(static p => p.LastStatus is not null) is { } peer) _out.Send(peer.Signer.Id, new GetBody(slot.Number, order.Statement.Digest));
             if (!S.IsPrimary) _out.Send(S.Primary.Id, new GetBody(slot.Number, order.Statement.Digest));
         }
     }
@@ -23,7 +23,7 @@ internal sealed partial class PbftCore
     private void OnGetBody(PbftPeer peer, GetBody m)
     {
         if (m.Slot <= S.Log.Last) SendDecisions(peer, m.Slot, m.Slot);
-        else if (S.Find(m.Slot)?.BatchOf(m.Digest) is { } batch && MayServe(peer, batch.Bytes.Length)) _out.Send(peer.Who.Id, new Body(m.Slot, batch));
+        else if (S.Find(m.Slot)?.BatchOf(m.Digest) is { } batch && MayServe(peer, batch.Bytes.Length)) _out.Send(peer.Signer.Id, new Body(m.Slot, batch));
     }
 
     private void OnBody(Body m)
@@ -91,7 +91,7 @@ internal sealed partial class PbftCore
         }
         Rules.Reached(Rule.PbftDecisionsFetched);
         S.FetchUntil = S.CountedNow + FetchTimeout / 4;
-        _out.Send(peer.Who.Id, new GetDecisions(next));
+        _out.Send(peer.Signer.Id, new GetDecisions(next));
     }
 
     private PbftPeer? NextPeer(Predicate<PbftPeer> fits)
@@ -116,7 +116,7 @@ internal sealed partial class PbftCore
         if (first <= S.Log.BeginIndex) return;
         foreach (var d in S.Mark)
             if (d.Index >= first) last = Math.Min(last, d.Index - 1);
-        if (last >= first && MayServe(peer, S.Log.BytesOf(first, last))) _out.Send(peer.Who.Id, new Decisions(first, last));
+        if (last >= first && MayServe(peer, S.Log.BytesOf(first, last))) _out.Send(peer.Signer.Id, new Decisions(first, last));
     }
 
     /// <summary>Limits the bytes served to one peer per heartbeat interval.</summary>
@@ -145,7 +145,7 @@ internal sealed partial class PbftCore
     {
         int marked = S.Mark.FindIndex(d => d.Index == decision.Slot);
         if (marked < 0 && decision.Slot != S.Log.Last + 1) return;
-        if (decision.Slot > High || S.Ruling(decision.Slot) is not { } ruling || !IsDecided(decision, ruling)) return;
+        if (decision.Slot > High || S.ElectorateAt(decision.Slot) is not { } ruling || !IsDecided(decision, ruling)) return;
         if (marked < 0)
         {
             Append(decision);

@@ -12,14 +12,14 @@ internal sealed partial class PbftCore
         if (S.InactiveReason is not null || S.StateLost) return;
         if (S.Stable is { } stable && stable.State.Slot == m.State.Slot && stable.State != m.State)
             LoseState("it differs from the state that a quorum certified", m.State.Slot);
-        if (S.SaidBefore.Exists(b => b.State.Slot == m.State.Slot && b.State != m.State))
+        if (S.RecoveredCheckpoints.Exists(b => b.State.Slot == m.State.Slot && b.State != m.State))
             LoseState("the same decisions produced a different state before the restart", m.State.Slot);
         if (S.StateLost || m.State.Slot <= S.Low) return;
         S.Reached.Add(new OwnCheckpoint(m.State, m.Membership, S.NextRecord));
         // Behind this record the log is durable up to the slot, too: what the others may forget can be made again here (pbft.md §17 H5).
         var ticket = Record(new ReachedRecord(m.State));
         if (S.Checkpoints.TryGetValue(m.State.Slot, out var votes)) CountCheckpoints(m.State.Slot, votes);
-        if (S.Ruling(m.State.Slot)?.IndexOf(S.Self) is null or < 0) return;
+        if (S.ElectorateAt(m.State.Slot)?.IndexOf(S.Self) is null or < 0) return;
         Mutants.Swap(Mutant.PbftCheckpointBeforeDisk, ref ticket, Ticket.None);
         SendToVoters(Unsigned(new Checkpoint(m.State)), ticket);
     }
@@ -31,7 +31,7 @@ internal sealed partial class PbftCore
     {
         long slot = m.Statement.State.Slot;
         if (slot <= S.Low || slot > S.Low + 2 * _options.Window || slot % _options.CheckpointEvery != 0) return;
-        if (S.Ruling(slot) is not { } ruling || ruling.IndexOf(m.By) is var place && place < 0) return;
+        if (S.ElectorateAt(slot) is not { } ruling || ruling.IndexOf(m.By) is var place && place < 0) return;
         if (!S.Checkpoints.TryGetValue(slot, out var votes)) S.Checkpoints.Add(slot, votes = new Signed<Checkpoint>?[ruling.Voters.Length]);
         if (place >= votes.Length || votes[place] is not null) return;
         votes[place] = m;
@@ -43,7 +43,7 @@ internal sealed partial class PbftCore
     /// </summary>
     private void CountCheckpoints(long slot, Signed<Checkpoint>?[] votes)
     {
-        if (OwnAt(slot) is not { } own || S.Ruling(slot) is not { } ruling) return;
+        if (OwnAt(slot) is not { } own || S.ElectorateAt(slot) is not { } ruling) return;
         foreach (var candidate in votes)
         {
             if (candidate is null) continue;
@@ -51,7 +51,7 @@ internal sealed partial class PbftCore
             foreach (var v in votes)
                 if (v is not null && v.Statement.State == candidate.Statement.State && seals.Count < ruling.Quorum) seals.Add(v.Seal);
             if (seals.Count < ruling.Quorum) continue;
-            if (candidate.Statement.State == own.State) Rise(new StableCheckpoint(own.State, [.. seals], own.Membership));
+            if (candidate.Statement.State == own.State) PersistStableCheckpoint(new StableCheckpoint(own.State, [.. seals], own.Membership));
             else LoseState("it differs from the state that a quorum certified", slot);
             return;
         }
@@ -66,27 +66,27 @@ internal sealed partial class PbftCore
 
     private void OnStableCheckpoint(StableCheckpoint m)
     {
-        if (!Believes(m)) return;
+        if (!IsCertified(m)) return;
         Adopt(m);
         ConsiderTransfer(m);
     }
 
-    private bool Believes(StableCheckpoint m)
+    private bool IsCertified(StableCheckpoint m)
     {
 #if MUTANTS
         if (Mutants.On(Mutant.PbftStableUnchecked)) return true;
 #endif
-        return S.Ruling(m.State.Slot) is { } ruling && m.IsValid(ruling);
+        return S.ElectorateAt(m.State.Slot) is { } ruling && m.IsValid(ruling);
     }
 
     /// <summary>A certificate that was checked: the window may move to it, wherever the own state stands. What lies below is covered, and comes as decisions or as a snapshot.</summary>
     private void Adopt(StableCheckpoint m)
     {
-        if (m.State.Slot <= Math.Max(S.Low, S.Rising?.State.Slot ?? 0)) return;
+        if (m.State.Slot <= Math.Max(S.Low, S.PendingStable?.State.Slot ?? 0)) return;
         if (OwnAt(m.State.Slot) is { } own && own.State != m.State)
             LoseState("it differs from the state that a quorum certified", m.State.Slot);
         Rules.Reached(Rule.PbftCheckpointAdopted);
-        Rise(m);
+        PersistStableCheckpoint(m);
     }
 
     /// <summary>The own state is not what the same decisions gave the others: nobody is to see it again, and a certified one takes its place (pbft.md §17 H9).</summary>
@@ -99,16 +99,16 @@ internal sealed partial class PbftCore
         Rules.Reached(Rule.PbftStateDiffers);
         S.StateLost = true;
         S.Reached.Clear();
-        S.SaidBefore.Clear();
+        S.RecoveredCheckpoints.Clear();
         _out.Log("the state here is not usable: " + reason, slot, level: 3);
     }
 
     // ---- N12, N13: the window moves when the certificate is durable (D7)
 
-    private void Rise(StableCheckpoint proof)
+    private void PersistStableCheckpoint(StableCheckpoint proof)
     {
-        if (proof.State.Slot <= Math.Max(S.Low, S.Rising?.State.Slot ?? 0)) return;
-        S.Rising = proof;
+        if (proof.State.Slot <= Math.Max(S.Low, S.PendingStable?.State.Slot ?? 0)) return;
+        S.PendingStable = proof;
         foreach (var e in proof.Membership.Electorates)
         {
             if (e.Number <= S.Electorates[^1].Number) continue;
@@ -117,7 +117,7 @@ internal sealed partial class PbftCore
         }
         if (TakesOver(proof)) S.Handovers.Add(proof);
         S.StableRecord = S.NextRecord;
-        S.RisingTicket = Record(new StableRecord([.. S.Electorates], proof, OfferedUnder(proof), [.. S.Handovers]));
+        S.PendingStableTicket = Record(new StableRecord([.. S.Electorates], proof, OfferedUnder(proof), [.. S.Handovers]));
     }
 
     /// <summary>Which certificate will name the snapshot that stands here, once this one is stable.</summary>
@@ -128,22 +128,22 @@ internal sealed partial class PbftCore
 
     private void MoveWindow()
     {
-        var proof = S.Rising!;
-        S.Rising = null;
+        var proof = S.PendingStable!;
+        S.PendingStable = null;
         S.Stable = proof;
         Rules.Reached(Rule.PbftWindowMoved);
         for (int i = 0; i < S.Slots.Length; i++)
             if (S.Slots[i] is { } slot && slot.Number <= S.Low) S.Slots[i] = null;
         while (S.Checkpoints.Count > 0 && S.Checkpoints.First().Key is var oldest && oldest <= S.Low) S.Checkpoints.Remove(oldest);
         S.Reached.RemoveAll(r => r.State.Slot <= S.Low);
-        S.SaidBefore.RemoveAll(r => r.State.Slot <= S.Low);
+        S.RecoveredCheckpoints.RemoveAll(r => r.State.Slot <= S.Low);
         S.Queues.ForgetExecuted(Math.Min(S.Low, S.Applied));
         if (S.Opened is not null && S.OpenedUpTo <= S.Low) S.Opened = null;
         ForgetRecords();
         BeginLog();
-        if (S.Ruling(S.Low + 1) is { } next && next.Number > S.Ruler.Number) BeginElectorate();
+        if (S.ElectorateAt(S.Low + 1) is { } next && next.Number > S.Electorate.Number) BeginElectorate();
         // The one before the ruler's stays: others may stand at the checkpoint between the two, which it certified.
-        while (S.Electorates.Count > 2 && S.Electorates[1].Number < S.Ruler.Number && S.Electorates[1].Above <= Math.Min(S.Low, S.Log.Last)) S.Electorates.RemoveAt(0);
+        while (S.Electorates.Count > 2 && S.Electorates[1].Number < S.Electorate.Number && S.Electorates[1].Above <= Math.Min(S.Low, S.Log.Last)) S.Electorates.RemoveAt(0);
         S.Next = Math.Max(S.Next, S.Low + 1);
         if (S.Active) TakePlan();
         ConsiderAll();
@@ -158,7 +158,7 @@ internal sealed partial class PbftCore
         foreach (var slot in S.Slots)
             if (slot is { FirstRecord: > 0 } s) first = Math.Min(first, s.FirstRecord);
         foreach (var r in S.Reached) first = Math.Min(first, r.Record);
-        foreach (var (_, record) in S.SaidBefore) first = Math.Min(first, record);
+        foreach (var (_, record) in S.RecoveredCheckpoints) first = Math.Min(first, record);
         if (S.Opened is not null) first = Math.Min(first, S.OpenedRecord);
         if (first <= S.FirstRecord) return;
         S.FirstRecord = first;
@@ -218,30 +218,30 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>The electorate of the slots above the stable checkpoint, and who is listened to.</summary>
-    private void FindRuler()
+    private void UpdateElectorate()
     {
-        S.Ruler = S.Ruling(S.Low + 1) ?? S.Electorates[0];
-        S.Place = S.Ruler.IndexOf(S.Self);
+        S.Electorate = S.ElectorateAt(S.Low + 1) ?? S.Electorates[0];
+        S.VoterIndex = S.Electorate.IndexOf(S.Self);
         var peers = new List<PbftPeer>();
         foreach (var e in S.Electorates)
             foreach (var voter in e.Voters)
-                if (e.Number >= S.Ruler.Number && voter != S.Self && !peers.Exists(p => p.Who == voter)) peers.Add(S.Peer(voter) ?? new PbftPeer(voter));
-        S.Peers = [.. peers.OrderBy(p => p.Who)];
+                if (e.Number >= S.Electorate.Number && voter != S.Self && !peers.Exists(p => p.Signer == voter)) peers.Add(S.Peer(voter) ?? new PbftPeer(voter));
+        S.Peers = [.. peers.OrderBy(p => p.Signer)];
         if (S.Transfer is { } transfer) Array.Clear(transfer.Until); // whom it had asked is counted by place
     }
 
     /// <summary>Another electorate takes over behind a checkpoint that everybody passes: it begins at its own view 0, and nothing that was said in a view before means anything there.</summary>
     private void BeginElectorate()
     {
-        FindRuler();
+        UpdateElectorate();
         Rules.Reached(Rule.PbftElectorateBegan);
         Array.Clear(S.Slots);
-        S.ViewChanges = new Signed<ViewChange>?[S.Ruler.Voters.Length];
-        BeginView(new View(S.Ruler.Number, 0));
+        S.ViewChanges = new Signed<ViewChange>?[S.Electorate.Voters.Length];
+        BeginView(new View(S.Electorate.Number, 0));
         S.Active = true;
         S.ViewTicket = PersistView();
         S.Next = S.Low + 1;
         BeginTurn(S.Low);
-        _out.Log("new electorate: number, after slot", S.Ruler.Number, S.Ruler.Above);
+        _out.Log("new electorate: number, after slot", S.Electorate.Number, S.Electorate.Above);
     }
 }

@@ -24,7 +24,7 @@ internal sealed partial class PbftCore
     {
         if (number <= S.Low || number > S.Low + 2 * _options.Window) return null;
         ref var slot = ref S.Slots[(int)(number % S.Slots.Length)];
-        if (slot is null || slot.Number != number) slot = new PbftSlot(number, S.Ruler.Voters.Length) { Since = S.CountedNow };
+        if (slot is null || slot.Number != number) slot = new PbftSlot(number, S.Electorate.Voters.Length) { Since = S.CountedNow };
         return slot;
     }
 
@@ -40,8 +40,8 @@ internal sealed partial class PbftCore
         while (S.Next <= Math.Min(High, S.TurnEnds) && S.Next - Math.Max(S.Log.Last, S.Low) is var next && next <= _options.MaxInFlight)
         {
             if (S.Queues.Unassigned == 0 && S.Next > fillTo) return;
-            if (S.Queues.Unassigned == 0) GiveAway(Batch.Null);
-            else if (S.Queues.UnassignedBytes >= _options.MaxBatchBytes || next <= _options.MaxPartlyFull) GiveAway(new Batch(S.LastWall, [.. S.Queues.Take(_options.MaxBatchBytes)]));
+            if (S.Queues.Unassigned == 0) AssignSlot(Batch.Null);
+            else if (S.Queues.UnassignedBytes >= _options.MaxBatchBytes || next <= _options.MaxPartlyFull) AssignSlot(new Batch(S.LastWall, [.. S.Queues.Take(_options.MaxBatchBytes)]));
             else return;
         }
     }
@@ -49,7 +49,7 @@ internal sealed partial class PbftCore
     /// <summary>A scheduled electorate takes over behind this slot. What a restart made of apply's word a checkpoint says, too: who comes back in between would wait for writes to fill the rest.</summary>
     private long FillTo => Math.Max(S.Scheduled?.Latest.Above ?? 0, S.Boundary is < long.MaxValue and var boundary ? boundary : 0);
 
-    private void GiveAway(Batch batch)
+    private void AssignSlot(Batch batch)
     {
         var slot = InRing(S.Next)!;
         Rules.Reached(Rule.PbftProposed);
@@ -113,7 +113,7 @@ internal sealed partial class PbftCore
     /// <summary>N6: one a voter and view, the first; before the PRE-PREPARE, too. While the view is not open here it waits in its place.</summary>
     private void OnPrepare(Signed<Prepare> m)
     {
-        int place = S.Ruler.IndexOf(m.By);
+        int place = S.Electorate.IndexOf(m.By);
         if (m.Statement.View != S.View || place < 0 || At(m.Statement.Slot) is not { } slot) return;
 #if MUTANTS
         if (!Mutants.On(Mutant.PbftPrimaryPrepares))
@@ -131,7 +131,7 @@ internal sealed partial class PbftCore
     /// <summary>N8: the primary's counts, too.</summary>
     private void OnCommit(Signed<Commit> m)
     {
-        int place = S.Ruler.IndexOf(m.By);
+        int place = S.Electorate.IndexOf(m.By);
         if (m.Statement.View != S.View || place < 0 || At(m.Statement.Slot) is not { } slot) return;
         if (slot.Commits[place] is { } first)
         {
@@ -152,7 +152,7 @@ internal sealed partial class PbftCore
 
     private void Consider(PbftSlot slot)
     {
-        if (!S.Active || S.Place < 0 || slot.Number > High || slot.Number <= S.Log.Last) return;
+        if (!S.Active || S.VoterIndex < 0 || slot.Number > High || slot.Number <= S.Log.Last) return;
         if (slot.Order is null && slot.Early is { } early && IsTimely(early.Batch)) Accept(slot, early);
         if (slot.Order is { } order && slot.Batch is { } batch)
         {
@@ -208,8 +208,8 @@ internal sealed partial class PbftCore
     {
         var backups = new List<Seal>();
         foreach (var p in slot.Prepares)
-            if (p is not null && p.Statement.Digest == batch.Digest && backups.Count < S.Ruler.Quorum - 1) backups.Add(p.Seal);
-        if (backups.Count < S.Ruler.Quorum - 1) return;
+            if (p is not null && p.Statement.Digest == batch.Digest && backups.Count < S.Electorate.Quorum - 1) backups.Add(p.Seal);
+        if (backups.Count < S.Electorate.Quorum - 1) return;
         slot.Prepared = true;
         slot.Certificate = new PreparedCertificate(S.View, slot.Number, batch.Digest, order.Seal, [.. backups]);
         slot.CertifiedBatch = batch;
@@ -229,8 +229,8 @@ internal sealed partial class PbftCore
             if (candidate is null) continue;
             var seals = new List<Seal>();
             foreach (var c in slot.Commits)
-                if (c is not null && c.Statement.Digest == candidate.Statement.Digest && seals.Count < S.Ruler.Quorum) seals.Add(c.Seal);
-            if (seals.Count < S.Ruler.Quorum) continue;
+                if (c is not null && c.Statement.Digest == candidate.Statement.Digest && seals.Count < S.Electorate.Quorum) seals.Add(c.Seal);
+            if (seals.Count < S.Electorate.Quorum) continue;
             if (slot.BatchOf(candidate.Statement.Digest) is not { } batch) return; // somebody has the decision: it is fetched
             Rules.Reached(Rule.PbftCommitted);
             slot.Decision = new Decision(batch, new CommitCertificate(S.View, slot.Number, batch.Digest, [.. seals]));

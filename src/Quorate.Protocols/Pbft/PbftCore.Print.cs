@@ -20,7 +20,7 @@ internal sealed partial class PbftCore
         print.Add(S.StateLost);
         print.Add(S.Next);
         print.Add(S.ViewTicket > durable ? S.ViewTicket.Value - durable.Value : 0);
-        print.Add(S.Rising?.State.Slot ?? 0);
+        print.Add(S.PendingStable?.State.Slot ?? 0);
         print.Add(S.OpensView);
         print.Add(S.OpenedUpTo);
         for (long n = S.Low + 1; n <= S.Low + S.Slots.Length; n++)
@@ -83,7 +83,7 @@ internal sealed partial class PbftCore
 
     private void AddPeer(ref Fingerprint print, PbftPeer peer)
     {
-        print.Add((ulong)peer.Who.Id.Value);
+        print.Add((ulong)peer.Signer.Id.Value);
         print.Add(S.Round - peer.Echoed);
         if (peer.LastStatus is not { } said) return;
         print.Add(said.View.Packed);

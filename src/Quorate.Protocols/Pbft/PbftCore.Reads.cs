@@ -10,9 +10,9 @@ internal sealed partial class PbftCore
     /// <summary>The configuration in which this member's answer counts that comes from the state behind a slot; null: it gives none.</summary>
     public uint? AnswersIn(Membership membership, long applied)
     {
-        if (membership.Ruling(applied) is not { } ruling) return null;
+        if (membership.ElectorateAt(applied) is not { } ruling) return null;
         // What it answers now a later start must know to have been possible: that there was a view here, and how far it could have come.
-        if (_options.FastReads && (S.SpokenTicket is not { } spoken || S.Durable < spoken || applied > S.Low + _options.Window)) return null;
+        if (_options.FastReads && (S.FirstViewTicket is not { } spoken || S.Durable < spoken || applied > S.Low + _options.Window)) return null;
         return ruling.Number;
     }
 
@@ -27,6 +27,6 @@ internal sealed partial class PbftCore
         if (!Mutants.On(Mutant.PbftReadsBehindItsAnswers))
 #endif
         if (applied < S.ReadsFrom) return null;
-        return membership.Ruling(applied) is { } ruling && ruling == membership.Ruling(applied + 1) && ruling.IndexOf(S.Self) >= 0 ? AnswersIn(membership, applied) : null;
+        return membership.ElectorateAt(applied) is { } ruling && ruling == membership.ElectorateAt(applied + 1) && ruling.IndexOf(S.Self) >= 0 ? AnswersIn(membership, applied) : null;
     }
 }

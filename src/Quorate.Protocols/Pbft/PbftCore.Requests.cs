@@ -18,16 +18,16 @@ internal sealed partial class PbftCore
                     Invariant.That(envelope is { IsSealed: true }, "CommandsAreSealed", "a command is an envelope that its host has signed");
                     if (S.InactiveReason is null && Take(envelope!)) own.Add(envelope!);
                     break;
-                case ProposalKind.Read or ProposalKind.Configuration when S.InactiveReason is not null || S.Place < 0 || S.StateLost:
+                case ProposalKind.Read or ProposalKind.Configuration when S.InactiveReason is not null || S.VoterIndex < 0 || S.StateLost:
                     _out.Answer(p.Id, AnswerKind.Busy);
                     break;
                 case ProposalKind.Read:
                     // All reads of a step wait for one envelope: it is ordered behind everything that was answered before them.
-                    if (read == default) read = Ask(EnvelopeKind.Read, default);
+                    if (read == default) read = RequestOwnEnvelope(EnvelopeKind.Read, default);
                     S.Proposals.Add(new PendingProposal(p.Id, p.Kind, read));
                     break;
                 case ProposalKind.Configuration when p.Configuration is { } wanted:
-                    S.Proposals.Add(new PendingProposal(p.Id, p.Kind, Ask(EnvelopeKind.Approval, new Approval(S.Electorates[^1].Number, wanted).Encode())));
+                    S.Proposals.Add(new PendingProposal(p.Id, p.Kind, RequestOwnEnvelope(EnvelopeKind.Approval, new Approval(S.Electorates[^1].Number, wanted).Encode())));
                     break;
                 default:
                     _out.Answer(p.Id, AnswerKind.Refused,
@@ -40,7 +40,7 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>Creates an envelope for this core and sends it to the host for signing.</summary>
-    private EnvelopeId Ask(EnvelopeKind kind, ReadOnlyMemory<byte> what)
+    private EnvelopeId RequestOwnEnvelope(EnvelopeKind kind, ReadOnlyMemory<byte> what)
     {
         var w = new ByteWriter(16 + what.Length);
         w.UInt64(S.Run);
@@ -126,10 +126,10 @@ internal sealed partial class PbftCore
             if (Mutants.On(Mutant.PbftRequestsNotSpread)) continue;
 #endif
             queue.Spread = true;
-            queue.DueAt = S.Queues.Executed + S.Queues.Count + S.Ruler.Voters.Length; // whatever the primary may have taken before this one, and what its members told nobody else
+            queue.DueAt = S.Queues.Executed + S.Queues.Count + S.Electorate.Voters.Length; // whatever the primary may have taken before this one, and what its members told nobody else
             Rules.Reached(Rule.PbftSpread);
             var request = new Request(FirstOf(queue));
-            foreach (var voter in S.Ruler.Voters)
+            foreach (var voter in S.Electorate.Voters)
                 if (voter != S.Self) _out.Send(voter.Id, request);
         }
         return passedOver;

@@ -10,20 +10,20 @@ internal sealed partial class PbftCore
     /// <summary>A view opens whose plan, or whose checkpoint, ends with this slot.</summary>
     private void BeginTurn(long behind)
     {
-        bool rotates = _options.RotateEvery > 0 && S.Ruler.Voters.Length > 1;
+        bool rotates = _options.RotateEvery > 0 && S.Electorate.Voters.Length > 1;
         long turn = (_options.RotateEvery + _options.CheckpointEvery - 1L) / _options.CheckpointEvery * _options.CheckpointEvery;
         S.TurnEnds = rotates ? (behind / turn + 1) * turn : long.MaxValue;
     }
 
     private void EndTurn()
     {
-        if (!S.Active || S.Place < 0 || S.Low < S.TurnEnds) return;
+        if (!S.Active || S.VoterIndex < 0 || S.Low < S.TurnEnds) return;
         Rules.Reached(Rule.PbftTurnEnded);
         LeaveFor(S.View.Next);
     }
 
     /// <summary>The turn's end is stable here, or at one that does not lie: leaving is as planned, whoever leaves first.</summary>
-    private bool IsTurnOver => S.Active && S.TurnEnds != long.MaxValue && (S.Low >= S.TurnEnds || S.Reach(static p => p.LastStatus?.Stable ?? 0, S.Low, S.Ruler.Weak) >= S.TurnEnds);
+    private bool IsTurnOver => S.Active && S.TurnEnds != long.MaxValue && (S.Low >= S.TurnEnds || S.Reach(static p => p.LastStatus?.Stable ?? 0, S.Low, S.Electorate.WeakQuorum) >= S.TurnEnds);
 
     /// <summary>
     /// After a planned change a member whose turn it is and that is gone is passed over without waiting for it, as soon as f + 1 see it so. Who is primary of which view stays the same everywhere: only the view that is wanted is an opinion (pbft.md §8.7).

@@ -29,27 +29,27 @@ internal sealed partial class PbftCore
 #endif
         if (lost)
         {
-            StandAside("a record of its votes is unreadable: replace the member, with a new data directory and a new key");
+            Deactivate("a record of its votes is unreadable: replace the member, with a new data directory and a new key");
             return;
         }
         var records = ReadRecords(recovered);
         if (S.Electorates.Count == 0)
         {
-            StandAside("it has no group configuration");
+            Deactivate("it has no group configuration");
             return;
         }
-        FindRuler();
+        UpdateElectorate();
         RecoverLog();
         foreach (var (number, record) in records) Recover(number, record);
         SettleSlots();
-        GoOnInView((Unrecorded)recovered.Promise.Extra);
+        ResumeView((Unrecorded)recovered.Promise.Extra);
         Execute();
         ConsiderAll();
         S.HeartbeatDeadline = S.CountedNow;
         _out.Log("recovered: view, stable, decided", (long)S.View.Number, S.Low, S.Log.Last);
     }
 
-    private void StandAside(string reason)
+    private void Deactivate(string reason)
     {
         S.InactiveReason = reason;
         _out.Log("stands aside: " + reason, level: 3);
@@ -98,25 +98,25 @@ internal sealed partial class PbftCore
         switch (record)
         {
             case AssignedRecord r when InRing(r.Order.Statement.Slot) is { } slot:
-                NoteRecord(slot, number, r.Batch);
+                TrackRecord(slot, number, r.Batch);
                 if (r.Order.Statement.View != S.View || slot.Number <= S.Log.Last) break;
                 if (r.Order.Seal.IsSealed) (slot.Order, slot.Batch, slot.OrderRecorded) = (r.Order, r.Batch, true); // the own one had no signature yet, and its view is left
                 break;
             case PreparedRecord r when InRing(r.Certificate.Slot) is { } slot:
-                NoteRecord(slot, number, r.Batch);
+                TrackRecord(slot, number, r.Batch);
                 if (slot.Certificate is not { } c || c.View < r.Certificate.View) slot.Certificate = r.Certificate;
                 break;
             case OpenedRecord r when r.View.Statement.View == S.View:
                 (S.Opened, S.OpenedRecord) = (r.View, number);
                 break;
             case ReachedRecord r when r.State.Slot > S.Low:
-                S.SaidBefore.Add((r.State, number));
+                S.RecoveredCheckpoints.Add((r.State, number));
                 break;
         }
     }
 
     /// <summary>Batches that a later record names without saying them again are kept until all are read.</summary>
-    private static void NoteRecord(PbftSlot slot, long number, Batch? batch)
+    private static void TrackRecord(PbftSlot slot, long number, Batch? batch)
     {
         if (slot.FirstRecord == 0) slot.FirstRecord = number;
         if (batch is null || slot.IsRecorded(batch.Digest)) return;
@@ -136,17 +136,17 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>Where this replica stood in its view it stands again, and says again what it had said: the same words, since they were written down.</summary>
-    private void GoOnInView(Unrecorded unrecorded)
+    private void ResumeView(Unrecorded unrecorded)
     {
-        if (unrecorded != Unrecorded.Nothing) (S.SpokenTicket, S.ReadsFrom) = (Ticket.None, S.Low + _options.Window);
-        if (S.View.Configuration != S.Ruler.Number)
+        if (unrecorded != Unrecorded.Nothing) (S.FirstViewTicket, S.ReadsFrom) = (Ticket.None, S.Low + _options.Window);
+        if (S.View.Configuration != S.Electorate.Number)
         {
             // The checkpoint at which an electorate took over was durable, its first view was not.
             BeginElectorate();
             return;
         }
         SettleInView();
-        if (S.Place < 0) return;
+        if (S.VoterIndex < 0) return;
         if (LeavesAfterRestart(unrecorded))
         {
             LeaveFor(S.View.Next);
@@ -154,7 +154,7 @@ internal sealed partial class PbftCore
         }
         if (unrecorded < OwnUnrecorded) S.ViewTicket = PersistView();
         if (S.Active) TakePlan();
-        else if (S.Opened is { } opened) GoOnOpening(opened);
+        else if (S.Opened is { } opened) ResumeNewView(opened);
         else SendViewChange();
         S.Next = Math.Max(Math.Max(S.OpenedUpTo, S.Low), S.Log.Last) + 1;
         BeginTurn(Math.Max(S.OpenedUpTo, S.Low));
@@ -174,7 +174,7 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>The NEW-VIEW was written down and not taken: a primary says it again and no other one, a backup takes it now.</summary>
-    private void GoOnOpening(Signed<NewView> opened)
+    private void ResumeNewView(Signed<NewView> opened)
     {
         SendViewChange();
         if (opened.By != S.Self) OnNewView(opened);

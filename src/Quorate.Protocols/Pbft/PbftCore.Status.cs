@@ -29,12 +29,12 @@ internal sealed partial class PbftCore
     /// </summary>
     private void CheckPrimary()
     {
-        if (S.Place < 0) return;
+        if (S.VoterIndex < 0) return;
         ArmViewDeadline();
         bool lost = S.Peer(S.Primary) is { Lost: true };
         long timeout = lost ? S.Timeout / 4 : S.Timeout;
         bool passedOver = SpreadOldRequests(timeout);
-        S.Pace.Look(S.CountedNow, S.View, S.Queues.Count > 0, _options.TimeoutMicros / 4);
+        S.Pace.Sample(S.CountedNow, S.View, S.Queues.Count > 0, _options.TimeoutMicros / 4);
         bool wants = S.Blamed;
         if (S.Active)
         {
@@ -60,7 +60,7 @@ internal sealed partial class PbftCore
 
     private void SendStatus()
     {
-        if (S.Place < 0 && S.Peers.Length == 0) return;
+        if (S.VoterIndex < 0 && S.Peers.Length == 0) return;
         S.Round++;
         S.Rounds.Add(new RoundBegan(S.Round, S.LastNow));
         if (S.Rounds.Count > RememberedRounds) S.Rounds.RemoveAt(0);
@@ -69,7 +69,7 @@ internal sealed partial class PbftCore
         for (int i = 0; i < S.ViewChanges.Length && !S.Active; i++)
             if (S.ViewChanges[i]?.Statement.View == S.View) changes |= 1U << i;
         foreach (var p in S.Peers)
-            _out.Send(p.Who.Id, new Status
+            _out.Send(p.Signer.Id, new Status
             {
                 View = S.View,
                 Active = S.Active,
@@ -82,7 +82,7 @@ internal sealed partial class PbftCore
                 LowSpace = S.LowSpace,
                 Round = S.Round,
                 Echo = p.Round,
-                EchoTo = p.Who.Directory,
+                EchoTo = p.Signer.Directory,
                 ViewChanges = changes,
                 Slots = slots,
             });
@@ -118,9 +118,9 @@ internal sealed partial class PbftCore
         OnHeard(peer, m, old);
         CheckViewChange();
         EnterViewByStatus();
-        if (S.CountedNow - peer.Helped < _options.HeartbeatMicros / 2) return;
-        peer.Helped = S.CountedNow;
-        Help(peer, m);
+        if (S.CountedNow - peer.RetransmittedAt < _options.HeartbeatMicros / 2) return;
+        peer.RetransmittedAt = S.CountedNow;
+        Retransmit(peer, m);
     }
 
     /// <summary>
@@ -139,8 +139,8 @@ internal sealed partial class PbftCore
     /// <summary>H3: extends the permission to serve from the send time of the newest heartbeat that a quorum has echoed.</summary>
     private void ProveServing()
     {
-        int count = S.Ruler.Quorum;
-        Mutants.Swap(Mutant.PbftServesByFewer, ref count, S.Ruler.Weak);
+        int count = S.Electorate.Quorum;
+        Mutants.Swap(Mutant.PbftServesByFewer, ref count, S.Electorate.WeakQuorum);
         long echoed = S.Reach(static p => p.Echoed, S.Round, count);
         foreach (var r in S.Rounds)
             if (r.Round <= echoed) S.MayServeUntil = Math.Max(S.MayServeUntil, r.Micros + _options.ServeWithoutLeaderMicros);
@@ -149,8 +149,8 @@ internal sealed partial class PbftCore
     private void OnLinkUp(LinkUp m)
     {
         if (S.Peer(new Signer(m.Peer, m.Directory)) is not { } peer) return;
-        (peer.LastStatus, peer.Helped) = (null, 0);
-        if (peer.Who == S.Primary) ForwardAgain(); // what was on its way went with the old link
+        (peer.LastStatus, peer.RetransmittedAt) = (null, 0);
+        if (peer.Signer == S.Primary) ForwardAgain(); // what was on its way went with the old link
         SendStatus();
     }
 
@@ -158,7 +158,7 @@ internal sealed partial class PbftCore
     private void OnLinkDown(ReplicaId id)
     {
         foreach (var p in S.Peers)
-            if (p.Who.Id == id) p.Lost = true;
+            if (p.Signer.Id == id) p.Lost = true;
     }
 
     private void OnApplied(long index)
@@ -169,19 +169,19 @@ internal sealed partial class PbftCore
 
     // ---- What another one lacks
 
-    private void Help(PbftPeer peer, Status m)
+    private void Retransmit(PbftPeer peer, Status m)
     {
         Rules.Reached(Rule.PbftHelped);
-        if (m.View.Configuration < S.Ruler.Number)
+        if (m.View.Configuration < S.Electorate.Number)
         {
             // It was away over a change of the membership, and believes only whom it knows.
             foreach (var h in S.Handovers)
-                if (h.Membership.Latest.Number == m.View.Configuration + 1) _out.Send(peer.Who.Id, h);
+                if (h.Membership.Latest.Number == m.View.Configuration + 1) _out.Send(peer.Signer.Id, h);
             return;
         }
-        if (m.Stable < S.Low) _out.Send(peer.Who.Id, S.Stable!);
+        if (m.Stable < S.Low) _out.Send(peer.Signer.Id, S.Stable!);
         else ResendCheckpoints(peer, m);
-        if (m.View.Configuration != S.Ruler.Number || S.Place < 0) return;
+        if (m.View.Configuration != S.Electorate.Number || S.VoterIndex < 0) return;
         if (m.View == S.View && m.Active && S.Active) ResendVotes(peer, m);
         else if (m.View < S.View || !m.Active) ResendViewMessages(peer, m);
     }
@@ -189,13 +189,13 @@ internal sealed partial class PbftCore
     private void ResendCheckpoints(PbftPeer peer, Status m)
     {
         foreach (var (slot, votes) in S.Checkpoints)
-            if (slot > m.Stable && S.Ruling(slot)?.IndexOf(S.Self) is { } place and >= 0 && votes[place] is { } own) _out.Send(peer.Who.Id, own);
+            if (slot > m.Stable && S.ElectorateAt(slot)?.IndexOf(S.Self) is { } place and >= 0 && votes[place] is { } own) _out.Send(peer.Signer.Id, own);
     }
 
     /// <summary>Resends the votes that a peer lacks, except those that may still be in flight.</summary>
     private void ResendVotes(PbftPeer peer, Status m)
     {
-        uint mine = 1U << S.Place;
+        uint mine = 1U << S.VoterIndex;
         for (int i = 0; i < Status.MaxSlots; i++)
         {
             long n = m.Decided + 1 + i;
@@ -203,9 +203,9 @@ internal sealed partial class PbftCore
             if (S.Find(n) is not { } slot) return;
             if (S.CountedNow - slot.Since < _options.HeartbeatMicros) continue;
             var held = i < m.Slots.Length ? m.Slots[i] : default;
-            if (!held.Assigned && S.IsPrimary && slot is { Order: { } order, Batch: { } batch }) _out.Send(peer.Who.Id, new Assignment(order, batch));
-            if ((held.Prepares & mine) == 0 && slot.Prepares[S.Place] is { } prepare) _out.Send(peer.Who.Id, prepare);
-            if ((held.Commits & mine) == 0 && slot.Commits[S.Place] is { } commit) _out.Send(peer.Who.Id, commit);
+            if (!held.Assigned && S.IsPrimary && slot is { Order: { } order, Batch: { } batch }) _out.Send(peer.Signer.Id, new Assignment(order, batch));
+            if ((held.Prepares & mine) == 0 && slot.Prepares[S.VoterIndex] is { } prepare) _out.Send(peer.Signer.Id, prepare);
+            if ((held.Commits & mine) == 0 && slot.Commits[S.VoterIndex] is { } commit) _out.Send(peer.Signer.Id, commit);
         }
     }
 
@@ -217,9 +217,9 @@ internal sealed partial class PbftCore
 #endif
         if (S.Opened is { } opened && S.Active)
         {
-            bool mine = S.IsPrimary || S.Round % S.Ruler.Voters.Length == S.Place;
-            if (mine) _out.Send(peer.Who.Id, opened);
+            bool mine = S.IsPrimary || S.Round % S.Electorate.Voters.Length == S.VoterIndex;
+            if (mine) _out.Send(peer.Signer.Id, opened);
         }
-        else if (!S.Active && m.View == S.View && (m.ViewChanges & (1U << S.Place)) == 0 && S.ViewChanges[S.Place] is { } own && own.Statement.View == S.View) _out.Send(peer.Who.Id, own);
+        else if (!S.Active && m.View == S.View && (m.ViewChanges & (1U << S.VoterIndex)) == 0 && S.ViewChanges[S.VoterIndex] is { } own && own.Statement.View == S.View) _out.Send(peer.Signer.Id, own);
     }
 }

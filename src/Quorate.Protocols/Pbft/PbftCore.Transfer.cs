@@ -11,8 +11,8 @@ internal sealed partial class PbftCore
     private void OnGetStateList(PbftPeer peer)
     {
         if (S.Offered is not { } offered || S.OfferedParts.Length == 0) return;
-        _out.Send(peer.Who.Id, offered);
-        _out.Send(peer.Who.Id, new StateList(offered.State.SnapshotSlot, S.OfferedParts));
+        _out.Send(peer.Signer.Id, offered);
+        _out.Send(peer.Signer.Id, new StateList(offered.State.SnapshotSlot, S.OfferedParts));
     }
 
     /// <summary>Parts that do not have the certified root are of no use to anybody.</summary>
@@ -25,7 +25,7 @@ internal sealed partial class PbftCore
     private void OnGetStatePart(PbftPeer peer, GetStatePart m)
     {
         if (S.Offered is not { } offered || m.Slot != offered.State.SnapshotSlot || (uint)m.Part >= S.OfferedParts.Length || !MayServe(peer, _options.MaxDecisionBytes)) return;
-        _out.Send(peer.Who.Id, new StatePart(m.Part, new BodyHandle(IdentityOf(offered.State), 0, 0)));
+        _out.Send(peer.Signer.Id, new StatePart(m.Part, new BodyHandle(IdentityOf(offered.State), 0, 0)));
     }
 
     /// <summary>The root's first bytes name the file; the parts are held against all of it.</summary>
@@ -38,7 +38,7 @@ internal sealed partial class PbftCore
         if (NextPeer(p => p.LastStatus is { Snapshot: > 0 } s && (S.StateLost || s.Snapshot >= Missing)) is not { } peer) return;
         S.FetchUntil = S.CountedNow + FetchTimeout / 4;
         S.WantsState = true;
-        _out.Send(peer.Who.Id, new GetStateList());
+        _out.Send(peer.Signer.Id, new GetStateList());
     }
 
     /// <summary>A certificate that names a snapshot above all that is decided here, while decisions cannot be had; or any, while there is no state at all.</summary>
@@ -107,7 +107,7 @@ internal sealed partial class PbftCore
         {
             if (S.CountedNow < t.ListAskedUntil || NextPeer(p => p.LastStatus?.Snapshot == t.Slot) is not { } peer) return;
             t.ListAskedUntil = S.CountedNow + FetchTimeout / 4;
-            _out.Send(peer.Who.Id, new GetStateList());
+            _out.Send(peer.Signer.Id, new GetStateList());
             return;
         }
         if (!t.LookedUp) return;
@@ -132,7 +132,7 @@ internal sealed partial class PbftCore
             if (place < 0) return;
             busy[place]++;
             (t.Asked[part], t.Until[part]) = (place, S.CountedNow + FetchTimeout / 2);
-            _out.Send(S.Peers[place].Who.Id, new GetStatePart(t.Slot, part));
+            _out.Send(S.Peers[place].Signer.Id, new GetStatePart(t.Slot, part));
         }
     }
 

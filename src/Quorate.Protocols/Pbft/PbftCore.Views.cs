@@ -35,15 +35,15 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>Returns the view that a peer wants: the next one if it complains, and otherwise its current one.</summary>
-    private long WantOf(PbftPeer p) => p.LastStatus is { } said && said.View.Configuration == S.Ruler.Number ? (long)said.View.Number + (said.Complains ? 1 : 0) : -1;
+    private long DesiredView(PbftPeer p) => p.LastStatus is { } said && said.View.Configuration == S.Electorate.Number ? (long)said.View.Number + (said.Complains ? 1 : 0) : -1;
 
     /// <summary>V3: moves to the highest view that f + 1 members want, so Byzantine members cannot force one (pbft.md §14.12).</summary>
     private void CheckViewChange()
     {
-        if (S.Place < 0) return;
-        int count = S.Ruler.Weak;
+        if (S.VoterIndex < 0) return;
+        int count = S.Electorate.WeakQuorum;
         Mutants.Swap(Mutant.PbftJoinsTheHighest, ref count, 1);
-        long wanted = S.Reach(WantOf, (long)S.View.Number + (S.Complains ? 1 : 0), count);
+        long wanted = S.Reach(DesiredView, (long)S.View.Number + (S.Complains ? 1 : 0), count);
         if (wanted > (long)S.View.Number) LeaveFor(S.View with { Number = (ulong)wanted });
     }
 
@@ -74,7 +74,7 @@ internal sealed partial class PbftCore
         S.View = view;
         foreach (var slot in S.Slots)
         {
-            slot?.LeaveView(S.Ruler.Voters.Length, S.CountedNow);
+            slot?.LeaveView(S.Electorate.Voters.Length, S.CountedNow);
 #if MUTANTS
             if (Mutants.On(Mutant.PbftForgetsPrepared) && slot is not null) slot.Certificate = null;
 #endif
@@ -86,18 +86,18 @@ internal sealed partial class PbftCore
     private void SettleInView()
     {
         (S.Blamed, S.Complains, S.Progressed, S.ViewDeadline, S.ViewSince) = (false, false, false, Instant.Never, S.CountedNow);
-        if (S.ViewChanges.Length != S.Ruler.Voters.Length) S.ViewChanges = new Signed<ViewChange>?[S.Ruler.Voters.Length];
+        if (S.ViewChanges.Length != S.Electorate.Voters.Length) S.ViewChanges = new Signed<ViewChange>?[S.Electorate.Voters.Length];
         for (int i = 0; i < S.ViewChanges.Length; i++)
             if (S.ViewChanges[i]?.Statement.View < S.View) S.ViewChanges[i] = null;
         S.Queues.BeginView(S.CountedNow);
-        S.Pace.BeginView(S.CountedNow, Math.Max(1, S.Ruler.Voters.Length));
+        S.Pace.BeginView(S.CountedNow, Math.Max(1, S.Electorate.Voters.Length));
     }
 
     /// <summary>D1: view and whether it is open are one record, before anything is said in it; and so is what may be said there without a record of its own.</summary>
     private Ticket PersistView()
     {
         var ticket = _out.PersistPromise(new Promise(S.View.Packed, S.Active ? 0UL : 1UL, 0, Extra: (ulong)OwnUnrecorded));
-        S.SpokenTicket ??= ticket;
+        S.FirstViewTicket ??= ticket;
         return ticket;
     }
 
@@ -117,9 +117,9 @@ internal sealed partial class PbftCore
     private void OnViewChange(Signed<ViewChange> m)
     {
         var change = m.Statement;
-        int place = S.Ruler.IndexOf(m.By);
-        if (place < 0 || change.View.Configuration != S.Ruler.Number || change.View < S.View || S.ViewChanges[place]?.Statement.View >= change.View) return;
-        if (!NewViewPlan.IsValid(change, S.Ruler, change.Stable is null || Believes(change.Stable), _options.Window))
+        int place = S.Electorate.IndexOf(m.By);
+        if (place < 0 || change.View.Configuration != S.Electorate.Number || change.View < S.View || S.ViewChanges[place]?.Statement.View >= change.View) return;
+        if (!NewViewPlan.IsValid(change, S.Electorate, change.Stable is null || IsCertified(change.Stable), _options.Window))
         {
             ReportByzantine(m.By, "an invalid view change", 0);
             return;
@@ -137,8 +137,8 @@ internal sealed partial class PbftCore
         var changes = new List<Signed<ViewChange>>();
         foreach (var m in S.ViewChanges)
             if (m is not null && m.Statement.View == S.View && IsBacked(m)) changes.Add(m);
-        int enough = S.Ruler.Quorum;
-        Mutants.Swap(Mutant.PbftOpensWithFewer, ref enough, S.Ruler.Weak);
+        int enough = S.Electorate.Quorum;
+        Mutants.Swap(Mutant.PbftOpensWithFewer, ref enough, S.Electorate.WeakQuorum);
         if (changes.Count < enough) return;
         var plan = NewViewPlan.Of(changes);
         var orders = new Signed<PrePrepare>[plan.Chosen.Length];
@@ -177,7 +177,7 @@ internal sealed partial class PbftCore
     private void OnNewView(Signed<NewView> m)
     {
         var view = m.Statement.View;
-        if (S.Place < 0 || view.Configuration != S.Ruler.Number || view < S.View || (view == S.View && S.Active) || m.By != S.Ruler.PrimaryOf(view)) return;
+        if (S.VoterIndex < 0 || view.Configuration != S.Electorate.Number || view < S.View || (view == S.View && S.Active) || m.By != S.Electorate.PrimaryOf(view)) return;
         if (PlanOf(m.Statement) is not { } plan)
         {
             if (view == S.View) Blame("a new view that contradicts its view changes", 0);
@@ -216,16 +216,16 @@ internal sealed partial class PbftCore
         {
             var c = m.Changes[i];
             if (i > 0 && c.By.CompareTo(m.Changes[i - 1].By) <= 0) return null;
-            if (c.Statement.View != m.View || S.Ruler.IndexOf(c.By) < 0) return null;
-            if (!NewViewPlan.IsValid(c.Statement, S.Ruler, c.Statement.Stable is null || Believes(c.Statement.Stable), _options.Window)) return null;
+            if (c.Statement.View != m.View || S.Electorate.IndexOf(c.By) < 0) return null;
+            if (!NewViewPlan.IsValid(c.Statement, S.Electorate, c.Statement.Stable is null || IsCertified(c.Statement.Stable), _options.Window)) return null;
             different++;
         }
-        if (different < S.Ruler.Quorum) return null;
+        if (different < S.Electorate.Quorum) return null;
         var plan = NewViewPlan.Of(m.Changes);
 #if MUTANTS
         if (Mutants.On(Mutant.PbftPlanUnchecked)) return plan;
 #endif
-        return plan.IsSaidBy(m.Orders, m.View, S.Ruler.PrimaryOf(m.View)) ? plan : null;
+        return plan.Matches(m.Orders, m.View, S.Electorate.PrimaryOf(m.View)) ? plan : null;
     }
 
     /// <summary>V9: the slots of the plan run through the ordinary phases. Nothing is asked of their stamps: they are old by nature (pbft.md §17 H10).</summary>
@@ -250,16 +250,16 @@ internal sealed partial class PbftCore
     /// </summary>
     private void EnterViewByStatus()
     {
-        if (S.Place < 0) return;
+        if (S.VoterIndex < 0) return;
         foreach (var p in S.Peers)
         {
-            if (p.LastStatus is not { Active: true } said || said.View.Configuration != S.Ruler.Number || said.View < S.View || (said.View == S.View && S.Active)) continue;
+            if (p.LastStatus is not { Active: true } said || said.View.Configuration != S.Electorate.Number || said.View < S.View || (said.View == S.View && S.Active)) continue;
             var view = said.View;
-            if (S.Ruler.PrimaryOf(view) == S.Self) continue;
+            if (S.Electorate.PrimaryOf(view) == S.Self) continue;
             int words = 0;
             foreach (var other in S.Peers)
-                if (other.LastStatus is { Active: true } s && s.View == view && s.OpenedUpTo <= S.Low && S.Ruler.IndexOf(other.Who) >= 0) words++;
-            if (words < S.Ruler.Weak) continue;
+                if (other.LastStatus is { Active: true } s && s.View == view && s.OpenedUpTo <= S.Low && S.Electorate.IndexOf(other.Signer) >= 0) words++;
+            if (words < S.Electorate.WeakQuorum) continue;
             Rules.Reached(Rule.PbftEnteredByWord);
             BeginView(view);
             S.Active = true;
@@ -286,7 +286,7 @@ internal sealed partial class PbftCore
     private void ArmViewDeadline()
     {
         if (S.Active || S.ViewDeadline != Instant.Never) return;
-        int count = S.Ruler.Quorum;
+        int count = S.Electorate.Quorum;
         Mutants.Swap(Mutant.PbftViewTimedAtOnce, ref count, 1);
         long there = S.Reach(static p => p.LastStatus is { } s ? (long)s.View.Packed : -1, (long)S.View.Packed, count);
         if (there >= (long)S.View.Packed) S.ViewDeadline = S.CountedNow + S.Timeout;

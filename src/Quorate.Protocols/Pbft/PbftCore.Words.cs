@@ -10,7 +10,7 @@ internal sealed partial class PbftCore : ICoreMetricsSource
         words.Info("view.phase", "active, or pending during a view change", S.Active ? "active" : "pending");
         words.Gauge("primary", "the primary of this view", S.Primary.Id.Value);
         if (S.TurnEnds != long.MaxValue) words.Gauge("turn.end", "the slot at which the primary's turn ends", S.TurnEnds);
-        words.Gauge("electorate", "the number of the configuration that votes", (long)S.Ruler.Number);
+        words.Gauge("electorate", "the number of the configuration that votes", (long)S.Electorate.Number);
         words.Info("complaining", "members that want a view change, which starts when f + 1 do", Complaining());
         words.Info("caught", "protocol violations detected since startup, by member",
             string.Join(", ", S.ViolationCounts.Select(static c => $"{c.Key} ({c.Value})")) is { Length: > 0 } liars ? liars : "none");
@@ -28,7 +28,7 @@ internal sealed partial class PbftCore : ICoreMetricsSource
         var who = new List<byte>();
         if (S.Complains) who.Add(S.Self.Id.Value);
         foreach (var p in S.Peers)
-            if (p.LastStatus is { Complains: true }) who.Add(p.Who.Id.Value);
+            if (p.LastStatus is { Complains: true }) who.Add(p.Signer.Id.Value);
         who.Sort();
         return who.Count == 0 ? "none" : string.Join(", ", who);
     }

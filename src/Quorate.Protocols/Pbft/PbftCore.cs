@@ -32,7 +32,7 @@ internal sealed partial class PbftCore : IProtocolCore
     /// <summary>For invariants, tests and the simulator: to be read, never written.</summary>
     public PbftState State => S;
 
-    public ClusterConfiguration Configuration => S.Ruler.Configuration;
+    public ClusterConfiguration Configuration => S.Electorate.Configuration;
 
     /// <summary>The snapshot that the newest stable checkpoint certifies: the host stores no other one, for the store lets the one before go, and nobody could take this one from here (pbft.md §17 H5).</summary>
     public SnapshotIdentity Certified => S is { StateLost: false, Stable: { State.SnapshotSlot: > 0 } stable } ? IdentityOf(stable.State) : default;
@@ -61,7 +61,7 @@ internal sealed partial class PbftCore : IProtocolCore
         Enter(now, outbox);
         if (upTo <= S.Durable) return;
         S.Durable = upTo;
-        if (S.Rising is not null && S.RisingTicket <= upTo) MoveWindow();
+        if (S.PendingStable is not null && S.PendingStableTicket <= upTo) MoveWindow();
     }
 
     public void Wake(Instant now, Outbox outbox)
@@ -88,9 +88,9 @@ internal sealed partial class PbftCore : IProtocolCore
     /// </summary>
     public ReplicaStatus StatusAt(Instant now)
     {
-        bool serves = S.InactiveReason is null && S.Place >= 0 && !S.StateLost;
-        long until = !serves ? 0 : S.Ruler.Voters.Length == 1 ? Instant.Never : S.MayServeUntil;
-        return new ReplicaStatus(Role.Peer, 0, serves && S.Active ? S.Primary.Id : ReplicaId.None, serves ? MayPropose() : 0, until, S.Executed, Math.Max(S.Executed, ProvenCommit()), 0, S.Mark.Count, S.Mark.Count == 0 ? 0 : S.Mark[^1].Index, OrdersRequests: true, MayBeHeldBack: Byzantine.Faults(S.Ruler.Voters.Length) * MaxTimeoutFactor * S.Timeout); // by each that lies, one primary after the other
+        bool serves = S.InactiveReason is null && S.VoterIndex >= 0 && !S.StateLost;
+        long until = !serves ? 0 : S.Electorate.Voters.Length == 1 ? Instant.Never : S.MayServeUntil;
+        return new ReplicaStatus(Role.Peer, 0, serves && S.Active ? S.Primary.Id : ReplicaId.None, serves ? MayPropose() : 0, until, S.Executed, Math.Max(S.Executed, ProvenCommit()), 0, S.Mark.Count, S.Mark.Count == 0 ? 0 : S.Mark[^1].Index, OrdersRequests: true, MayBeHeldBack: Byzantine.Faults(S.Electorate.Voters.Length) * MaxTimeoutFactor * S.Timeout); // by each that lies, one primary after the other
     }
 
     /// <summary>
@@ -99,12 +99,12 @@ internal sealed partial class PbftCore : IProtocolCore
     /// </summary>
     private int MayPropose()
     {
-        if (S.LowSpace || S.Reach(static p => p.LastStatus is { LowSpace: true } ? 1 : 0, 0, S.Ruler.Weak) >= 1) return 0;
+        if (S.LowSpace || S.Reach(static p => p.LastStatus is { LowSpace: true } ? 1 : 0, 0, S.Electorate.WeakQuorum) >= 1) return 0;
         return (int)Math.Clamp(_options.MaxOriginBytes - S.Queues.BytesOf(S.Self.Directory), 0, int.MaxValue);
     }
 
     /// <summary>Returns a position that f + 1 members, and so at least one correct member, have decided (pbft.md §17 H3).</summary>
-    private long ProvenCommit() => S.Reach(static p => p.LastStatus?.Decided ?? -1, S.Log.Last, S.Ruler.Weak);
+    private long ProvenCommit() => S.Reach(static p => p.LastStatus?.Decided ?? -1, S.Log.Last, S.Electorate.WeakQuorum);
 
     /// <summary>
     /// Returns whether a message can still have an effect, so that the host can skip its verification. The message is not yet
@@ -124,7 +124,7 @@ internal sealed partial class PbftCore : IProtocolCore
     /// What lies farther above the stable checkpoint is dropped. A member that lags would else verify all that the others do, and what
     /// brings it forward would wait behind that.
     /// </summary>
-    private bool IsNear(long slot, int windows) => slot <= Math.Max(S.Low, S.Rising?.State.Slot ?? 0) + (windows * _options.Window);
+    private bool IsNear(long slot, int windows) => slot <= Math.Max(S.Low, S.PendingStable?.State.Slot ?? 0) + (windows * _options.Window);
 
     // ---- What every input goes through
 
@@ -208,7 +208,7 @@ internal sealed partial class PbftCore : IProtocolCore
     /// </summary>
     private void SendToVoters(PbftMessage message, Ticket after = default)
     {
-        foreach (var voter in S.Ruler.Voters)
+        foreach (var voter in S.Electorate.Voters)
         {
 #if MUTANTS
             if (Mutants.On(Mutant.PbftCountsUndurableSelf) && voter == S.Self)

@@ -89,10 +89,10 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
     {
         switch (message)
         {
-            case Assignment m when m.Order.By == from: Say(from, m.Order.Statement, false); break; // D2'
-            case Signed<Prepare> m when m.By == from: Say(from, m.Statement, recordsVotes); break;
+            case Assignment m when m.Order.By == from: CheckVote(from, m.Order.Statement, false); break; // D2'
+            case Signed<Prepare> m when m.By == from: CheckVote(from, m.Statement, recordsVotes); break;
             case Signed<Commit> m when m.By == from:
-                Say(from, m.Statement, false);
+                CheckVote(from, m.Statement, false);
                 Require(from, new PbftFact(PbftFactKind.Prepared, m.Statement.View.Packed, m.Statement.Slot, m.Statement.Digest), "CommitSentOnlyIfPreparedDurable"); // D4
                 break;
             case Signed<Checkpoint> m when m.By == from:
@@ -123,7 +123,7 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
             holders.Add(new Holder(view, digest, []));
         }
         holders[at].Correct.Add(who);
-        if (holders[at].Correct.Count < electorate.Quorum - electorate.Weak + 1 || (_committed.TryGetValue(slot, out committed) && committed.View <= view)) return;
+        if (holders[at].Correct.Count < electorate.Quorum - electorate.WeakQuorum + 1 || (_committed.TryGetValue(slot, out committed) && committed.View <= view)) return;
         _committed[slot] = (view, digest);
         foreach (var h in holders)
             if (h.View > view) Invariant.That(h.Digest == digest, "CommittedSurvives", $"slot {slot}: {digest} is committed in view {certificate.View}, {h.Digest} prepared in {View.Unpack(h.View)}");
@@ -143,7 +143,7 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
         Invariant.That(_states[state.Slot] == state, "CheckpointDigestsEqual", $"{who} reaches another state at {state.Slot}"); // pbft.md §8.2
     }
 
-    private void Say(Signer from, SlotStatement statement, bool recorded)
+    private void CheckVote(Signer from, SlotStatement statement, bool recorded)
     {
         var key = (from, statement.Tag, statement.View.Packed, statement.Slot);
         if (_sent.TryAdd(key, statement.Digest) is false) Invariant.That(_sent[key] == statement.Digest, "NoContradictoryVotes", $"{from} says {statement.Tag} for {_sent[key]} and {statement.Digest} in slot {statement.Slot}, view {statement.View}"); // D2, D3

@@ -43,7 +43,7 @@ internal static class PbftInvariants
         Invariant.That(s.View != shadow.View || s.Active || !shadow.Active, "NoOrderingVotesInPendingView", $"view {s.View} was open and is not");
         Invariant.That(s.Low >= shadow.Low && s.Log.BeginIndex >= shadow.Begin, "WindowNeverFalls", $"stable {shadow.Low} then {s.Low}, log begins behind {shadow.Begin} then {s.Log.BeginIndex}");
         Invariant.That(s.Log.Last >= shadow.Decided, "DecidedForEver", $"decided up to {shadow.Decided} then {s.Log.Last}");
-        Invariant.That(!s.Active || s.Place < 0 || s.Low < s.TurnEnds, "TurnsEndTogether", $"{s.Low} is stable in view {s.View}, whose turn ended at {s.TurnEnds}"); // pbft.md §6.1 V5
+        Invariant.That(!s.Active || s.VoterIndex < 0 || s.Low < s.TurnEnds, "TurnsEndTogether", $"{s.Low} is stable in view {s.View}, whose turn ended at {s.TurnEnds}"); // pbft.md §6.1 V5
         Invariant.That(s.Executed <= s.Log.Last, "DeliverIsContiguous", $"executed {s.Executed}, decided {s.Log.Last}");
     }
 
@@ -55,11 +55,11 @@ internal static class PbftInvariants
         Invariant.That(s.Snapshot.IsNone || s.Offered is null || s.Offered.State.SnapshotSlot <= s.Snapshot.Index, "OffersWhatItHas", $"certified {s.Offered?.State.SnapshotSlot}, stored {s.Snapshot.Index}");
         Invariant.That(s.Timeout <= core.Options.MaxTimeoutMicros, "TimeoutAtMostMax", $"{s.Timeout}"); // C99 §4.5.2
         Invariant.That(s.HeartbeatDeadline != Instant.Never, "TimerRuns", "no beat is armed");
-        Invariant.That(s.Place < 0 || s.Ruler.Quorum >= Byzantine.Weak(s.Ruler.Voters.Length), "QuorumsMeet", $"{s.Ruler.Quorum} of {s.Ruler.Voters.Length}");
-        Invariant.That(2 * s.Ruler.Quorum - s.Ruler.Voters.Length > Byzantine.Faults(s.Ruler.Voters.Length) || s.Ruler.Voters.Length == 0, "QuorumsMeet", $"{s.Ruler.Quorum} of {s.Ruler.Voters.Length}"); // pbft.md §1
+        Invariant.That(s.VoterIndex < 0 || s.Electorate.Quorum >= Byzantine.Weak(s.Electorate.Voters.Length), "QuorumsMeet", $"{s.Electorate.Quorum} of {s.Electorate.Voters.Length}");
+        Invariant.That(2 * s.Electorate.Quorum - s.Electorate.Voters.Length > Byzantine.Faults(s.Electorate.Voters.Length) || s.Electorate.Voters.Length == 0, "QuorumsMeet", $"{s.Electorate.Quorum} of {s.Electorate.Voters.Length}"); // pbft.md §1
         long held = 0;
         foreach (var slot in s.Slots) held += slot?.HeldBytes ?? 0;
-        Invariant.That(held <= core.Options.MaxUndecidedBytes * (2 + s.Ruler.Voters.Length) + 2L * core.Options.MaxEnvelopeBytes, "MemoryBounded", $"{held} bytes of batches"); // B12
+        Invariant.That(held <= core.Options.MaxUndecidedBytes * (2 + s.Electorate.Voters.Length) + 2L * core.Options.MaxEnvelopeBytes, "MemoryBounded", $"{held} bytes of batches"); // B12
         Invariant.That(s.Queues.Bytes <= core.Options.MaxWaitingBytes + core.Options.MaxEnvelopeBytes, "MemoryBounded", $"{s.Queues.Bytes} bytes of envelopes");
     }
 
@@ -79,8 +79,8 @@ internal static class PbftInvariants
         }
         Invariant.That(!slot.Voted || (slot.Order is not null && slot.Batch is not null && s.Active), "NoOrderingVotesInPendingView", $"slot {n}, view {s.View}");
         if (slot.Prepared)
-            Invariant.That(slot.Certificate is { } held && held.View == s.View && held.IsValid(s.Ruler) && slot.Batch is not null, "PreparedMeansQuorumPlusBody", $"slot {n}, view {s.View}"); // C99 §4.2
-        int primary = s.Ruler.IndexOf(s.Primary);
+            Invariant.That(slot.Certificate is { } held && held.View == s.View && held.IsValid(s.Electorate) && slot.Batch is not null, "PreparedMeansQuorumPlusBody", $"slot {n}, view {s.View}"); // C99 §4.2
+        int primary = s.Electorate.IndexOf(s.Primary);
         Invariant.That(primary < 0 || slot.Prepares.Length == 0 || slot.Prepares[primary] is null, "PrimaryNeverPrepares", $"slot {n}, view {s.View}"); // pbft.md §14.5
     }
 

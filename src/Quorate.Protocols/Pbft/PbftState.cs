@@ -5,14 +5,14 @@ namespace Quorate.Protocols.Pbft;
 /// <summary>The latest status of another member and when it arrived.</summary>
 internal sealed class PbftPeer(Signer who)
 {
-    public Signer Who { get; } = who;
+    public Signer Signer { get; } = who;
 
     /// <summary>The peer's latest status, or null if none has arrived since startup or reconnection.</summary>
     public Status? LastStatus;
 
     /// <summary>Judged time of its last word, and of the last help that it was given: who asks all the time is helped once a beat.</summary>
     public long LastContact;
-    public long Helped;
+    public long RetransmittedAt;
 
     /// <summary>The newest of its rounds that came here, and the newest own round that it echoed.</summary>
     public long Round;
@@ -133,8 +133,8 @@ internal sealed class PbftState
     public Ticket ViewTicket;
 
     /// <summary>A checkpoint that is on its way to the disk: the window moves when it is there (D7).</summary>
-    public StableCheckpoint? Rising;
-    public Ticket RisingTicket;
+    public StableCheckpoint? PendingStable;
+    public Ticket PendingStableTicket;
 
     /// <summary>Slots (Low, Low + 2 L], by number modulo twice the window.</summary>
     public PbftSlot?[] Slots = [];
@@ -143,7 +143,7 @@ internal sealed class PbftState
     public List<OwnCheckpoint> Reached = [];
 
     /// <summary>What it was before a restart, as far as that was said to others (D6).</summary>
-    public List<(StateAt State, long Record)> SaidBefore = [];
+    public List<(StateAt State, long Record)> RecoveredCheckpoints = [];
 
     /// <summary>CHECKPOINTs above Low, by slot and voter: one each.</summary>
     public SortedDictionary<long, Signed<Checkpoint>?[]> Checkpoints = [];
@@ -187,7 +187,7 @@ internal sealed class PbftState
     /// <summary>Judged time at which a view that a quorum waits for is given up (C99 §4.5.2).</summary>
     public long ViewDeadline = Instant.Never;
     public long ViewSince;
-    public Pace Pace = new();
+    public PrimaryMonitor Pace = new();
 
     /// <summary>After a restart without records of its votes: the view and the last slot in which it may have voted (pbft.md §9, D3').</summary>
     public View AbstainsIn;
@@ -198,7 +198,7 @@ internal sealed class PbftState
     /// <summary>
     /// The ticket of the first view record, or null if there is none. With fast reads, no reply is sent before it is durable.
     /// </summary>
-    public Ticket? SpokenTicket;
+    public Ticket? FirstViewTicket;
 
     /// <summary>The slot from which the state is at least as new as any that this replica exposed before a restart or state loss.</summary>
     public long ReadsFrom;
@@ -244,7 +244,7 @@ internal sealed class PbftState
     public bool WantsState;
     public StateTransfer? Transfer;
 
-    public Electorate? Ruling(long slot)
+    public Electorate? ElectorateAt(long slot)
     {
         for (int i = Electorates.Count - 1; i >= 0; i--)
             if (Electorates[i].Above < slot) return Electorates[i];
@@ -252,13 +252,13 @@ internal sealed class PbftState
     }
 
     /// <summary>The electorate of the slots above the stable checkpoint.</summary>
-    public Electorate Ruler = new(0, 0, ClusterConfiguration.None);
+    public Electorate Electorate = new(0, 0, ClusterConfiguration.None);
 
     /// <summary>The index of this replica among the voters, or -1.</summary>
-    public int Place;
+    public int VoterIndex;
 
-    public Signer Primary => Ruler.PrimaryOf(View);
-    public bool IsPrimary => Place >= 0 && Primary == Self;
+    public Signer Primary => Electorate.PrimaryOf(View);
+    public bool IsPrimary => VoterIndex >= 0 && Primary == Self;
 
     /// <summary>The slot at which the next electorate takes over, or none (pbft.md §17 H7).</summary>
     public long Boundary
@@ -266,7 +266,7 @@ internal sealed class PbftState
         get
         {
             foreach (var e in Electorates)
-                if (e.Number > Ruler.Number) return e.Above;
+                if (e.Number > Electorate.Number) return e.Above;
             return long.MaxValue;
         }
     }
@@ -276,15 +276,15 @@ internal sealed class PbftState
     public PbftPeer? Peer(Signer who)
     {
         foreach (var p in Peers)
-            if (p.Who == who) return p;
+            if (p.Signer == who) return p;
         return null;
     }
 
     /// <summary>The largest of a value that so many voters have reached, this replica among them if it votes.</summary>
     public long Reach(Func<PbftPeer, long> others, long own, int count)
     {
-        Span<long> values = stackalloc long[Ruler.Voters.Length];
-        for (int i = 0; i < values.Length; i++) values[i] = i == Place ? own : Peer(Ruler.Voters[i]) is { } p ? others(p) : -1;
+        Span<long> values = stackalloc long[Electorate.Voters.Length];
+        for (int i = 0; i < values.Length; i++) values[i] = i == VoterIndex ? own : Peer(Electorate.Voters[i]) is { } p ? others(p) : -1;
         return Byzantine.Reached(values, count);
     }
 
@@ -296,7 +296,7 @@ internal sealed class PbftState
         copy.Electorates = [.. Electorates];
         copy.Slots = [.. Slots.Select(s => s?.Copy())];
         copy.Reached = [.. Reached];
-        copy.SaidBefore = [.. SaidBefore];
+        copy.RecoveredCheckpoints = [.. RecoveredCheckpoints];
         copy.Checkpoints = [];
         foreach (var (slot, votes) in Checkpoints) copy.Checkpoints.Add(slot, [.. votes]);
         copy.ViewChanges = [.. ViewChanges];

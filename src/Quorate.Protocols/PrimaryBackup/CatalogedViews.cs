@@ -5,8 +5,8 @@ internal sealed class CatalogedViews : IViewRules
 {
     public static CatalogedViews Instance { get; } = new();
 
-    public byte[] Found(ClusterConfiguration formed, bool isAsynchronous) =>
-        View.Founded(formed.Members.Select(static m => new ReplicaIncarnation(m.Id, m.Directory, 0)),
+    public byte[] CreateInitial(ClusterConfiguration formed, bool isAsynchronous) =>
+        View.CreateInitial(formed.Members.Select(static m => new ReplicaIncarnation(m.Id, m.Directory, 0)),
             mode: isAsynchronous ? ReplicationMode.Async : ReplicationMode.Sync).Encode().Span.ToArray();
 
     public byte[]? Decide(ReadOnlySpan<byte> row, ReadOnlySpan<byte> request)
@@ -39,7 +39,7 @@ internal sealed class CatalogedViews : IViewRules
         return result.Refusal is null ? result.View.Encode().Span.ToArray() : null;
     }
 
-    public byte[] BeginAnew(ReadOnlySpan<byte> row, ClusterConfiguration formed, ulong term)
+    public byte[] CreateRecovered(ReadOnlySpan<byte> row, ClusterConfiguration formed, ulong term)
     {
         var former = Read(row);
         var assignments = formed.Members.OrderBy(static m => m.Id).Select(static m => (m.Voter, Seat: new ReplicaIncarnation(m.Id, m.Directory, 0))).ToArray();
@@ -52,7 +52,7 @@ internal sealed class CatalogedViews : IViewRules
         }.Encode().Span.ToArray();
     }
 
-    public bool IsLeft(ReadOnlySpan<byte> row, Func<ReplicaId, bool> hasEnded)
+    public bool HasEnded(ReadOnlySpan<byte> row, Func<ReplicaId, bool> hasEnded)
     {
         if (View.Decode(row) is not { } now) return false;
         var holders = now.InSync.Length > 0 ? now.InSync : now.Eligible;

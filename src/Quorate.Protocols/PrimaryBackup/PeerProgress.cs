@@ -8,7 +8,7 @@ internal sealed class PeerProgress(ReplicaIncarnation incarnation) : ProbingWind
     public ReplicaIncarnation Identity { get; } = incarnation;
 
     /// <summary>Whether commits wait for this peer: it is in sync in the latest view, or its addition was requested (§3.3).</summary>
-    public bool Gates;
+    public bool GatesCommits;
 
     /// <summary>
     /// Whether the peer could take over: commits wait for it, or it is eligible. Rounds and the lease need all such peers (§5.3).

@@ -34,7 +34,7 @@ internal sealed partial class PrimaryBackupCore
     private bool AcceptPrimary(Sender from, ulong term, long round)
     {
         bool present = term == S.Term;
-        Mutants.Swap(Mutant.OldTermTaken, ref present, present || (term < S.Term && !S.Leads));
+        Mutants.Swap(Mutant.OldTermTaken, ref present, present || (term < S.Term && !S.IsPrimary));
         if (!present)
         {
             if (term < S.Term) SendView(from.Id);
@@ -113,7 +113,7 @@ internal sealed partial class PrimaryBackupCore
     private void AppendFrom(long first, ReadOnlySpan<TermedEntry> entries)
     {
         Rules.Reached(Rule.BackupCutAtConflict, first <= S.Log.Last);
-        if (first <= S.Log.Last) CutFrom(first);
+        if (first <= S.Log.Last) TruncateFrom(first);
         int at = 0;
         while (at < entries.Length)
         {
@@ -129,7 +129,7 @@ internal sealed partial class PrimaryBackupCore
         }
     }
 
-    private void CutFrom(long first)
+    private void TruncateFrom(long first)
     {
         Invariant.That(first > S.Commit, "NoTruncationBelowDelivered", $"cut from {first}, delivered {S.Commit}");
         _out.Log("cut: from, last", first, S.Log.Last, S.View.Primary.Id.Value);

@@ -11,27 +11,27 @@ internal sealed partial class PrimaryBackupCore
     {
         foreach (var p in S.Peers)
         {
-            bool inSync = S.View.IsInSync(p.Identity), asked = S.Asked is { Kind: ViewRequestKind.Add } add && add.Of == p.Identity;
+            bool inSync = S.View.IsInSync(p.Identity), asked = S.PendingRequest is { Kind: ViewRequestKind.Add } add && add.Of == p.Identity;
 #if MUTANTS
-            bool leaves = S.Asked is { Kind: ViewRequestKind.Remove } removal && removal.Of == p.Identity;
+            bool leaves = S.PendingRequest is { Kind: ViewRequestKind.Remove } removal && removal.Of == p.Identity;
             if (Mutants.On(Mutant.ShrunkUnconfirmed) && leaves) inSync = false;
             if (Mutants.On(Mutant.GrownLate)) asked = false;
-            if (Mutants.On(Mutant.RemovedStillGates) && p.Gates) inSync = true;
+            if (Mutants.On(Mutant.RemovedStillGates) && p.GatesCommits) inSync = true;
 #endif
-            p.Gates = inSync || asked;
-            p.Electable = p.Gates || S.View.IsEligible(p.Identity);
+            p.GatesCommits = inSync || asked;
+            p.Electable = p.GatesCommits || S.View.IsEligible(p.Identity);
         }
     }
 
     /// <summary>Looked at with every beacon.</summary>
-    private void TendInSync()
+    private void MaintainInSyncSet()
     {
         if (S.DurableIndex >= S.DiskMarkIndex) (S.DiskMarkIndex, S.DiskMarkAt) = (S.Log.Last, S.CountedNow);
-        if (S.Asked is not null) return;
+        if (S.PendingRequest is not null) return;
         foreach (var p in S.Peers)
         {
             if (p.Match >= S.Log.Last) p.CaughtUpAt = S.CountedNow;
-            if (!p.Gates || !Lags(p)) continue;
+            if (!p.GatesCommits || !Lags(p)) continue;
             _out.Log("asks for the removal of, match, last", p.Id.Value, p.Match, S.Log.Last, level: 1);
             Rules.Reached(Rule.BackupRemovalAsked);
             Rules.Reached(Rule.BackupDiskLags, HasRecentContact(p));
@@ -44,7 +44,7 @@ internal sealed partial class PrimaryBackupCore
         if (waits || !S.HandoverTarget.IsNone) return;
         foreach (var p in S.Peers)
         {
-            if (p.Gates || !MayJoin(p)) continue;
+            if (p.GatesCommits || !MayJoin(p)) continue;
             Rules.Reached(Rule.BackupAdditionAsked);
             Change(ViewRequestKind.Add, p);
             return;
@@ -53,7 +53,7 @@ internal sealed partial class PrimaryBackupCore
 
     private void Change(ViewRequestKind kind, PeerProgress p)
     {
-        AskOnce(new ViewRequest(kind, S.Self, p.Identity) { Term = S.View.Term, Version = S.View.Version });
+        BeginRequest(new ViewRequest(kind, S.Self, p.Identity) { Term = S.View.Term, Version = S.View.Version });
         CountPeers();
         AdvanceCommit();
     }
@@ -67,7 +67,7 @@ internal sealed partial class PrimaryBackupCore
     }
 
     /// <summary>Nothing is committed without the primary's own disk. Somebody else is to order while it hangs (race 22).</summary>
-    private bool OwnDiskHangs
+    private bool IsLocalDiskStalled
     {
         get
         {

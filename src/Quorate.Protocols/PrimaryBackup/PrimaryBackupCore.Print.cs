@@ -16,9 +16,9 @@ internal sealed partial class PrimaryBackupCore : ICoreMetricsSource
         print.Add(S.View.Encode().Span);
         S.Log.AddTo(ref print);
         print.Add(S.Snapshot.Index);
-        print.Add((ulong)S.Place);
+        print.Add((ulong)S.Role);
         print.Add(S.Commit);
-        print.Add(S.Well);
+        print.Add(S.IsIntact);
         print.Add(S.NeedsState);
         print.Add(S.DamagedFrom);
         print.Add(S.PromisePending ? S.PromiseTicket.Value - durable.Value : 0);
@@ -26,7 +26,7 @@ internal sealed partial class PrimaryBackupCore : ICoreMetricsSource
         print.Add(S.GrantUntil > S.LastNow);
         print.Add(S.CountedNow - S.PrimaryContactAt < _options.SilenceMicros);
         print.Add(S.Reads.Forwarded.Count);
-        ReadOnlySpan<long> deadlines = [S.ReportDeadline, S.AskDeadline, S.HeartbeatDeadline, S.HandoverDeadline];
+        ReadOnlySpan<long> deadlines = [S.ReportDeadline, S.RequestDeadline, S.HeartbeatDeadline, S.HandoverDeadline];
         foreach (long mine in deadlines)
         {
             int earlier = 0;
@@ -34,7 +34,7 @@ internal sealed partial class PrimaryBackupCore : ICoreMetricsSource
                 if (other < mine) earlier++;
             print.Add(mine == Instant.Never ? -1L : earlier);
         }
-        if (S.Leads) AddPrimary(ref print);
+        if (S.IsPrimary) AddPrimary(ref print);
     }
 
     private static void AddIncarnation(ref Fingerprint print, in ReplicaIncarnation incarnation)
@@ -47,16 +47,16 @@ internal sealed partial class PrimaryBackupCore : ICoreMetricsSource
     private void AddPrimary(ref Fingerprint print)
     {
         print.Add(S.TermStart);
-        print.Add(OwnDiskHangs);
+        print.Add(IsLocalDiskStalled);
         print.Add(S.Round - S.Reads.Confirmed);
         print.Add((ulong)S.HandoverTarget.Value);
-        if (S.Asked is { } asked) print.Add(asked.Encode().Span);
+        if (S.PendingRequest is { } asked) print.Add(asked.Encode().Span);
         S.Reads.AddPendingTo(ref print);
         foreach (var p in S.Peers)
         {
             AddIncarnation(ref print, p.Identity);
             print.Add((ulong)p.State);
-            print.Add(p.Gates);
+            print.Add(p.GatesCommits);
             print.Add(p.Match);
             print.Add(p.Next);
             print.Add(p.Paused);
@@ -78,7 +78,7 @@ internal sealed partial class PrimaryBackupCore : ICoreMetricsSource
         words.Gauge("log.last", "the last index of the log", S.Log.Last);
         words.Gauge("log.durable", "the last index that is durable on this member", S.DurableIndex);
         words.Counter("lost", "entries that this member delivered and the group then lost", S.Lost);
-        if (!S.Leads) return;
+        if (!S.IsPrimary) return;
         words.Gauge("lease", "1 if the primary holds a read lease, otherwise 0", HoldsLease ? 1 : 0);
         foreach (var p in S.Peers) words.Gauge($"match.{p.Id.Value}", "the last index that this peer has acknowledged", p.Match);
     }

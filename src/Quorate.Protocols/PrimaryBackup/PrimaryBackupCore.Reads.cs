@@ -24,7 +24,7 @@ internal sealed partial class PrimaryBackupCore
     /// </summary>
     public bool HoldsLeaseAt(long now)
     {
-        if (!S.Leads || S.Resigns) return false;
+        if (!S.IsPrimary || S.IsResigning) return false;
         long lease = _options.PrimaryLease;
         Mutants.Swap(Mutant.LeaseWithoutBound, ref lease, _options.LeaseMicros * 2);
         foreach (var p in S.Peers)
@@ -47,7 +47,7 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>Confirms the latest round that every electable replica acknowledged: none had taken over when it started (§5.3).</summary>
     private void ConfirmRounds()
     {
-        if (!S.Leads || S.Resigns) return;
+        if (!S.IsPrimary || S.IsResigning) return;
         long round = S.Round;
         foreach (var p in S.Peers)
             if (p.Electable) round = Math.Min(round, p.AckedRound);
@@ -62,7 +62,7 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>Queues, answers or refuses a read. Returns true if the caller must call <see cref="StartReadRound"/>.</summary>
     private bool QueueRead(in PendingRead read)
     {
-        if (S.Reads.RefuseIfFull(read, S.Resigns ? 0 : _options.MaxPendingReads, _out)) return false; // a resigning primary takes none
+        if (S.Reads.RefuseIfFull(read, S.IsResigning ? 0 : _options.MaxPendingReads, _out)) return false; // a resigning primary takes none
         bool open = S.TermIsOpen; // race 10
         Mutants.Swap(Mutant.ReadsBeforeTakeover, ref open, true);
         Rules.Reached(Rule.BackupReadWaited, !open);
@@ -76,7 +76,7 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>Starts the round that queued reads wait for, unless too many rounds are unconfirmed.</summary>
     private void StartReadRound()
     {
-        if (!S.Leads || S.Reads.IsSaturated) return;
+        if (!S.IsPrimary || S.Reads.IsSaturated) return;
         StartRound();
         Broadcast();
         ConfirmRounds();
@@ -85,13 +85,13 @@ internal sealed partial class PrimaryBackupCore
     private void OnReadIndex(Sender from, ReadIndex m)
     {
         var read = PendingRead.Remote(from.Id, m.Run, m.Token);
-        if (!S.Leads) S.Reads.Refuse(read, _out);
+        if (!S.IsPrimary) S.Reads.Refuse(read, _out);
         else if (QueueRead(read)) StartReadRound();
     }
 
     private void ForwardRead(long proposal)
     {
-        bool known = S.Place != Place.Unregistered && S.View.Primary.Id != S.Self.Id;
+        bool known = S.Role != ReplicaRole.Unregistered && S.View.Primary.Id != S.Self.Id;
         S.Reads.Forward(proposal, known ? S.View.Primary.Id : ReplicaId.None, S.Self.Run, _options.MaxPendingReads, _out);
     }
 

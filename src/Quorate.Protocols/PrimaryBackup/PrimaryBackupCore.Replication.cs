@@ -9,7 +9,7 @@ internal sealed partial class PrimaryBackupCore
 
     private void ProposeCommand(in Proposal p)
     {
-        if (!S.Leads) _out.Answer(p.Id, AnswerKind.Redirect);
+        if (!S.IsPrimary) _out.Answer(p.Id, AnswerKind.Redirect);
         else if (p.Payload.Length > _options.MaxEntryBytes) _out.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
         else if (!S.HandoverTarget.IsNone || MayPropose() < p.Payload.Length) _out.Answer(p.Id, AnswerKind.Busy);
         else AppendEntry(new Entry(EntryKind.Command, p.Payload));
@@ -50,7 +50,7 @@ internal sealed partial class PrimaryBackupCore
     private void SendEntries(PeerProgress p)
     {
         if (p.IsBlocked) return;
-        if (TakesOnlySnapshots(p))
+        if (RequiresSnapshot(p))
         {
             if (HasRecentContact(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // a silent peer gets only heartbeats
             return;
@@ -91,13 +91,13 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>Handles an undelivered message or a link reset. The next heartbeat probes the peer.</summary>
     private void StopReplicating(ReplicaId peer)
     {
-        if (S.Leads && S.Peer(peer) is { } p) p.ProbeAfterLoss(S.Log);
+        if (S.IsPrimary && S.Peer(peer) is { } p) p.ProbeAfterLoss(S.Log);
     }
 
     /// <summary>Pauses or resumes a peer whose entries the host must read from disk. Heartbeats continue meanwhile (DESIGN §4).</summary>
     private void OnDelayed(Delayed m)
     {
-        if (!S.Leads || S.Peer(m.To) is not { } p || p.Delayed == m.Waits) return;
+        if (!S.IsPrimary || S.Peer(m.To) is not { } p || p.Delayed == m.Waits) return;
         p.Delayed = m.Waits;
         if (p.Delayed) SendHeartbeat(p);
         else SendEntries(p);
@@ -105,7 +105,7 @@ internal sealed partial class PrimaryBackupCore
 
     private void OnLinkUp(LinkUp m)
     {
-        if (!S.Leads || S.Peer(m.Peer) is not { } p) return;
+        if (!S.IsPrimary || S.Peer(m.Peer) is not { } p) return;
         StopReplicating(m.Peer);
         SendView(m.Peer);
         SendHeartbeat(p);
@@ -114,7 +114,7 @@ internal sealed partial class PrimaryBackupCore
     private void OnLinkDown(ReplicaId peer)
     {
         StopReplicating(peer);
-        if (S.Place != Place.Backup || peer != S.View.Primary.Id) return;
+        if (S.Role != ReplicaRole.Backup || peer != S.View.Primary.Id) return;
         S.PrimaryContactAt = S.CountedNow - _options.SilenceMicros; // only a hint: the management group needs more than one report
         S.ReportDeadline = S.CountedNow;
     }
@@ -123,7 +123,7 @@ internal sealed partial class PrimaryBackupCore
 
     private void OnAppendReply(Sender from, AppendReply m)
     {
-        if (!S.Leads || AcceptSender(from, m) is not { } p) return;
+        if (!S.IsPrimary || AcceptSender(from, m) is not { } p) return;
         if (m.Result == AppendResult.OtherTerm && m.Term < S.Term) SendView(p.Id);
         if (m.Term != S.Term) return;
         if (!from.Old) TakeEcho(p, m.Round);
@@ -143,7 +143,7 @@ internal sealed partial class PrimaryBackupCore
         }
         ConfirmRounds();
         AdvanceCommit();
-        if (S.Leads) SendEntries(p);
+        if (S.IsPrimary) SendEntries(p);
     }
 
     /// <summary>
@@ -181,7 +181,7 @@ internal sealed partial class PrimaryBackupCore
     /// </summary>
     private void AdvanceCommit()
     {
-        if (!S.Leads) return;
+        if (!S.IsPrimary) return;
         bool waits = S.LastNow < S.GrantUntil;
         Mutants.Swap(Mutant.CommitsOverOldLease, ref waits, false);
         bool enough = S.View.MayCommit;
@@ -213,7 +213,7 @@ internal sealed partial class PrimaryBackupCore
         Mutants.Swap(Mutant.PrimaryCountsUnsynced, ref index, S.Log.Last);
         long lag = S.View.Mode == ReplicationMode.Async ? _options.AsyncMaxLag : 0;
         foreach (var p in S.Peers)
-            if (p.Gates) index = Math.Min(index, p.Match + lag);
+            if (p.GatesCommits) index = Math.Min(index, p.Match + lag);
         if (lag == 0) return index;
         // In asynchronous mode, no acknowledgment proves that this replica is still the primary, so the lease must (race 5).
         bool leased = HoldsLease;

@@ -50,14 +50,14 @@ internal sealed partial class PrimaryBackupCore
 
     // ---- At the primary
 
-    private bool TakesOnlySnapshots(PeerProgress p) => p.Next - 1 < S.Log.BeginIndex || p.NeedsSnapshot;
+    private bool RequiresSnapshot(PeerProgress p) => p.Next - 1 < S.Log.BeginIndex || p.NeedsSnapshot;
 
     /// <summary>Somebody's state is lost or not the group's, and none is stored that helps it: one is made, due or not.</summary>
     private bool WantsSnapshot()
     {
         if (!S.TermIsOpen) return false;
         foreach (var p in S.Peers)
-            if (TakesOnlySnapshots(p) && p.RefusedSnapshot >= S.Snapshot.Index && HasRecentContact(p)) return true;
+            if (RequiresSnapshot(p) && p.RefusedSnapshot >= S.Snapshot.Index && HasRecentContact(p)) return true;
         return false;
     }
 
@@ -98,7 +98,7 @@ internal sealed partial class PrimaryBackupCore
     private void OnReceiveFailed(ReceiveFailed m)
     {
         _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
-        if (S.Place is Place.Learner or Place.Backup && S.View.Primary.Id == m.From) _out.Send(m.From, NewReply(AppendResult.NotStored, 0));
+        if (S.Role is ReplicaRole.Learner or ReplicaRole.Backup && S.View.Primary.Id == m.From) _out.Send(m.From, NewReply(AppendResult.NotStored, 0));
     }
 
     /// <summary>

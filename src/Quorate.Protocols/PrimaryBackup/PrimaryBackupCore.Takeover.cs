@@ -8,8 +8,8 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>The whole log is kept, committed or not: every entry in it may have been answered.</summary>
     private void TakeOver()
     {
-        if (S.Leads) S.Reads.RefusePending(_out);
-        S.Place = Place.Primary;
+        if (S.IsPrimary) S.Reads.RefusePending(_out);
+        S.Role = ReplicaRole.Primary;
         if (S.View.Released) S.GrantUntil = 0; // its predecessor had waited for all older leases, and gave its own up
         Mutants.Swap(Mutant.GrantForgottenInNewTerm, ref S.GrantUntil, 0);
         S.Reads.BeginLeadership();
@@ -21,7 +21,7 @@ internal sealed partial class PrimaryBackupCore
         if (Mutants.On(Mutant.PromotionCutsToDelivered) && S.Log.Last > S.Commit)
         {
             _out.PersistCut(S.Commit);
-            CutFrom(S.Commit + 1);
+            TruncateFrom(S.Commit + 1);
         }
 #endif
         Rules.Reached(Rule.BackupTookOver);
@@ -97,7 +97,7 @@ internal sealed partial class PrimaryBackupCore
 
     private void ProposeHandover(in Proposal p)
     {
-        if (!S.Leads) _out.Answer(p.Id, AnswerKind.Redirect);
+        if (!S.IsPrimary) _out.Answer(p.Id, AnswerKind.Redirect);
         else if (!S.HandoverTarget.IsNone) _out.Answer(p.Id, AnswerKind.Busy, reason: "a handover is under way");
         else if (p.Target == S.Self.Id) _out.Answer(p.Id, AnswerKind.Done);
         else if (ChooseTarget(p.Target) is not { } target)
@@ -115,7 +115,7 @@ internal sealed partial class PrimaryBackupCore
     private void OnRetire()
     {
         S.Retiring = true;
-        if (S.Leads && S.HandoverTarget.IsNone && ChooseTarget(ReplicaId.None) is { } target) BeginHandover(target);
+        if (S.IsPrimary && S.HandoverTarget.IsNone && ChooseTarget(ReplicaId.None) is { } target) BeginHandover(target);
     }
 
     /// <summary>The named one, or who holds most among those lately heard.</summary>
@@ -143,16 +143,16 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>Only behind its own open term: before that older leases may hold, and the successor would wait for none (§5.2).</summary>
     private void HandOverWhenAllIsCommitted()
     {
-        if (S.HandoverTarget.IsNone || S.Asked is not null || !S.TermIsOpen || S.Commit != S.Log.Last) return;
+        if (S.HandoverTarget.IsNone || S.PendingRequest is not null || !S.TermIsOpen || S.Commit != S.Log.Last) return;
         if (S.Peer(S.HandoverTarget) is not { } p || !S.View.IsInSync(p.Identity) || p.Match != S.Log.Last) return;
         // From here on it answers nobody, until a newer row says that it is still the primary.
         S.HandoverDeadline = Instant.Never;
         Rules.Reached(Rule.BackupResigned);
         S.Reads.RefusePending(_out);
-        AskOnce(new ViewRequest(ViewRequestKind.Resign, S.Self, p.Identity) { Term = S.View.Term, Version = S.View.Version });
+        BeginRequest(new ViewRequest(ViewRequestKind.Resign, S.Self, p.Identity) { Term = S.View.Term, Version = S.View.Version });
     }
 
-    private void GiveHandoverUp(string reason)
+    private void AbortHandover(string reason)
     {
         Rules.Reached(Rule.BackupHandoverGivenUp);
         _out.Log("handover given up: " + reason);

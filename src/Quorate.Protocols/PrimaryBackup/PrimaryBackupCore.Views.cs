@@ -14,10 +14,10 @@ internal sealed partial class PrimaryBackupCore
     /// Asked until a row lists this life. With a directory that the row does not know yet it is granted only behind that row's version
     /// (<see cref="ViewRules"/>).
     /// </summary>
-    private void AskToRegister()
+    private void RequestRegistration()
     {
-        SendRequest(NewRequest(ViewRequestKind.Register, S.Term, S.Well));
-        S.ReportDeadline = S.CountedNow + _options.AskAgainMicros;
+        SendRequest(NewRequest(ViewRequestKind.Register, S.Term, S.IsIntact));
+        S.ReportDeadline = S.CountedNow + _options.RetryMicros;
     }
 
     /// <summary>
@@ -25,46 +25,46 @@ internal sealed partial class PrimaryBackupCore
     /// </summary>
     private void Report()
     {
-        if (S.Place == Place.Unregistered)
+        if (S.Role == ReplicaRole.Unregistered)
         {
-            AskToRegister();
+            RequestRegistration();
             return;
         }
         S.ReportDeadline = S.CountedNow + _options.ReportMicros;
         if (S.NeedsState) return; // it could not take over: nobody is to count on it
-        bool hears = S.Leads ? !OwnDiskHangs : (!S.View.Primary.IsNone && S.CountedNow - S.PrimaryContactAt < _options.SilenceMicros);
+        bool hears = S.IsPrimary ? !IsLocalDiskStalled : (!S.View.Primary.IsNone && S.CountedNow - S.PrimaryContactAt < _options.SilenceMicros);
         SendRequest(NewRequest(ViewRequestKind.Report, S.View.Term, hears));
     }
 
     /// <summary>The same words again: the version in them lets them take effect once (§3.3).</summary>
     private void ResendRequest()
     {
-        S.AskDeadline = Instant.Never;
-        if (S.Asked is null) return;
-        Rules.Reached(Rule.BackupAskedAgain, S.AskedBefore);
-        S.AskedBefore = true;
-        SendRequest(S.Asked);
-        S.AskDeadline = S.CountedNow + _options.AskAgainMicros;
+        S.RequestDeadline = Instant.Never;
+        if (S.PendingRequest is null) return;
+        Rules.Reached(Rule.BackupAskedAgain, S.RequestWasSent);
+        S.RequestWasSent = true;
+        SendRequest(S.PendingRequest);
+        S.RequestDeadline = S.CountedNow + _options.RetryMicros;
     }
 
-    private void AskOnce(ViewRequest request)
+    private void BeginRequest(ViewRequest request)
     {
-        S.Asked = request;
-        S.AskedBefore = false;
+        S.PendingRequest = request;
+        S.RequestWasSent = false;
         ResendRequest();
     }
 
     // ---- The answer is always a row
 
-    private void OnRow(in Payload bytes)
+    private void OnView(in Payload bytes)
     {
         if (View.Decode(bytes.Span) is not { } row || row.Version <= S.View.Version) return;
         var before = S.View;
         S.View = row;
-        bool resigned = S.Resigns;
-        S.Asked = null; // it named an older version: either this row is the answer, or it will never be granted
-        S.AskDeadline = Instant.Never;
-        Configuration = Shown(row);
+        bool resigned = S.IsResigning;
+        S.PendingRequest = null; // it named an older version: either this row is the answer, or it will never be granted
+        S.RequestDeadline = Instant.Never;
+        Configuration = ToConfiguration(row);
         if (row.Term > S.Term)
         {
             S.Term = row.Term;
@@ -73,31 +73,31 @@ internal sealed partial class PrimaryBackupCore
         if (before.Term != row.Term || before.Primary != row.Primary) ForgetPrimary();
         if (!row.Lists(S.Self))
         {
-            StandAside();
+            Unregister();
             return;
         }
-        if (S.Place == Place.Unregistered) BeginPlace();
+        if (S.Role == ReplicaRole.Unregistered) AssumeRole();
         if (row.Primary == S.Self && !S.NeedsState)
         {
-            if (!S.Leads || before.Term != row.Term) TakeOver();
+            if (!S.IsPrimary || before.Term != row.Term) TakeOver();
             else OnReplicasChanged();
-            if (resigned && S.Leads) GiveHandoverUp("the management group refused it");
+            if (resigned && S.IsPrimary) AbortHandover("the management group refused it");
             return;
         }
-        if (S.Leads) StepDown("another row");
-        S.Place = row.IsInSync(S.Self) ? Place.Backup : Place.Learner;
+        if (S.IsPrimary) StepDown("another row");
+        S.Role = row.IsInSync(S.Self) ? ReplicaRole.Backup : ReplicaRole.Learner;
         if (row.Primary == S.Self) _out.Log("named primary without a state: somebody else must take over", level: 3);
     }
 
     /// <summary>This life has a place now. What it cannot read any more is cut, for the row knows of that.</summary>
-    private void BeginPlace()
+    private void AssumeRole()
     {
-        S.Place = Place.Learner;
+        S.Role = ReplicaRole.Learner;
         Rules.Reached(Rule.BackupRegistered);
         Rules.Reached(Rule.BackupDamageCut, S.DamagedFrom > 0 && !S.NeedsState);
         if (S.DamagedFrom > 0 && !S.NeedsState && S.DamagedFrom <= S.Log.Last)
         {
-            CutFrom(S.DamagedFrom);
+            TruncateFrom(S.DamagedFrom);
             _out.PersistCut(S.DamagedFrom - 1);
         }
         S.DamagedFrom = 0;
@@ -105,12 +105,12 @@ internal sealed partial class PrimaryBackupCore
     }
 
     /// <summary>The row lists another life of it, or none.</summary>
-    private void StandAside()
+    private void Unregister()
     {
-        Rules.Reached(Rule.BackupStoodAside, S.Place != Place.Unregistered);
-        if (S.Leads) StepDown("no seat any more");
-        S.Place = Place.Unregistered;
-        S.ReportDeadline = Math.Min(S.ReportDeadline, S.CountedNow + _options.AskAgainMicros / 4);
+        Rules.Reached(Rule.BackupStoodAside, S.Role != ReplicaRole.Unregistered);
+        if (S.IsPrimary) StepDown("no seat any more");
+        S.Role = ReplicaRole.Unregistered;
+        S.ReportDeadline = Math.Min(S.ReportDeadline, S.CountedNow + _options.RetryMicros / 4);
     }
 
     private void ForgetPrimary()
@@ -122,7 +122,7 @@ internal sealed partial class PrimaryBackupCore
         S.Reads.RefuseForwarded(_out);
     }
 
-    private ClusterConfiguration Shown(View row) =>
+    private ClusterConfiguration ToConfiguration(View row) =>
         new(row.InSync.Concat(row.Eligible).Concat(row.Learners).Select(s =>
             new ConfiguredMember(s.Id, s.Directory, row.IsInSync(s), _initialConfiguration.Find(s.Id)?.Address ?? "")));
 
@@ -131,7 +131,7 @@ internal sealed partial class PrimaryBackupCore
     {
         Rules.Reached(Rule.BackupSteppedDown);
         _out.Log("steps down: " + reason, (long)S.Term, S.Log.Last, S.Commit, level: 1);
-        S.Place = Place.Learner;
+        S.Role = ReplicaRole.Learner;
         S.Peers = [];
         S.HeartbeatDeadline = Instant.Never;
         S.Reads.RefusePending(_out);

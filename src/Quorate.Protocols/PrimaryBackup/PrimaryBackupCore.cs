@@ -50,17 +50,17 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
         if (recovered.Configurations.Count > 0) _initialConfiguration = recovered.Configurations[^1].Configuration;
         S.DamagedFrom = recovered.Mark.Count > 0 ? recovered.Mark[0].Index : 0;
         RecoverLog();
-        S.Well = _options.Keeps && S.DamagedFrom == 0 && !S.NeedsState;
+        S.IsIntact = _options.IsDurable && S.DamagedFrom == 0 && !S.NeedsState;
         S.Term = Math.Max(recovered.Promise.Term, S.Log.LastTerm);
         S.Commit = S.Applied = S.NeedsState ? 0 : Math.Max(S.Snapshot.Index, S.Log.BeginIndex);
 #if MUTANTS
-        if (Mutants.On(Mutant.CutToCommitAtStart) && S.Log.Last > S.Commit) CutFrom(S.Commit + 1);
+        if (Mutants.On(Mutant.CutToCommitAtStart) && S.Log.Last > S.Commit) TruncateFrom(S.Commit + 1);
 #endif
         // A lease granted before the restart is not remembered, so assume that one was granted just now (§5.2).
         S.GrantUntil = S.LastNow + _options.GrantMicros;
         Mutants.Swap(Mutant.GrantForgottenAtRestart, ref S.GrantUntil, 0);
-        _out.Log("recovered: term, last, well", (long)S.Term, S.Log.Last, S.Well ? 1 : 0);
-        AskToRegister();
+        _out.Log("recovered: term, last, well", (long)S.Term, S.Log.Last, S.IsIntact ? 1 : 0);
+        RequestRegistration();
     }
 
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
@@ -73,10 +73,10 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
         }
         if (message is ViewNews news)
         {
-            OnRow(news.Row);
+            OnView(news.Row);
             return;
         }
-        bool registered = S.Place != Place.Unregistered;
+        bool registered = S.Role != ReplicaRole.Unregistered;
         Mutants.Swap(Mutant.ActsUnregistered, ref registered, true);
         if (!registered) return; // primary-backup.md §13
         switch (message)
@@ -100,7 +100,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
             switch (p.Kind)
             {
                 case ProposalKind.Command: ProposeCommand(p); break;
-                case ProposalKind.Read when S.Leads: reads |= QueueRead(PendingRead.Local(p.Id)); break;
+                case ProposalKind.Read when S.IsPrimary: reads |= QueueRead(PendingRead.Local(p.Id)); break;
                 case ProposalKind.Read: ForwardRead(p.Id); break;
                 case ProposalKind.Transfer: ProposeHandover(p); break;
                 case ProposalKind.Configuration:
@@ -128,13 +128,13 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
     {
         Enter(now, outbox);
         if (S.CountedNow >= S.ReportDeadline) Report();
-        if (S.CountedNow >= S.AskDeadline) ResendRequest();
-        if (!S.Leads) return;
-        if (S.CountedNow >= S.HandoverDeadline) GiveHandoverUp("the target did not catch up in time");
+        if (S.CountedNow >= S.RequestDeadline) ResendRequest();
+        if (!S.IsPrimary) return;
+        if (S.CountedNow >= S.HandoverDeadline) AbortHandover("the target did not catch up in time");
         AdvanceCommit(); // the previous primary's lease may have expired
         if (S.CountedNow < S.HeartbeatDeadline) return;
         Heartbeat();
-        TendInSync();
+        MaintainInSyncSet();
     }
 
     // ---- Properties
@@ -143,22 +143,22 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
     {
         get
         {
-            long earliest = Math.Min(Math.Min(S.ReportDeadline, S.AskDeadline), Math.Min(S.HeartbeatDeadline, S.HandoverDeadline));
+            long earliest = Math.Min(Math.Min(S.ReportDeadline, S.RequestDeadline), Math.Min(S.HeartbeatDeadline, S.HandoverDeadline));
             if (earliest == Instant.Never) return Instant.Never;
 
             // A gap between inputs counts as at most 200 ms, so a later deadline needs an intermediate wakeup.
             long wake = S.LastNow + Math.Clamp(earliest - S.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4);
-            return S.Leads && S.GrantUntil > S.LastNow ? Math.Min(wake, S.GrantUntil) : wake;
+            return S.IsPrimary && S.GrantUntil > S.LastNow ? Math.Min(wake, S.GrantUntil) : wake;
         }
     }
 
     public ReplicaStatus StatusAt(Instant now)
     {
-        var role = S.Place switch { Place.Primary => Role.Leader, Place.Backup => Role.Follower, _ => Role.Learner };
-        bool alone = S.Leads && S.Peers.Length == 0 && !S.Resigns;
-        long proven = Math.Max(S.ProvenCommit, S.Leads ? S.Commit : 0);
+        var role = S.Role switch { ReplicaRole.Primary => Role.Leader, ReplicaRole.Backup => Role.Follower, _ => Role.Learner };
+        bool alone = S.IsPrimary && S.Peers.Length == 0 && !S.IsResigning;
+        long proven = Math.Max(S.ProvenCommit, S.IsPrimary ? S.Commit : 0);
         return new ReplicaStatus(role, S.Term, S.View.Primary.Id, MayPropose(), alone ? Instant.Never : S.MayServeUntil, S.Commit, proven, 0,
-            WantsSnapshot: S.Leads && WantsSnapshot());
+            WantsSnapshot: S.IsPrimary && WantsSnapshot());
     }
 
     /// <summary>
@@ -167,7 +167,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
     /// </summary>
     private int MayPropose()
     {
-        if (!S.Leads || !S.HandoverTarget.IsNone) return 0;
+        if (!S.IsPrimary || !S.HandoverTarget.IsNone) return 0;
         long uncommitted = S.Log.BytesOf(S.Commit + 1, S.Log.Last);
         long room = _options.MaxUncommittedBytes - uncommitted;
         if (uncommitted <= 1) room = Math.Max(room, _options.MaxEntryBytes);
@@ -188,7 +188,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
     {
         switch (message)
         {
-            case Told m: OnRow(m.Decision); break;
+            case Told m: OnView(m.Decision); break;
             case LinkUp m: OnLinkUp(m); break;
             case LinkDown m: OnLinkDown(m.Peer); break;
             case Undelivered m: StopReplicating(m.To); break;

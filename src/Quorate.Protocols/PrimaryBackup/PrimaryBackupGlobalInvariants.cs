@@ -182,7 +182,7 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     public static void Answers(PrimaryBackupState by, PrimaryBackupCore other, long othersNow)
     {
         var s = other.State;
-        if (!s.Leads || s.Term >= by.Term || s.Log.Last < s.TermStart) return;
+        if (!s.IsPrimary || s.Term >= by.Term || s.Log.Last < s.TermStart) return;
         Invariant.That(!other.HoldsLeaseAt(othersNow), "LeasesAreDisjoint",
             $"{by.Self} answers in term {by.Term} while {s.Self} holds its lease of term {s.Term}");
     }
@@ -191,7 +191,7 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     /// A replica's permission grew: when it sent what the proof echoes, nobody had answered in a higher term yet (sessions.md §6.2). Both
     /// times are the world's.
     /// </summary>
-    public static void Permitted(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherAt) =>
+    public static void OnServePermitted(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherAt) =>
         Invariant.That(higherTerm <= term || higherAt >= sentAt, "ServeProven",
             $"{id} serves by a proof of term {term} for {sentAt}, while term {higherTerm} answered from {higherAt}");
 }

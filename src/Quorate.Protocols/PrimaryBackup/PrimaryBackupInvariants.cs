@@ -28,11 +28,11 @@ internal static class PrimaryBackupInvariants
             || s.NeedsState, "CommitSane", $"applied {s.Applied}, commit {s.Commit}, last {s.Log.Last}");
         Invariant.That(s.Round >= shadow.Round, "ReadsAreFresh", "a round number came back");
         CheckSpans(s);
-        if (s.Leads) CheckPrimary(core, s, shadow);
+        if (s.IsPrimary) CheckPrimary(core, s, shadow);
         shadow.Term = s.Term;
         shadow.Version = s.View.Version;
         shadow.Commit = s.Commit;
-        shadow.Leads = s.Leads;
+        shadow.Leads = s.IsPrimary;
         shadow.Last = s.Log.Last;
         shadow.Round = s.Round;
     }
@@ -85,7 +85,7 @@ internal static class PrimaryBackupInvariants
         if (s.View.Mode == ReplicationMode.Async) return;
         foreach (var p in s.Peers)
         {
-            bool maximal = s.View.IsInSync(p.Identity) || (s.Asked is { Kind: ViewRequestKind.Add } add && add.Of == p.Identity);
+            bool maximal = s.View.IsInSync(p.Identity) || (s.PendingRequest is { Kind: ViewRequestKind.Add } add && add.Of == p.Identity);
             Invariant.That(!maximal || p.Match >= s.Commit, "MaximalSet", $"{s.Self} commits {s.Commit}, {p.Identity} holds {p.Match}");
         }
     }

@@ -4,7 +4,7 @@ namespace Quorate.Protocols.PrimaryBackup;
 internal sealed record PrimaryBackupOptions
 {
     /// <summary>Whether data survives a restart. At durability level memory, every run starts empty (§1.1).</summary>
-    public bool Keeps { get; init; } = true;
+    public bool IsDurable { get; init; } = true;
 
     public long HeartbeatMicros { get; init; } = Limits.HeartbeatMicros;
 
@@ -33,7 +33,7 @@ internal sealed record PrimaryBackupOptions
     public long AsyncMaxLag { get; init; } = 10_000;
 
     /// <summary>The interval for repeating an unanswered request to the management group.</summary>
-    public long AskAgainMicros { get; init; } = 100_000;
+    public long RetryMicros { get; init; } = 100_000;
 
     /// <summary>The interval at which each replica reports that it is alive.</summary>
     public long ReportMicros { get; init; } = 100_000;

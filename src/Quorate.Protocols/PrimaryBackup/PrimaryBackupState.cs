@@ -3,7 +3,7 @@ using Quorate.Protocols.Leading;
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>The replica's role in the latest view.</summary>
-internal enum Place : byte
+internal enum ReplicaRole : byte
 {
     /// <summary>The view does not list this incarnation. The replica only requests registration (primary-backup.md §13).</summary>
     Unregistered,
@@ -33,7 +33,7 @@ internal sealed class PrimaryBackupState
     // Volatile state.
 
     public ReplicaIncarnation Self;
-    public Place Place;
+    public ReplicaRole Role;
 
     /// <summary>The latest view received.</summary>
     public View View = new();
@@ -43,7 +43,7 @@ internal sealed class PrimaryBackupState
     public long Applied;
 
     /// <summary>Whether the replica still has everything that it acknowledged before it restarted.</summary>
-    public bool Well;
+    public bool IsIntact;
 
     /// <summary>
     /// The first damaged entry, or 0. The log is truncated there only after the view shows the replica as out of sync; otherwise the next
@@ -112,9 +112,9 @@ internal sealed class PrimaryBackupState
     public long HeartbeatDeadline = Instant.Never;
 
     /// <summary>The unanswered request to change the in-sync set or the primary, followed by the deadline for repeating it.</summary>
-    public ViewRequest? Asked;
-    public long AskDeadline = Instant.Never;
-    public bool AskedBefore;
+    public ViewRequest? PendingRequest;
+    public long RequestDeadline = Instant.Never;
+    public bool RequestWasSent;
 
     public ReadRounds Reads = new PrimaryBackupReads();
     public long Round => Reads.Round;
@@ -126,11 +126,11 @@ internal sealed class PrimaryBackupState
     /// <summary>Gets the highest index up to which the log would survive a crash.</summary>
     public long DurableIndex => Spans.Count == 0 ? Log.Last : Spans[0].First - 1;
     public bool PromisePending => PromiseTicket > Durable;
-    public bool Leads => Place == Place.Primary;
-    public bool TermIsOpen => Leads && Commit >= TermStart;
+    public bool IsPrimary => Role == ReplicaRole.Primary;
+    public bool TermIsOpen => IsPrimary && Commit >= TermStart;
 
     /// <summary>Gets whether the primary has asked to resign. From then on it has no lease, whatever the outcome (§8).</summary>
-    public bool Resigns => Asked is { Kind: ViewRequestKind.Resign };
+    public bool IsResigning => PendingRequest is { Kind: ViewRequestKind.Resign };
 
     /// <summary>Gets whether acknowledged entries may be lost and delivered entries truncated.</summary>
     public bool MayLose => View.Mode == ReplicationMode.Async || View.Losses > 0;

@@ -72,7 +72,7 @@ internal sealed record View
     public ulong LossTerm { get; init; }
 
     /// <summary>The first row: all are in sync, because there is nothing to have.</summary>
-    public static View Founded(IEnumerable<ReplicaIncarnation> assignments, byte minInSync = 1, ReplicationMode mode = ReplicationMode.Sync) =>
+    public static View CreateInitial(IEnumerable<ReplicaIncarnation> assignments, byte minInSync = 1, ReplicationMode mode = ReplicationMode.Sync) =>
         new() { Version = 1, InSync = [.. assignments.OrderBy(s => s.Id)], MinInSync = minInSync, Mode = mode };
 
     public bool IsInSync(in ReplicaIncarnation incarnation) => Array.IndexOf(InSync, incarnation) >= 0;
@@ -156,7 +156,7 @@ internal sealed record View
     public override int GetHashCode() => (int)Version;
 
     public override string ToString() =>
-        $"term {Term} version {Version}: {Primary}{Said(", in sync", InSync)}{Said(", eligible", Eligible)}{Said(", learners", Learners)}";
+        $"term {Term} version {Version}: {Primary}{FormatList(", in sync", InSync)}{FormatList(", eligible", Eligible)}{FormatList(", learners", Learners)}";
 
-    private static string Said(string what, ReplicaIncarnation[] assignments) => assignments.Length == 0 ? "" : $"{what} {string.Join(' ', assignments)}";
+    private static string FormatList(string what, ReplicaIncarnation[] assignments) => assignments.Length == 0 ? "" : $"{what} {string.Join(' ', assignments)}";
 }

@@ -14,7 +14,7 @@ internal static class ViewRules
         ViewRequestKind.Register => Register(now, r),
         ViewRequestKind.Admit => Admit(now, r),
         ViewRequestKind.Report => new ViewResult(now, null),
-        _ when !NamesThePresent(now, r) => new ViewResult(now, "another row was decided since"),
+        _ when !NamesCurrentView(now, r) => new ViewResult(now, "another row was decided since"),
         ViewRequestKind.Add => Add(now, r),
         ViewRequestKind.Remove => Remove(now, r),
         ViewRequestKind.Elect => Elect(now, r),
@@ -24,7 +24,7 @@ internal static class ViewRules
         _ => new ViewResult(now, "unknown kind of request"),
     };
 
-    private static bool NamesThePresent(View now, ViewRequest r)
+    private static bool NamesCurrentView(View now, ViewRequest r)
     {
 #if MUTANTS
         if (Mutants.On(Mutant.ChangeWithoutVersion) && r.Kind is ViewRequestKind.Add or ViewRequestKind.Remove) return true;

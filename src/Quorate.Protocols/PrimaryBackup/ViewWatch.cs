@@ -13,8 +13,8 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
     private const int VacantAfter = 8;
 
     private readonly List<(long At, ViewRequest Report)> _reports = []; // the newest of each replica
-    private long _missedAt = Instant.Never; // when somebody could have taken over first
-    private long _spokenAt; // when somebody who could take over spoke last
+    private long _suspectedAt = Instant.Never; // when somebody could have taken over first
+    private long _reportedAt; // when somebody who could take over spoke last
 
     public void Receive(long now, ViewRequest report)
     {
@@ -32,22 +32,22 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
     {
         bool patient = now - began >= timeoutMicros;
         Mutants.Swap(Mutant.SilentBeforeItsTerm, ref patient, true);
-        if (Array.Exists(row.InSync, s => Speaks(now, s)) || Array.Exists(row.Eligible, s => Speaks(now, s))) _spokenAt = now;
+        if (Array.Exists(row.InSync, s => IsReporting(now, s)) || Array.Exists(row.Eligible, s => IsReporting(now, s))) _reportedAt = now;
         bool givesUp = GivesUp(now, row);
         if (!row.Primary.IsNone && !givesUp)
         {
-            if (Speaks(now, row.Primary)) _missedAt = Instant.Never;
-            if (!patient || Speaks(now, row.Primary)) return null;
-            bool isMissed = Array.Exists(row.InSync, s => Misses(now, s)) || Array.Exists(row.Eligible, s => Misses(now, s));
+            if (IsReporting(now, row.Primary)) _suspectedAt = Instant.Never;
+            if (!patient || IsReporting(now, row.Primary)) return null;
+            bool isMissed = Array.Exists(row.InSync, s => SuspectsPrimary(now, s)) || Array.Exists(row.Eligible, s => SuspectsPrimary(now, s));
             Mutants.Swap(Mutant.OneWordIsEnough, ref isMissed, true);
             if (!isMissed) return Vacancy(now, row);
         }
         var candidate = Best(now, row, row.InSync);
-        if (candidate.IsNone && patient && !Array.Exists(row.InSync, s => Speaks(now, s))) candidate = Best(now, row, row.Eligible);
+        if (candidate.IsNone && patient && !Array.Exists(row.InSync, s => IsReporting(now, s))) candidate = Best(now, row, row.Eligible);
         if (candidate.IsNone) return Vacancy(now, row);
-        _missedAt = Math.Min(_missedAt, now);
+        _suspectedAt = Math.Min(_suspectedAt, now);
         if (row.Mode == ReplicationMode.Async && Gathers(now, row)) return null;
-        var silent = row.InSync.Where(s => !Speaks(now, s) || (givesUp && s == row.Primary)).ToArray();
+        var silent = row.InSync.Where(s => !IsReporting(now, s) || (givesUp && s == row.Primary)).ToArray();
         return new ViewRequest(ViewRequestKind.Elect, Of: candidate) { Term = row.Term, Version = row.Version, Silent = silent };
     }
 
@@ -57,14 +57,14 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
     /// </summary>
     private bool Gathers(long now, View row)
     {
-        bool gathers = now - _missedAt < timeoutMicros
-            && Array.Exists(row.InSync, s => s != row.Primary && Speaks(now, s) && !Misses(now, s));
+        bool gathers = now - _suspectedAt < timeoutMicros
+            && Array.Exists(row.InSync, s => s != row.Primary && IsReporting(now, s) && !SuspectsPrimary(now, s));
         Mutants.Swap(Mutant.ElectsByOldReports, ref gathers, false);
         return gathers;
     }
 
     /// <summary>The primary says itself, of its present term, that it cannot order: no second word is needed.</summary>
-    private bool GivesUp(long now, View row) => Misses(now, row.Primary) && ReportOf(row.Primary)!.Value.Report.Term == row.Term;
+    private bool GivesUp(long now, View row) => SuspectsPrimary(now, row.Primary) && ReportOf(row.Primary)!.Value.Report.Term == row.Term;
 
     /// <summary>
     /// Nobody that holds every committed entry has spoken for long, and nobody else hears the primary: the row says so, and only then may
@@ -72,8 +72,8 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
     /// </summary>
     private ViewRequest? Vacancy(long now, View row)
     {
-        if (row.Primary.IsNone || now - Math.Max(began, _spokenAt) < VacantAfter * timeoutMicros) return null;
-        if (Array.Exists(row.Learners, s => Speaks(now, s) && !Misses(now, s))) return null;
+        if (row.Primary.IsNone || now - Math.Max(began, _reportedAt) < VacantAfter * timeoutMicros) return null;
+        if (Array.Exists(row.Learners, s => IsReporting(now, s) && !SuspectsPrimary(now, s))) return null;
         return new ViewRequest(ViewRequestKind.Elect) { Term = row.Term, Version = row.Version, Silent = [.. row.InSync, .. row.Eligible] };
     }
 
@@ -83,7 +83,7 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
         var best = ReplicaIncarnation.None;
         ViewRequest? bests = null;
         foreach (var incarnation in row.Learners)
-            if (Speaks(now, incarnation) && ReportOf(incarnation)!.Value.Report is { LastTerm: > 0 } report && (bests is null || IsLonger(report, bests)))
+            if (IsReporting(now, incarnation) && ReportOf(incarnation)!.Value.Report is { LastTerm: > 0 } report && (bests is null || IsLonger(report, bests)))
                 (best, bests) = (incarnation, report);
         return best;
     }
@@ -93,7 +93,7 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
     {
         var best = ReplicaIncarnation.None;
         ViewRequest? bests = null;
-        var heard = Array.FindAll(of, s => s != row.Primary && Speaks(now, s));
+        var heard = Array.FindAll(of, s => s != row.Primary && IsReporting(now, s));
         for (int i = 0; i < heard.Length; i++)
         {
             var incarnation = heard[(i + rotation) % heard.Length];
@@ -106,9 +106,9 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
 
     private static bool IsLonger(ViewRequest a, ViewRequest b) => a.LastTerm != b.LastTerm ? a.LastTerm > b.LastTerm : a.Last > b.Last;
 
-    private bool Speaks(long now, ReplicaIncarnation incarnation) => ReportOf(incarnation) is { } heard && now - heard.At < timeoutMicros;
+    private bool IsReporting(long now, ReplicaIncarnation incarnation) => ReportOf(incarnation) is { } heard && now - heard.At < timeoutMicros;
 
-    private bool Misses(long now, ReplicaIncarnation incarnation) => Speaks(now, incarnation) && !ReportOf(incarnation)!.Value.Report.Well;
+    private bool SuspectsPrimary(long now, ReplicaIncarnation incarnation) => IsReporting(now, incarnation) && !ReportOf(incarnation)!.Value.Report.Well;
 
     private (long At, ViewRequest Report)? ReportOf(ReplicaIncarnation incarnation)
     {

@@ -30,8 +30,8 @@ internal static class QuorumSystem
     /// Returns whether the voters with a value of at least 1 intersect every quorum of this phase. In a joint configuration one half
     /// suffices, because its quorums contain a quorum of each.
     /// </summary>
-    public static bool MeetsEveryOne<T>(ClusterConfiguration configuration, QuorumPhase phase, in T values) where T : struct, IVoterValues, allows ref struct =>
-        MeetsEveryOne(configuration.Members, configuration.Rule, phase, values) || MeetsEveryOne(configuration.Outgoing, configuration.Rule, phase, values);
+    public static bool IntersectsEveryQuorum<T>(ClusterConfiguration configuration, QuorumPhase phase, in T values) where T : struct, IVoterValues, allows ref struct =>
+        IntersectsEveryQuorum(configuration.Members, configuration.Rule, phase, values) || IntersectsEveryQuorum(configuration.Outgoing, configuration.Rule, phase, values);
 
     /// <summary>
     /// Returns why the quorum rule is invalid, such as an election quorum that could miss a write, or null if it is valid.
@@ -68,7 +68,7 @@ internal static class QuorumSystem
         return Byzantine.Reached(has[..voters], Witnesses(configuration));
     }
 
-    private static bool MeetsEveryOne<T>(ConfiguredMember[] members, in QuorumRule rule, QuorumPhase phase, in T values) where T : struct, IVoterValues, allows ref struct
+    private static bool IntersectsEveryQuorum<T>(ConfiguredMember[] members, in QuorumRule rule, QuorumPhase phase, in T values) where T : struct, IVoterValues, allows ref struct
     {
         Span<bool> rest = stackalloc bool[members.Length];
         int voters = 0;

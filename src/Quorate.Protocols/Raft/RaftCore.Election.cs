@@ -15,24 +15,24 @@ internal sealed partial class RaftCore
 #if MUTANTS
         if (Mutants.On(Mutant.NonVoterCampaigns) && !S.Electable)
         {
-            S.ElectionDeadline = S.CountedNow + min + S.Chance.Below(_options.ElectionSpreadMicros);
+            S.ElectionDeadline = S.CountedNow + min + S.Rng.Below(_options.ElectionSpreadMicros);
             return;
         }
 #endif
-        S.ElectionDeadline = S.Electable ? S.CountedNow + min + S.Chance.Below(_options.ElectionSpreadMicros) : Instant.Never;
+        S.ElectionDeadline = S.Electable ? S.CountedNow + min + S.Rng.Below(_options.ElectionSpreadMicros) : Instant.Never;
     }
 
     /// <summary>It may campaign: it is electable by its own log's configurations, nothing of its log is damaged, it is not about to stop.</summary>
-    private bool MayCampaign => S.Electable && S.Mark.Count == 0 && !S.Retiring
+    private bool MayCampaign => S.Electable && S.Damaged.Count == 0 && !S.Retiring
 #if MUTANTS
-        || (Mutants.On(Mutant.MarkedStands) && S.Electable) || (Mutants.On(Mutant.NonVoterCampaigns) && S.Mark.Count == 0 && !S.Retiring)
+        || (Mutants.On(Mutant.MarkedStands) && S.Electable) || (Mutants.On(Mutant.NonVoterCampaigns) && S.Damaged.Count == 0 && !S.Retiring)
 #endif
         ;
 
     private void BecomeFollower(ReplicaId leader, string reason)
     {
         bool changed = S.Role != Role.Follower;
-        if (S.Role == Role.Leader) GiveLeadershipUp();
+        if (S.Role == Role.Leader) ReleaseLeadership();
         if (S.Leader != leader) S.Reads.RefuseForwarded(_out);
         if (changed) _out.Log("follower: " + reason, (long)S.Term);
         S.Role = Role.Follower;
@@ -45,7 +45,7 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>What only a leader has goes; whatever was proposed and not decided is unknown, never refused (raft.md §5.3.5).</summary>
-    private void GiveLeadershipUp()
+    private void ReleaseLeadership()
     {
         S.Reads.EndLeadership(_out);
         if (S.ChangeIndex > 0) _out.Answer(S.ChangeProposal, AnswerKind.Unknown, reason: "leadership was lost");
@@ -73,7 +73,7 @@ internal sealed partial class RaftCore
             BecomePreCandidate();
             return;
         }
-        if (S.Mark.Count > 0 && !S.Retiring) SendLossQueries(); // no leader brings it past
+        if (S.Damaged.Count > 0 && !S.Retiring) SendLossQueries(); // no leader brings it past
         ArmElection();
     }
 
@@ -96,7 +96,7 @@ internal sealed partial class RaftCore
             Rules.Reached(Rule.PreVoteAskedOnHint);
             // The others may not have seen the reset yet: ask again soon, a few times.
             S.HintedTries++;
-            S.ElectionDeadline = AskAgainSoon();
+            S.ElectionDeadline = RetryPreVoteSoon();
         }
         else ArmElection();
         _out.Log("pre-candidate for term", (long)S.Term + 1);
@@ -105,7 +105,7 @@ internal sealed partial class RaftCore
         BecomeCandidateIfPreElected();
     }
 
-    private long AskAgainSoon() => S.CountedNow + 4 * _options.HintStaggerMicros + S.Chance.Below(2 * _options.HintStaggerMicros);
+    private long RetryPreVoteSoon() => S.CountedNow + 4 * _options.HintStaggerMicros + S.Rng.Below(2 * _options.HintStaggerMicros);
 
     private void BecomeCandidateIfPreElected()
     {
@@ -160,7 +160,7 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>So many refused that it cannot win any more: do not wait the time-out out (raft.md §4.11).</summary>
-    private void BecomeFollowerIfHopeless()
+    private void BecomeFollowerIfDefeated()
     {
         if (Majorities.Reached(S.Configuration, new BallotValues(S, false)) >= 1) return;
         Rules.Reached(Rule.GaveHopelessCampaignUp);
@@ -173,7 +173,7 @@ internal sealed partial class RaftCore
     // ---- Receipt
 
     /// <summary>A leader was heard within the least time-out; a leader counts itself heard while check-quorum holds (T §4.2.3). The leader that asks by itself leads no more.</summary>
-    private bool Sticky(ReplicaId asker)
+    private bool IsSticky(ReplicaId asker)
     {
         if (S.Role == Role.Leader) return true;
         if (S.LeaderSuspected || asker == S.Leader) return false;
@@ -181,34 +181,34 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>P §5.4.1, against the whole own log, durable or not, and against what was lost of it (storage.md §2.4).</summary>
-    private bool UpToDate(ulong lastTerm, long lastIndex)
+    private bool IsUpToDate(ulong lastTerm, long lastIndex)
     {
 #if MUTANTS
         if (Mutants.On(Mutant.LogNotComparedInVotes)) return true;
 #endif
-        if (Behind(lastTerm, lastIndex, S.Log.LastTerm, S.Log.Last)) return false;
+        if (IsBehind(lastTerm, lastIndex, S.Log.LastTerm, S.Log.Last)) return false;
 #if MUTANTS
         if (Mutants.On(Mutant.MarkIgnoredInVotes)) return true;
 #endif
-        Rules.Reached(Rule.MarkJudgedInVote, S.Mark.Count > 0);
-        foreach (var d in S.Mark)
-            if (Behind(lastTerm, lastIndex, d.Term, d.Index)) return false;
+        Rules.Reached(Rule.MarkJudgedInVote, S.Damaged.Count > 0);
+        foreach (var d in S.Damaged)
+            if (IsBehind(lastTerm, lastIndex, d.Term, d.Index)) return false;
         return true;
     }
 
-    private static bool Behind(ulong term, long index, ulong otherTerm, long otherIndex) => term != otherTerm ? term < otherTerm : index < otherIndex;
+    private static bool IsBehind(ulong term, long index, ulong otherTerm, long otherIndex) => term != otherTerm ? term < otherTerm : index < otherIndex;
 
     private void OnPreVote(Sender from, PreVote m)
     {
-        bool granted = m.NextTerm > S.Term && UpToDate(m.LastTerm, m.LastIndex) && !Sticky(from.Id);
+        bool granted = m.NextTerm > S.Term && IsUpToDate(m.LastTerm, m.LastIndex) && !IsSticky(from.Id);
 #if MUTANTS
         if (Mutants.On(Mutant.LearnerRefusesVotes) && !S.SelfVotes) granted = false;
         if (Mutants.On(Mutant.PreVoteGrantIsContact) && granted) S.LeaderContactAt = S.CountedNow;
         if (Mutants.On(Mutant.TimerResetByRefusedVote) && !granted) ArmElection();
 #endif
         Rules.Reached(Rule.PreVoteGranted, granted);
-        Rules.Reached(Rule.PreVoteRefusedSticky, Sticky(from.Id));
-        Rules.Reached(Rule.PreVoteRefusedBehind, Behind(m.LastTerm, m.LastIndex, S.Log.LastTerm, S.Log.Last));
+        Rules.Reached(Rule.PreVoteRefusedSticky, IsSticky(from.Id));
+        Rules.Reached(Rule.PreVoteRefusedBehind, IsBehind(m.LastTerm, m.LastIndex, S.Log.LastTerm, S.Log.Last));
         _out.Send(from.Id, new PreVoteReply(granted ? m.NextTerm : S.Term, granted)); // no timer, no term, no vote (bugs 20, 21)
     }
 
@@ -218,14 +218,14 @@ internal sealed partial class RaftCore
         if (S.Role != Role.PreCandidate || (m.Granted && m.Term != S.Term + 1)) return;
         Count(new Ballot(from.Id, from.Directory, m.Granted));
         if (m.Granted) BecomeCandidateIfPreElected();
-        else BecomeFollowerIfHopeless();
+        else BecomeFollowerIfDefeated();
     }
 
     private void OnRequestVote(Sender from, RequestVote m)
     {
         bool transfer = m.Transfer;
         Mutants.Swap(Mutant.TransferIgnored, ref transfer, false);
-        if (m.Term > S.Term && !transfer && Sticky(from.Id))
+        if (m.Term > S.Term && !transfer && IsSticky(from.Id))
         {
             Rules.Reached(Rule.VoteIgnoredSticky);
             _out.Log("vote request ignored: a leader was heard", (long)m.Term, from.Id.Value);
@@ -236,7 +236,7 @@ internal sealed partial class RaftCore
 #endif
         AdoptIfHigher(m.Term);
         bool free = S.VotedFor.IsNone || (S.VotedFor == from.Id && S.VotedForDirectory == from.Directory);
-        bool granted = m.Term == S.Term && free && S.Role != Role.Leader && UpToDate(m.LastTerm, m.LastIndex);
+        bool granted = m.Term == S.Term && free && S.Role != Role.Leader && IsUpToDate(m.LastTerm, m.LastIndex);
 #if MUTANTS
         if (Mutants.On(Mutant.LearnerRefusesVotes) && !S.SelfVotes) granted = false;
         if (Mutants.On(Mutant.TimerResetByRefusedVote) && !granted) ArmElection();
@@ -244,7 +244,7 @@ internal sealed partial class RaftCore
         if (!granted)
         {
             Rules.Reached(Rule.VoteRefusedTaken, m.Term == S.Term && !free);
-            Rules.Reached(Rule.VoteRefusedBehind, Behind(m.LastTerm, m.LastIndex, S.Log.LastTerm, S.Log.Last));
+            Rules.Reached(Rule.VoteRefusedBehind, IsBehind(m.LastTerm, m.LastIndex, S.Log.LastTerm, S.Log.Last));
             Rules.Reached(Rule.VoteRefusedOldTerm, m.Term < S.Term);
             _out.Send(from.Id, new VoteReply(S.Term, false));
             return;
@@ -289,9 +289,9 @@ internal sealed partial class RaftCore
         if (S.LeaderSuspected && S.HintedTries < 3)
         {
             // Two that saw the same reset stood at once, and the dead one's vote is missing: nobody wins this term (raft.md §16.4).
-            S.ElectionDeadline = Math.Min(S.ElectionDeadline, AskAgainSoon());
+            S.ElectionDeadline = Math.Min(S.ElectionDeadline, RetryPreVoteSoon());
         }
-        BecomeFollowerIfHopeless();
+        BecomeFollowerIfDefeated();
     }
 
     // ---- Leading
@@ -311,7 +311,7 @@ internal sealed partial class RaftCore
         SyncPeers();
 #if MUTANTS
         RememberFormerPeers();
-        if (Mutants.On(Mutant.LeaderBeginsAtCommit) && S.Log.Last > S.Commit) CutFrom(S.Commit + 1);
+        if (Mutants.On(Mutant.LeaderBeginsAtCommit) && S.Log.Last > S.Commit) TruncateFrom(S.Commit + 1);
 #endif
         _out.Log("leader in term", (long)S.Term);
         OpenTerm();
@@ -420,7 +420,7 @@ internal sealed partial class RaftCore
         _out.Send(p.Id, new TimeoutNow(S.Term));
     }
 
-    private void GiveTransferUp()
+    private void AbortTransfer()
     {
         Rules.Reached(Rule.TransferGivenUp);
         if (S.TransferProposal != 0) _out.Answer(S.TransferProposal, AnswerKind.Busy, reason: "the target did not take over in time");

@@ -13,11 +13,11 @@ internal sealed partial class RaftCore
     private ulong TermAboveLosses()
     {
         ulong term = S.Term;
-        foreach (var d in S.Mark) term = Math.Max(term, d.Term);
+        foreach (var d in S.Damaged) term = Math.Max(term, d.Term);
         return term + 1;
     }
 
-    private long HighestOfMark() => S.Mark.Count == 0 ? 0 : S.Mark[^1].Index;
+    private long HighestDamagedIndex() => S.Damaged.Count == 0 ? 0 : S.Damaged[^1].Index;
 
     /// <summary>What the log begins on: it leaves the mark by a leader's snapshot alone (storage.md §4.5).</summary>
     private bool IsLostBase(in DamagedEntry entry) => S.BaseLost && entry.Index == S.Log.BeginIndex;
@@ -28,7 +28,7 @@ internal sealed partial class RaftCore
     private void SendLossQueries()
     {
         BecomeFollower(ReplicaId.None, "it asks about its mark");
-        var entries = S.Mark.FindAll(d => !IsLostBase(d));
+        var entries = S.Damaged.FindAll(d => !IsLostBase(d));
         if (entries.Count > Limits.MaxLossEntries) entries.RemoveRange(0, entries.Count - Limits.MaxLossEntries);
         if (entries.Count == 0) return;
         var query = new LossQuestion(S.LossTerm, S.Run, [.. entries]);
@@ -39,7 +39,7 @@ internal sealed partial class RaftCore
             SendLossQuery(at.Configuration.Outgoing);
         }
         Rules.Reached(Rule.AskedAboutItsMark);
-        _out.Log("asks the voters about its mark: entries, highest", S.Mark.Count, HighestOfMark());
+        _out.Log("asks the voters about its mark: entries, highest", S.Damaged.Count, HighestDamagedIndex());
 
         void SendLossQuery(ConfiguredMember[] members)
         {
@@ -64,7 +64,7 @@ internal sealed partial class RaftCore
 
     private void OnLossQuestion(Sender from, LossQuestion m)
     {
-        if (S.Role == Role.Leader || (m.Term > S.Term && Sticky(from.Id)))
+        if (S.Role == Role.Leader || (m.Term > S.Term && IsSticky(from.Id)))
         {
             Rules.Reached(Rule.LossQuestionIgnored);
             _out.Log("question about a mark ignored: a leader brings it past", from.Id.Value);
@@ -73,7 +73,7 @@ internal sealed partial class RaftCore
         AdoptIfHigher(m.Term);
         Rules.Reached(Rule.LossQuestionAnswered);
         var words = new LossEvidence[m.Entries.Length];
-        for (int i = 0; i < words.Length; i++) words[i] = WordOn(m.Entries[i]);
+        for (int i = 0; i < words.Length; i++) words[i] = EvidenceFor(m.Entries[i]);
         var after = S.PromisePending ? S.PromiseTicket : Ticket.None;
         Mutants.Swap(Mutant.LossAnsweredUngated, ref after, Ticket.None);
         // A crash must not bring back a term in which what was denied here could still be acknowledged.
@@ -81,17 +81,17 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>From headers (the map holds what is damaged, too), snapshots, and what is still on its way to the disk: its acknowledgement may leave after this answer.</summary>
-    private LossEvidence WordOn(in DamagedEntry entry)
+    private LossEvidence EvidenceFor(in DamagedEntry entry)
     {
         if (S.Log.BeginIndex > 0 && entry.Index <= S.Log.BeginIndex) return LossEvidence.Had;
-        bool had = S.Log.Matches(entry.Index, entry.Term) || S.Mark.Contains(entry);
+        bool had = S.Log.Matches(entry.Index, entry.Term) || S.Damaged.Contains(entry);
 #if MUTANTS
         if (Mutants.On(Mutant.LossAnswerForgetsPending)) had &= entry.Index <= S.DurableIndex;
 #endif
         if (had) return LossEvidence.Had;
         bool ofItsTerm = S.Log.BeginIndex > 0 && S.Log.BeginTerm >= entry.Term; // what is below the begin may have been
         foreach (var run in S.Log.Runs) ofItsTerm |= run.Term == entry.Term;
-        foreach (var d in S.Mark) ofItsTerm |= d.Term == entry.Term;
+        foreach (var d in S.Damaged) ofItsTerm |= d.Term == entry.Term;
         return ofItsTerm ? LossEvidence.NotThisEntry : LossEvidence.NothingOfItsTerm;
     }
 
@@ -100,19 +100,19 @@ internal sealed partial class RaftCore
     private void OnLossAnswer(Sender from, LossAnswer m)
     {
         AdoptIfHigher(m.Term);
-        if (m.Run != S.Run || m.Asked != S.LossTerm || S.Mark.Count == 0) return;
+        if (m.Run != S.Run || m.Asked != S.LossTerm || S.Damaged.Count == 0) return;
         S.LossAnswers.RemoveAll(a => a.Id == from.Id && a.Directory == from.Directory);
         S.LossAnswers.Add(new LossAnswerOf(from.Id, from.Directory, m));
         if (!S.Leader.IsNone) return; // it is being brought past
 
         long lowest = 0;
-        for (int i = S.Mark.Count - 1; i >= 0 && !IsLostBase(S.Mark[i]) && NeverAcknowledged(S.Mark[i]); i--)
+        for (int i = S.Damaged.Count - 1; i >= 0 && !IsLostBase(S.Damaged[i]) && NeverAcknowledged(S.Damaged[i]); i--)
         {
             Rules.Reached(Rule.DeniedEntryLeftTheMark);
-            lowest = S.Mark[i].Index;
-            _out.Log("damaged entry leaves the mark, the voters never had it: index, term", lowest, (long)S.Mark[i].Term, level: 2);
+            lowest = S.Damaged[i].Index;
+            _out.Log("damaged entry leaves the mark, the voters never had it: index, term", lowest, (long)S.Damaged[i].Term, level: 2);
         }
-        if (lowest > 0) LoseFrom(lowest);
+        if (lowest > 0) DiscardFrom(lowest);
     }
 
     /// <summary>
@@ -125,9 +125,9 @@ internal sealed partial class RaftCore
         var nothing = new NeverHadValues(S, entry, LossEvidence.NothingOfItsTerm);
         foreach (var at in ConfigurationsFrom(entry.Index))
         {
-            if (Majorities.Reached(at.Configuration, never) >= 1 || Majorities.MeetEveryOne(at.Configuration, nothing)) continue;
+            if (Majorities.Reached(at.Configuration, never) >= 1 || Majorities.IntersectsEveryMajority(at.Configuration, nothing)) continue;
 #if MUTANTS
-            if (Mutants.On(Mutant.LossByBareQuorum) && Majorities.MeetEveryOne(at.Configuration, never)) continue;
+            if (Mutants.On(Mutant.LossByBareQuorum) && Majorities.IntersectsEveryMajority(at.Configuration, never)) continue;
 #endif
             return false;
         }
@@ -135,15 +135,15 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>The log ends below it now, which is one durable record; what stood above an entry that was never decided was not decided either.</summary>
-    private void LoseFrom(long index)
+    private void DiscardFrom(long index)
     {
-        S.Mark.RemoveAll(d => d.Index >= index);
+        S.Damaged.RemoveAll(d => d.Index >= index);
         if (index <= S.Log.Last)
         {
-            CutFrom(index);
+            TruncateFrom(index);
             _out.PersistCut(index - 1);
         }
-        if (S.Mark.Count == 0)
+        if (S.Damaged.Count == 0)
         {
             S.LossAnswers.Clear();
             Rules.Reached(Rule.MarkEndedWithoutALeader);
@@ -164,12 +164,12 @@ internal sealed partial class RaftCore
         }
         long lowest = long.MaxValue;
         foreach (long index in m.Indexes) lowest = Math.Min(lowest, index);
-        foreach (var d in S.Mark)
+        foreach (var d in S.Damaged)
             if (d.Index >= lowest) _out.Log("damaged entry leaves the mark, an operator accepts its loss: index, term", d.Index, (long)d.Term, level: 2);
-        if (S.Log.Last > HighestOfMark()) _out.Log("whole entries above go with it: from, to", HighestOfMark() + 1, S.Log.Last, level: 2);
+        if (S.Log.Last > HighestDamagedIndex()) _out.Log("whole entries above go with it: from, to", HighestDamagedIndex() + 1, S.Log.Last, level: 2);
         Rules.Reached(Rule.LossAcceptedByOperator);
         S.AcceptedLoss = m.Proposal;
-        LoseFrom(lowest);
+        DiscardFrom(lowest);
         S.AcceptedTicket = _out.LastTicket;
         if (S.AcceptedTicket <= S.Durable) AnswerAcceptedLoss();
     }
@@ -182,37 +182,37 @@ internal sealed partial class RaftCore
 
     private string? ValidateAcceptedLoss(IReadOnlyList<long> indexes)
     {
-        if (S.Mark.Count == 0) return "nothing is damaged at this member";
-        if (indexes.Count == 0) return "no index was specified; the damaged indexes are " + MarkAsText();
+        if (S.Damaged.Count == 0) return "nothing is damaged at this member";
+        if (indexes.Count == 0) return "no index was specified; the damaged indexes are " + FormatDamagedIndexes();
         if (!S.Leader.IsNone && !S.LeaderSuspected && S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros)
             return $"member {S.Leader.Value} is the leader and will repair the damage: nothing needs to be accepted";
         long lowest = long.MaxValue;
         foreach (long index in indexes)
         {
-            if (!S.IsMarked(index)) return $"index {index} is not damaged; the damaged indexes are {MarkAsText()}";
+            if (!S.IsDamaged(index)) return $"index {index} is not damaged; the damaged indexes are {FormatDamagedIndexes()}";
             if (S.BaseLost && index == S.Log.BeginIndex)
                 return $"index {index} is the snapshot that the log begins on: only a leader's snapshot can restore it";
             lowest = Math.Min(lowest, index);
         }
-        foreach (var d in S.Mark)
+        foreach (var d in S.Damaged)
             if (d.Index > lowest && !indexes.Contains(d.Index))
                 return $"index {d.Index} is also damaged and would be lost with index {lowest}: specify it as well";
         return null;
     }
 
     /// <summary>The first ranges of the mark.</summary>
-    private string MarkAsText()
+    private string FormatDamagedIndexes()
     {
         var text = new System.Text.StringBuilder();
         int ranges = 0;
-        for (int i = 0; i < S.Mark.Count; ranges++)
+        for (int i = 0; i < S.Damaged.Count; ranges++)
         {
             int last = i;
-            while (last + 1 < S.Mark.Count && S.Mark[last + 1].Index == S.Mark[last].Index + 1) last++;
+            while (last + 1 < S.Damaged.Count && S.Damaged[last + 1].Index == S.Damaged[last].Index + 1) last++;
             if (ranges > 0) text.Append(", ");
-            if (ranges == 8) return text.Append(CultureInfo.InvariantCulture, $"... up to {HighestOfMark()}").ToString();
-            text.Append(S.Mark[i].Index);
-            if (last > i) text.Append('-').Append(S.Mark[last].Index);
+            if (ranges == 8) return text.Append(CultureInfo.InvariantCulture, $"... up to {HighestDamagedIndex()}").ToString();
+            text.Append(S.Damaged[i].Index);
+            if (last > i) text.Append('-').Append(S.Damaged[last].Index);
             i = last + 1;
         }
         return text.ToString();

@@ -77,7 +77,7 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>A cut configuration rules no more: the one before it in the log does, whichever that is (bug 46).</summary>
-    private void RollConfigurationsBack(long first)
+    private void RollBackConfigurations(long first)
     {
 #if MUTANTS
         if (Mutants.On(Mutant.ConfigurationNotRolledBack)) return;

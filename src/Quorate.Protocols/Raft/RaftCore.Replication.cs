@@ -53,7 +53,7 @@ internal sealed partial class RaftCore
     private void SendEntries(PeerProgress p)
     {
         if (p.IsBlocked) return;
-        if (TakesOnlySnapshots(p))
+        if (RequiresSnapshot(p))
         {
             if (HasRecentContact(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // a silent peer gets only heartbeats
             return;
@@ -125,7 +125,7 @@ internal sealed partial class RaftCore
             p.ForgetProof(); // the replacement also counts runs from 1, and its clock may differ by days
             return;
         }
-        NoteRun(p, m.Run);
+        TrackRun(p, m.Run);
         p.ProbeAfterLoss(S.Log);
         SendHeartbeat(p);
     }
@@ -134,7 +134,7 @@ internal sealed partial class RaftCore
     /// Discards a peer's acknowledgments when it has restarted, because its disk may have lost entries (storage.md §2.4). Returns false if
     /// the message is from an earlier run.
     /// </summary>
-    private bool NoteRun(PeerProgress p, ulong run)
+    private bool TrackRun(PeerProgress p, ulong run)
     {
         if (run < p.Run) return false;
         if (run == p.Run) return true;
@@ -176,7 +176,7 @@ internal sealed partial class RaftCore
             Rules.Reached(Rule.PermissionProven);
             S.ProvenCommit = Math.Max(S.ProvenCommit, m.Commit);
         }
-        bool follows = S.Log.Matches(m.PrevIndex, m.PrevTerm) && m.PrevIndex <= S.WholeTo;
+        bool follows = S.Log.Matches(m.PrevIndex, m.PrevTerm) && m.PrevIndex <= S.IntactUpTo;
 #if MUTANTS
         if (Mutants.On(Mutant.UnknownTermMatches) && !S.Log.TryTermOf(m.PrevIndex, out _)) follows = true;
 #endif
@@ -187,7 +187,7 @@ internal sealed partial class RaftCore
             return;
         }
         long verified = TakeEntries(m);
-        ForgetMark(verified);
+        ClearRepaired(verified);
         DeliverTo(CommitAllowedBy(m, verified));
         Acknowledge(from, m, verified);
     }
@@ -229,7 +229,7 @@ internal sealed partial class RaftCore
         Invariant.That(entries.Length == m.Count, "LogShape", "an Append came without its entries");
         long verified = Math.Max(m.PrevIndex + entries.Length, S.Commit); // every leader has the committed entries
         int at = 0;
-        while (at < entries.Length && IsHeld(m.PrevIndex + 1 + at, entries[at].Term)) at += S.IsMarked(m.PrevIndex + 1 + at) ? Repair(m.PrevIndex + 1 + at, entries[at..]) : 1;
+        while (at < entries.Length && IsHeld(m.PrevIndex + 1 + at, entries[at].Term)) at += S.IsDamaged(m.PrevIndex + 1 + at) ? Repair(m.PrevIndex + 1 + at, entries[at..]) : 1;
 #if MUTANTS
         if (Mutants.On(Mutant.TruncateUnconditionally) && entries.Length > 0 && m.PrevIndex >= S.Commit) at = 0;
 #endif
@@ -252,7 +252,7 @@ internal sealed partial class RaftCore
     {
         ulong term = entries[0].Term;
         int count = 0;
-        while (count < entries.Length && entries[count].Term == term && S.IsMarked(first + count) && S.Log.Matches(first + count, term))
+        while (count < entries.Length && entries[count].Term == term && S.IsDamaged(first + count) && S.Log.Matches(first + count, term))
             _batch.Add(entries[count++].Entry);
         Rules.Reached(Rule.DamagedEntryPutBack);
         HoldFrom(first, _out.PersistPut(first, term, _batch.Entries));
@@ -274,7 +274,7 @@ internal sealed partial class RaftCore
     {
         Rules.Reached(Rule.CutAtConflict, first <= S.Log.Last);
         Rules.Reached(Rule.AppendedSeveralTerms, entries[0].Term != entries[^1].Term);
-        if (first <= S.Log.Last) CutFrom(first);
+        if (first <= S.Log.Last) TruncateFrom(first);
         int at = 0;
         while (at < entries.Length)
         {
@@ -291,7 +291,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    private void CutFrom(long first)
+    private void TruncateFrom(long first)
     {
         Invariant.That(first > S.Commit, "NoTruncateBelowCommit", $"cut from {first}, committed {S.Commit}");
         _out.Log("cut: from, last", first, S.Log.Last, S.Leader.Value);
@@ -301,7 +301,7 @@ internal sealed partial class RaftCore
         S.Log.TruncateAfter(first - 1);
         S.Spans.TruncateFrom(first);
         S.AckedMatch = Math.Min(S.AckedMatch, first - 1);
-        RollConfigurationsBack(first);
+        RollBackConfigurations(first);
     }
 
     /// <summary>Limits the commit index to what this message verified, which may be less than the local log (bug 8).</summary>
@@ -314,16 +314,16 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>Forgets the damaged entries that a leader has overwritten or moved this log past (storage.md §2.4).</summary>
-    private void ForgetMark(long verified)
+    private void ClearRepaired(long verified)
     {
-        if (S.Mark.Count == 0 || !S.Log.TryTermOf(verified, out ulong term)) return;
-        for (int i = S.Mark.Count - 1; i >= 0; i--)
+        if (S.Damaged.Count == 0 || !S.Log.TryTermOf(verified, out ulong term)) return;
+        for (int i = S.Damaged.Count - 1; i >= 0; i--)
         {
-            var d = S.Mark[i];
-            if (d.Index > verified && Behind(term, verified, d.Term, d.Index)) continue;
+            var d = S.Damaged[i];
+            if (d.Index > verified && IsBehind(term, verified, d.Term, d.Index)) continue;
             Rules.Reached(Rule.BroughtPastItsMark);
             _out.Log("damaged entry brought back: index, term", d.Index, (long)d.Term, level: 1);
-            S.Mark.RemoveAt(i);
+            S.Damaged.RemoveAt(i);
         }
     }
 
@@ -331,10 +331,10 @@ internal sealed partial class RaftCore
     {
         // Hint at the last index whose term is not above the leader's, so that both sides skip whole terms (raft.md §5.4.3). Nothing is
         // truncated. Entries from the first damaged one on are requested again. If the base is lost, only a snapshot helps.
-        long hint = S.BaseLost ? 0 : S.Log.LastAtMost(Math.Min(m.PrevIndex, S.WholeTo), m.PrevTerm);
+        long hint = S.BaseLost ? 0 : S.Log.LastAtMost(Math.Min(m.PrevIndex, S.IntactUpTo), m.PrevTerm);
         S.Log.TryTermOf(hint, out ulong hintTerm);
         S.EchoedRound = Math.Max(S.EchoedRound, m.Round);
-        Reply(leader, new AppendReply { Term = S.Term, Ok = false, Match = S.PromisePending || S.BaseLost ? 0 : Math.Min(S.Commit, Math.Min(S.DurableIndex, S.WholeTo)), RejectedPrev = m.PrevIndex, HintIndex = hint, HintTerm = hintTerm, Round = m.Round, Run = S.Run, SentMicros = S.ClaimedMicros }, Ticket.None);
+        Reply(leader, new AppendReply { Term = S.Term, Ok = false, Match = S.PromisePending || S.BaseLost ? 0 : Math.Min(S.Commit, Math.Min(S.DurableIndex, S.IntactUpTo)), RejectedPrev = m.PrevIndex, HintIndex = hint, HintTerm = hintTerm, Round = m.Round, Run = S.Run, SentMicros = S.ClaimedMicros }, Ticket.None);
     }
 
     /// <summary>
@@ -393,7 +393,7 @@ internal sealed partial class RaftCore
     /// </summary>
     private PeerProgress? AcceptSender(Sender from, ulong run, long sentMicros)
     {
-        if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !NoteRun(p, run)) return null;
+        if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !TrackRun(p, run)) return null;
         p.RecordContact(from, S.CountedNow, sentMicros);
         return p;
     }

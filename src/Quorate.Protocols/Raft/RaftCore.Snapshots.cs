@@ -81,7 +81,7 @@ internal sealed partial class RaftCore
         SendEntries(p);
     }
 
-    private bool TakesOnlySnapshots(PeerProgress p) => p.Next - 1 < S.Log.BeginIndex || p.NeedsSnapshot;
+    private bool RequiresSnapshot(PeerProgress p) => p.Next - 1 < S.Log.BeginIndex || p.NeedsSnapshot;
 
     /// <summary>A peer that lost what its log begins on refused the stored snapshot, or there is none: until a newer one is made, however short the log, it stays marked and serves nobody (storage.md §4.5).</summary>
     private bool WantsSnapshot()
@@ -90,7 +90,7 @@ internal sealed partial class RaftCore
         if (Mutants.On(Mutant.LostBaseUnfed)) return false;
 #endif
         foreach (var p in S.Peers)
-            if (TakesOnlySnapshots(p) && p.RefusedSnapshot >= S.Snapshot.Index && HasRecentContact(p)) return true;
+            if (RequiresSnapshot(p) && p.RefusedSnapshot >= S.Snapshot.Index && HasRecentContact(p)) return true;
         return false;
     }
 
@@ -160,7 +160,7 @@ internal sealed partial class RaftCore
         S.BaseLost = false;
         S.Commit = S.Applied = snapshot.Index;
         S.AckedMatch = 0;
-        ForgetMark(snapshot.Index);
+        ClearRepaired(snapshot.Index);
         OnConfigurationChanged();
         _out.Log("snapshot installed at, tail kept", snapshot.Index, keepTail ? 1 : 0);
     }

@@ -7,7 +7,7 @@ internal sealed partial class RaftCore : ICoreMetricsSource
     {
         words.Gauge("term", "the current term", (long)S.Term);
         words.Gauge("voted.for", "the member that this one voted for in the current term, or 0",
-            S.VotedFor == RaftState.NobodyAtAll ? 0 : S.VotedFor.Value);
+            S.VotedFor == RaftState.NoCandidate ? 0 : S.VotedFor.Value);
         words.Gauge("log.begin", "the index just before the first log entry", S.Log.BeginIndex);
         words.Gauge("log.last", "the last index of the log", S.Log.Last);
         words.Gauge("log.durable", "the last index that is durable on this member", S.DurableIndex);

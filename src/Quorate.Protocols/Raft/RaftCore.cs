@@ -43,10 +43,10 @@ internal sealed partial class RaftCore : IProtocolCore
         S.Self = recovered.Self;
         S.Directory = recovered.Directory;
         S.Run = recovered.Run;
-        S.Chance = new Prng(recovered.Seed);
+        S.Rng = new Prng(recovered.Seed);
         S.Snapshot = recovered.Snapshot;
         S.Log = recovered.Log.Copy();
-        S.Mark.AddRange(recovered.Mark);
+        S.Damaged.AddRange(recovered.Mark);
         S.Configurations.AddRange(recovered.Configurations);
         RecoverLog();
 
@@ -130,7 +130,7 @@ internal sealed partial class RaftCore : IProtocolCore
         if (S.Role == Role.Leader)
         {
             if (S.CountedNow >= S.QuorumDeadline) CheckQuorum();
-            if (S.CountedNow >= S.TransferDeadline) GiveTransferUp();
+            if (S.CountedNow >= S.TransferDeadline) AbortTransfer();
             if (S.CountedNow >= S.HeartbeatDeadline) Heartbeat();
         }
         if (S.CountedNow >= S.ElectionDeadline) OnElectionTimeout();
@@ -155,7 +155,7 @@ internal sealed partial class RaftCore : IProtocolCore
         bool leads = S.Role == Role.Leader;
         var role = S.Role == Role.Follower && !S.SelfVotes ? Role.Learner : S.Role;
         long serve = leads && S.SoleVoter ? Instant.Never : S.MayServeUntil;
-        return new ReplicaStatus(role, S.Term, S.Leader, MayPropose(), serve, S.Commit, Math.Max(S.ProvenCommit, leads ? S.Commit : 0), S.Configurations.Count == 0 ? 0 : S.Latest.Index, S.Mark.Count, HighestOfMark(), leads && WantsSnapshot());
+        return new ReplicaStatus(role, S.Term, S.Leader, MayPropose(), serve, S.Commit, Math.Max(S.ProvenCommit, leads ? S.Commit : 0), S.Configurations.Count == 0 ? 0 : S.Latest.Index, S.Damaged.Count, HighestDamagedIndex(), leads && WantsSnapshot());
     }
 
     /// <summary>
@@ -239,7 +239,7 @@ internal sealed partial class RaftCore : IProtocolCore
         {
             Rules.Reached(Rule.BaseLost);
             // No intact snapshot reaches the start of the log. Only a leader can restore the lost state (storage.md §4.5).
-            Invariant.That(S.Mark.Count > 0, "BoundaryKnown", "the log begins above every snapshot, and nothing is marked as damaged");
+            Invariant.That(S.Damaged.Count > 0, "BoundaryKnown", "the log begins above every snapshot, and nothing is marked as damaged");
             // Keep the log map: the replica must not vote for a log that is behind what it acknowledged.
             S.BaseLost = true;
             S.Snapshot = default;
@@ -267,7 +267,7 @@ internal sealed partial class RaftCore : IProtocolCore
         {
             // Writes complete in order, so a term is durable before its entries. Only a damaged log can get here.
             S.Term = min;
-            PersistPromise(RaftState.NobodyAtAll, 0);
+            PersistPromise(RaftState.NoCandidate, 0);
             Rules.Reached(Rule.TermRaisedToTheLogs);
             _out.Log("term raised to the log's", (long)min);
         }
@@ -297,7 +297,7 @@ internal sealed partial class RaftCore : IProtocolCore
         print.Add(S.Commit);
         print.Add(S.PromisePending ? S.PromiseTicket.Value - durable.Value : 0);
         S.Spans.AddTo(ref print, durable);
-        foreach (var d in S.Mark) print.Add(d.Index);
+        foreach (var d in S.Damaged) print.Add(d.Index);
         print.Add(S.BaseLost);
         foreach (var a in S.LossAnswers)
         {

@@ -13,7 +13,7 @@ internal interface IRaftWitness
     LogMap? LogOfLeader(ulong term);
 
     /// <summary>The entry was durable there and is known as damaged since: it stands in the mark.</summary>
-    bool IsMarked(ReplicaId id, long index);
+    bool IsDamaged(ReplicaId id, long index);
 }
 
 /// <summary>
@@ -159,7 +159,7 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
                 if (!m.Voter) continue;
                 voters++;
                 var log = witness.DurableLog(m.Id, m.Directory);
-                if (log is null || log.BeginIndex >= index || log.Matches(index, term) || witness.IsMarked(m.Id, index)) holders++; // a lost directory held what it acknowledged, and never votes again
+                if (log is null || log.BeginIndex >= index || log.Matches(index, term) || witness.IsDamaged(m.Id, index)) holders++; // a lost directory held what it acknowledged, and never votes again
             }
             Invariant.That(holders >= Quorums.Majorities.Of(voters), "QuorumDurable", $"{leader.Self} commits ({index}, {term}) held by {holders} of {voters}");
         }
@@ -235,13 +235,13 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
     }
 
     /// <summary>An entry left a replica's mark, and no operator said so: its log holds it again, or it never was decided (storage.md §2.4).</summary>
-    public void Unmarked(ReplicaId id, LogMap log, DamagedEntry entry)
+    public void OnDamageCleared(ReplicaId id, LogMap log, DamagedEntry entry)
     {
         if (entry.Index > _decided.Count || _decided[(int)entry.Index - 1].Term != entry.Term) return;
         Invariant.That(log.BeginIndex >= entry.Index || log.Matches(entry.Index, entry.Term), "MarkTruth", $"{id} forgot that it lost {entry}, which is decided");
     }
 
     /// <summary>A replica's permission grew: when it sent what the proof echoes, nobody led a higher term yet (sessions.md §6.2). Both times are the world's.</summary>
-    public static void Permitted(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherLedAt) =>
+    public static void OnServePermitted(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherLedAt) =>
         Invariant.That(higherTerm <= term || higherLedAt >= sentAt, "ServeProven", $"{id} serves by a proof of term {term} for {sentAt}, while term {higherTerm} was led from {higherLedAt}");
 }

@@ -12,10 +12,10 @@ internal sealed class RaftShadow
     internal Role Role;
     internal long Last;
     internal long LogChanges = -1;
-    internal long Ruling = -1;
+    internal long ActiveConfig = -1;
     internal long Snapshot = -1;
     internal long Round;
-    internal int Marked = int.MaxValue;
+    internal int Damaged = int.MaxValue;
 
     internal RaftShadow Copy() => (RaftShadow)MemberwiseClone();
 }
@@ -28,7 +28,7 @@ internal static class RaftInvariants
         var s = core.State;
         CheckSteps(s, shadow);
         CheckLog(s, shadow);
-        CheckMark(s, shadow);
+        CheckDamaged(s, shadow);
         if (s.Role == Role.Leader) CheckLeader(core, s, shadow);
         shadow.Term = s.Term;
         shadow.VotedFor = s.VotedFor;
@@ -38,9 +38,9 @@ internal static class RaftInvariants
         shadow.Last = s.Log.Last;
         shadow.Round = s.Round;
         shadow.LogChanges = s.Log.Changes;
-        shadow.Ruling = s.Latest.Index;
+        shadow.ActiveConfig = s.Latest.Index;
         shadow.Snapshot = s.Snapshot.Index;
-        shadow.Marked = s.Mark.Count;
+        shadow.Damaged = s.Damaged.Count;
     }
 
     private static void CheckSteps(RaftState s, RaftShadow shadow)
@@ -52,7 +52,7 @@ internal static class RaftInvariants
         if (s.Role == Role.Leader && shadow.Role == Role.Leader && s.Term == shadow.Term)
             Invariant.That(s.Log.Last >= shadow.Last, "LeaderAppendOnly", $"last fell from {shadow.Last} to {s.Log.Last}"); // P Figure 3
         if (s.Role is Role.PreCandidate or Role.Candidate) Invariant.That(s.Electable, "OnlyVotersStand", $"{s.Self} is {s.Role} of [{s.Configuration}]"); // T §4.2.2
-        if (s.Role == Role.Leader && (shadow.Role != Role.Leader || shadow.Commit != s.Commit || shadow.Ruling != s.Latest.Index))
+        if (s.Role == Role.Leader && (shadow.Role != Role.Leader || shadow.Commit != s.Commit || shadow.ActiveConfig != s.Latest.Index))
             Invariant.That(s.SelfVotes || s.Latest.Index > s.Commit, "RemovedLeaderLeaves", $"{s.Self} leads [{s.Configuration}], committed at {s.Latest.Index}"); // T §4.2.2, bug 43
         Invariant.That(s.Round >= shadow.Round, "ReadIndexFresh", "a round number came back"); // T §6.4
     }
@@ -62,7 +62,7 @@ internal static class RaftInvariants
         var log = s.Log;
         Invariant.That(s.Applied <= s.Commit && s.Commit <= log.Last && s.Commit >= s.Snapshot.Index, "CommitSane", $"snapshot {s.Snapshot.Index}, applied {s.Applied}, commit {s.Commit}, last {log.Last}");
         CheckSpans(s);
-        if (log.Changes == shadow.LogChanges && s.Snapshot.Index == shadow.Snapshot && s.Term == shadow.Term && s.Role == shadow.Role && s.Commit == shadow.Commit && s.Latest.Index == shadow.Ruling) return; // the rest speaks of nothing else
+        if (log.Changes == shadow.LogChanges && s.Snapshot.Index == shadow.Snapshot && s.Term == shadow.Term && s.Role == shadow.Role && s.Commit == shadow.Commit && s.Latest.Index == shadow.ActiveConfig) return; // the rest speaks of nothing else
         Invariant.That(log.BeginIndex <= s.Snapshot.Index || (log.BeginIndex == 0 && s.Snapshot.IsNone) || s.BaseLost, "SnapshotSound", $"begin {log.BeginIndex}, snapshot {s.Snapshot.Index}"); // T §5.1
         Invariant.That(s.Snapshot.IsNone || log.Matches(s.Snapshot.Index, s.Snapshot.Term), "BoundaryKnown", $"snapshot ({s.Snapshot.Index}, {s.Snapshot.Term})"); // P §7
         ulong term = log.BeginTerm;
@@ -95,22 +95,22 @@ internal static class RaftInvariants
     }
 
     /// <summary>storage.md §2.4, §4.5.</summary>
-    private static void CheckMark(RaftState s, RaftShadow shadow)
+    private static void CheckDamaged(RaftState s, RaftShadow shadow)
     {
-        Invariant.That(s.Mark.Count <= shadow.Marked, "MarkOnlyShrinks", $"{shadow.Marked} entries, then {s.Mark.Count}");
-        if (s.Mark.Count == 0)
+        Invariant.That(s.Damaged.Count <= shadow.Damaged, "MarkOnlyShrinks", $"{shadow.Damaged} entries, then {s.Damaged.Count}");
+        if (s.Damaged.Count == 0)
         {
             Invariant.That(!s.BaseLost, "MarkHoldsTheLostBase", $"the log begins at {s.Log.BeginIndex} on nothing, and the mark is empty");
             return;
         }
-        Invariant.That(s.Role == Role.Follower, "MarkedStandsAside", $"{s.Role} with {s.Mark.Count} damaged entries");
-        for (int i = 0; i < s.Mark.Count; i++)
+        Invariant.That(s.Role == Role.Follower, "MarkedStandsAside", $"{s.Role} with {s.Damaged.Count} damaged entries");
+        for (int i = 0; i < s.Damaged.Count; i++)
         {
-            bool isBase = s.BaseLost && s.Mark[i].Index == s.Log.BeginIndex;
-            Invariant.That(isBase || s.Mark[i].Index > s.Commit, "NothingDeliveredOverTheMark", $"{s.Mark[i].Index} is damaged, commit {s.Commit}");
-            Invariant.That(i == 0 || s.Mark[i].Index > s.Mark[i - 1].Index, "MarkAscends", $"{s.Mark[i]} behind {s.Mark[i - 1]}");
+            bool isBase = s.BaseLost && s.Damaged[i].Index == s.Log.BeginIndex;
+            Invariant.That(isBase || s.Damaged[i].Index > s.Commit, "NothingDeliveredOverTheMark", $"{s.Damaged[i].Index} is damaged, commit {s.Commit}");
+            Invariant.That(i == 0 || s.Damaged[i].Index > s.Damaged[i - 1].Index, "MarkAscends", $"{s.Damaged[i]} behind {s.Damaged[i - 1]}");
         }
-        Invariant.That(s.AckedMatch <= s.WholeTo || s.BaseLost, "NothingAcknowledgedOverTheMark", $"acknowledged {s.AckedMatch}, whole to {s.WholeTo}");
+        Invariant.That(s.AckedMatch <= s.IntactUpTo || s.BaseLost, "NothingAcknowledgedOverTheMark", $"acknowledged {s.AckedMatch}, whole to {s.IntactUpTo}");
     }
 
     private static void CheckLeader(RaftCore core, RaftState s, RaftShadow shadow)

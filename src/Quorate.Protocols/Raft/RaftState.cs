@@ -18,13 +18,13 @@ internal sealed class RaftState
     public ulong Term;
 
     /// <summary>
-    /// The paper's votedFor, set at most once per term. <see cref="NobodyAtAll"/> means that no vote may be granted in this term.
+    /// The paper's votedFor, set at most once per term. <see cref="NoCandidate"/> means that no vote may be granted in this term.
     /// </summary>
     public ReplicaId VotedFor;
     public ulong VotedForDirectory;
 
     /// <summary>A placeholder vote that matches no candidate.</summary>
-    public static ReplicaId NobodyAtAll => new(255);
+    public static ReplicaId NoCandidate => new(255);
 
     public LogMap Log = new();
 
@@ -58,7 +58,7 @@ internal sealed class RaftState
     public List<WriteSpan> Spans = [];
 
     /// <summary>The damaged entries whose headers survived (storage.md §2.4).</summary>
-    public List<DamagedEntry> Mark = [];
+    public List<DamagedEntry> Damaged = [];
 
     /// <summary>
     /// Whether no intact snapshot reaches the start of the log. Only installing a snapshot at or above that index restores the state
@@ -118,7 +118,7 @@ internal sealed class RaftState
 
     public bool LogSpaceLow;
     public bool Retiring;
-    public Prng Chance;
+    public Prng Rng;
 
     // Leader state, rebuilt after each election.
 
@@ -148,25 +148,25 @@ internal sealed class RaftState
     public long DurableIndex => Spans.Count == 0 ? Log.Last : Spans[0].First - 1;
 
     /// <summary>Gets the index up to which the log is readable, which is just before the first damaged entry.</summary>
-    public long WholeTo
+    public long IntactUpTo
     {
         get
         {
             long whole = Log.Last;
-            foreach (var d in Mark)
+            foreach (var d in Damaged)
                 if (d.Index <= whole) whole = d.Index - 1;
             return whole;
         }
     }
 
-    public bool IsMarked(long index)
+    public bool IsDamaged(long index)
     {
-        foreach (var d in Mark)
+        foreach (var d in Damaged)
             if (d.Index == index) return true;
         return false;
     }
 
-    public bool SelfVotes => Configuration.IsVoter(Self, Directory) || OutgoingNames(Self, Directory);
+    public bool SelfVotes => Configuration.IsVoter(Self, Directory) || IsOutgoingVoter(Self, Directory);
 
     /// <summary>
     /// Gets whether the replica may be elected: it is a voter, or the entry that removes it is not committed yet. In that case its log may
@@ -213,7 +213,7 @@ internal sealed class RaftState
         copy.Log = Log.Copy();
         copy.Configurations = [.. Configurations];
         copy.Spans = [.. Spans];
-        copy.Mark = [.. Mark];
+        copy.Damaged = [.. Damaged];
         copy.LossAnswers = [.. LossAnswers];
         copy.Ballots = [.. Ballots];
         copy.Peers = PeerWindow.CopyAll(Peers);
@@ -221,7 +221,7 @@ internal sealed class RaftState
         return copy;
     }
 
-    private bool OutgoingNames(ReplicaId id, ulong directory)
+    private bool IsOutgoingVoter(ReplicaId id, ulong directory)
     {
         foreach (var m in Configuration.Outgoing)
             if (m.Id == id && m.Directory == directory && m.Voter) return true;

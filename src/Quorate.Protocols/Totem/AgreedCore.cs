@@ -53,9 +53,9 @@ internal sealed class AgreedCore : IProtocolCore
         _members = recovered.Configurations.Count == 0 ? ClusterConfiguration.None : recovered.Configurations[^1].Configuration;
         _log = recovered.Log.Copy();
         Ring.Start(now, recovered, outbox);
-        Ring.Knows(_members);
+        Ring.AddPeers(_members);
         Ring.Reform("startup");
-        Follow(outbox);
+        DrainEvents(outbox);
     }
 
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
@@ -67,11 +67,11 @@ internal sealed class AgreedCore : IProtocolCore
             case LinkDown m: Ring.OnLinkDown(m.Peer); break;
             case Undelivered m: Ring.OnUndelivered(m.To); break;
             case Applied m: Forget(m.Index, outbox); break;
-            case Retire: Ring.StandAside("shutdown"); break;
+            case Retire: Ring.Withdraw("shutdown"); break;
             case TotemMessage m: Ring.Receive(from, m); break;
             default: outbox.Log("message dropped: not supported by a ring without a log"); break;
         }
-        Follow(outbox);
+        DrainEvents(outbox);
     }
 
     public void Propose(Instant now, ReadOnlySpan<Proposal> proposals, Outbox outbox)
@@ -85,20 +85,20 @@ internal sealed class AgreedCore : IProtocolCore
             else if (p.Payload.Length > MayPropose()) outbox.Answer(p.Id, AnswerKind.Busy);
             else Ring.Submit(RingContent.Entries, _options.Safe, new Entry(EntryKind.Command, p.Payload));
         }
-        Follow(outbox);
+        DrainEvents(outbox);
     }
 
     public void Durable(Instant now, Ticket upTo, Outbox outbox)
     {
         Ring.Enter(now, outbox); // nothing waits for the memory
-        Follow(outbox);
+        DrainEvents(outbox);
     }
 
     public void Wake(Instant now, Outbox outbox)
     {
         Ring.Enter(now, outbox);
         Ring.Wake();
-        Follow(outbox);
+        DrainEvents(outbox);
     }
 
     public ReplicaStatus StatusAt(Instant now) => new(Role.Peer, Ring.State.Settled.Id.Number, ReplicaId.None, MayPropose(), Instant.Never, _log.Last, _log.Last, 0, OrdersRequests: true);
@@ -112,13 +112,13 @@ internal sealed class AgreedCore : IProtocolCore
     private int MayPropose() => (int)Math.Clamp(Math.Max(_options.MaxUncommittedBytes - Ring.State.QueueBytes, Ring.State.Waiting == 0 ? _options.MaxEntryBytes : 0), 0, int.MaxValue);
 
     /// <summary>What the ring told, until it tells nothing more.</summary>
-    private void Follow(Outbox outbox)
+    private void DrainEvents(Outbox outbox)
     {
         long first = _log.Last + 1;
         int next = 0;
         do
         {
-            while (Ring.TryTakeEvent(ref next, out var e)) Take(e, outbox);
+            while (Ring.TryTakeEvent(ref next, out var e)) OnEvent(e, outbox);
             Ring.Flush();
         }
         while (Ring.HasEvents);
@@ -126,16 +126,16 @@ internal sealed class AgreedCore : IProtocolCore
         if (_log.Last >= first) outbox.Deliver(first, _log.Last);
     }
 
-    private void Take(in RingEvent e, Outbox outbox)
+    private void OnEvent(in RingEvent e, Outbox outbox)
     {
         switch (e.Kind)
         {
             case RingEventKind.Message:
                 foreach (var entry in e.Message!.Entries) Append(e.Ring.Number, entry, outbox);
                 break;
-            case RingEventKind.Transitional: Append(e.Ring.Number, Change(e.Seats!, _present.Members), outbox); break;
+            case RingEventKind.Transitional: Append(e.Ring.Number, Change(e.Members!, _present.Members), outbox); break;
             case RingEventKind.Installed:
-                Append(e.Ring.Number, Change(e.Seats!, []), outbox);
+                Append(e.Ring.Number, Change(e.Members!, []), outbox);
                 break;
             case RingEventKind.Knock when e.Better: Ring.Admit(e.Peer); break;
             case RingEventKind.Knock when e.Asks: Ring.Answer(e.Peer, feeds: false); break;
@@ -143,7 +143,7 @@ internal sealed class AgreedCore : IProtocolCore
     }
 
     /// <summary>Each member with the directory that it drew at its start: who came back with nothing is another one.</summary>
-    private Entry Change(Seat[] members, ConfiguredMember[] before)
+    private Entry Change(RingMemberInfo[] members, ConfiguredMember[] before)
     {
         _present = new ClusterConfiguration(members.Select(s => new ConfiguredMember(s.Id, s.Directory, true, _members.Find(s.Id)?.Address ?? "")), before);
         return new Entry(EntryKind.Configuration, Payload.Of(_present.Encode()));

@@ -9,11 +9,11 @@ namespace Quorate.Protocols.Totem;
 /// <param name="Id">Whose.</param>
 /// <param name="Directory">Words count for (member, directory), as votes do.</param>
 /// <param name="Claim">The newest entry that it ever held for certain, damaged ones counted.</param>
-/// <param name="Whole">Nothing of it is damaged, and its base is there: it may be the one that all others follow.</param>
+/// <param name="IsIntact">Nothing of it is damaged, and its base is there: it may be the one that all others follow.</param>
 /// <param name="Newest">The newest configuration in it, decided or not.</param>
 /// <param name="Base">What it begins behind: decided for certain.</param>
-/// <param name="Ruled">Of a log that is not whole: every configuration by which something in it can have been decided; none when that is not known.</param>
-internal sealed record LogReport(ReplicaId Id, ulong Directory, LogClaim Claim, bool Whole, ConfigurationAt Newest, LogClaim Base, ClusterConfiguration[] Ruled)
+/// <param name="Configurations">Of a log that is not whole: every configuration by which something in it can have been decided; none when that is not known.</param>
+internal sealed record LogReport(ReplicaId Id, ulong Directory, LogClaim Claim, bool IsIntact, ConfigurationAt Newest, LogClaim Base, ClusterConfiguration[] Configurations)
 {
     public byte[] Encode()
     {
@@ -22,13 +22,13 @@ internal sealed record LogReport(ReplicaId Id, ulong Directory, LogClaim Claim, 
         w.UInt64(Directory);
         w.UInt64(Claim.Term);
         w.Int64(Claim.Last);
-        w.Bool(Whole);
+        w.Bool(IsIntact);
         w.Int64(Newest.Index);
         w.Sized(Newest.Configuration.Encode());
         w.UInt64(Base.Term);
         w.Int64(Base.Last);
-        w.Int32(Ruled.Length);
-        foreach (var c in Ruled) w.Sized(c.Encode());
+        w.Int32(Configurations.Length);
+        foreach (var c in Configurations) w.Sized(c.Encode());
         return w.Written.ToArray();
     }
 
@@ -73,7 +73,7 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
             if (Mutants.On(Mutant.LongestLogIsBest)) better = best is null || w.Claim.Last > best.Claim.Last;
             if (Mutants.On(Mutant.MarkedLogIsBest) && better) best = w;
 #endif
-            if (w.Whole && better) best = w;
+            if (w.IsIntact && better) best = w;
         }
         if (best is null) return null;
         var configuration = best.Newest.Configuration;
@@ -96,14 +96,14 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
         if (Mutants.On(Mutant.MarkedMemberCounts)) return true;
 #endif
         if (word.Claim <= best.Claim) return true;
-        bool denied = word.Ruled.Length > 0 && word.Base <= best.Claim;
+        bool denied = word.Configurations.Length > 0 && word.Base <= best.Claim;
         var whole = new IntactReports(words);
-        foreach (var c in word.Ruled)
+        foreach (var c in word.Configurations)
         {
 #if MUTANTS
-            if (Mutants.On(Mutant.DeniedByTheNewestVoters) && c != word.Ruled[^1]) continue;
+            if (Mutants.On(Mutant.DeniedByTheNewestVoters) && c != word.Configurations[^1]) continue;
 #endif
-            denied &= c.Rule.Kind == QuorumKind.Majority && Majorities.MeetEveryOne(c, whole);
+            denied &= c.Rule.Kind == QuorumKind.Majority && Majorities.IntersectsEveryMajority(c, whole);
         }
         Rules.Reached(Rule.LostEntryDenied, denied);
         Rules.Reached(Rule.MarkedTookNoSeat, !denied);
@@ -127,7 +127,7 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
         public long ValueOf(ConfiguredMember voter)
         {
             foreach (var w in words)
-                if (w.Id == voter.Id && w.Directory == voter.Directory) return w.Whole ? 1 : 0;
+                if (w.Id == voter.Id && w.Directory == voter.Directory) return w.IsIntact ? 1 : 0;
             return 0;
         }
     }

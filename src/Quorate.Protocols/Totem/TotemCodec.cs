@@ -273,8 +273,8 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
         w.Byte((byte)Kind.CommitToken);
         Write(w, m.Ring);
         w.Int32(m.Hop);
-        w.Int32(m.Seats.Length);
-        foreach (var s in m.Seats)
+        w.Int32(m.MemberInfos.Length);
+        foreach (var s in m.MemberInfos)
         {
             w.Byte(s.Id.Value);
             w.Bool(s.Filled);
@@ -295,13 +295,13 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
         int hop = r.Int32();
         int count = r.Count(MinMemberInfoBytes);
         if (r.Failed || ring.IsNone || count is < 2 or > MaxMembers || hop < 1 || hop > 2 * count) return null;
-        var assignments = new Seat[count];
+        var assignments = new RingMemberInfo[count];
         for (int i = 0; i < count; i++)
         {
             var id = new ReplicaId(r.Byte());
             assignments[i] = r.Bool()
-                ? new Seat(id) { Filled = true, Directory = r.UInt64(), Run = r.UInt64(), Old = ReadRing(ref r), Aru = r.Int64(), High = r.Int64(), Stable = r.Int64(), Obliged = ReadSet(ref r) }
-                : new Seat(id);
+                ? new RingMemberInfo(id) { Filled = true, Directory = r.UInt64(), Run = r.UInt64(), Old = ReadRing(ref r), Aru = r.Int64(), High = r.Int64(), Stable = r.Int64(), Obliged = ReadSet(ref r) }
+                : new RingMemberInfo(id);
             bool ascends = !id.IsNone && id.Value < 255 && (i == 0 || id > assignments[i - 1].Id);
             bool sound = assignments[i].Aru >= 0 && assignments[i].Aru <= assignments[i].High && assignments[i].Filled == i < hop; // filled in passing, in order
             if (r.Failed || !ascends || !sound) return null;

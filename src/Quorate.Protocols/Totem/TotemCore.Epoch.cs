@@ -19,7 +19,7 @@ internal sealed partial class TotemCore
         S.Owed = default;
         S.Ahead.Clear();
         S.AheadBytes = 0;
-        GiveFetchingUp();
+        AbandonFetch();
         LoseTrackOfChange();
     }
 
@@ -38,14 +38,14 @@ internal sealed partial class TotemCore
     }
 
     /// <summary>What it would say of its log now.</summary>
-    public LogReport LogReport => new(S.Self, S.Directory, S.Claim, S.Whole, S.Latest, new LogClaim(S.Log.BeginTerm, S.Log.BeginIndex), S.Whole || S.Claim.Last > S.Log.Last ? [] : [.. S.Configurations.Select(c => c.Configuration)]);
+    public LogReport LogReport => new(S.Self, S.Directory, S.Claim, S.IsIntact, S.Latest, new LogClaim(S.Log.BeginTerm, S.Log.BeginIndex), S.IsIntact || S.Claim.Last > S.Log.Last ? [] : [.. S.Configurations.Select(c => c.Configuration)]);
 
     private void OnLogReport(Regular message)
     {
         if (S.Epoch != 0 || message.Ring != Ring.State.Settled.Id || LogReport.Decode(message.Entries[0].Payload.Span) is not { } word || word.Id != message.Origin) return;
         S.LogReports.RemoveAll(w => w.Id == word.Id);
         S.LogReports.Add(word);
-        Ring.Knows(word.Newest.Configuration); // so that those who are missing are spoken to
+        Ring.AddPeers(word.Newest.Configuration); // so that those who are missing are spoken to
 #if MUTANTS
         if (Mutants.On(Mutant.VotersOfAWordKept) && word.Claim > S.Claim) S.HeardVoters = word.Newest.Configuration;
 #endif
@@ -62,14 +62,14 @@ internal sealed partial class TotemCore
         foreach (var word in S.LogReports) S.Decided = Math.Max(S.Decided, word.Base.Last); // or who lost its base waits for a snapshot that nobody can make
         S.LogReports.Clear();
         _out.Log("epoch planned: term, begins at, best member", (long)S.Epoch, S.TermStart, plan.Best.Value);
-        bool has = S.Whole && S.Claim == plan.Claim;
+        bool has = S.IsIntact && S.Claim == plan.Claim;
         Mutants.Swap(Mutant.EpochBeforeItsLog, ref has, true);
         if (has) OpenTerm();
         else Rules.Reached(Rule.LogTakenFromTheBest);
     }
 
     /// <summary>P5, the switch: one record. From here on this log is the epoch's, and counts for it as far as it is durable.</summary>
-    private void OpenTerm() => AppendEntry(S.Epoch, TermOpened(), Everybody);
+    private void OpenTerm() => AppendEntry(S.Epoch, TermOpened(), AllMembers);
 
     private Entry TermOpened() => new(EntryKind.TermOpened, Payload.Of([S.Plan!.Configuration.VoterCount > 1 ? (byte)1 : (byte)0]));
 

@@ -10,14 +10,14 @@ internal sealed partial class TotemCore
     {
         if (Ring.State.Peer(e.Peer) is not { } peer) return;
         bool votes = Ring.MayVote(peer);
-        bool far = IsOpen && peer.Greeting is { } handshake && Lacks(handshake.Claim) > _options.FarBehindBytes;
+        bool far = IsOpen && peer.Greeting is { } handshake && MissingBytes(handshake.Claim) > _options.FarBehindBytes;
         bool settled = S.Epoch != 0 || Ring.State.CountedNow - Ring.State.InstalledAt > _options.ConsensusMicros; // before, this member may not know who votes
         if (e.Better && votes && !far && settled) Ring.Admit(e.Peer);
         else if (e.Asks) Ring.Answer(e.Peer, feeds: IsOpen && (far || !votes) && IsNamed(peer.Id, peer.Directory));
     }
 
     /// <summary>Payload bytes that a log which ends there lacks.</summary>
-    private long Lacks(LogClaim claim) => claim.Last < S.Log.BeginIndex ? long.MaxValue : S.Log.BytesOf(Math.Min(claim.Last, S.Log.Last) + 1, S.Log.Last);
+    private long MissingBytes(LogClaim claim) => claim.Last < S.Log.BeginIndex ? long.MaxValue : S.Log.BytesOf(Math.Min(claim.Last, S.Log.Last) + 1, S.Log.Last);
 
     /// <summary>By a configuration of this log: who was removed is told so, too.</summary>
     private bool IsNamed(ReplicaId id, ulong directory)
@@ -66,7 +66,7 @@ internal sealed partial class TotemCore
     {
         var m = fetcher.Request;
         bool onRing = m.Ring == Ring.State.Settled.Id && IsOnEpoch && S.Installed;
-        long to = Math.Min(S.WholeTo, onRing ? S.Log.Last : S.Commit);
+        long to = Math.Min(S.IntactTo, onRing ? S.Log.Last : S.Commit);
         if (to == 0) return fetcher;
         if (NeedsSnapshot(m)) return AnswerWithSnapshot(fetcher);
         if (!S.Log.Matches(m.Prev, m.PrevTerm))

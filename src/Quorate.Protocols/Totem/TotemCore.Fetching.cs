@@ -9,11 +9,11 @@ internal sealed partial class TotemCore
     /// <summary>On a ring whose log is planned.</summary>
     private bool IsOnEpoch => S.Epoch != 0 && Ring.State.Phase == RingPhase.Operational && Ring.State.Settled.Id.Number == S.Epoch;
 
-    private bool LacksSomething => !S.Installed || S.Log.Last + 1 < (S.Ahead.Count > 0 ? S.Ahead[0].First : S.NextIndex);
+    private bool IsMissingEntries => !S.Installed || S.Log.Last + 1 < (S.Ahead.Count > 0 ? S.Ahead[0].First : S.NextIndex);
 
     private void FetchWhatIsMissing()
     {
-        if (S.Source.IsNone && IsOnEpoch && LacksSomething && !DiskLags) FetchFrom(S.Plan!.Best != S.Self ? S.Plan.Best : Ring.State.Settled.Behind(S.Self));
+        if (S.Source.IsNone && IsOnEpoch && IsMissingEntries && !DiskLags) FetchFrom(S.Plan!.Best != S.Self ? S.Plan.Best : Ring.State.Settled.Successor(S.Self));
     }
 
     /// <summary>Somebody on a running ring feeds this member, which is outside.</summary>
@@ -25,7 +25,7 @@ internal sealed partial class TotemCore
     private void FetchFrom(ReplicaId source)
     {
         S.Source = source;
-        if (S.Staged is null) S.FetchPrev = Math.Max(S.WholeTo, S.BaseLost ? 0 : S.Log.BeginIndex);
+        if (S.Staged is null) S.FetchPrev = Math.Max(S.IntactTo, S.BaseLost ? 0 : S.Log.BeginIndex);
         SendFetch();
     }
 
@@ -50,7 +50,7 @@ internal sealed partial class TotemCore
     {
         var former = S.Source;
         StopFetching();
-        if (!former.IsNone && IsOnEpoch && LacksSomething && Ring.State.Settled.Members.Has(former)) FetchFrom(Ring.State.Settled.Behind(former) is var next && next != S.Self ? next : Ring.State.Settled.Behind(next));
+        if (!former.IsNone && IsOnEpoch && IsMissingEntries && Ring.State.Settled.Members.Has(former)) FetchFrom(Ring.State.Settled.Successor(former) is var next && next != S.Self ? next : Ring.State.Settled.Successor(next));
     }
 
     private void StopFetching()
@@ -59,7 +59,7 @@ internal sealed partial class TotemCore
         S.FetchDeadline = Instant.Never;
     }
 
-    private void GiveFetchingUp()
+    private void AbandonFetch()
     {
         StopFetching();
         if (S.Staged is not null) _out.PersistStage(1, 0, []);
@@ -83,19 +83,19 @@ internal sealed partial class TotemCore
         }
         if (m.Matches) TakeSupply(m);
         else StepBack(m);
-        if (IsOnEpoch ? LacksSomething && !DiskLags : Ring.State.Phase == RingPhase.Gather) SendFetch();
+        if (IsOnEpoch ? IsMissingEntries && !DiskLags : Ring.State.Phase == RingPhase.Gather) SendFetch();
         else StopFetching();
     }
 
     /// <summary>The logs differ there: on with the own largest index not above the answer's in index and term, so that both skip whole terms. What was delivered is the same everywhere.</summary>
     private void StepBack(Supply m)
     {
-        if (S.Staged is not null) GiveStagedUp();
+        if (S.Staged is not null) DiscardStaged();
         S.FetchPrev = Math.Max(S.Commit, S.Log.LastAtMost(Math.Min(m.Prev, S.FetchPrev), m.PrevTerm));
         Rules.Reached(Rule.FetchedFurtherBack);
     }
 
-    private void GiveStagedUp()
+    private void DiscardStaged()
     {
         _out.PersistStage(1, 0, []);
         S.Staged = null;
@@ -108,9 +108,9 @@ internal sealed partial class TotemCore
         int same = 0;
         while (S.Staged is null && same < entries.Length && HoldsAlready(m.Prev + 1 + same, entries[same].Term)) same++;
         long first = m.Prev + 1 + same;
-        if (same < entries.Length && S.Staged is null && first == S.Log.Last + 1 && S.Whole)
+        if (same < entries.Length && S.Staged is null && first == S.Log.Last + 1 && S.IsIntact)
         {
-            foreach (ref readonly var e in entries[same..]) AppendEntry(e.Term, e.Entry, Everybody);
+            foreach (ref readonly var e in entries[same..]) AppendEntry(e.Term, e.Entry, AllMembers);
         }
         else if (same < entries.Length) Stage(first, entries[same..]);
         PersistBatch();
@@ -121,11 +121,11 @@ internal sealed partial class TotemCore
     }
 
     /// <summary>The same came by the ring since it was asked for, and a snapshot may hold it by now.</summary>
-    private bool HoldsAlready(long index, ulong term) => index <= S.WholeTo && (index <= S.Log.BeginIndex || S.Log.Matches(index, term));
+    private bool HoldsAlready(long index, ulong term) => index <= S.IntactTo && (index <= S.Log.BeginIndex || S.Log.Matches(index, term));
 
     private void OpenTermWhenReached()
     {
-        if (IsOnEpoch && !S.Installed && S.Whole && S.Claim == S.Plan!.Claim) OpenTerm();
+        if (IsOnEpoch && !S.Installed && S.IsIntact && S.Claim == S.Plan!.Claim) OpenTerm();
     }
 
     // ---- When something of the own log has to go
@@ -187,11 +187,11 @@ internal sealed partial class TotemCore
             staged.TryTermOf(i, out ulong term);
             S.Log.Append(term, (int)staged.BytesOf(i, i));
         }
-        S.Spans.Add(new LogSpan(staged.First, staged.Last, ticket, Everybody));
+        S.Spans.Add(new LogSpan(staged.First, staged.Last, ticket, AllMembers));
         S.Configurations.AddRange(S.StagedConfigurations);
         S.Mark.RemoveAll(d => d.Index >= staged.First);
         S.Staged = null;
-        Ring.Knows(S.Configuration);
+        Ring.AddPeers(S.Configuration);
     }
 
     /// <summary>What the journal forgets from this index on, the map and everything beside it forget, too.</summary>

@@ -38,7 +38,7 @@ internal sealed partial class TotemCore
         if (closes >= 0) entries = entries[..(closes + 1)];
         long first = S.NextIndex;
         S.NextIndex += entries.Length;
-        if (message.Origin == S.Self && closes >= 0) NoteChange(first + closes);
+        if (message.Origin == S.Self && closes >= 0) RecordChange(first + closes);
         Place(first, entries, message.Origin);
         if (closes < 0) return;
 #if MUTANTS
@@ -113,14 +113,14 @@ internal sealed partial class TotemCore
         var configuration = ClusterConfiguration.Decode(payload.Span);
         Invariant.That(configuration is not null, "ConfigIsLog", $"entry {index} is no configuration");
         S.Configurations.Add(new ConfigurationAt(index, configuration!));
-        Ring.Knows(configuration!);
+        Ring.AddPeers(configuration!);
         _out.Log("configuration at", index);
     }
 
     // ---- Decisions
 
     /// <summary>Who hears of what did not come by the ring: any of them may need it to decide.</summary>
-    private MemberSet Everybody => Ring.State.Phase == RingPhase.Operational ? Ring.State.Settled.Members : default;
+    private MemberSet AllMembers => Ring.State.Phase == RingPhase.Operational ? Ring.State.Settled.Members : default;
 
     /// <summary>P2, P11: how far the own log of this epoch survives a crash: written on the token, and told at once to those whose entries these are.</summary>
     private void PublishHeld()

@@ -47,13 +47,13 @@ internal sealed partial class TotemCore
         {
             if (!m.Voter || m.Id == S.Self || S.Configuration.IsVoter(m.Id, m.Directory)) continue;
             bool heard = Ring.State.Peer(m.Id) is { Greeting: not null } p && p.Directory == m.Directory && Ring.State.CountedNow - p.LastContact < 5 * _options.ProbeMicros;
-            if (!heard || Lacks(Ring.State.Peer(m.Id)!.Greeting!.Claim) > _options.CaughtUpBytes) return m.Id;
+            if (!heard || MissingBytes(Ring.State.Peer(m.Id)!.Greeting!.Claim) > _options.CaughtUpBytes) return m.Id;
         }
         return null;
     }
 
     /// <summary>The own change has its place.</summary>
-    private void NoteChange(long index)
+    private void RecordChange(long index)
     {
         if (S.ChangeProposal != 0) S.ChangeAt = new LogClaim(S.Epoch, index);
     }

@@ -51,7 +51,7 @@ internal sealed partial class TotemCore
         PersistBatch();
         bool keepTail = S.Log.Matches(snapshot.Index, snapshot.Term);
         Rules.Reached(Rule.SnapshotInstalled);
-        GiveStagedUp();
+        DiscardStaged();
         long sure = S.Installed ? Math.Min(S.DurableIndex, snapshot.Index) : 0; // a crash before the switch is durable leaves the old log: of this epoch, it is the same as far as it goes
         var ticket = _out.PersistSwitch(m.Body, keepTail);
         _out.DeliverInstall(m.Body);
@@ -73,13 +73,13 @@ internal sealed partial class TotemCore
         if (!keepTail || S.BaseLost)
         {
             S.Spans.Clear();
-            S.Spans.Add(new LogSpan(sure + 1, S.Log.Last, ticket, Everybody));
+            S.Spans.Add(new LogSpan(sure + 1, S.Log.Last, ticket, AllMembers));
         }
         S.Snapshot = snapshot;
         S.BaseLost = false;
         S.Commit = S.Applied = snapshot.Index;
         S.Decided = Math.Max(S.Decided, snapshot.Index);
-        Ring.Knows(S.Configuration);
+        Ring.AddPeers(S.Configuration);
         _out.Log("snapshot installed at, tail kept", snapshot.Index, keepTail ? 1 : 0);
         S.FetchPrev = snapshot.Index;
         OpenTermWhenReached();

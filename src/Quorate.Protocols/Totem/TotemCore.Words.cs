@@ -18,7 +18,7 @@ internal sealed partial class TotemCore : ICoreMetricsSource
         words.Gauge("log.last", "the last index of the log", S.Log.Last);
         words.Gauge("log.durable", "the last durable index", S.DurableIndex);
         if (!IsOpen) return;
-        for (int i = 0; i < ring.Seats.Length; i++)
-            words.Gauge($"held.{ring.Seats[i].Id.Value}", "the last durable index that the member reported", ring.Marks[i]);
+        for (int i = 0; i < ring.MemberInfos.Length; i++)
+            words.Gauge($"held.{ring.MemberInfos[i].Id.Value}", "the last durable index that the member reported", ring.Marks[i]);
     }
 }

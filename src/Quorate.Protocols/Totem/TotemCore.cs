@@ -56,11 +56,11 @@ internal sealed partial class TotemCore : IProtocolCore
         S.Commit = S.Applied = S.Decided = Math.Max(S.Snapshot.Index, S.Log.BeginIndex);
         _out.PersistStage(1, 0, []); // what an earlier life staged is nobody's now, and must not hold the journal's oldest segment
         Ring.Start(now, recovered, outbox);
-        Ring.Knows(S.Configuration);
+        Ring.AddPeers(S.Configuration);
         _out.Log("recovered: term, last, commit", (long)S.Log.LastTerm, S.Log.Last, S.Commit);
-        TellRing();
+        UpdateRing();
         Ring.Reform("startup");
-        Follow();
+        DrainEvents();
     }
 
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
@@ -75,7 +75,7 @@ internal sealed partial class TotemCore : IProtocolCore
             case TotemMessage m: Ring.Receive(from, m); break;
             default: _out.Log("message dropped: not one of Totem's"); break;
         }
-        Follow();
+        DrainEvents();
     }
 
     public void Propose(Instant now, ReadOnlySpan<Proposal> proposals, Outbox outbox)
@@ -92,7 +92,7 @@ internal sealed partial class TotemCore : IProtocolCore
                 default: _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal"); break;
             }
         }
-        Follow();
+        DrainEvents();
     }
 
     public void Durable(Instant now, Ticket upTo, Outbox outbox)
@@ -104,7 +104,7 @@ internal sealed partial class TotemCore : IProtocolCore
         for (; done < S.Spans.Count && S.Spans[done].Ticket <= upTo; done++) S.Owed |= S.Spans[done].Owed;
         if (done > 0) S.Spans.RemoveRange(0, done);
         if (S.AcceptedLoss != 0 && S.AcceptedTicket <= upTo) AnswerAcceptedLoss();
-        Follow();
+        DrainEvents();
     }
 
     public void Wake(Instant now, Outbox outbox)
@@ -113,7 +113,7 @@ internal sealed partial class TotemCore : IProtocolCore
         Ring.Wake();
         if (Ring.State.CountedNow >= S.FetchDeadline) FetchElsewhere();
         if (Ring.State.CountedNow >= S.FeedDeadline) FeedAgain();
-        Follow();
+        DrainEvents();
     }
 
     // ---- Properties
@@ -187,7 +187,7 @@ internal sealed partial class TotemCore : IProtocolCore
             case AcceptLoss m: OnAcceptLoss(m); break;
             case Retire:
                 S.Retiring = true;
-                Ring.StandAside("shutdown");
+                Ring.Withdraw("shutdown");
                 break;
             case Delayed: break; // entries that are read from a disk hold up nobody but who fetches them
             default: _out.Log("host message dropped"); break;
@@ -195,22 +195,22 @@ internal sealed partial class TotemCore : IProtocolCore
     }
 
     /// <summary>The end of each step: what the ring told is taken, written, decided and said, until nothing follows from it any more.</summary>
-    private void Follow()
+    private void DrainEvents()
     {
         int next = 0;
         do
         {
-            while (Ring.TryTakeEvent(ref next, out var e)) Take(e);
+            while (Ring.TryTakeEvent(ref next, out var e)) OnEvent(e);
             if (Ring.State.Phase != RingPhase.Operational) LoseRing();
             PlaceAhead();
             PersistBatch();
             SendLogReport();
             PublishHeld();
             Decide();
-            TellRing();
+            UpdateRing();
             Ring.State.Decided = IsOpen ? S.Commit : 0;
             PublishDecided();
-            FormAnewWhenDue();
+            ReformIfDue();
             Ring.Flush();
         }
         while (Ring.HasEvents);
@@ -221,7 +221,7 @@ internal sealed partial class TotemCore : IProtocolCore
     }
 
     /// <summary>Who votes, by this log and no other: what is heard of newer ones counts as long as somebody is there who has them.</summary>
-    private void TellRing()
+    private void UpdateRing()
     {
         Ring.State.Claim = S.Claim;
         Ring.State.Voters = S.Configuration;
@@ -231,14 +231,14 @@ internal sealed partial class TotemCore : IProtocolCore
     }
 
     /// <summary>A changed configuration is in force from the next ring on; whoever has no vote in it leaves, once it knows that this is decided (totem.md §17 H4).</summary>
-    private void FormAnewWhenDue()
+    private void ReformIfDue()
     {
         if (S.ReformDue) Ring.Reform("the configuration changes");
         else if (IsOpen && !S.Plan!.Configuration.IsVoter(S.Self, S.Directory)) Ring.Reform("this member is not a voter");
         S.ReformDue = false;
     }
 
-    private void Take(in RingEvent e)
+    private void OnEvent(in RingEvent e)
     {
         switch (e.Kind)
         {

@@ -12,7 +12,7 @@ internal interface ITotemWitness
     Promise DurablePromise(ReplicaId id);
 
     /// <summary>The entry was durable there and is known as damaged since.</summary>
-    bool IsMarked(ReplicaId id, long index);
+    bool IsDamaged(ReplicaId id, long index);
 }
 
 /// <summary>
@@ -138,7 +138,7 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
         public long ValueOf(ConfiguredMember voter)
         {
             var log = witness.DurableLog(voter.Id, voter.Directory);
-            return log is null || log.BeginIndex >= index || log.Matches(index, term) || witness.IsMarked(voter.Id, index) ? 1 : 0; // a lost directory held what it said, and never counts again
+            return log is null || log.BeginIndex >= index || log.Matches(index, term) || witness.IsDamaged(voter.Id, index) ? 1 : 0; // a lost directory held what it said, and never counts again
         }
     }
 
@@ -150,7 +150,7 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
             case Held { Mark: > 0 } m: Claims(from, directory, m.Ring.Number, m.Mark); break;
             case Regular { Content: RingContent.LogWord } m when m.Origin == from && LogReport.Decode(m.Entries[0].Payload.Span) is { } word:
                 Invariant.That(witness.DurablePromise(from).Term >= m.Ring.Number, "RingSeqGrowsAndIsDurable", $"{from} speaks of its log on ring {m.Ring.Number}; durable is {witness.DurablePromise(from).Term}"); // totem.md §9, race 4
-                Invariant.That(!word.Whole || witness.DurableLog(from, directory) is { } log && (log.LastTerm > word.Claim.Term || log.Last >= word.Claim.Last), "ClaimedLogDurable", $"{from} claims {word.Claim}");
+                Invariant.That(!word.IsIntact || witness.DurableLog(from, directory) is { } log && (log.LastTerm > word.Claim.Term || log.Last >= word.Claim.Last), "ClaimedLogDurable", $"{from} claims {word.Claim}");
                 break;
         }
     }

@@ -169,7 +169,7 @@ internal sealed class Probe : Greeting
 }
 
 /// <summary>The information that a member writes into the commit token on its first rotation.</summary>
-internal sealed record Seat(ReplicaId Id)
+internal sealed record RingMemberInfo(ReplicaId Id)
 {
     public bool Filled { get; init; }
     public ulong Directory { get; init; }
@@ -188,7 +188,7 @@ internal sealed record Seat(ReplicaId Id)
 }
 
 /// <summary>Circulates twice around a new ring: first to collect each member's information, and then to distribute it (T95 §5).</summary>
-internal sealed class CommitToken(RingId ring, int hop, Seat[] assignments) : TotemMessage
+internal sealed class CommitToken(RingId ring, int hop, RingMemberInfo[] assignments) : TotemMessage
 {
     public RingId Ring { get; } = ring;
 
@@ -196,7 +196,7 @@ internal sealed class CommitToken(RingId ring, int hop, Seat[] assignments) : To
     public int Hop { get; } = hop;
 
     /// <summary>In ring order: ascending.</summary>
-    public Seat[] Seats { get; } = assignments;
+    public RingMemberInfo[] MemberInfos { get; } = assignments;
 }
 
 /// <summary>Asks the holder of a resting token to pass it on, because the sender has messages to order (hold cancel).</summary>

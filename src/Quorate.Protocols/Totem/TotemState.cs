@@ -124,7 +124,7 @@ internal sealed class TotemState
     public long DurableIndex => Spans.Count == 0 ? Log.Last : Spans[0].First - 1;
 
     /// <summary>The log can be read up to here: the first damaged entry stands above.</summary>
-    public long WholeTo
+    public long IntactTo
     {
         get
         {
@@ -147,7 +147,7 @@ internal sealed class TotemState
         }
     }
 
-    public bool Whole => Mark.Count == 0 && !BaseLost;
+    public bool IsIntact => Mark.Count == 0 && !BaseLost;
 
     /// <summary>The configuration that ruled at an index: the last one not above it.</summary>
     public ConfigurationAt ConfigurationAsOf(long index)
@@ -179,7 +179,7 @@ internal readonly struct HeldValues(RingOrder ring) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
     {
-        int assignment = ring.SeatOf(voter.Id);
-        return assignment >= 0 && ring.Seats[assignment].Directory == voter.Directory ? ring.Marks[assignment] : -1;
+        int assignment = ring.IndexOf(voter.Id);
+        return assignment >= 0 && ring.MemberInfos[assignment].Directory == voter.Directory ? ring.Marks[assignment] : -1;
     }
 }

@@ -28,7 +28,7 @@ internal sealed class LearnerProgress(ReplicaId id, ulong directory) : PeerWindo
     public LearnerState State;
 
     /// <summary>The discovery steps, in order: CEPOCH was received, NEWEPOCH was sent, and a valid ACK-E was received.</summary>
-    public bool Turned;
+    public bool SentCEpoch;
     public bool GotNewEpoch;
     public bool Promised;
 
@@ -38,7 +38,7 @@ internal sealed class LearnerProgress(ReplicaId id, ulong directory) : PeerWindo
     /// <summary>
     /// Whether the learner votes in an active configuration. Voters receive proposals; observers receive only committed entries.
     /// </summary>
-    public bool Votes;
+    public bool IsVoter;
 
     /// <summary>Whether the latest configuration removed the learner. It gets entries until that is known to be committed.</summary>
     public bool Leaving;
@@ -52,7 +52,7 @@ internal sealed class LearnerProgress(ReplicaId id, ulong directory) : PeerWindo
     public bool Opened;
 
     /// <summary>Whether the previous stream lost a message. If so, one message is sent at a time until one is acknowledged.</summary>
-    public bool Careful;
+    public bool StopAndWait;
 
     /// <summary>The index below which the learner lost its state. It needs a snapshot at or above it (storage.md §4.5).</summary>
     public long LostBase;
@@ -62,10 +62,10 @@ internal sealed class LearnerProgress(ReplicaId id, ulong directory) : PeerWindo
 }
 
 /// <summary>Selects the value that the leader counts for each voter.</summary>
-internal enum Counted : byte
+internal enum VoterValue : byte
 {
     /// <summary>1 if its CEPOCH arrived.</summary>
-    Turned,
+    SentCEpoch,
 
     /// <summary>1 if its ACK-E arrived and is valid.</summary>
     Promised,
@@ -84,7 +84,7 @@ internal enum Counted : byte
 }
 
 /// <summary>Supplies the selected value for each voter. The leader's own value is passed in.</summary>
-internal readonly struct LearnerValues(ZabState state, Counted what, long own) : IVoterValues
+internal readonly struct LearnerValues(ZabState state, VoterValue what, long own) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
     {
@@ -92,11 +92,11 @@ internal readonly struct LearnerValues(ZabState state, Counted what, long own) :
         if (state.Learner(voter.Id) is not { } p || p.Directory != voter.Directory) return -1;
         return what switch
         {
-            Counted.Turned => p.Turned ? 1 : 0,
-            Counted.Promised => p.Promised ? 1 : 0,
-            Counted.Match => p.Match,
-            Counted.Round => p.AckedRound,
-            Counted.Contact => p.Contact,
+            VoterValue.SentCEpoch => p.SentCEpoch ? 1 : 0,
+            VoterValue.Promised => p.Promised ? 1 : 0,
+            VoterValue.Match => p.Match,
+            VoterValue.Round => p.AckedRound,
+            VoterValue.Contact => p.Contact,
             _ => p.Activated,
         };
     }

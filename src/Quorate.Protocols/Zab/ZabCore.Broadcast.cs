@@ -50,7 +50,7 @@ internal sealed partial class ZabCore
             SendEntries(p);
             if (p.RoundSent < S.Round && p.State is LearnerState.Streaming or LearnerState.Snapshot) SendPing(p, heartbeats: false);
         }
-        if (S.Counter >= _options.CounterLimit && S.IsEstablished && S.Heir.IsNone) RenewForCounter();
+        if (S.Counter >= _options.CounterLimit && S.IsEstablished && S.Successor.IsNone) RenewForCounter();
     }
 
     /// <summary>Starts a new epoch under the same leader, well before the zxid counter overflows into the epoch (ZOOKEEPER-1277).</summary>
@@ -69,15 +69,15 @@ internal sealed partial class ZabCore
     private void SendEntries(LearnerProgress p)
     {
         if (p.State != LearnerState.Streaming || p.Delayed || S.Role != Role.Leader) return;
-        if (TakesOnlySnapshots(p))
+        if (RequiresSnapshot(p))
         {
             // A silent peer gets only heartbeats.
             if (HasRecentContact(p) && S.Snapshot.Index > 0 && S.Snapshot.Index >= p.LostBase) SendSnapshot(p);
             return;
         }
-        long end = p.Votes ? S.Log.Last : Math.Max(S.Commit, p.Begin);
+        long end = p.IsVoter ? S.Log.Last : Math.Max(S.Commit, p.Begin);
         if (!p.Opened && p.Next > end) SendPropose(p, p.Next - 1, p.Next - 1); // an empty one opens the stream
-        var limits = p.Careful ? Window with { MaxMessages = 1 } : Window;
+        var limits = p.StopAndWait ? Window with { MaxMessages = 1 } : Window;
         while (p.TryReserve(S.Log, end, limits, out long first, out long last)) SendPropose(p, first - 1, last);
     }
 
@@ -134,7 +134,7 @@ internal sealed partial class ZabCore
     {
         if (p.State == LearnerState.Snapshot) p.State = LearnerState.Streaming;
         p.Opened = p.Delayed = false;
-        p.Careful = true;
+        p.StopAndWait = true;
         p.ClearFlights();
         p.Next = Math.Max(p.Match, p.Begin) + 1;
     }
@@ -172,7 +172,7 @@ internal sealed partial class ZabCore
     {
         Invariant.That(match <= S.Log.Last, "Z-SYNC-EQUAL", $"{p.Id} acknowledges {match}, the leader's log ends at {S.Log.Last}");
         p.Acknowledge(match); // an acknowledgment from an earlier attempt is still valid
-        if (p.Flights.Count == 0 && match > p.Begin) p.Careful = false;
+        if (p.Flights.Count == 0 && match > p.Begin) p.StopAndWait = false;
         HandOverIfCaughtUp(p);
     }
 
@@ -192,8 +192,8 @@ internal sealed partial class ZabCore
         foreach (var p in S.Learners)
         {
             if (p.State != LearnerState.Streaming) continue;
-            if (!p.Votes) SendEntries(p);
-            if (p.CommitSent < S.Commit && (p.Next > S.Log.Last || !p.Votes)) SendPing(p, heartbeats: false); // COMMIT; the first one is UPTODATE
+            if (!p.IsVoter) SendEntries(p);
+            if (p.CommitSent < S.Commit && (p.Next > S.Log.Last || !p.IsVoter)) SendPing(p, heartbeats: false); // COMMIT; the first one is UPTODATE
         }
     }
 
@@ -201,7 +201,7 @@ internal sealed partial class ZabCore
     {
         long own = S.DurableIndex;
         Mutants.Swap(Mutant.ZabSelfAcksEarly, ref own, S.Log.Last);
-        var match = new LearnerValues(S, Counted.Match, own);
+        var match = new LearnerValues(S, VoterValue.Match, own);
         long index = QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, match);
 #if MUTANTS
         if (Mutants.On(Mutant.ZabNewQuorumAlone)) return index;

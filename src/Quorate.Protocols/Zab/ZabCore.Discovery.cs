@@ -9,7 +9,7 @@ namespace Quorate.Protocols.Zab;
 internal sealed partial class ZabCore
 {
     /// <summary>May lead: a voter of weight that knows whose quorums it needs, nothing of its log is damaged, it is not about to stop.</summary>
-    private bool MayCampaign => S.SelfVotes && S.Outgoing is null or { VoterCount: > 0 } && (S.Mark.Count == 0
+    private bool MayCampaign => S.SelfVotes && S.Outgoing is null or { VoterCount: > 0 } && (S.Damaged.Count == 0
 #if MUTANTS
         || Mutants.On(Mutant.ZabMarkedStands)
 #endif
@@ -20,7 +20,7 @@ internal sealed partial class ZabCore
     // ---- Phase 0
 
     /// <summary>Nobody to turn to. An observer waits until a leader calls it; a voter elects. The log stays as it is (F11, L11).</summary>
-    private void Look(string reason)
+    private void StartLooking(string reason)
     {
         Leave();
         S.Phase = ZabPhase.Looking;
@@ -28,14 +28,14 @@ internal sealed partial class ZabCore
         S.Leader = ReplicaId.None;
         S.LeaderEnd = default;
         _out.Log("looks for a leader: " + reason, (long)S.Accepted);
-        if (S.Mark.Count > 0 && S.LossDeadline == Instant.Never) S.LossDeadline = S.CountedNow + _options.SilenceMicros;
-        if (!S.SelfVotes) _election!.Found(ReplicaId.None, 0, default);
+        if (S.Damaged.Count > 0 && S.LossDeadline == Instant.Never) S.LossDeadline = S.CountedNow + _options.SilenceMicros;
+        if (!S.SelfVotes) _election!.OnLeaderFound(ReplicaId.None, 0, default);
         else if (!S.SoleVoter)
         {
             S.InitDeadline = S.CountedNow + _options.SilenceMicros;
-            Decided(_election!.Look(S.CountedNow, MayCampaign ? new Vote(S.Self, S.DurableEnd) : Vote.None, Electors(), _out));
+            Decided(_election!.StartLooking(S.CountedNow, MayCampaign ? new Vote(S.Self, S.DurableEnd) : Vote.None, Electors(), _out));
         }
-        else if (MayCampaign) Prospect("it is alone");
+        else if (MayCampaign) BecomeProspectiveLeader("it is alone");
     }
 
     /// <summary>
@@ -44,21 +44,21 @@ internal sealed partial class ZabCore
     /// </summary>
     private void OnInitTimeout()
     {
-        if (S.Phase == ZabPhase.Looking && _election!.Leaning.Leader == S.Self && MayCampaign)
+        if (S.Phase == ZabPhase.Looking && _election!.CurrentVote.Leader == S.Self && MayCampaign)
         {
             Rules.Reached(Rule.ZabCalledUnelected);
-            Prospect("it heard of nobody better");
+            BecomeProspectiveLeader("it heard of nobody better");
         }
-        else Look("nobody was elected in time");
+        else StartLooking("nobody was elected in time");
     }
 
     /// <summary>The oracle's word.</summary>
     private void Decided(in Vote vote)
     {
         if (vote.Leader.IsNone) return;
-        if (vote.Leader != S.Self) TurnTo(vote);
-        else if (MayCampaign) Prospect("it was elected");
-        else Look("it may not lead");
+        if (vote.Leader != S.Self) FollowCandidate(vote);
+        else if (MayCampaign) BecomeProspectiveLeader("it was elected");
+        else StartLooking("it may not lead");
     }
 
     private void OnElection(Sender from, ElectionMessage m)
@@ -73,7 +73,7 @@ internal sealed partial class ZabCore
         else if (m.FromLooker && S.Role == Role.Follower && S.Leader == from.Id && S.SelfVotes && !from.Old && S.SilenceDeadline - S.CountedNow < _options.SilenceMicros - 2 * _options.HeartbeatMicros)
         {
             Rules.Reached(Rule.ZabLeaderLooks);
-            Look("its leader looks for one itself");
+            StartLooking("its leader looks for one itself");
         }
         Decided(_election!.Receive(S.CountedNow, from, m, _out));
     }
@@ -81,22 +81,22 @@ internal sealed partial class ZabCore
     /// <summary>What only a leader has goes, and so does the stream from one; whatever was proposed and not decided is unknown, never refused.</summary>
     private void Leave()
     {
-        if (S.Role == Role.Leader || S.Frozen || S.Learners.Length > 0) GiveLeadershipUp();
+        if (S.Role == Role.Leader || S.EpochChosen || S.Learners.Length > 0) ReleaseLeadership();
         S.Reads.RefuseForwarded(_out);
         S.Opened = false;
         S.Position = 0;
         S.SilenceDeadline = S.InitDeadline = Instant.Never;
     }
 
-    private void GiveLeadershipUp()
+    private void ReleaseLeadership()
     {
         S.Reads.EndLeadership(_out);
         if (S.ChangeProposal != 0) _out.Answer(S.ChangeProposal, AnswerKind.Unknown, reason: "leadership was lost");
         if (S.TransferProposal != 0) _out.Answer(S.TransferProposal, AnswerKind.Unknown, reason: "leadership was lost");
         S.ChangeIndex = S.ChangeProposal = S.TransferProposal = 0;
-        S.Heir = ReplicaId.None;
+        S.Successor = ReplicaId.None;
         S.HeartbeatDeadline = S.QuorumDeadline = S.TransferDeadline = Instant.Never;
-        S.Frozen = false;
+        S.EpochChosen = false;
         S.Learners = [];
         S.EpochStart = S.Counter = 0;
     }
@@ -104,7 +104,7 @@ internal sealed partial class ZabCore
     // ---- Phase 1: the one that was elected
 
     /// <summary>L1. It leads nothing yet: it waits until a quorum has turned to it.</summary>
-    private void Prospect(string reason)
+    private void BecomeProspectiveLeader(string reason)
     {
         Leave();
         S.Phase = ZabPhase.Discovery;
@@ -114,16 +114,16 @@ internal sealed partial class ZabCore
         S.InitDeadline = S.CountedNow + _options.InitMicros;
         _out.Log("prospective leader: " + reason, (long)S.Accepted);
         Rules.Reached(Rule.ZabProspected);
-        _election!.Found(S.Self, 0, S.End);
+        _election!.OnLeaderFound(S.Self, 0, S.End);
         SyncLearners();
-        var early = S.Early;
-        S.Early = [];
+        var early = S.EarlyCEpochs;
+        S.EarlyCEpochs = [];
         foreach (var e in early)
-            if (S.CountedNow - e.At < _options.SilenceMicros && S.Learner(e.Id) is { } p && p.Directory == e.Directory && NoteRun(p, e.Message.Run)) TakeCEpoch(p, e.Message);
+            if (S.CountedNow - e.At < _options.SilenceMicros && S.Learner(e.Id) is { } p && p.Directory == e.Directory && TrackRun(p, e.Message.Run)) TakeCEpoch(p, e.Message);
         if (S.Phase != ZabPhase.Discovery || S.Role != Role.Candidate) return; // one of them was ahead
         foreach (var p in S.Learners)
-            if (p.Votes && !p.Turned) _out.Send(p.Id, new Call(S.End));
-        FreezeIfTurned();
+            if (p.IsVoter && !p.SentCEpoch) _out.Send(p.Id, new Call(S.End));
+        ChooseEpochIfFollowed();
     }
 
     /// <summary>L2. CEPOCH: while it looks, a quorum that turned to it makes it a leader whatever its own election says; a leader brings a latecomer in.</summary>
@@ -133,22 +133,22 @@ internal sealed partial class ZabCore
         LearnActivated(m.Committed);
         if (m.Turns && S.Phase == ZabPhase.Looking && S.SelfVotes)
         {
-            S.Early.RemoveAll(e => e.Id == from.Id);
-            S.Early.Add(new EarlyCEpoch(from.Id, from.Directory, m, S.CountedNow));
-            if (MayCampaign && S.Reached(QuorumPhase.Election, new EarlyValues(S)) >= 1) Prospect("a quorum turned to it");
+            S.EarlyCEpochs.RemoveAll(e => e.Id == from.Id);
+            S.EarlyCEpochs.Add(new EarlyCEpoch(from.Id, from.Directory, m, S.CountedNow));
+            if (MayCampaign && S.Reached(QuorumPhase.Election, new EarlyValues(S)) >= 1) BecomeProspectiveLeader("a quorum turned to it");
             return;
         }
         if (S.Role == Role.Follower)
         {
             if (m.Turns) SendCEpoch(from.Id, turns: false); // it leads nobody, and says what it knows
-            else if (S.Leader == from.Id && S.Phase == ZabPhase.Discovery) Look("the one it turned to leads nobody");
+            else if (S.Leader == from.Id && S.Phase == ZabPhase.Discovery) StartLooking("the one it turned to leads nobody");
             return;
         }
-        if (S.Role == Role.Candidate && S.Phase == ZabPhase.Discovery && YieldToWhoIsAhead(from.Id, m.Stands, m.End) || AcceptSender(from, m.Run, 0) is not { } p) return;
+        if (S.Role == Role.Candidate && S.Phase == ZabPhase.Discovery && YieldToNewerHistory(from.Id, m.Stands, m.End) || AcceptSender(from, m.Run, 0) is not { } p) return;
         if (S.Role == Role.Candidate)
         {
             TakeCEpoch(p, m);
-            FreezeIfTurned();
+            ChooseEpochIfFollowed();
         }
         else if (m.Accepted > S.Accepted)
         {
@@ -163,35 +163,35 @@ internal sealed partial class ZabCore
     {
         if (S.Role != Role.Candidate || S.Phase != ZabPhase.Discovery) return;
         p.CanLead = m.Stands;
-        if (YieldToWhoIsAhead(p.Id, p.CanLead, m.End) || !m.Turns) return;
-        p.Turned = true;
-        if (!S.Frozen) return;
+        if (YieldToNewerHistory(p.Id, p.CanLead, m.End) || !m.Turns) return;
+        p.SentCEpoch = true;
+        if (!S.EpochChosen) return;
         if (m.Accepted > S.Accepted) ChooseHigherEpoch();
         else if (p.State == LearnerState.Away && !p.GotNewEpoch) SendNewEpoch(p); // what is lost goes again with the next beat
     }
 
     /// <summary>L2: the epoch is chosen when a quorum turned to it, above all that anybody accepted; nobody hears of it before the own acceptance is durable.</summary>
-    private void FreezeIfTurned()
+    private void ChooseEpochIfFollowed()
     {
-        if (S.Frozen || S.Role != Role.Candidate || S.Phase != ZabPhase.Discovery || S.Reached(QuorumPhase.Election, new LearnerValues(S, Counted.Turned, 1)) < 1) return;
+        if (S.EpochChosen || S.Role != Role.Candidate || S.Phase != ZabPhase.Discovery || S.Reached(QuorumPhase.Election, new LearnerValues(S, VoterValue.SentCEpoch, 1)) < 1) return;
         Rules.Reached(Rule.ZabEpochChosen);
-        S.Frozen = true;
+        S.EpochChosen = true;
         Accept(Math.Max(S.HighestAccepted, S.Accepted) + 1, S.Self, S.Directory);
         _out.Log("new epoch", (long)S.Accepted);
         foreach (var p in S.Learners)
-            if (p.Turned) SendNewEpoch(p);
+            if (p.SentCEpoch) SendNewEpoch(p);
     }
 
     private void ChooseHigherEpoch()
     {
         Rules.Reached(Rule.ZabHigherEpochChosen);
-        S.Frozen = false;
+        S.EpochChosen = false;
         foreach (var p in S.Learners)
         {
             p.Promised = p.GotNewEpoch = false;
             p.State = LearnerState.Away;
         }
-        FreezeIfTurned();
+        ChooseEpochIfFollowed();
     }
 
     private void SendNewEpoch(LearnerProgress p)
@@ -205,7 +205,7 @@ internal sealed partial class ZabCore
     /// <summary>ACK-E (L3), or a learner's wish for a new stream.</summary>
     private void OnAckEpoch(Sender from, AckEpoch m)
     {
-        if (!S.Frozen || m.Epoch != S.Accepted || AcceptSender(from, m.Run, m.SentMicros) is not { } p) return;
+        if (!S.EpochChosen || m.Epoch != S.Accepted || AcceptSender(from, m.Run, m.SentMicros) is not { } p) return;
         if (p.State != LearnerState.Away && m.Attempt <= p.Attempt) return; // doubled, or overtaken by a later one
         OpenStream(p, m);
         if (S.Role == Role.Leader)
@@ -213,13 +213,13 @@ internal sealed partial class ZabCore
             SendEntries(p);
             return;
         }
-        if (YieldToWhoIsAhead(p.Id, p.CanLead, m.End)) return;
+        if (YieldToNewerHistory(p.Id, p.CanLead, m.End)) return;
         bool counts = m.Answer == EpochAnswer.Promised && !S.End.IsBehind(m.End);
         Rules.Reached(Rule.ZabUncountedAck, !counts);
 #if MUTANTS
         if (Mutants.On(Mutant.ZabUncountedAckCounted) || (Mutants.On(Mutant.ZabLeadsFromBehind) && m.Answer == EpochAnswer.Promised)) counts = true;
 #endif
-        if (m.Answer == EpochAnswer.PromisedToAnother && !counts && p.Votes)
+        if (m.Answer == EpochAnswer.PromisedToAnother && !counts && p.IsVoter)
         {
             ChooseHigherEpoch();
             return;
@@ -232,7 +232,7 @@ internal sealed partial class ZabCore
     /// "Follower is ahead of the leader" (L3): its history may hold what is decided. The better one leads at once; nobody has to elect again.
     /// Whether it has a vote is for its own configuration to say: this member's is as old as its history, and may know it as a learner or not at all.
     /// </summary>
-    private bool YieldToWhoIsAhead(ReplicaId id, bool stands, in LogEnd end)
+    private bool YieldToNewerHistory(ReplicaId id, bool stands, in LogEnd end)
     {
 #if MUTANTS
         if (Mutants.On(Mutant.ZabLeadsFromBehind)) return false;
@@ -246,7 +246,7 @@ internal sealed partial class ZabCore
     // ---- Phase 1: who turns to it
 
     /// <summary>F1, F2.</summary>
-    private void TurnTo(in Vote vote)
+    private void FollowCandidate(in Vote vote)
     {
         Leave();
         S.Phase = ZabPhase.Discovery;
@@ -257,8 +257,8 @@ internal sealed partial class ZabCore
         S.InitDeadline = S.CountedNow + _options.InitMicros;
         _out.Log("turns to", vote.Leader.Value);
         Rules.Reached(Rule.ZabTurned);
-        if (S.Doubted == vote.Leader) S.Doubted = ReplicaId.None;
-        _election!.Found(vote.Leader, 0, vote.End);
+        if (S.SuspectedLeader == vote.Leader) S.SuspectedLeader = ReplicaId.None;
+        _election!.OnLeaderFound(vote.Leader, 0, vote.End);
         SendCEpoch(vote.Leader, turns: true);
     }
 
@@ -274,14 +274,14 @@ internal sealed partial class ZabCore
     {
         if (S.Leader == from.Id && S.Role == Role.Follower)
         {
-            if (S.Opened) TurnTo(new Vote(from.Id, m.End)); // it led, and begins anew
+            if (S.Opened) FollowCandidate(new Vote(from.Id, m.End)); // it led, and begins anew
             else
             {
                 RecordLeaderContact(from);
                 SendCEpoch(from.Id, turns: true);
             }
         }
-        else if (Prefers(from, m.End)) TurnTo(new Vote(from.Id, m.End));
+        else if (Prefers(from, m.End)) FollowCandidate(new Vote(from.Id, m.End));
         else if (m.End.IsBehind(S.End)) SendCEpoch(from.Id, turns: false); // so that it yields, or learns that it needs no quorum of those who left
     }
 
@@ -291,8 +291,8 @@ internal sealed partial class ZabCore
     /// </summary>
     private bool Prefers(in Sender from, in LogEnd end)
     {
-        if (end.IsBehind(S.End) || S.Role == Role.Leader || S.Frozen || S.Phase > ZabPhase.Discovery) return false;
-        bool prefers = S.Phase == ZabPhase.Looking || new Vote(from.Id, end).Beats(new Vote(S.Role == Role.Follower ? S.Leader : S.Self, S.LeaderEnd));
+        if (end.IsBehind(S.End) || S.Role == Role.Leader || S.EpochChosen || S.Phase > ZabPhase.Discovery) return false;
+        bool prefers = S.Phase == ZabPhase.Looking || new Vote(from.Id, end).Outranks(new Vote(S.Role == Role.Follower ? S.Leader : S.Self, S.LeaderEnd));
         Rules.Reached(Rule.ZabCalled, prefers);
         return prefers;
     }
@@ -342,11 +342,11 @@ internal sealed partial class ZabCore
         S.Leader = from.Id;
         S.LeaderDirectory = from.Directory;
         S.LeaderEnd = end;
-        S.Doubted = ReplicaId.None;
-        _election!.Found(from.Id, epoch, end);
+        S.SuspectedLeader = ReplicaId.None;
+        _election!.OnLeaderFound(from.Id, epoch, end);
         RecordLeaderContact(from);
         if (again) SendAckEpoch(); // it is on its way, or was lost
-        else AskForStream();
+        else RequestStream();
     }
 
     /// <summary>A leader's word: silence begins anew. One that was handed over as old moves no timer (DESIGN §3, Time).</summary>
@@ -365,23 +365,23 @@ internal sealed partial class ZabCore
         Rules.Reached(Rule.ZabHandedOver);
         var message = new HandOver(S.Role == Role.Leader ? S.Accepted : 0, heir);
         foreach (var p in S.Learners)
-            if (p.Turned || p.State != LearnerState.Away || p.Id == heir) _out.Send(p.Id, message);
-        if (S.TransferProposal != 0 && heir == S.Heir)
+            if (p.SentCEpoch || p.State != LearnerState.Away || p.Id == heir) _out.Send(p.Id, message);
+        if (S.TransferProposal != 0 && heir == S.Successor)
         {
             _out.Answer(S.TransferProposal, AnswerKind.Done);
             S.TransferProposal = 0;
         }
-        if (heir == S.Self) Prospect(reason);
-        else if (S.SelfVotes) TurnTo(new Vote(heir, end));
-        else Look("it has no vote any more");
+        if (heir == S.Self) BecomeProspectiveLeader(reason);
+        else if (S.SelfVotes) FollowCandidate(new Vote(heir, end));
+        else StartLooking("it has no vote any more");
     }
 
     private void OnHandOver(Sender from, HandOver m)
     {
         if (S.Role != Role.Follower || S.Leader != from.Id || (S.Opened ? m.Epoch != S.Accepted : m.Epoch != 0 && m.Epoch != S.Accepted)) return;
-        if (m.To != S.Self) TurnTo(new Vote(m.To, S.LeaderEnd));
-        else if (MayCampaign) Prospect("it was designated");
-        else Look("it was designated and may not lead");
+        if (m.To != S.Self) FollowCandidate(new Vote(m.To, S.LeaderEnd));
+        else if (MayCampaign) BecomeProspectiveLeader("it was designated");
+        else StartLooking("it was designated and may not lead");
     }
 
     // ---- Links: hints, never proofs
@@ -391,20 +391,20 @@ internal sealed partial class ZabCore
         Rewind(peer);
         if (S.Role != Role.Follower || peer != S.Leader) return;
         Rules.Reached(Rule.ZabLinkHinted);
-        if (S.SelfVotes) (S.Doubted, S.DoubtEnds) = (peer, S.CountedNow + _options.HeartbeatMicros);
-        Look("the link to its leader was reset");
+        if (S.SelfVotes) (S.SuspectedLeader, S.SuspectedUntil) = (peer, S.CountedNow + _options.HeartbeatMicros);
+        StartLooking("the link to its leader was reset");
     }
 
     private void OnLinkUp(LinkUp m)
     {
-        if (S.Doubted == m.Peer) S.Doubted = ReplicaId.None;
+        if (S.SuspectedLeader == m.Peer) S.SuspectedLeader = ReplicaId.None;
         if (S.Learner(m.Peer) is { } p)
         {
-            if (p.Directory != m.Directory || !NoteRun(p, m.Run)) return;
+            if (p.Directory != m.Directory || !TrackRun(p, m.Run)) return;
             Rewind(p);
             InviteLearner(p);
         }
-        else if (S.Phase == ZabPhase.Looking) _election!.Linked(m.Peer, _out);
+        else if (S.Phase == ZabPhase.Looking) _election!.OnLinkUp(m.Peer, _out);
         else if (S.Role == Role.Follower && S.Leader == m.Peer && S.Phase == ZabPhase.Discovery) SendCEpoch(m.Peer, turns: true);
     }
 }
@@ -415,7 +415,7 @@ internal readonly struct EarlyValues(ZabState state) : IVoterValues
     public long ValueOf(ConfiguredMember voter)
     {
         if (voter.Id == state.Self) return voter.Directory == state.Directory ? 1 : 0;
-        foreach (var e in state.Early)
+        foreach (var e in state.EarlyCEpochs)
             if (e.Id == voter.Id && e.Directory == voter.Directory && state.CountedNow - e.At < Limits.ElectionTimeoutMicros) return 1;
         return 0;
     }

@@ -9,7 +9,7 @@ namespace Quorate.Protocols.Zab;
 internal sealed partial class ZabCore
 {
     /// <summary>Starts a new attempt by reporting the end of the local log. The leader's stream carries the attempt number.</summary>
-    private void AskForStream()
+    private void RequestStream()
     {
         S.Attempt++;
         S.Opened = false;
@@ -20,11 +20,11 @@ internal sealed partial class ZabCore
     /// <summary>Sends ACK-E once the acceptance is durable. Writes complete in order, so the earlier log is durable too.</summary>
     private void SendAckEpoch()
     {
-        bool mine = S.GivenTo == S.Leader && S.GivenToDirectory == S.LeaderDirectory;
-        long whole = S.BaseLost ? 0 : S.WholeTo;
+        bool mine = S.PromisedTo == S.Leader && S.PromisedToDirectory == S.LeaderDirectory;
+        long whole = S.BaseLost ? 0 : S.IntactUpTo;
         var after = S.PromisePending ? S.PromiseTicket : Ticket.None;
         Mutants.Swap(Mutant.ZabAckEpochUngated, ref after, Ticket.None);
-        bool marked = S.LeaderEnd.IsBehind(S.MarkEnd);
+        bool marked = S.LeaderEnd.IsBehind(S.DamagedEnd);
         var answer = !mine ? EpochAnswer.PromisedToAnother : marked ? EpochAnswer.Marked : EpochAnswer.Promised;
         var end = S.End;
 #if MUTANTS
@@ -61,7 +61,7 @@ internal sealed partial class ZabCore
     /// <summary>
     /// Returns whether the message belongs to the current attempt with the current leader. Other messages are not applied.
     /// </summary>
-    private bool OfMyStream(Sender from, StreamMessage m)
+    private bool IsCurrentStream(Sender from, StreamMessage m)
     {
         bool mine = S.Role == Role.Follower && S.Phase >= ZabPhase.Synchronisation && S.Leader == from.Id && m.Epoch == S.Accepted && m.Run == S.Run && m.Attempt == S.Attempt;
 #if MUTANTS
@@ -99,14 +99,14 @@ internal sealed partial class ZabCore
         {
             if (!S.Opened) SendAckEpoch(); // the request for this attempt may be lost
         }
-        else if (MayJoin(from, m.Epoch) && (from.Id != S.Doubted || S.CountedNow >= S.DoubtEnds)) Join(from, m.Epoch, default);
+        else if (MayJoin(from, m.Epoch) && (from.Id != S.SuspectedLeader || S.CountedNow >= S.SuspectedUntil)) Join(from, m.Epoch, default);
     }
 
     // ---- PROPOSE, COMMIT, PING
 
     private void OnPropose(Sender from, Propose m)
     {
-        if (!OfMyStream(from, m) || S.BaseLost) return;
+        if (!IsCurrentStream(from, m) || S.BaseLost) return;
         if (S.Opened ? m.PrevIndex > S.Position : !OpensHere(m))
         {
             LoseStream("a proposal is missing", m.PrevIndex);
@@ -119,7 +119,7 @@ internal sealed partial class ZabCore
             S.Position = Math.Max(m.PrevIndex, S.Commit); // every leader has the committed entries
         }
         TakeEntries(m);
-        ForgetMark(S.Position);
+        ClearRepaired(S.Position);
         Follow(m);
         Acknowledge(from, m.Round, brought: m.Count > 0);
     }
@@ -128,7 +128,7 @@ internal sealed partial class ZabCore
     /// Checks the entry before the attempt's first one. An equal index and epoch imply equal logs up to there, so later messages need no
     /// check (§2.3).
     /// </summary>
-    private bool OpensHere(Propose m) => m.PrevIndex <= S.Commit || (S.Log.Matches(m.PrevIndex, m.PrevEpoch) && m.PrevIndex <= S.WholeTo)
+    private bool OpensHere(Propose m) => m.PrevIndex <= S.Commit || (S.Log.Matches(m.PrevIndex, m.PrevEpoch) && m.PrevIndex <= S.IntactUpTo)
 #if MUTANTS
         || (Mutants.On(Mutant.ZabSyncLooksForward) && m.PrevIndex <= S.Log.Last)
 #endif
@@ -136,7 +136,7 @@ internal sealed partial class ZabCore
 
     private void OnPing(Sender from, Ping m)
     {
-        if (!OfMyStream(from, m)) return;
+        if (!IsCurrentStream(from, m)) return;
         if (m.Sent > S.Position && !S.BaseLost)
         {
             LoseStream("its end is missing", m.Sent);
@@ -150,7 +150,7 @@ internal sealed partial class ZabCore
     {
         Rules.Reached(Rule.ZabStreamLost);
         _out.Log("asks for a new stream: " + reason, index, S.Position);
-        AskForStream();
+        RequestStream();
     }
 
     /// <summary>Commits what the stream has verified (§1.9). The epoch is established once that includes its first entry.</summary>
@@ -174,7 +174,7 @@ internal sealed partial class ZabCore
         var entries = m.Entries.Span;
         Invariant.That(entries.Length == m.Count, "Z-LOG-SHAPE", "a proposal came without its entries");
         int at = (int)Math.Clamp(S.Position - m.PrevIndex, 0, entries.Length);
-        while (at < entries.Length && IsHeld(m.First + at, entries[at].Term)) at += S.IsMarked(m.First + at) ? Repair(m.First + at, entries[at..]) : 1;
+        while (at < entries.Length && IsHeld(m.First + at, entries[at].Term)) at += S.IsDamaged(m.First + at) ? Repair(m.First + at, entries[at..]) : 1;
         if (at < entries.Length) AppendFrom(m.First + at, entries[at..]);
         S.Position = Math.Max(S.Position, m.Last);
     }
@@ -186,7 +186,7 @@ internal sealed partial class ZabCore
     {
         ulong epoch = entries[0].Term;
         int count = 0;
-        while (count < entries.Length && entries[count].Term == epoch && S.IsMarked(first + count) && S.Log.Matches(first + count, epoch))
+        while (count < entries.Length && entries[count].Term == epoch && S.IsDamaged(first + count) && S.Log.Matches(first + count, epoch))
             _batch.Add(entries[count++].Entry);
         Rules.Reached(Rule.ZabDamagedEntryPutBack);
         var ticket = _out.PersistPut(first, epoch, _batch.Entries);
@@ -200,7 +200,7 @@ internal sealed partial class ZabCore
 
     private void AppendFrom(long first, ReadOnlySpan<TermedEntry> entries)
     {
-        if (first <= S.Log.Last) CutFrom(first);
+        if (first <= S.Log.Last) TruncateFrom(first);
         for (int at = 0; at < entries.Length;)
         {
             ulong epoch = entries[at].Term;
@@ -216,7 +216,7 @@ internal sealed partial class ZabCore
         }
     }
 
-    private void CutFrom(long first)
+    private void TruncateFrom(long first)
     {
         Invariant.That(first > S.Commit, "Z-TRUNC-TARGET", $"cut from {first}, delivered {S.Commit}");
         Rules.Reached(Rule.ZabTruncated);
@@ -224,21 +224,21 @@ internal sealed partial class ZabCore
         S.Log.TruncateAfter(first - 1);
         S.Spans.TruncateFrom(first);
         S.AckedMatch = Math.Min(S.AckedMatch, first - 1);
-        RollConfigurationsBack(first);
+        RollBackConfigurations(first);
     }
 
     /// <summary>Forgets the damaged entries that a leader has overwritten or moved this log past (storage.md §2.4).</summary>
-    private void ForgetMark(long verified)
+    private void ClearRepaired(long verified)
     {
-        if (S.Mark.Count == 0 || !S.Log.TryTermOf(verified, out ulong epoch)) return;
+        if (S.Damaged.Count == 0 || !S.Log.TryTermOf(verified, out ulong epoch)) return;
         var reached = new LogEnd(epoch, verified);
-        for (int i = S.Mark.Count - 1; i >= 0; i--)
+        for (int i = S.Damaged.Count - 1; i >= 0; i--)
         {
-            var d = S.Mark[i];
+            var d = S.Damaged[i];
             if (d.Index > verified && reached.IsBehind(new LogEnd(d.Term, d.Index))) continue;
             Rules.Reached(Rule.ZabBroughtPastItsMark);
             _out.Log("damaged entry brought back: index, epoch", d.Index, (long)d.Term, level: 1);
-            S.Mark.RemoveAt(i);
+            S.Damaged.RemoveAt(i);
         }
     }
 

@@ -14,11 +14,11 @@ internal sealed partial class ZabCore
     private ulong EpochAboveLosses()
     {
         ulong epoch = S.Accepted;
-        foreach (var d in S.Mark) epoch = Math.Max(epoch, d.Term);
+        foreach (var d in S.Damaged) epoch = Math.Max(epoch, d.Term);
         return epoch + 1;
     }
 
-    private long HighestOfMark() => S.Mark.Count == 0 ? 0 : S.Mark[^1].Index;
+    private long HighestDamagedIndex() => S.Damaged.Count == 0 ? 0 : S.Damaged[^1].Index;
 
     /// <summary>What the log begins on: it leaves the mark by a leader's snapshot alone (storage.md §4.5).</summary>
     private bool IsLostBase(in DamagedEntry entry) => S.BaseLost && entry.Index == S.Log.BeginIndex;
@@ -27,12 +27,12 @@ internal sealed partial class ZabCore
     private void SendLossQueries()
     {
         S.LossDeadline = Instant.Never;
-        var entries = S.Mark.FindAll(d => !IsLostBase(d));
+        var entries = S.Damaged.FindAll(d => !IsLostBase(d));
         if (entries.Count > Limits.MaxLossEntries) entries.RemoveRange(0, entries.Count - Limits.MaxLossEntries);
         if (entries.Count == 0) return;
-        S.LossDeadline = S.CountedNow + _options.SilenceMicros + S.Chance.Below(_options.SilenceMicros);
+        S.LossDeadline = S.CountedNow + _options.SilenceMicros + S.Rng.Below(_options.SilenceMicros);
         Rules.Reached(Rule.ZabAskedAboutItsMark);
-        _out.Log("asks the voters about its mark: entries, highest", S.Mark.Count, HighestOfMark());
+        _out.Log("asks the voters about its mark: entries, highest", S.Damaged.Count, HighestDamagedIndex());
         var query = new LossQuestion(S.LossEpoch, S.Run, [.. entries]);
         var asked = new List<ReplicaId> { S.Self };
         foreach (var at in S.Configurations)
@@ -50,11 +50,11 @@ internal sealed partial class ZabCore
         {
             if (S.Role == Role.Leader || (S.FollowsElected && S.CountedNow < S.SilenceDeadline)) return; // a leader brings it past; without accepting its epoch
             S.HighestAccepted = Math.Max(S.HighestAccepted, m.Epoch);
-            if (S.Frozen) ChooseHigherEpoch();
+            if (S.EpochChosen) ChooseHigherEpoch();
             else
             {
-                Accept(m.Epoch, ZabState.NobodyAtAll, 0);
-                if (S.Phase >= ZabPhase.Synchronisation) Look("its leader's epoch is over");
+                Accept(m.Epoch, ZabState.NoCandidate, 0);
+                if (S.Phase >= ZabPhase.Synchronisation) StartLooking("its leader's epoch is over");
             }
             if (m.Epoch > S.Accepted) return;
         }
@@ -67,42 +67,42 @@ internal sealed partial class ZabCore
     }
 
     /// <summary>From headers (the map holds what is damaged, too), snapshots, and what is still on its way to the disk: its acknowledgement may leave after this answer.</summary>
-    private bool Had(in DamagedEntry entry) => (S.Log.BeginIndex > 0 && entry.Index <= S.Log.BeginIndex) || S.Log.Matches(entry.Index, entry.Term) || S.Mark.Contains(entry);
+    private bool Had(in DamagedEntry entry) => (S.Log.BeginIndex > 0 && entry.Index <= S.Log.BeginIndex) || S.Log.Matches(entry.Index, entry.Term) || S.Damaged.Contains(entry);
 
     private void OnLossAnswer(Sender from, LossAnswer m)
     {
-        if (m.Run != S.Run || m.Asked != S.LossEpoch || S.Mark.Count == 0) return;
+        if (m.Run != S.Run || m.Asked != S.LossEpoch || S.Damaged.Count == 0) return;
         S.LossAnswers.RemoveAll(a => a.Id == from.Id && a.Directory == from.Directory);
         S.LossAnswers.Add(new LossAnswerOf(from.Id, from.Directory, m));
         if (S.FollowsElected) return; // it is being brought past
 
         long lowest = 0;
-        for (int i = S.Mark.Count - 1; i >= 0 && !IsLostBase(S.Mark[i]) && WasNeverDecided(S.Mark[i]); i--)
+        for (int i = S.Damaged.Count - 1; i >= 0 && !IsLostBase(S.Damaged[i]) && WasNeverDecided(S.Damaged[i]); i--)
         {
-            lowest = S.Mark[i].Index;
+            lowest = S.Damaged[i].Index;
             Rules.Reached(Rule.ZabDeniedEntryLeftTheMark);
-            _out.Log("damaged entry leaves the mark, the voters never had it: index, epoch", lowest, (long)S.Mark[i].Term, level: 2);
+            _out.Log("damaged entry leaves the mark, the voters never had it: index, epoch", lowest, (long)S.Damaged[i].Term, level: 2);
         }
-        if (lowest > 0) LoseFrom(lowest);
+        if (lowest > 0) DiscardFrom(lowest);
     }
 
     /// <summary>Those that never had it meet every quorum that can have decided it; this member is not counted.</summary>
-    private bool WasNeverDecided(in DamagedEntry entry) => QuorumSystem.MeetsEveryOne(S.ConfigurationAsOf(entry.Index).Configuration, QuorumPhase.Write, new NeverHadValues(S, entry));
+    private bool WasNeverDecided(in DamagedEntry entry) => QuorumSystem.IntersectsEveryQuorum(S.ConfigurationAsOf(entry.Index).Configuration, QuorumPhase.Write, new NeverHadValues(S, entry));
 
     /// <summary>The log ends below it now, which is one durable record; what stood above an entry that was never decided was not decided either.</summary>
-    private void LoseFrom(long index)
+    private void DiscardFrom(long index)
     {
-        S.Mark.RemoveAll(d => d.Index >= index);
+        S.Damaged.RemoveAll(d => d.Index >= index);
         if (index <= S.Log.Last)
         {
-            CutFrom(index);
+            TruncateFrom(index);
             S.PromiseTicket = _out.PersistCut(index - 1); // what is promised for this log waits for it
         }
-        if (S.Mark.Count > 0) return;
+        if (S.Damaged.Count > 0) return;
         S.LossAnswers.Clear();
         S.LossDeadline = Instant.Never;
         _out.Log("nothing is damaged any more: the log ends at, epoch", S.Log.Last, (long)S.Log.LastTerm, level: 1);
-        if (S.Phase == ZabPhase.Looking) Look("it may stand again");
+        if (S.Phase == ZabPhase.Looking) StartLooking("it may stand again");
     }
 
     // ---- The operator's word
@@ -117,11 +117,11 @@ internal sealed partial class ZabCore
         }
         long lowest = long.MaxValue;
         foreach (long index in m.Indexes) lowest = Math.Min(lowest, index);
-        foreach (var d in S.Mark)
+        foreach (var d in S.Damaged)
             if (d.Index >= lowest) _out.Log("damaged entry leaves the mark, an operator accepts its loss: index, epoch", d.Index, (long)d.Term, level: 2);
-        if (S.Log.Last > HighestOfMark()) _out.Log("whole entries above go with it: from, to", HighestOfMark() + 1, S.Log.Last, level: 2);
+        if (S.Log.Last > HighestDamagedIndex()) _out.Log("whole entries above go with it: from, to", HighestDamagedIndex() + 1, S.Log.Last, level: 2);
         S.AcceptedLoss = m.Proposal;
-        LoseFrom(lowest);
+        DiscardFrom(lowest);
         S.AcceptedTicket = _out.LastTicket;
         if (S.AcceptedTicket <= S.Durable) AnswerAcceptedLoss();
     }
@@ -134,37 +134,37 @@ internal sealed partial class ZabCore
 
     private string? ValidateAcceptedLoss(IReadOnlyList<long> indexes)
     {
-        if (S.Mark.Count == 0) return "nothing is damaged at this member";
-        if (indexes.Count == 0) return "no index was specified; the damaged indexes are " + MarkAsText();
+        if (S.Damaged.Count == 0) return "nothing is damaged at this member";
+        if (indexes.Count == 0) return "no index was specified; the damaged indexes are " + FormatDamagedIndexes();
         if (S.FollowsElected && S.CountedNow < S.SilenceDeadline)
             return $"member {S.Leader.Value} is the leader and will repair the damage: nothing needs to be accepted";
         long lowest = long.MaxValue;
         foreach (long index in indexes)
         {
-            if (!S.IsMarked(index)) return $"index {index} is not damaged; the damaged indexes are {MarkAsText()}";
+            if (!S.IsDamaged(index)) return $"index {index} is not damaged; the damaged indexes are {FormatDamagedIndexes()}";
             if (S.BaseLost && index == S.Log.BeginIndex)
                 return $"index {index} is the snapshot that the log begins on: only a leader's snapshot can restore it";
             lowest = Math.Min(lowest, index);
         }
-        foreach (var d in S.Mark)
+        foreach (var d in S.Damaged)
             if (d.Index > lowest && !indexes.Contains(d.Index))
                 return $"index {d.Index} is also damaged and would be lost with index {lowest}: specify it as well";
         return null;
     }
 
     /// <summary>The first ranges of the mark.</summary>
-    private string MarkAsText()
+    private string FormatDamagedIndexes()
     {
         var text = new System.Text.StringBuilder();
         int ranges = 0;
-        for (int i = 0; i < S.Mark.Count; ranges++)
+        for (int i = 0; i < S.Damaged.Count; ranges++)
         {
             int last = i;
-            while (last + 1 < S.Mark.Count && S.Mark[last + 1].Index == S.Mark[last].Index + 1) last++;
+            while (last + 1 < S.Damaged.Count && S.Damaged[last + 1].Index == S.Damaged[last].Index + 1) last++;
             if (ranges > 0) text.Append(", ");
-            if (ranges == 8) return text.Append(CultureInfo.InvariantCulture, $"... up to {HighestOfMark()}").ToString();
-            text.Append(S.Mark[i].Index);
-            if (last > i) text.Append('-').Append(S.Mark[last].Index);
+            if (ranges == 8) return text.Append(CultureInfo.InvariantCulture, $"... up to {HighestDamagedIndex()}").ToString();
+            text.Append(S.Damaged[i].Index);
+            if (last > i) text.Append('-').Append(S.Damaged[last].Index);
             i = last + 1;
         }
         return text.ToString();

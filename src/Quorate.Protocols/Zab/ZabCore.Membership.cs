@@ -14,7 +14,7 @@ internal sealed partial class ZabCore
         if (S.Role != Role.Leader) _out.Answer(p.Id, AnswerKind.Redirect);
         else if (!S.IsEstablished) _out.Answer(p.Id, AnswerKind.Busy, reason: "the leader's epoch is not established yet");
         else if (S.Latest.Index > S.Commit || S.ChangeIndex > 0) _out.Answer(p.Id, AnswerKind.Busy, reason: "another change is under way");
-        else if (!S.Heir.IsNone) _out.Answer(p.Id, AnswerKind.Busy, reason: "leadership is being handed over");
+        else if (!S.Successor.IsNone) _out.Answer(p.Id, AnswerKind.Busy, reason: "leadership is being handed over");
         else if (p.Configuration is not { } next) _out.Answer(p.Id, AnswerKind.Refused, reason: "no configuration was given");
         else if (ValidateConfiguration(next) is { } reason) _out.Answer(p.Id, AnswerKind.Refused, reason: reason);
         else if (!IsCaughtUp(next)) _out.Answer(p.Id, AnswerKind.Busy, reason: "no quorum of the new configuration is caught up yet");
@@ -48,7 +48,7 @@ internal sealed partial class ZabCore
     }
 
     /// <summary>A cut configuration is in force no more: the one before it is, and alone, because nobody proposes a change before the last one is committed. That is written down, for the record that proved it goes.</summary>
-    private void RollConfigurationsBack(long first)
+    private void RollBackConfigurations(long first)
     {
 #if MUTANTS
         if (Mutants.On(Mutant.ZabConfigurationNotRolledBack)) return;
@@ -90,14 +90,14 @@ internal sealed partial class ZabCore
             // A new one counts as heard once, or adding it topples the leader.
             p ??= new LearnerProgress(m.Id, m.Directory) { Contact = S.CountedNow, AckedRound = S.Reads.Confirmed };
             p.Leaving = leaving;
-            p.Votes = Electors().Counts(m.Id, m.Directory);
+            p.IsVoter = Electors().Counts(m.Id, m.Directory);
             learners.Add(p);
         }
 
         void Stay(LearnerProgress p)
         {
             p.Leaving = true;
-            p.Votes = false;
+            p.IsVoter = false;
             learners.Add(p);
         }
     }
@@ -117,7 +117,7 @@ internal sealed partial class ZabCore
     private void SetActivated(long index)
     {
         S.Activated = index;
-        S.ActivatedTicket = _out.PersistPromise(new Promise(S.Accepted, S.GivenTo.Value, S.GivenToDirectory, (ulong)index));
+        S.ActivatedTicket = _out.PersistPromise(new Promise(S.Accepted, S.PromisedTo.Value, S.PromisedToDirectory, (ulong)index));
     }
 
     /// <summary>Another member knows a configuration to be committed that stands in this log: so does this one now.</summary>
@@ -127,7 +127,7 @@ internal sealed partial class ZabCore
         Rules.Reached(Rule.ZabActivationHeardOf);
         SetActivated(S.Latest.Index);
         if (S.Learners.Length > 0) SyncLearners();
-        if (S.Phase == ZabPhase.Looking) Look("its configuration is in force alone");
+        if (S.Phase == ZabPhase.Looking) StartLooking("its configuration is in force alone");
     }
 
     /// <summary>
@@ -137,7 +137,7 @@ internal sealed partial class ZabCore
     {
         if (S.ChangeIndex == 0 || S.Role != Role.Leader || S.Latest.Index > S.Commit) return;
         long own = S.ActivatedTicket <= S.Durable ? S.Activated : 0;
-        if (QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, new LearnerValues(S, Counted.Activated, own)) < S.ChangeIndex) return;
+        if (QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, new LearnerValues(S, VoterValue.Activated, own)) < S.ChangeIndex) return;
         Rules.Reached(Rule.ZabChangeDone);
         if (S.ChangeProposal != 0) _out.Answer(S.ChangeProposal, AnswerKind.Done);
         S.ChangeIndex = S.ChangeProposal = 0;
@@ -148,8 +148,8 @@ internal sealed partial class ZabCore
 #if MUTANTS
         if (Mutants.On(Mutant.ZabRemovedLeaderStays)) return;
 #endif
-        if (ChooseHeir(ReplicaId.None) is { } heir) BeginHandOver(heir);
-        else Look("it has no vote any more");
+        if (ChooseSuccessor(ReplicaId.None) is { } heir) BeginHandOver(heir);
+        else StartLooking("it has no vote any more");
     }
 
     // ---- Hand-over by wish
@@ -157,9 +157,9 @@ internal sealed partial class ZabCore
     private void ProposeTransfer(in Proposal p)
     {
         if (S.Role != Role.Leader) _out.Answer(p.Id, AnswerKind.Redirect);
-        else if (!S.IsEstablished || !S.Heir.IsNone) _out.Answer(p.Id, AnswerKind.Busy, reason: S.Heir.IsNone ? "the leader's epoch is not established yet" : "a transfer is under way");
+        else if (!S.IsEstablished || !S.Successor.IsNone) _out.Answer(p.Id, AnswerKind.Busy, reason: S.Successor.IsNone ? "the leader's epoch is not established yet" : "a transfer is under way");
         else if (p.Target == S.Self) _out.Answer(p.Id, AnswerKind.Done);
-        else if (ChooseHeir(p.Target) is not { } heir)
+        else if (ChooseSuccessor(p.Target) is not { } heir)
             _out.Answer(p.Id, AnswerKind.Refused, reason: p.Target.IsNone ? "there is no other voter" : $"{p.Target} is not a voter");
         else
         {
@@ -171,12 +171,12 @@ internal sealed partial class ZabCore
     private void OnRetire()
     {
         S.Retiring = true;
-        if (S.IsEstablished && S.Heir.IsNone && ChooseHeir(ReplicaId.None) is { } heir) BeginHandOver(heir);
-        else if (S.Phase == ZabPhase.Looking && S.SelfVotes && !S.SoleVoter) Look("it does not stand any more");
+        if (S.IsEstablished && S.Successor.IsNone && ChooseSuccessor(ReplicaId.None) is { } heir) BeginHandOver(heir);
+        else if (S.Phase == ZabPhase.Looking && S.SelfVotes && !S.SoleVoter) StartLooking("it does not stand any more");
     }
 
     /// <summary>The named voter, or the one that holds most among those lately heard.</summary>
-    private LearnerProgress? ChooseHeir(ReplicaId named)
+    private LearnerProgress? ChooseSuccessor(ReplicaId named)
     {
         LearnerProgress? best = null;
         foreach (var p in S.Learners)
@@ -191,7 +191,7 @@ internal sealed partial class ZabCore
     /// <summary>Nothing is proposed any more; when the heir holds everything it is designated, and nobody can be ahead of it.</summary>
     private void BeginHandOver(LearnerProgress heir)
     {
-        S.Heir = heir.Id;
+        S.Successor = heir.Id;
         S.TransferDeadline = S.CountedNow + _options.SilenceMicros;
         Rules.Reached(Rule.ZabTransferBegan);
         _out.Log("transfer to", heir.Id.Value);
@@ -200,19 +200,19 @@ internal sealed partial class ZabCore
 
     private void HandOverIfCaughtUp(LearnerProgress p)
     {
-        if (S.Role == Role.Leader && S.Heir == p.Id && p.Match == S.Log.Last) HandOverTo(p.Id, "it holds everything");
+        if (S.Role == Role.Leader && S.Successor == p.Id && p.Match == S.Log.Last) HandOverTo(p.Id, "it holds everything");
     }
 
-    private void GiveTransferUp()
+    private void AbortTransfer()
     {
         Rules.Reached(Rule.ZabTransferGivenUp);
         if (S.TransferProposal != 0) _out.Answer(S.TransferProposal, AnswerKind.Busy, reason: "the target did not catch up in time");
         S.TransferProposal = 0;
-        S.Heir = ReplicaId.None;
+        S.Successor = ReplicaId.None;
         S.TransferDeadline = Instant.Never;
-        if (!S.SelfVotes) Look("it has no vote any more");
+        if (!S.SelfVotes) StartLooking("it has no vote any more");
         else if (S.Retiring) OnRetire();
-        if (S.IsEstablished && S.Heir.IsNone && S.Counter >= _options.CounterLimit) RenewForCounter();
+        if (S.IsEstablished && S.Successor.IsNone && S.Counter >= _options.CounterLimit) RenewForCounter();
     }
 }
 

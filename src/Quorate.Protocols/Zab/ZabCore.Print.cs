@@ -12,8 +12,8 @@ internal sealed partial class ZabCore
     {
         print.Add((ulong)S.Self.Value);
         print.Add(S.Accepted);
-        print.Add((ulong)S.GivenTo.Value);
-        print.Add(S.GivenToDirectory);
+        print.Add((ulong)S.PromisedTo.Value);
+        print.Add(S.PromisedToDirectory);
         print.Add(S.Activated);
         S.Log.AddTo(ref print);
         foreach (var c in S.Configurations)
@@ -30,22 +30,22 @@ internal sealed partial class ZabCore
         print.Add(S.PromisePending ? S.PromiseTicket.Value - durable.Value : 0);
         print.Add(S.ActivatedTicket > durable ? S.ActivatedTicket.Value - durable.Value : 0);
         S.Spans.AddTo(ref print, durable);
-        AddMark(ref print);
+        AddDamaged(ref print);
         print.Add(S.Attempt);
         print.Add(S.Opened);
         print.Add(S.Position);
         print.Add(S.AckedMatch);
         print.Add(S.Reads.Forwarded.Count);
-        print.Add((ulong)S.Doubted.Value);
-        foreach (var e in S.Early) print.Add((ulong)e.Id.Value);
+        print.Add((ulong)S.SuspectedLeader.Value);
+        foreach (var e in S.EarlyCEpochs) print.Add((ulong)e.Id.Value);
         _election?.AddTo(ref print);
         AddDeadlines(ref print);
         if (S.Learners.Length > 0 || S.Role == Role.Leader) AddLeader(ref print);
     }
 
-    private void AddMark(ref Fingerprint print)
+    private void AddDamaged(ref Fingerprint print)
     {
-        foreach (var d in S.Mark) print.Add(d.Index);
+        foreach (var d in S.Damaged) print.Add(d.Index);
         print.Add(S.BaseLost);
         foreach (var a in S.LossAnswers)
         {
@@ -68,24 +68,24 @@ internal sealed partial class ZabCore
 
     private void AddLeader(ref Fingerprint print)
     {
-        print.Add(S.Frozen);
+        print.Add(S.EpochChosen);
         print.Add(S.EpochStart);
         print.Add(S.Counter);
         print.Add(S.Round - S.Reads.Confirmed);
-        print.Add((ulong)S.Heir.Value);
+        print.Add((ulong)S.Successor.Value);
         print.Add(S.ChangeIndex);
         S.Reads.AddPendingTo(ref print);
         foreach (var p in S.Learners)
         {
             print.Add((ulong)p.Id.Value);
             print.Add((ulong)p.State);
-            print.Add(p.Turned);
+            print.Add(p.SentCEpoch);
             print.Add(p.Promised);
             print.Add(p.Attempt);
             print.Add(p.Match);
             print.Add(p.Next);
             print.Add(p.Opened);
-            print.Add(p.Careful);
+            print.Add(p.StopAndWait);
             print.Add(p.Delayed);
             print.Add(p.Flights.Count);
             print.Add(p.Activated);

@@ -26,7 +26,7 @@ internal sealed partial class ZabCore
     private void ConfirmRounds()
     {
         if (S.Role != Role.Leader) return;
-        long round = S.Reached(QuorumPhase.Write, new LearnerValues(S, Counted.Round, S.Round));
+        long round = S.Reached(QuorumPhase.Write, new LearnerValues(S, VoterValue.Round, S.Round));
         if (!S.Reads.Confirm(round, S.Learners, _options.ServeWithoutLeaderMicros, ref S.MayServeUntil)) return;
         Rules.Reached(Rule.ZabRoundConfirmed);
         if (S.Reads.AnswerConfirmed(_out)) StartReadRound();

@@ -59,13 +59,13 @@ internal sealed partial class ZabCore
         _out.Log("snapshot to, at", p.Id.Value, S.Snapshot.Index);
     }
 
-    private bool TakesOnlySnapshots(LearnerProgress p) => p.Next - 1 < S.Log.BeginIndex || p.LostBase > 0;
+    private bool RequiresSnapshot(LearnerProgress p) => p.Next - 1 < S.Log.BeginIndex || p.LostBase > 0;
 
     /// <summary>A learner that lost what its log begins on needs a snapshot above that; until one is made, however short the log, it stays marked and serves nobody (storage.md §4.5).</summary>
     private bool WantsSnapshot()
     {
         foreach (var p in S.Learners)
-            if (p.State == LearnerState.Streaming && TakesOnlySnapshots(p) && S.Snapshot.Index < Math.Max(p.LostBase, 1) && HasRecentContact(p)) return true;
+            if (p.State == LearnerState.Streaming && RequiresSnapshot(p) && S.Snapshot.Index < Math.Max(p.LostBase, 1) && HasRecentContact(p)) return true;
         return false;
     }
 
@@ -79,14 +79,14 @@ internal sealed partial class ZabCore
     {
         var snapshot = m.Body.Snapshot;
         if ((S.Role == Role.Follower || S.Phase == ZabPhase.Looking) && (S.BaseLost ? snapshot.Index >= S.Log.BeginIndex : snapshot.Index > S.Commit)) Install(m);
-        if (S.Role == Role.Follower && S.Leader == from.Id && S.Phase >= ZabPhase.Synchronisation) AskForStream();
+        if (S.Role == Role.Follower && S.Leader == from.Id && S.Phase >= ZabPhase.Synchronisation) RequestStream();
     }
 
     private void OnReceiveFailed(ReceiveFailed m)
     {
         Rules.Reached(Rule.ZabSnapshotNotStored);
         _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
-        if (S.Role == Role.Follower && S.Leader == m.From && S.Phase >= ZabPhase.Synchronisation) AskForStream();
+        if (S.Role == Role.Follower && S.Leader == m.From && S.Phase >= ZabPhase.Synchronisation) RequestStream();
     }
 
     private void Install(Snap m)
@@ -96,8 +96,8 @@ internal sealed partial class ZabCore
         Rules.Reached(Rule.ZabInstalled);
         S.Activated = Math.Max(S.Activated, m.Configuration.Index);
         bool later = snapshot.Term > S.Accepted;
-        if (later) (S.Accepted, S.GivenTo, S.GivenToDirectory) = (snapshot.Term, ZabState.NobodyAtAll, 0);
-        var ticket = _out.PersistSwitch(m.Body, keepTail, new Promise(S.Accepted, S.GivenTo.Value, S.GivenToDirectory, (ulong)S.Activated));
+        if (later) (S.Accepted, S.PromisedTo, S.PromisedToDirectory) = (snapshot.Term, ZabState.NoCandidate, 0);
+        var ticket = _out.PersistSwitch(m.Body, keepTail, new Promise(S.Accepted, S.PromisedTo.Value, S.PromisedToDirectory, (ulong)S.Activated));
         _out.DeliverInstall(m.Body);
         if (keepTail)
         {
@@ -119,9 +119,9 @@ internal sealed partial class ZabCore
         S.BaseLost = false;
         S.Commit = S.Applied = snapshot.Index;
         S.AckedMatch = 0;
-        ForgetMark(snapshot.Index);
+        ClearRepaired(snapshot.Index);
         OnConfigurationChanged();
         _out.Log("snapshot installed at, tail kept", snapshot.Index, keepTail ? 1 : 0);
-        if (later && S.Phase >= ZabPhase.Synchronisation) Look("its leader's epoch is over");
+        if (later && S.Phase >= ZabPhase.Synchronisation) StartLooking("its leader's epoch is over");
     }
 }

@@ -11,7 +11,7 @@ internal sealed partial class ZabCore
     /// <summary>L3 complete. The own ACK-E counts when the acceptance is durable, and with it the whole claimed history.</summary>
     private void LeadIfPromised()
     {
-        if (!S.Frozen || S.Role != Role.Candidate || S.PromisePending || S.Reached(QuorumPhase.Election, new LearnerValues(S, Counted.Promised, 1)) < 1) return;
+        if (!S.EpochChosen || S.Role != Role.Candidate || S.PromisePending || S.Reached(QuorumPhase.Election, new LearnerValues(S, VoterValue.Promised, 1)) < 1) return;
         Rules.Reached(Rule.ZabElected);
         S.Phase = ZabPhase.Synchronisation;
         S.Role = Role.Leader;
@@ -21,7 +21,7 @@ internal sealed partial class ZabCore
         S.ChangeIndex = S.Outgoing is null ? 0 : S.Latest.Index; // inherited: establishing commits it, and then it is completed as an own one
         _out.Log("leads epoch", (long)S.Accepted);
         OpenEpoch();
-        _election!.Found(S.Self, S.Accepted, S.End);
+        _election!.OnLeaderFound(S.Self, S.Accepted, S.End);
     }
 
     /// <summary>
@@ -43,9 +43,9 @@ internal sealed partial class ZabCore
     /// <summary>What a learner needs to hear first: where its stream goes on; or that there is a leader.</summary>
     private void InviteLearner(LearnerProgress p)
     {
-        if (S.Role == Role.Candidate && p.State == LearnerState.Away && !(p.Turned && S.Frozen))
+        if (S.Role == Role.Candidate && p.State == LearnerState.Away && !(p.SentCEpoch && S.EpochChosen))
         {
-            if (p.Votes) _out.Send(p.Id, new Call(S.End));
+            if (p.IsVoter) _out.Send(p.Id, new Call(S.End));
         }
         else if (p.State == LearnerState.Away) SendNewEpoch(p);
         else if (S.Role == Role.Candidate) _out.Send(p.Id, new Call(S.End)); // its ACK-E came: it waits, and hears that it does not wait for the dead
@@ -61,13 +61,13 @@ internal sealed partial class ZabCore
     /// </summary>
     private void OpenStream(LearnerProgress p, AckEpoch m)
     {
-        p.Careful = p.State is LearnerState.Streaming && S.Role == Role.Leader; // it lost something on the way: one at a time, until that holds
+        p.StopAndWait = p.State is LearnerState.Streaming && S.Role == Role.Leader; // it lost something on the way: one at a time, until that holds
         p.State = S.Role == Role.Leader ? LearnerState.Streaming : LearnerState.Waiting;
         p.Attempt = m.Attempt;
         p.Opened = p.Delayed = false;
         p.LostBase = m.LostBase;
         p.ClearFlights();
-        p.Begin = m.LostBase > 0 ? 0 : Math.Max(p.Match, Common(m));
+        p.Begin = m.LostBase > 0 ? 0 : Math.Max(p.Match, LastCommonIndex(m));
         Mutants.Swap(Mutant.ZabSyncLooksForward, ref p.Begin, Math.Min(m.End.Index, S.Log.Last));
         p.Next = p.Begin + 1;
         Rules.Reached(Rule.ZabSyncedByDiff, p.Begin >= S.Log.BeginIndex && p.Begin == m.End.Index);
@@ -75,7 +75,7 @@ internal sealed partial class ZabCore
     }
 
     /// <summary>The end of the longest common prefix: equal (index, epoch) means equal down to the first entry. What is committed there every leader has; below the runs that were sent nothing else is known.</summary>
-    private long Common(AckEpoch m)
+    private long LastCommonIndex(AckEpoch m)
     {
         long at = Math.Min(m.Whole, S.Log.Last);
         for (int run = m.Runs.Length - 1; run >= 0 && at > m.Committed; run--)
@@ -93,20 +93,20 @@ internal sealed partial class ZabCore
     /// <summary>Whose word it is: (member, directory) as the own configurations name it, of its newest run. Null: nobody's.</summary>
     private LearnerProgress? AcceptSender(in Sender from, ulong run, long sentMicros)
     {
-        if (S.Learner(from.Id) is not { } p || p.Directory != from.Directory || !NoteRun(p, run)) return null;
+        if (S.Learner(from.Id) is not { } p || p.Directory != from.Directory || !TrackRun(p, run)) return null;
         p.RecordContact(from, S.CountedNow, sentMicros);
         return p;
     }
 
     /// <summary>At a learner's new run all that it acknowledged is forgotten: its disk may have lost what its mark names (storage.md §2.4). False: a word of an older run.</summary>
-    private static bool NoteRun(LearnerProgress p, ulong run)
+    private static bool TrackRun(LearnerProgress p, ulong run)
     {
         if (run < p.Run) return false;
         if (run == p.Run) return true;
         Rules.Reached(Rule.ZabNewRunForgotten, p.Run != 0);
         p.Run = run;
         p.State = LearnerState.Away;
-        p.Turned = p.GotNewEpoch = p.Promised = p.Opened = p.Careful = p.Delayed = false;
+        p.SentCEpoch = p.GotNewEpoch = p.Promised = p.Opened = p.StopAndWait = p.Delayed = false;
         p.Attempt = p.Match = p.Begin = p.LostBase = p.Activated = p.AckedRound = 0;
         p.Next = 1;
         p.ClearFlights();
@@ -117,11 +117,11 @@ internal sealed partial class ZabCore
     /// <summary>No quorum spoke for so long: it leads nobody (L10, L11). Answers count, not what was sent.</summary>
     private void CheckQuorum()
     {
-        long heard = S.Reached(QuorumPhase.Write, new LearnerValues(S, Counted.Contact, S.CountedNow));
+        long heard = S.Reached(QuorumPhase.Write, new LearnerValues(S, VoterValue.Contact, S.CountedNow));
         if (heard < S.CountedNow - _options.SilenceMicros)
         {
             Rules.Reached(Rule.ZabLeaderLostItsQuorum);
-            Look("no quorum is heard");
+            StartLooking("no quorum is heard");
             return;
         }
         S.QuorumDeadline = Math.Min(heard, S.CountedNow) + _options.SilenceMicros + 1;

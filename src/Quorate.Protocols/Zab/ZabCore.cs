@@ -53,16 +53,16 @@ internal sealed partial class ZabCore : IProtocolCore
         S.Self = recovered.Self;
         S.Directory = recovered.Directory;
         S.Run = recovered.Run;
-        S.Chance = new Prng(recovered.Seed);
+        S.Rng = new Prng(recovered.Seed);
         _election ??= _options.Election switch
         {
             ElectionKind.Leader => new LeaderElection(_options.Elections),
-            ElectionKind.Auth => new AuthFastLeaderElection(_options.Elections, S.Chance.Next()),
+            ElectionKind.Auth => new AuthFastLeaderElection(_options.Elections, S.Rng.Next()),
             _ => new FastLeaderElection(_options.Elections),
         };
         S.Snapshot = recovered.Snapshot;
         S.Log = recovered.Log.Copy();
-        S.Mark.AddRange(recovered.Mark);
+        S.Damaged.AddRange(recovered.Mark);
         S.Configurations.AddRange(recovered.Configurations);
         RecoverLog();
 
@@ -72,7 +72,7 @@ internal sealed partial class ZabCore : IProtocolCore
         S.LossEpoch = EpochAboveLosses();
         S.Commit = S.Applied = Math.Max(S.Snapshot.Index, S.Log.BeginIndex);
         _out.Log("recovered: accepted epoch, current epoch, last", (long)S.Accepted, (long)S.Log.LastTerm, S.Log.Last);
-        Look("it starts"); // a running ensemble answers without being disrupted
+        StartLooking("it starts"); // a running ensemble answers without being disrupted
     }
 
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
@@ -129,7 +129,7 @@ internal sealed partial class ZabCore : IProtocolCore
         S.Durable = upTo;
         S.Spans.RemoveDurable(upTo);
         if (S.AcceptedLoss != 0 && S.AcceptedTicket <= upTo) AnswerAcceptedLoss();
-        if (S.Frozen && S.Role == Role.Candidate) LeadIfPromised();
+        if (S.EpochChosen && S.Role == Role.Candidate) LeadIfPromised();
         if (S.Role == Role.Leader)
         {
             AdvanceCommit();
@@ -141,9 +141,9 @@ internal sealed partial class ZabCore : IProtocolCore
     {
         Enter(now, outbox);
         if (S.CountedNow >= S.QuorumDeadline) CheckQuorum();
-        if (S.CountedNow >= S.TransferDeadline) GiveTransferUp();
+        if (S.CountedNow >= S.TransferDeadline) AbortTransfer();
         if (S.CountedNow >= S.HeartbeatDeadline) Heartbeat();
-        if (S.CountedNow >= S.SilenceDeadline) Look("its leader is silent");
+        if (S.CountedNow >= S.SilenceDeadline) StartLooking("its leader is silent");
         if (S.CountedNow >= S.InitDeadline) OnInitTimeout();
         if (S.CountedNow >= S.LossDeadline) SendLossQueries();
         if (S.CountedNow >= _election!.NextWake) Decided(_election.Wake(S.CountedNow, _out));
@@ -169,7 +169,7 @@ internal sealed partial class ZabCore : IProtocolCore
         bool leads = S.Role == Role.Leader;
         var role = S.SelfVotes ? S.Role : Role.Learner;
         long serve = leads && S.SoleVoter ? Instant.Never : S.MayServeUntil;
-        return new ReplicaStatus(leads ? Role.Leader : role, S.Accepted, S.Leader, MayPropose(), serve, S.Commit, Math.Max(S.ProvenCommit, S.IsEstablished ? S.Commit : 0), S.Latest.Index, S.Mark.Count, HighestOfMark(), leads && WantsSnapshot());
+        return new ReplicaStatus(leads ? Role.Leader : role, S.Accepted, S.Leader, MayPropose(), serve, S.Commit, Math.Max(S.ProvenCommit, S.IsEstablished ? S.Commit : 0), S.Latest.Index, S.Damaged.Count, HighestDamagedIndex(), leads && WantsSnapshot());
     }
 
     /// <summary>
@@ -179,15 +179,15 @@ internal sealed partial class ZabCore : IProtocolCore
     private int MayPropose()
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.ZabProposesEarly) && S.Role == Role.Leader && S.Heir.IsNone) return _options.MaxEntryBytes;
-        if (Mutants.On(Mutant.ZabCounterOverflows) && S.IsEstablished && S.Heir.IsNone) return _options.MaxEntryBytes;
+        if (Mutants.On(Mutant.ZabProposesEarly) && S.Role == Role.Leader && S.Successor.IsNone) return _options.MaxEntryBytes;
+        if (Mutants.On(Mutant.ZabCounterOverflows) && S.IsEstablished && S.Successor.IsNone) return _options.MaxEntryBytes;
 #endif
         return S.Counter < _options.CounterLimit ? (int)Math.Clamp(ProposalCapacity(), 0, int.MaxValue) : 0;
     }
 
     private long ProposalCapacity()
     {
-        if (!S.IsEstablished || !S.Heir.IsNone) return 0;
+        if (!S.IsEstablished || !S.Successor.IsNone) return 0;
         long uncommitted = S.Log.BytesOf(S.Commit + 1, S.Log.Last), room = _options.MaxUncommittedBytes - uncommitted;
         return uncommitted <= 1 ? Math.Max(room, _options.MaxEntryBytes) : room;
     }
@@ -222,14 +222,14 @@ internal sealed partial class ZabCore : IProtocolCore
         }
     }
 
-    private void PersistPromise() => S.PromiseTicket = _out.PersistPromise(new Promise(S.Accepted, S.GivenTo.Value, S.GivenToDirectory, (ulong)S.Activated));
+    private void PersistPromise() => S.PromiseTicket = _out.PersistPromise(new Promise(S.Accepted, S.PromisedTo.Value, S.PromisedToDirectory, (ulong)S.Activated));
 
     /// <summary>Persists acceptedEpoch and the leader that it was promised to in one record (zab.md §9 H3).</summary>
     private void Accept(ulong epoch, ReplicaId leader, ulong directory)
     {
         S.Accepted = epoch;
-        S.GivenTo = leader;
-        S.GivenToDirectory = directory;
+        S.PromisedTo = leader;
+        S.PromisedToDirectory = directory;
         S.HighestAccepted = Math.Max(S.HighestAccepted, epoch);
         PersistPromise();
     }
@@ -251,7 +251,7 @@ internal sealed partial class ZabCore : IProtocolCore
         {
             // No intact snapshot reaches the start of the log. Only a leader can restore the lost state (storage.md §4.5). Keep the log
             // map: the member must not promise an epoch to a log that is behind what it acknowledged.
-            Invariant.That(S.Mark.Count > 0, "Z-LOG-SHAPE", "the log begins above every snapshot, and nothing is marked as damaged");
+            Invariant.That(S.Damaged.Count > 0, "Z-LOG-SHAPE", "the log begins above every snapshot, and nothing is marked as damaged");
             Rules.Reached(Rule.ZabBaseLost);
             S.BaseLost = true;
             S.Snapshot = default;
@@ -261,16 +261,16 @@ internal sealed partial class ZabCore : IProtocolCore
     private void RecoverPromise(in Promise promise)
     {
         S.Accepted = promise.Term;
-        S.GivenTo = new ReplicaId((byte)promise.Vote);
-        S.GivenToDirectory = promise.VoteDirectory;
+        S.PromisedTo = new ReplicaId((byte)promise.Vote);
+        S.PromisedToDirectory = promise.VoteDirectory;
         S.Activated = (long)promise.Extra;
 #if MUTANTS
-        if (Mutants.On(Mutant.ZabAcceptedForgotten)) (S.Accepted, S.GivenTo) = (0, ReplicaId.None);
+        if (Mutants.On(Mutant.ZabAcceptedForgotten)) (S.Accepted, S.PromisedTo) = (0, ReplicaId.None);
 #endif
         S.HighestAccepted = S.Accepted;
 
         // Writes complete in order, so an accepted epoch is durable before its entries. Only a damaged log can violate this.
         ulong min = Math.Max(S.Log.LastTerm, S.Snapshot.Term);
-        if (min > S.Accepted) Accept(min, ZabState.NobodyAtAll, 0);
+        if (min > S.Accepted) Accept(min, ZabState.NoCandidate, 0);
     }
 }

@@ -15,7 +15,7 @@ internal interface IZabWitness
     LogMap? LogOfLeader(ulong epoch);
 
     /// <summary>The entry was durable there and is known as damaged since: it stands in the mark.</summary>
-    bool IsMarked(ReplicaId id, long index);
+    bool IsDamaged(ReplicaId id, long index);
 }
 
 /// <summary>
@@ -193,7 +193,7 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
         {
             if (voter.Id == but) return 0;
             var log = witness.DurableLog(voter.Id, voter.Directory);
-            return log is null || log.BeginIndex >= index || log.Matches(index, epoch) || witness.IsMarked(voter.Id, index) ? 1 : 0; // a lost directory held what it acknowledged
+            return log is null || log.BeginIndex >= index || log.Matches(index, epoch) || witness.IsDamaged(voter.Id, index) ? 1 : 0; // a lost directory held what it acknowledged
         }
     }
 
@@ -251,7 +251,7 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
     }
 
     /// <summary>An entry left a member's mark, and no operator said so: its log holds it again, or nobody needs it there (storage.md §2.4): it never was decided, or was later, by a quorum of others.</summary>
-    public void Unmarked(ZabState s, DamagedEntry entry)
+    public void OnDamageCleared(ZabState s, DamagedEntry entry)
     {
         if (entry.Index > _decided.Count || _decided[(int)entry.Index - 1].Epoch != entry.Term || s.Log.BeginIndex >= entry.Index || s.Log.Matches(entry.Index, entry.Term)) return;
         var others = new HolderValues(witness, entry.Index, entry.Term, s.Self);
@@ -259,6 +259,6 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
     }
 
     /// <summary>A member's permission grew: when it sent what the proof echoes, nobody led a greater epoch yet (sessions.md §6.2, zab.md §9 H4). Both times are the world's.</summary>
-    public static void Permitted(ReplicaId id, ulong epoch, long sentAt, ulong higherEpoch, long higherLedAt) =>
+    public static void OnServePermitted(ReplicaId id, ulong epoch, long sentAt, ulong higherEpoch, long higherLedAt) =>
         Invariant.That(higherEpoch <= epoch || higherLedAt >= sentAt, "Z-SERVE-PROVEN", $"{id} serves by a proof of epoch {epoch} for {sentAt}, while epoch {higherEpoch} was led from {higherLedAt}");
 }

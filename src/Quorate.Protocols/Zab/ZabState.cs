@@ -35,11 +35,11 @@ internal sealed class ZabState
     /// promised to, and only an ACK-E to that leader counts (zab.md §9 H3).
     /// </summary>
     public ulong Accepted;
-    public ReplicaId GivenTo;
-    public ulong GivenToDirectory;
+    public ReplicaId PromisedTo;
+    public ulong PromisedToDirectory;
 
     /// <summary>A placeholder that matches no leader, so that no leader may count the promise.</summary>
-    public static ReplicaId NobodyAtAll => new(255);
+    public static ReplicaId NoCandidate => new(255);
 
     /// <summary>
     /// The latest configuration known to be committed, stored in the same record. Earlier configurations no longer count
@@ -96,7 +96,7 @@ internal sealed class ZabState
     public List<WriteSpan> Spans = [];
 
     /// <summary>The damaged entries whose headers survived (storage.md §2.4).</summary>
-    public List<DamagedEntry> Mark = [];
+    public List<DamagedEntry> Damaged = [];
 
     /// <summary>
     /// Whether no intact snapshot reaches the start of the log. Only installing a snapshot at or above that index restores the state
@@ -133,7 +133,7 @@ internal sealed class ZabState
     public long InitDeadline = Instant.Never;
     public long LossDeadline = Instant.Never;
 
-    public List<EarlyCEpoch> Early = [];
+    public List<EarlyCEpoch> EarlyCEpochs = [];
 
     /// <summary>The number of the stream from the leader, followed by whether it has opened and how far it has verified this log.</summary>
     public long Attempt;
@@ -155,16 +155,16 @@ internal sealed class ZabState
     /// A leader whose link was reset. Until DoubtEnds, in counted time, its heartbeats may predate the reset and do not show that it is
     /// alive. A NEWEPOCH does, because it answers a looking voter.
     /// </summary>
-    public ReplicaId Doubted;
-    public long DoubtEnds;
+    public ReplicaId SuspectedLeader;
+    public long SuspectedUntil;
 
     public bool Retiring;
-    public Prng Chance;
+    public Prng Rng;
 
     // State of a prospective or elected leader, rebuilt each time.
 
     /// <summary>Whether this member has chosen and accepted the epoch that it announces in NEWEPOCH.</summary>
-    public bool Frozen;
+    public bool EpochChosen;
 
     /// <summary>The index of the epoch's first entry, ⟨e', 0⟩. Nothing is committed until a quorum holds it.</summary>
     public long EpochStart;
@@ -185,7 +185,7 @@ internal sealed class ZabState
     public long ChangeIndex;
     public long ChangeProposal;
 
-    public ReplicaId Heir;
+    public ReplicaId Successor;
     public long TransferProposal;
     public long TransferDeadline = Instant.Never;
 
@@ -216,31 +216,31 @@ internal sealed class ZabState
     public long DurableIndex => Spans.Count == 0 ? Log.Last : Spans[0].First - 1;
 
     /// <summary>Gets the index up to which the log is readable, which is just before the first damaged entry.</summary>
-    public long WholeTo
+    public long IntactUpTo
     {
         get
         {
             long whole = Log.Last;
-            foreach (var d in Mark)
+            foreach (var d in Damaged)
                 if (d.Index <= whole) whole = d.Index - 1;
             return whole;
         }
     }
 
-    public bool IsMarked(long index)
+    public bool IsDamaged(long index)
     {
-        foreach (var d in Mark)
+        foreach (var d in Damaged)
             if (d.Index == index) return true;
         return false;
     }
 
     /// <summary>Gets the position of the most recent damaged entry, which ranks like the end of a log.</summary>
-    public LogEnd MarkEnd
+    public LogEnd DamagedEnd
     {
         get
         {
             var end = default(LogEnd);
-            foreach (var d in Mark)
+            foreach (var d in Damaged)
                 if (end.IsBehind(new LogEnd(d.Term, d.Index))) end = new LogEnd(d.Term, d.Index);
             return end;
         }
@@ -296,9 +296,9 @@ internal sealed class ZabState
         copy.Log = Log.Copy();
         copy.Configurations = [.. Configurations];
         copy.Spans = [.. Spans];
-        copy.Mark = [.. Mark];
+        copy.Damaged = [.. Damaged];
         copy.LossAnswers = [.. LossAnswers];
-        copy.Early = [.. Early];
+        copy.EarlyCEpochs = [.. EarlyCEpochs];
         copy.Learners = PeerWindow.CopyAll(Learners);
         copy.Reads = Reads.Copy();
         return copy;

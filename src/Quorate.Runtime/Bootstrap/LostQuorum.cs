@@ -60,7 +60,7 @@ internal static class LostQuorum
         { Protocol: GroupRow.Gossip } => "a gossip group has no partitions",
         { Protocol: GroupRow.PrimaryBackup } =>
             "with primary-backup, choose a copy with `quorate groups promote` while the member is running",
-        { IsForgetful: true } => $"partitions of storage level {group.Storage} restart automatically",
+        { IsVolatile: true } => $"partitions of storage level {group.Storage} restart automatically",
         _ => null,
     };
 

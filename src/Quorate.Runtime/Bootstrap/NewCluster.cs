@@ -81,7 +81,7 @@ internal sealed class NewCluster : IDisposable
         _closing = true;
         if (!_store.IsClosed) return false;
         _store.Dispose();
-        Former = MemberStore.Succeed(_disk, _survivor.Storage);
+        Former = MemberStore.ActivateSuccessor(_disk, _survivor.Storage);
         return true;
     }
 

@@ -19,7 +19,7 @@ internal sealed class OfflineSnapshots
     {
         var promise = new Outbox();
         var ticket = promise.PersistPromise(new Promise(term, 0, 0));
-        into.Journal.Partition(replica.Number).Gather(promise.Verbs[0], default);
+        into.Journal.Partition(replica.Number).Gather(promise.Actions[0], default);
         _waiting.Enqueue((replica, into));
         return ticket;
     }

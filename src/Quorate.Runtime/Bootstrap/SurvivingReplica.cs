@@ -29,7 +29,7 @@ internal sealed class SurvivingReplica
         var mesh = OfflineEnvironment.MeshOf(store.Identity);
         Sessions = new SessionHost(store.Identity.Self, 0, 0, new SessionOptions(), machine, new PeerFrames(mesh, number),
             OfflineEnvironment.Instance, eventLog);
-        if (number != 0) Sessions.Table.BeginAbove(begun);
+        if (number != 0) Sessions.Table.SetFirstEpoch(begun);
         Restore(formed);
     }
 
@@ -59,11 +59,11 @@ internal sealed class SurvivingReplica
     {
         ulong term = jump.TermAfter(_firstEpoch, HighestTerm);
         Sessions.BeginEntry(Sessions.AppliedIndex + 1, Sessions.AppliedTerm); // the position of the new configuration
-        Sessions.Adopt(configuration);
+        Sessions.ApplyConfiguration(configuration);
 #if MUTANTS
         if (Mutants.On(Mutant.NewClusterCountsOn)) return term;
 #endif
-        Sessions.Table.BeginAnew(_firstEpoch + (uint)term, NewCluster.Jump + drawn);
+        Sessions.Table.BeginRecovery(_firstEpoch + (uint)term, NewCluster.Jump + drawn);
         (Sessions.Machine as INumberingMachine)?.SkipNumbers(NewCluster.Jump + drawn);
         (Sessions.Machine as IIdIssuingMachine)?.RecordRecovery(Sessions.Table.Epoch);
         if (Number != 0) Sessions.Table.CloseTerm(); // shows that this state has had no leader yet (RecoveryHoldBack)

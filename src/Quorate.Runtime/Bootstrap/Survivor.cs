@@ -9,10 +9,10 @@ namespace Quorate.Runtime.Bootstrap;
 /// </summary>
 internal sealed class Survivor : IDisposable
 {
-    private readonly UntouchedDisk _disk;
+    private readonly OverlayDisk _disk;
     private readonly MemberStore _store;
 
-    private Survivor(UntouchedDisk disk, MemberStore store, BootstrapRecord formed, IStateMachine machine, IEventLog eventLog)
+    private Survivor(OverlayDisk disk, MemberStore store, BootstrapRecord formed, IStateMachine machine, IEventLog eventLog)
     {
         _disk = disk;
         _store = store;
@@ -61,11 +61,11 @@ internal sealed class Survivor : IDisposable
     /// </summary>
     public static Survivor Read(IDisk disk, StorageOptions options, IStateMachine machine, IEventLog eventLog, GroupReader? reader = null)
     {
-        var untouched = new UntouchedDisk(disk);
+        var untouched = new OverlayDisk(disk);
         MemberStore? store = null;
         try
         {
-            store = MemberStore.OpenHeld(untouched, options with { MayBeginAnew = Refuse }, OfflineEnvironment.Instance, eventLog);
+            store = MemberStore.OpenHeld(untouched, options with { MayResetDirectory = Refuse }, OfflineEnvironment.Instance, eventLog);
             var formed = BootstrapRecord.Decode(store.Identity.BootstrapState.Span)!;
             var configuration = store.LatestConfiguration(0) ?? formed.Configuration;
             return new Survivor(untouched, store, formed, machine, eventLog)
@@ -91,8 +91,8 @@ internal sealed class Survivor : IDisposable
     /// </summary>
     public static StorageOptions Find(IDisk disk, string dataDirectory, StorageLevel? level)
     {
-        var disked = level == StorageLevel.Mapped ? null : IdentityFile.Look(disk, dataDirectory, StorageLevel.Disk);
-        var mapped = level == StorageLevel.Disk ? null : IdentityFile.Look(disk, dataDirectory, StorageLevel.Mapped);
+        var disked = level == StorageLevel.Mapped ? null : IdentityFile.Inspect(disk, dataDirectory, StorageLevel.Disk);
+        var mapped = level == StorageLevel.Disk ? null : IdentityFile.Inspect(disk, dataDirectory, StorageLevel.Mapped);
         if (disked is not null && mapped is not null)
             throw new StorageRefusal(
                 $"{dataDirectory} holds data of both storage levels, disk and mapped: specify --storage disk or --storage mapped");

@@ -42,7 +42,7 @@ internal sealed partial class CertifiedHost
         if (_group.Later.Count == 0 || log.Recover(self, seed) is not { Records.Count: 0, RecordsLost: false }) return;
         var outbox = new Outbox();
         outbox.PersistRecord(1, new StableRecord([.. _group.Later], null, null, []).ToPayload());
-        foreach (ref readonly var verb in outbox.Verbs) log.Gather(verb, outbox.EntriesOf(verb));
+        foreach (ref readonly var action in outbox.Actions) log.Gather(action, outbox.EntriesOf(action));
     }
 
     /// <summary>
@@ -77,7 +77,7 @@ internal sealed partial class CertifiedHost
         var latest = _state.Membership.Latest;
         answer(outcome != ApprovalOutcome.Void, outcome switch
         {
-            ApprovalOutcome.Counted => $"approved; it takes {latest.Weak} members that say the same",
+            ApprovalOutcome.Counted => $"approved; it takes {latest.WeakQuorum} members that say the same",
             ApprovalOutcome.Scheduled => $"approved by enough members: in force behind position {latest.Above}",
             _ => "another change is under way, or came first; look at the members and say it again",
         });

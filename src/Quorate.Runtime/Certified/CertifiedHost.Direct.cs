@@ -40,7 +40,7 @@ internal sealed partial class CertifiedHost
     private void OnAsked(VerifyRequestsWork work)
     {
         work.From.Verified(work.Count);
-        if (work.ValidRequests.Count < work.Count) work.From.HangUp(); // each invalid signature costs a verification (AA §4.1)
+        if (work.ValidRequests.Count < work.Count) work.From.Disconnect(); // each invalid signature costs a verification (AA §4.1)
         var fresh = new List<Envelope>();
         foreach (var request in work.ValidRequests)
         {
@@ -83,7 +83,7 @@ internal sealed partial class CertifiedHost
 
     private bool SendsFullResult(long number, byte[] result)
     {
-        var voters = _core.State.Ruler.Voters;
+        var voters = _core.State.Electorate.Voters;
         return result.Length <= ShortResult || voters.Length == 0 || voters[(int)((ulong)number % (ulong)voters.Length)] == Self;
     }
 
@@ -95,7 +95,7 @@ internal sealed partial class CertifiedHost
         bytes = read.Query.Length;
         long applied = _sessions.AppliedIndex;
         if (_core.ReadsIn(_state.Membership, applied) is not { } configuration || _state.Clients.Read(read.Query.Span) is not { } result)
-            return new Reply(read.Number, default, null, read.Client, _state.Membership.Ruling(applied)?.Number ?? 0);
+            return new Reply(read.Number, default, null, read.Client, _state.Membership.ElectorateAt(applied)?.Number ?? 0);
 #if MUTANTS
         if (Mutants.IsByzantine) result = ByzantineSender.Corrupt(result);
 #endif

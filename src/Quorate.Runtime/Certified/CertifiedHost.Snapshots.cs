@@ -21,7 +21,7 @@ internal sealed partial class CertifiedHost
     private bool _finished;
 
     /// <summary>A snapshot file and the offsets of its parts.</summary>
-    private readonly record struct Stored(SnapshotIdentity Identity, Digest[] Parts, List<(long At, int Length)> Places, BodyHandle Body);
+    private readonly record struct Stored(SnapshotIdentity Identity, Digest[] Parts, List<(long At, int Length)> Extents, BodyHandle Body);
 
     private protected override bool SnapshotWantsTurn => _writer is { } w && !_state.IsWritten && w.Unwritten < Limits.SnapshotUnwrittenBytes;
 
@@ -47,7 +47,7 @@ internal sealed partial class CertifiedHost
         if (_writer is null || _finished) return;
         _writer.Abandon();
         _writer = null;
-        _state.LetGo();
+        _state.Unfreeze();
     }
 
     private protected override void PollSnapshot()
@@ -56,7 +56,7 @@ internal sealed partial class CertifiedHost
         for (int bytes = 0; bytes < SliceBytes && SnapshotWantsTurn;)
         {
             var part = _state.NextPart();
-            Append(_writer, part, _writing.Places);
+            Append(_writer, part, _writing.Extents);
             bytes += part.Length;
         }
         if (_core.Certified.Index > _writing.Identity.Index) GiveUpWriting(); // a newer snapshot is certified
@@ -130,10 +130,10 @@ internal sealed partial class CertifiedHost
     private protected override bool SendBody(ReplicaId to, BodyMessage message)
     {
         // the requester tries another member
-        if (message is not StatePart part || part.Body.Snapshot != _stored.Identity || (uint)part.Part >= _stored.Places.Count
+        if (message is not StatePart part || part.Body.Snapshot != _stored.Identity || (uint)part.Part >= _stored.Extents.Count
             || !_mesh.IsUp(to))
             return false;
-        var (at, length) = _stored.Places[part.Part];
+        var (at, length) = _stored.Extents[part.Part];
         if (_store.Snapshots.BeginRead(_stored.Body, at, length) is not { } read) return false;
         var header = new ByteWriter(64);
         s_messages.Encode(message, header);

@@ -15,7 +15,7 @@ internal sealed partial class CertifiedHost
 
     private sealed record Incoming(SnapshotIdentity Identity, Digest[] List, byte[]?[] Parts)
     {
-        public List<(long At, int Length)> Places { get; } = [];
+        public List<(long At, int Length)> Extents { get; } = [];
         public bool IsWritten { get; set; }
         public Action<BodyHandle>? WhenStored { get; set; }
     }
@@ -91,7 +91,7 @@ internal sealed partial class CertifiedHost
         GiveUpWriting();
         (file.IsWritten, file.WhenStored) = (true, whenStored);
         var writer = _store.Snapshots.BeginWrite(Partition, file.Identity);
-        foreach (byte[]? part in file.Parts) Append(writer, part, file.Places);
+        foreach (byte[]? part in file.Parts) Append(writer, part, file.Extents);
         writer.Finish(file.Parts.Length);
     }
 
@@ -100,6 +100,6 @@ internal sealed partial class CertifiedHost
         taken.WhenStored!(body);
         if (_sessions.AppliedIndex < taken.Identity.Index || _core.State.Stored.Index >= taken.Identity.Index) return;
         // The core came there by itself meanwhile: it is a snapshot of its own now.
-        NotifyStored(new Stored(taken.Identity, taken.List, taken.Places, body));
+        NotifyStored(new Stored(taken.Identity, taken.List, taken.Extents, body));
     }
 }

@@ -25,7 +25,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     private readonly Queue<ProtocolMessage> _messagesToSelf = new(); // that need no signature
     private readonly int[] _unverified = new int[256]; // by member: messages awaiting verification
     private readonly int[] _undecided = new int[256];          // and how many decisions are in that
-    private readonly (long Since, long Bytes)[] _brought = new (long, long)[256];
+    private readonly (long Since, long Bytes)[] _forwarded = new (long, long)[256];
     private readonly ByteWriter _commands = new(1024); // that no envelope holds yet
     private readonly Queue<long> _sealed = new();      // own envelopes that are not applied: since when
     private readonly ConditionalWeakTable<ProtocolMessage, SignWork> _signing = []; // for as long as the core or a held send knows the message
@@ -55,7 +55,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     public override bool HasPendingWork => true;
 
     /// <summary>Passes only the initial configuration, because the core keeps its own record of the voters.</summary>
-    private protected override Recovered Known(Recovered recovered) => recovered with { Configurations = [recovered.Configurations[0]] };
+    private protected override Recovered FilterRecovered(Recovered recovered) => recovered with { Configurations = [recovered.Configurations[0]] };
 
     public override void Start(Instant now, ReplicaId self, ulong seed, ClusterConfiguration formed)
     {
@@ -63,16 +63,16 @@ internal sealed partial class CertifiedHost : ReplicaHost
         Invite(self, seed);
         base.Start(now, self, seed, formed);
         if (Links is not null) _sessions.Direct = connection => new DirectConnection(this, connection);
-        foreach (var e in _core.State.Electorates) Know(e.Configuration);
+        foreach (var e in _core.State.Electorates) RegisterKeys(e.Configuration);
         int voters = (Begun ? _core.Configuration : _group.Latest).VoterCount; // a held core has no configuration yet
         _eventLog.Log(LogEvent.Started, 1, $"up to {Byzantine.Faults(voters)} of {voters} members may be Byzantine; a ZooKeeper client "
             + "trusts the member that it is connected to");
     }
 
     /// <summary>Registers the keys of a configuration's members for verification.</summary>
-    private void Know(ClusterConfiguration configuration)
+    private void RegisterKeys(ClusterConfiguration configuration)
     {
-        foreach (var m in configuration.Members) _signatures.Know(new Signer(m.Id, m.Directory), m.Key);
+        foreach (var m in configuration.Members) _signatures.AddKey(new Signer(m.Id, m.Directory), m.Key);
     }
 
     /// <summary>
@@ -109,7 +109,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     private protected override void OnPeerMessage(in Sender from, ProtocolMessage message)
     {
         if (message is Status status) Receive(from, new Heard(status)); // liveness must not wait for signature verification
-        if (!_core.Needs(message) || (message is Request request && !MayBring(from, request))) return;
+        if (!_core.Needs(message) || (message is Request request && !MayForward(from, request))) return;
         ref int waiting = ref _unverified[from.Id.Value];
         if (waiting >= MaxUnverified || (message is Decisions decisions && !MayCatchUp(from, decisions))) return;
         waiting++;
@@ -132,13 +132,13 @@ internal sealed partial class CertifiedHost : ReplicaHost
     /// Limits how many envelopes of other origins a member may forward. Forwarding is needed only when a primary ignores them (pbft.md §17
     /// H8). Without a limit, replayed envelopes would be ordered again and fill their origin's queue.
     /// </summary>
-    private bool MayBring(in Sender from, Request request)
+    private bool MayForward(in Sender from, Request request)
     {
         long bytes = 0;
         foreach (var e in request.Envelopes)
             if (e.Origin != from.Directory) bytes += e.Length;
         if (bytes == 0) return true;
-        ref var brought = ref _brought[from.Id.Value];
+        ref var brought = ref _forwarded[from.Id.Value];
         if (_now.Micros - brought.Since > _core.Options.TimeoutMicros / 4) brought = (_now.Micros, 0);
         brought.Bytes += bytes;
         return brought.Bytes <= Math.Max(bytes, 4L * _core.Options.MaxBatchBytes);
@@ -160,7 +160,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
 
     private bool SendSigned(ReplicaId to, ProtocolMessage message)
     {
-        if (!Claims.IsSealed(message))
+        if (!SignatureClaims.IsSealed(message))
         {
             var work = Signing(message);
             if (!work.IsTaken)
@@ -196,7 +196,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     /// <summary>Signs a message while the disk syncs. It is not sent before its ticket is durable.</summary>
     private protected override void MakeReady(ProtocolMessage message)
     {
-        if (!Claims.IsSealed(message)) Signing(message);
+        if (!SignatureClaims.IsSealed(message)) Signing(message);
     }
 
     private SignWork Signing(ProtocolMessage message)
@@ -302,7 +302,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
         _state.Apply(entry);
         if (_state.Membership != before)
         {
-            Know(_state.Membership.Latest.Configuration);
+            RegisterKeys(_state.Membership.Latest.Configuration);
             Receive(Sender.Host, new MembershipChanged(_state.Membership));
         }
         if (entry.Index % _core.Options.CheckpointEvery != 0) return;

@@ -63,7 +63,7 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
             }
             else if (envelope.Kind == EnvelopeKind.Approval && Approval.Read(envelope.Body.Span) is { } approval) Approved(envelope.Origin, approval, _table.Apply(entry.Index, envelope.Origin, approval));
         }
-        if (Membership.Latest is { Number: > 0 } latest && latest.Above == entry.Index) sessions.Adopt(latest.Configuration);
+        if (Membership.Latest is { Number: > 0 } latest && latest.Above == entry.Index) sessions.ApplyConfiguration(latest.Configuration);
     }
 
     /// <summary>
@@ -151,9 +151,9 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
         _frozenPart = 0;
     }
 
-    public void LetGo()
+    public void Unfreeze()
     {
-        _tree.LetGo();
+        _tree.Unfreeze();
         _frozenPart = PartCount;
     }
 

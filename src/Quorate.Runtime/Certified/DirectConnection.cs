@@ -34,7 +34,7 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
             }
             int took = _link.Read(bytes[used..], out var body);
             if (took == 0) break;
-            if (took < 0 || !Take(body, came)) HangUp();
+            if (took < 0 || !Take(body, came)) Disconnect();
             used += took;
         }
         if (_gone) return bytes.Length;
@@ -73,7 +73,7 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
         if (_gone) return;
         if (card.Secret is not { } secret)
         {
-            HangUp();
+            Disconnect();
             return;
         }
         _link.SendWelcome(connection.Output, secret, host.Self.Id, host.Self.Directory, host.Links!.Card.Span, connection.Number);
@@ -93,13 +93,13 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
         int start = ClientLink.Begin(connection.Output);
         CertifiedHost.Encode(reply, connection.Output);
         _link.End(connection.Output, start);
-        if (connection.Unsent > Limits.MaxUnsentBytes) HangUp();
+        if (connection.Unsent > Limits.MaxUnsentBytes) Disconnect();
         else connection.Flush();
     }
 
     public void OnClosed(Connection _, string reason) => Dispose();
 
-    public void HangUp()
+    public void Disconnect()
     {
         if (_gone) return;
         Dispose();

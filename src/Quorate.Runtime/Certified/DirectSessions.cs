@@ -105,7 +105,7 @@ internal sealed class DirectSessions
         {
             case DirectKind.Write:
                 _request.Clear();
-                machine.BeginNobodys(_request);
+                machine.BeginAnonymousRequest(_request);
                 _request.Bytes(what);
                 return _sessions.WriteDirect(client.Key, client.Session, _request.Written, stamp, answer);
             case DirectKind.Read: machine.Answer(client.Key, what, answer); break;

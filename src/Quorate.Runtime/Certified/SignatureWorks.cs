@@ -3,7 +3,7 @@ using Quorate.Runtime.Signatures;
 
 namespace Quorate.Runtime.Certified;
 
-/// <summary>Verifies all signatures in a peer's message (<see cref="Claims"/>) before the core sees it.</summary>
+/// <summary>Verifies all signatures in a peer's message (<see cref="SignatureClaims"/>) before the core sees it.</summary>
 internal sealed class VerifyMessageWork(Sender from, ProtocolMessage message, Digest domain) : SignatureWork
 {
     public Sender From { get; } = from;
@@ -13,12 +13,12 @@ internal sealed class VerifyMessageWork(Sender from, ProtocolMessage message, Di
 
     public override void Run(IKeys keys)
     {
-        var claims = new List<Claim>();
-        if (!Claims.Collect(Message, domain, claims)) return;
+        var claims = new List<SignatureClaim>();
+        if (!SignatureClaims.Collect(Message, domain, claims)) return;
         IsValid = VerifyAll(claims, keys);
     }
 
-    internal static bool VerifyAll(List<Claim> claims, IKeys keys) => claims.TrueForAll(c => c.Key.IsNone ? keys.Verify(c) : keys.Verify(c, c.Key));
+    internal static bool VerifyAll(List<SignatureClaim> claims, IKeys keys) => claims.TrueForAll(c => c.Key.IsNone ? keys.Verify(c) : keys.Verify(c, c.Key));
 }
 
 /// <summary>Verifies a batch of requests from direct clients, each one independently.</summary>
@@ -31,11 +31,11 @@ internal sealed class VerifyRequestsWork(DirectConnection from, List<ClientReque
 
     public override void Run(IKeys keys)
     {
-        var claims = new List<Claim>();
+        var claims = new List<SignatureClaim>();
         foreach (var request in requests)
         {
             claims.Clear();
-            if (Claims.Collect(request, domain, claims) && VerifyMessageWork.VerifyAll(claims, keys)) ValidRequests.Add(request);
+            if (SignatureClaims.Collect(request, domain, claims) && VerifyMessageWork.VerifyAll(claims, keys)) ValidRequests.Add(request);
         }
     }
 }
@@ -56,7 +56,7 @@ internal sealed class SignWork(ProtocolMessage said, Digest domain) : SignatureW
     public bool IsTaken { get; set; }
     public override bool IsSmall => Message is not Signed<NewView>;
 
-    public override void Run(IKeys keys) => Signed = Claims.Sign(Message, domain, digest => keys.Sign(digest));
+    public override void Run(IKeys keys) => Signed = SignatureClaims.Sign(Message, domain, digest => keys.Sign(digest));
 }
 
 /// <summary>Signs the commands of one turn as a single envelope (pbft.md §17 H2).</summary>
@@ -68,6 +68,6 @@ internal sealed class EnvelopeWork(byte[] commands, Digest domain) : SignatureWo
     public override void Run(IKeys keys)
     {
         var envelope = new Envelope(EnvelopeKind.Request, keys.Own.Directory, Digest.Of(commands), commands);
-        Envelope = Claims.Sign(envelope, domain, digest => keys.Sign(digest)).ToPayload();
+        Envelope = SignatureClaims.Sign(envelope, domain, digest => keys.Sign(digest)).ToPayload();
     }
 }

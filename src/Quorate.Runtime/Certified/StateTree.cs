@@ -66,7 +66,7 @@ internal sealed class StateTree : IBucketWatcher
         _unwritten = 0;
     }
 
-    public void LetGo()
+    public void Unfreeze()
     {
         _early.Clear();
         _unwritten = Parts;

@@ -127,7 +127,7 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
         else if (FenceName.GroupOf(fence.Name).IsEmpty) AskReplicas(now, lookup, 0, root.Sessions.Configuration, isRetry);
         else if (FindGroup(fence.Name) is not { } group) OnAnswer(id, null);
         else if (PartitionIn(group, fence.Name) is { } home)
-            AskReplicas(now, lookup, home.Number, home.Coming is { } coming ? home.Present.With(coming) : home.Present, isRetry);
+            AskReplicas(now, lookup, home.Number, home.Incoming is { } coming ? home.Present.With(coming) : home.Present, isRetry);
     }
 
     /// <summary>Asks the local replica first, and all replicas if there is none or it has not answered.</summary>

@@ -42,7 +42,7 @@ internal sealed class PartitionReads
             if (sessions.Serving) read(sessions);
         }
 
-        public override void HangUp(string reason) => IsGone = true;
+        public override void Disconnect(string reason) => IsGone = true;
 
         public override void OnHandshake(in AttachResult result) => throw NoSession();
 

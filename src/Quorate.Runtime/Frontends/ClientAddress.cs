@@ -16,7 +16,7 @@ internal static class ClientAddress
     }
 
     /// <summary>Expands an IPv6 address to all eight groups. Other addresses are unchanged.</summary>
-    public static string Whole(ReadOnlySpan<char> address)
+    public static string Expand(ReadOnlySpan<char> address)
     {
         Span<byte> bytes = stackalloc byte[16];
         if (!address.Contains(':') || !IPAddress.TryParse(address, out var parsed)) return address.ToString();
@@ -30,18 +30,18 @@ internal static class ClientAddress
         return text.ToString();
     }
 
-    /// <summary>Checks whether a result of <see cref="Whole"/> is localhost. Other loopback addresses are typically proxies.</summary>
+    /// <summary>Checks whether a result of <see cref="Expand"/> is localhost. Other loopback addresses are typically proxies.</summary>
     public static bool IsLocal(string address) => address is "127.0.0.1" or "0:0:0:0:0:0:0:1";
 
     /// <summary>The address with its port.</summary>
-    public static string Written(string address, string remote)
+    public static string WithPort(string address, string remote)
     {
         string port = remote[(remote.LastIndexOf(':') + 1)..];
         return address.Contains(':', StringComparison.Ordinal) ? $"[{address}]:{port}" : $"{address}:{port}";
     }
 
     /// <summary>Describes the first bytes of unrecognized input for a log line.</summary>
-    public static string Shown(ReadOnlySpan<byte> bytes)
+    public static string DescribeBytes(ReadOnlySpan<byte> bytes)
     {
         if (bytes is [0x16, 0x03, ..]) return "a TLS handshake, but this port does not use TLS";
         var first = bytes[..Math.Min(bytes.Length, 16)];

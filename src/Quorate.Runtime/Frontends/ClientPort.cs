@@ -17,7 +17,7 @@ internal sealed class ClientPort(IFrontend first, ISessions sessions, params (by
     public IConnectionOwner? Accept(Connection connection)
     {
         if (first.Accept(connection) is not { } owner) return null;
-        var newcomer = new Newcomer(this, owner);
+        var newcomer = new UnroutedConnection(this, owner);
         connection.Owner = newcomer;
         return newcomer;
     }
@@ -28,10 +28,10 @@ internal sealed class ClientPort(IFrontend first, ISessions sessions, params (by
 
     public void Removing(int row) => first.Removing(row);
 
-    public void HangUpAll(string reason)
+    public void DisconnectAll(string reason)
     {
-        first.HangUpAll(reason);
-        foreach (var (_, frontend) in others) frontend.HangUpAll(reason);
+        first.DisconnectAll(reason);
+        foreach (var (_, frontend) in others) frontend.DisconnectAll(reason);
     }
 
     public void Poll(Instant now)
@@ -78,7 +78,7 @@ internal sealed class ClientPort(IFrontend first, ISessions sessions, params (by
 }
 
 /// <summary>Owns a new connection until its first bytes identify the protocol.</summary>
-internal sealed class Newcomer(ClientPort port, IConnectionOwner owner) : IConnectionOwner
+internal sealed class UnroutedConnection(ClientPort port, IConnectionOwner owner) : IConnectionOwner
 {
     public void OnConnected(Connection connection)
     {

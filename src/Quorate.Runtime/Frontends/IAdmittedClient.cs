@@ -1,6 +1,6 @@
 namespace Quorate.Runtime.Frontends;
 
-/// <summary>A connection that counts against maxClientCnxns and has a handshake deadline (<see cref="ClientShares.Admit"/>).</summary>
+/// <summary>A connection that counts against maxClientCnxns and has a handshake deadline (<see cref="ClientResources.Admit"/>).</summary>
 internal interface IAdmittedClient
 {
     /// <summary>The client's address without its port.</summary>

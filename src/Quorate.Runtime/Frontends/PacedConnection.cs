@@ -53,19 +53,19 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     /// <summary>The estimated cost of a connection's first turn.</summary>
     private const int UnknownCost = 64 * 1024;
 
-    private protected readonly ClientShares _shares;
+    private protected readonly ClientResources _shares;
     private protected readonly Connection _connection;
     private protected readonly ISessions _sessions;
     private protected Stage _stage;
     private protected Hold _hold;
     private protected long _sessionId;
     private protected int _timeout, _turnRequests, _turnBytes, _left;
-    private protected bool _called;
+    private protected bool _turnGranted;
     private long _turn = -1;
-    private int _usual = UnknownCost, _unread;
+    private int _estimatedCost = UnknownCost, _unread;
     private bool _inTurns, _waitsToSend, _waitsForProof;
 
-    private protected PacedConnection(ClientShares shares, Connection connection, ISessions sessions)
+    private protected PacedConnection(ClientResources shares, Connection connection, ISessions sessions)
     {
         _shares = shares;
         _connection = connection;
@@ -76,7 +76,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     public string Address { get; private protected init; } = "";
 
     /// <summary>Address and port, as ZooKeeper writes them.</summary>
-    internal string Remote => ClientAddress.Written(Address, _connection.RemoteAddress);
+    internal string Remote => ClientAddress.WithPort(Address, _connection.RemoteAddress);
 
     internal long SessionId => _sessionId;
     public bool IsFresh => _stage == Stage.Fresh;
@@ -115,8 +115,8 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     {
     }
 
-    /// <summary>Continues a long response that <see cref="CallLong"/> scheduled, and returns its cost.</summary>
-    private protected virtual int GoOnLong() => 0;
+    /// <summary>Continues a long response that <see cref="ScheduleLongResponse"/> scheduled, and returns its cost.</summary>
+    private protected virtual int ContinueLongResponse() => 0;
 
     /// <summary>Notifies the frontend that the connection has ended, for any reason.</summary>
     private protected abstract void OnLeft();
@@ -131,12 +131,12 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
 
     // ---- Closing
 
-    public override void HangUp(string reason) => HangUp(1, reason);
+    public override void Disconnect(string reason) => Disconnect(1, reason);
 
-    public void EndHandshake() => HangUp(1, ClosingReasons.HandshakeTimeout);
+    public void EndHandshake() => Disconnect(1, ClosingReasons.HandshakeTimeout);
 
     /// <summary>Closes the connection immediately and logs the reason.</summary>
-    internal virtual void HangUp(int level, string reason, string detail = "")
+    internal virtual void Disconnect(int level, string reason, string detail = "")
     {
         if (_stage == Stage.Gone) return;
         _shares.Disconnects.Add(level, reason, Remote, _sessionId, detail);
@@ -181,26 +181,26 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     private protected void HoldInput(int bytes)
     {
         _unhandled = bytes;
-        if (_stage != Stage.Gone && !_shares.Memory.HoldInput(ref _input, bytes + ParkedBytes)) HangUp(2, Memory.ClientMemory.InputFull);
+        if (_stage != Stage.Gone && !_shares.Memory.HoldInput(ref _input, bytes + ParkedBytes)) Disconnect(2, Memory.ClientMemory.InputFull);
     }
 
     /// <summary>Gives the waiting connection its turn. Returns its estimated cost.</summary>
-    internal int Call()
+    internal int GrantTurn()
     {
         if (_stage == Stage.Gone) return 0;
-        _called = true;
+        _turnGranted = true;
         Release(Hold.Turn);
-        return _usual;
+        return _estimatedCost;
     }
 
     /// <summary>The next slice of a long answer, between two turns. Returns what it cost.</summary>
     internal int TakeLongTurn()
     {
         _inTurns = false;
-        return _stage == Stage.Gone ? 0 : GoOnLong();
+        return _stage == Stage.Gone ? 0 : ContinueLongResponse();
     }
 
-    private protected void CallLong()
+    private protected void ScheduleLongResponse()
     {
         if (_inTurns) return;
         _inTurns = true;
@@ -211,7 +211,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     {
         if (_turn == _shares.Turn) return;
         _turn = _shares.Turn;
-        if (_turnBytes > 0) _usual = _turnBytes;
+        if (_turnBytes > 0) _estimatedCost = _turnBytes;
         _turnRequests = _turnBytes = 0;
         TrackReadProgress();
     }
@@ -220,30 +220,30 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     {
         _turnBytes += bytes;
         _shares.Backlog.Wrote(bytes);
-        _shares.Turns.Spend(bytes + TurnShare.RequestBytes);
+        _shares.Turns.Spend(bytes + TurnBudget.RequestBytes);
     }
 
     private bool BudgetUsed => _turnRequests >= _shares.Limits.TurnRequests || _turnBytes >= _shares.Limits.TurnReplyBytes;
 
     /// <summary>Determines whether another request may be handled now. If not, the connection is resumed later.</summary>
-    private protected virtual bool MayGoOn()
+    private protected virtual bool MayContinue()
     {
         if (BudgetUsed) _connection.Again();
         else if (!HasOutputCapacity)
         {
-            Holding(Hold.Output);
+            Pause(Hold.Output);
             _shares.Backlog.Add(this);
         }
-        else if (_called || !_shares.Turns.IsOver) return true;
+        else if (_turnGranted || !_shares.Turns.IsOver) return true;
         else if ((_hold & Hold.Turn) == 0)
         {
-            Holding(Hold.Turn);
+            Pause(Hold.Turn);
             _shares.Turns.Enqueue(this);
         }
         return false;
     }
 
-    private protected void Holding(Hold reason)
+    private protected void Pause(Hold reason)
     {
         if (_hold == Hold.None) _connection.Reading = false;
         _hold |= reason;
@@ -263,7 +263,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     {
         if (_sessions.IsSilent)
         {
-            Holding(Hold.Proof);
+            Pause(Hold.Proof);
             WaitForProof();
         }
         else if (_sessions.IsApplying) _connection.Again();
@@ -280,7 +280,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     }
 
     /// <summary>Resumes the connection. Returns false if the member still does not know whether it may serve.</summary>
-    internal bool GoOnProven()
+    internal bool ResumeAfterProof()
     {
         if (_sessions.IsSilent) return false;
         _waitsForProof = false;
@@ -293,7 +293,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     private protected void WaitForWindow()
     {
         if ((_hold & Hold.Window) != 0) return;
-        Holding(Hold.Window);
+        Pause(Hold.Window);
         _shares.AwaitWindow(this);
     }
 
@@ -322,11 +322,11 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
             long seconds = (now - ReadAt) / 1_000_000;
             string detail = string.Create(CultureInfo.InvariantCulture,
                 $": nothing was read for {seconds} s, and {_left:N0} bytes are pending");
-            HangUp(2, ClosingReasons.NotReading, detail);
+            Disconnect(2, ClosingReasons.NotReading, detail);
         }
         else if (events > _shares.Limits.MaxUnsentBytes)
         {
-            HangUp(2, ClosingReasons.EventBacklog, string.Create(CultureInfo.InvariantCulture, $": {events:N0} bytes are pending"));
+            Disconnect(2, ClosingReasons.EventBacklog, string.Create(CultureInfo.InvariantCulture, $": {events:N0} bytes are pending"));
         }
         else if (HasRead)
         {

@@ -8,7 +8,7 @@ namespace Quorate.Runtime.Frontends;
 /// </summary>
 internal sealed class PartitionPort(Member member) : IFrontend
 {
-    public IConnectionOwner? Accept(Connection connection) => new Newcomer(member);
+    public IConnectionOwner? Accept(Connection connection) => new UnroutedConnection(member);
 
     /// <summary>Gets the size of the partition number.</summary>
     public int HeadBytes => sizeof(int);
@@ -18,7 +18,7 @@ internal sealed class PartitionPort(Member member) : IFrontend
         // Only the ZooKeeper tree has watch events.
     }
 
-    public void HangUpAll(string reason)
+    public void DisconnectAll(string reason)
     {
         // Each partition disconnects its own clients.
     }
@@ -35,7 +35,7 @@ internal sealed class PartitionPort(Member member) : IFrontend
         // Each partition has its own window.
     }
 
-    private sealed class Newcomer(Member member) : IConnectionOwner
+    private sealed class UnroutedConnection(Member member) : IConnectionOwner
     {
         public void OnConnected(Connection connection)
         {
@@ -48,9 +48,9 @@ internal sealed class PartitionPort(Member member) : IFrontend
             if (member.Groups?.Find(number) is not { } partition)
             {
                 if (member.Groups?.IsOver(number) == true)
-                    TurnAway(connection, HandshakeResult.Deleted,
+                    Reject(connection, HandshakeResult.Deleted,
                         $"partition {number} no longer exists: its group was deleted, or its data was lost");
-                else TurnAway(connection, HandshakeResult.NotServing, member.Groups?.FindClosed(number) is null
+                else Reject(connection, HandshakeResult.NotServing, member.Groups?.FindClosed(number) is null
                     ? $"this member does not hold partition {number}"
                     : $"partition {number} is closed at this member; see the member's log for the reason");
                 return bytes.Length;
@@ -69,7 +69,7 @@ internal sealed class PartitionPort(Member member) : IFrontend
             // The connection has no state yet.
         }
 
-        private void TurnAway(Connection connection, HandshakeResult result, string reason)
+        private void Reject(Connection connection, HandshakeResult result, string reason)
         {
             var w = connection.Output;
             int start = TypedFrames.Begin(w, (byte)MemberFrame.Welcome);

@@ -97,7 +97,7 @@ internal abstract class SessionConnection
     }
 
     /// <summary>Closes the connection immediately without a response, for example because its session has moved or expired.</summary>
-    public abstract void HangUp(string reason);
+    public abstract void Disconnect(string reason);
 }
 
 /// <summary>The session services that a partition offers to its frontend. They may be used only on the event loop.</summary>
@@ -243,7 +243,7 @@ internal interface IFrontend : IApplySink
     int HeadBytes => 0;
 
     /// <summary>Disconnects all clients, including those without a session.</summary>
-    void HangUpAll(string reason);
+    void DisconnectAll(string reason);
 
     /// <summary>Runs the frontend's timers. It is called in every turn.</summary>
     void Poll(Instant now);

@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Groups;
 /// Creates the missing groups that the settings list, while this member leads the root. Existing groups are never changed or deleted,
 /// because other members may have different settings.
 /// </summary>
-internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, ICatalog catalog, OwnClient client, IEventLog eventLog)
+internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, ICatalog catalog, InternalClient client, IEventLog eventLog)
 {
     /// <summary>The delay before a creation that had no effect is repeated.</summary>
     private const long RetryMicros = 5_000_000;
@@ -56,8 +56,8 @@ internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, IC
         client.Enqueue(GroupOperation.Create, w =>
         {
             w.Text(group.Name);
-            w.Text(group.Protocol ?? GroupRow.UsualProtocol);
-            w.Int32(group.Partitions ?? GroupRow.UsualPartitions);
+            w.Text(group.Protocol ?? GroupRow.DefaultProtocol);
+            w.Int32(group.Partitions ?? GroupRow.DefaultPartitions);
             w.Int32(group.Replicas ?? 0);
             w.Text(group.Storage ?? GroupRow.Disk);
             w.Bool(false); // asynchronous groups are made by name

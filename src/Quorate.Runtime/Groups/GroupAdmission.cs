@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Groups;
 /// Refuses an operator's request that the present members cannot carry out, before anything is changed (partitions.md §6). It plans with
 /// the same functions as <see cref="GroupPlanner"/>. Malformed requests pass, and the catalog refuses them.
 /// </summary>
-internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlanner planner, LossWatch losses)
+internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlanner planner, PartitionLossDetector losses)
 {
     private MemberAvailability Members => planner.Members(id => planner.IsReachable(id) ? 0 : 1);
 
@@ -36,7 +36,7 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
         foreach (var group in catalog.Groups)
         {
             // A partition that its other members forgot starts again without this member, and nothing has to move (partitions.md §4.6).
-            if (group.IsForgetful && !planner.IsReachable(id) && losses.TroubleOf(group).Length > 0) continue;
+            if (group.IsVolatile && !planner.IsReachable(id) && losses.TroubleOf(group).Length > 0) continue;
             if (group.Partitions.FirstOrDefault(p => p.Names(id) && IsStopped(group, p)) is { } stopped)
             {
                 return $"partition {stopped.Number} of group {group.Name} cannot move, because too few of its members are reachable. " +
@@ -49,7 +49,7 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
 
     private bool IsStopped(GroupRow group, GroupPartition p)
     {
-        if (group.IsForgetful || p.StateIn(group) != GroupState.Listed) return false;
+        if (group.IsVolatile || p.StateIn(group) != GroupState.Listed) return false;
         int needed = group.Protocol == GroupRow.PrimaryBackup ? 1 : p.Present.Members.Length / 2 + 1;
         return p.Present.Members.Count(m => planner.IsReachable(m.Id)) < needed;
     }

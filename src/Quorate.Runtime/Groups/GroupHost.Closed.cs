@@ -45,8 +45,8 @@ internal sealed partial class GroupHost
     {
         _partitions.Remove(partition.Number);
         _all.Remove(partition);
-        HangUp(partition);
-        _levels.StoreOf(partition.Number).Snapshots.Abandon(partition.Number);
+        DisconnectClients(partition);
+        _stores.StoreOf(partition.Number).Snapshots.Abandon(partition.Number);
         var assignment = FindAssignment(partition.Number)!;
         Close(assignment, bulkhead.Failure!, EpochAbove(partition, assignment.Epoch), bulkhead);
     }
@@ -73,13 +73,13 @@ internal sealed partial class GroupHost
     {
         string own = $"partition {assignment.Partition}: ";
         if (reason.StartsWith(own, StringComparison.Ordinal)) reason = reason[own.Length..]; // the log line adds this prefix itself
-        var log = _levels.StoreOf(assignment.Partition).Journal.Find(assignment.Partition);
+        var log = _stores.StoreOf(assignment.Partition).Journal.Find(assignment.Partition);
         ulong above = assignment.Epoch + (log?.Promise.Term ?? 0) + (ulong)(log?.Map.Last ?? 0) + 1;
         Close(assignment, reason, (uint)Math.Min(above, uint.MaxValue / 2), bulkhead);
     }
 
     /// <summary>Disconnects the partition's clients without relying on its state, which may be corrupt.</summary>
-    private void HangUp(Partition partition)
+    private void DisconnectClients(Partition partition)
     {
         try
         {

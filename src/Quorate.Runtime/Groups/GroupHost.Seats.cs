@@ -34,40 +34,40 @@ internal sealed partial class GroupHost
     private void Reconcile(Instant now)
     {
         bool isRootNews = _rootServed != _member.Sessions.Serving;
-        if (!isRootNews && _catalog.Version == _seenCatalog && _levels.SavedAssignments == _seenSaved && now.Micros < _reconcileAt) return;
+        if (!isRootNews && _catalog.Version == _seenCatalog && _stores.SavedAssignments == _seenSaved && now.Micros < _reconcileAt) return;
         _rootServed = _member.Sessions.Serving;
-        (_seenCatalog, _seenSaved, _reconcileAt) = (_catalog.Version, _levels.SavedAssignments, Instant.Never);
+        (_seenCatalog, _seenSaved, _reconcileAt) = (_catalog.Version, _stores.SavedAssignments, Instant.Never);
         if (!_client.IsBusy) _reports.Clear();
         bool usesGroups = _catalog.Version != 0;
         Mutants.Swap(Mutant.FormatRaisedByHolders, ref usesGroups, _member.Store.Assignments.All.Count > 0);
         _member.Store.UsesGroups |= usesGroups; // before the first one is made (partitions.md §8)
         foreach (var group in _catalog.Groups)
             foreach (var p in group.Partitions) Reconcile(now, group, p);
-        foreach (var assignment in _levels.Assignments.ToArray())
+        foreach (var assignment in _stores.Assignments.ToArray())
             if (assignment.State != AssignmentState.Over && HasEnded(assignment.Partition)) End(assignment, "it was deleted");
         foreach (int over in _kept.ToArray())
-            if (IsWritten(over) && _kept.Remove(over)) _levels.StoreOf(over).Forget(over);
+            if (IsWritten(over) && _kept.Remove(over)) _stores.StoreOf(over).Forget(over);
         FindUnlisted();
     }
 
     private void Reconcile(Instant now, GroupRow group, GroupPartition p)
     {
-        var (self, assignment) = (_member.Options.Self, _levels.FindAssignment(p.Number));
+        var (self, assignment) = (_member.Options.Self, _stores.FindAssignment(p.Number));
         bool isNamed = p.Names(self);
         if (assignment is null && !isNamed) return;
-        if (!GroupLevels.Knows(group.Storage))
+        if (!GroupStores.Knows(group.Storage))
         {
             LogUnknownStorage(group);
             return;
         }
-        if (_levels.FindStore(group) is not { } store)
+        if (_stores.FindStore(group) is not { } store)
         {
             _reconcileAt = Math.Min(_reconcileAt, now.Micros + RetryMicros);
             return;
         }
-        ulong first = _levels.DirectoryOf(group), held = first + (assignment?.Incarnation ?? 0), directory = p.DirectoryOf(self, held);
+        ulong first = _stores.DirectoryOf(group), held = first + (assignment?.Incarnation ?? 0), directory = p.DirectoryOf(self, held);
         bool said = p.HasReportedOver(self), isFounder = p.Formed.Names(self, directory), hasLeft = assignment is not null && directory != held;
-        bool joins = !isFounder && (p.Present.Find(self) is not null || (p.Coming?.Id == self && p.Coming.Directory == directory));
+        bool joins = !isFounder && (p.Present.Find(self) is not null || (p.Incoming?.Id == self && p.Incoming.Directory == directory));
         switch (p.StateIn(group))
         {
             case GroupState.Offered when isFounder && assignment is null: Write(store, AssignmentOf(group, p, AssignmentState.Offered)); break;
@@ -137,7 +137,7 @@ internal sealed partial class GroupHost
 
     private bool IsWritten(int partition)
     {
-        bool isWritten = _written.GetValueOrDefault(partition) <= _levels.StoreOf(partition).Assignments.Saved;
+        bool isWritten = _written.GetValueOrDefault(partition) <= _stores.StoreOf(partition).Assignments.Saved;
         Mutants.Swap(Mutant.SeatSaidUnwritten, ref isWritten, true);
         return isWritten;
     }
@@ -161,7 +161,7 @@ internal sealed partial class GroupHost
         if (_partitions.Remove(assignment.Partition, out var partition))
         {
             epoch = EpochAbove(partition, assignment.Epoch);
-            HangUp(partition);
+            DisconnectClients(partition);
             _all.Remove(partition);
             _links.Leave(partition);
         }
@@ -170,7 +170,7 @@ internal sealed partial class GroupHost
             epoch = closed.Epoch;
             AnnounceClosed();
         }
-        Write(_levels.StoreOf(assignment.Partition), assignment with { State = AssignmentState.Over, Epoch = epoch });
+        Write(_stores.StoreOf(assignment.Partition), assignment with { State = AssignmentState.Over, Epoch = epoch });
         _kept.Add(assignment.Partition);
         _io.Notes.Log(LogEvent.Configuration, 1, $"group {assignment.Group}, partition {assignment.Partition}: {reason}");
     }

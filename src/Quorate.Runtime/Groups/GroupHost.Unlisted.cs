@@ -48,7 +48,7 @@ internal sealed partial class GroupHost
     private void FindUnlisted()
     {
         if (!_member.Sessions.Serving) return;
-        var unlisted = _levels.Assignments.Where(IsUnlisted).Select(static s => (s.Partition, s.Group)).ToArray();
+        var unlisted = _stores.Assignments.Where(IsUnlisted).Select(static s => (s.Partition, s.Group)).ToArray();
         if (unlisted.AsSpan().SequenceEqual(_unlisted)) return;
         foreach (var (partition, group) in unlisted.Except(_unlisted))
             _io.Notes.Log(LogEvent.Configuration, 2,

@@ -17,30 +17,30 @@ internal sealed partial class GroupHost
 {
     private readonly Member _member;
     private readonly ICatalog _catalog;
-    private readonly CopyWatch _copies;
-    private readonly GroupLevels _levels;
+    private readonly StaleDirectoryDetector _staleDirectories;
+    private readonly GroupStores _stores;
     private readonly PartitionIO _io;
-    private readonly OwnClient _client;
+    private readonly InternalClient _client;
     private readonly GroupPlanner _planner;
-    private readonly TransactionWatch _transactions;
+    private readonly TransactionResolver _transactions;
     private readonly WindowShare _window = new();
-    private readonly LinkTurns _links;
+    private readonly LinkScheduler _links;
     private Instant _now;
     private readonly SortedDictionary<int, Partition> _partitions = [];
     private readonly List<Partition> _all = [];
 
-    public GroupHost(Member member, ICatalog catalog, CopyWatch copies, PeerRuns linked, PartitionIO doors)
+    public GroupHost(Member member, ICatalog catalog, StaleDirectoryDetector copies, PeerRuns linked, PartitionIO doors)
     {
-        (_member, _catalog, _copies, _io) = (member, catalog, copies, doors);
-        _levels = new GroupLevels(member, linked, doors);
-        _links = new LinkTurns(member.PartitionLimits.FetchedMessages);
-        _client = new OwnClient(member.Sessions, member.Rules);
+        (_member, _catalog, _staleDirectories, _io) = (member, catalog, copies, doors);
+        _stores = new GroupStores(member, linked, doors);
+        _links = new LinkScheduler(member.PartitionLimits.FetchedMessages);
+        _client = new InternalClient(member.Sessions, member.Rules);
         Gossip = doors.Frontends.GossipOf(member, catalog);
-        Losses = new LossWatch(member, catalog, _client, _levels);
-        Primaries = new PrimaryWatch(member, catalog, _client);
-        _transactions = new TransactionWatch(member, catalog, _client);
-        StuckDeletions = new StuckDeletions(member, catalog, _levels, Primaries);
-        _planner = new GroupPlanner(member, catalog, _client, _levels, Losses, Primaries, doors.Notes) { StuckDeletions = StuckDeletions };
+        Losses = new PartitionLossDetector(member, catalog, _client, _stores);
+        Primaries = new PrimaryCoordinator(member, catalog, _client);
+        _transactions = new TransactionResolver(member, catalog, _client);
+        StuckDeletions = new StuckDeletions(member, catalog, _stores, Primaries);
+        _planner = new GroupPlanner(member, catalog, _client, _stores, Losses, Primaries, doors.Notes) { StuckDeletions = StuckDeletions };
         Admission = new GroupAdmission(member, catalog, _planner, Losses);
         Drains = new MemberDrains(member, catalog, _client, Admission);
     }
@@ -50,12 +50,12 @@ internal sealed partial class GroupHost
 
     public ICatalog Catalog => _catalog;
 
-    public PrimaryWatch Primaries { get; }
+    public PrimaryCoordinator Primaries { get; }
 
     /// <summary>Gets the gossip groups, or <see langword="null"/> if they are not supported.</summary>
     public IGossipGroups? Gossip { get; }
 
-    public LossWatch Losses { get; }
+    public PartitionLossDetector Losses { get; }
 
     public StuckDeletions StuckDeletions { get; }
 
@@ -76,10 +76,10 @@ internal sealed partial class GroupHost
     }
 
     /// <summary>Finds the stored assignment of a partition at the open storage levels, or returns <see langword="null"/>.</summary>
-    public ReplicaAssignment? FindAssignment(int partition) => _levels.FindAssignment(partition);
+    public ReplicaAssignment? FindAssignment(int partition) => _stores.FindAssignment(partition);
 
     /// <summary>Gets the current and former assignments at all storage levels.</summary>
-    public IEnumerable<ReplicaAssignment> Assignments => _levels.Assignments;
+    public IEnumerable<ReplicaAssignment> Assignments => _stores.Assignments;
 
     /// <summary>Determines whether a partition has ended, so that clients can stop looking for it.</summary>
     public bool IsOver(int partition) => _catalog.IsGone(partition)
@@ -93,8 +93,8 @@ internal sealed partial class GroupHost
     /// <summary>Restarts the stored partitions, even if the root is unavailable.</summary>
     public void Start(Instant now)
     {
-        foreach (var assignment in _levels.Assignments)
-            if (assignment.State == AssignmentState.Begun) Begin(now, assignment, _levels.StoreOf(assignment.Partition));
+        foreach (var assignment in _stores.Assignments)
+            if (assignment.State == AssignmentState.Begun) Begin(now, assignment, _stores.StoreOf(assignment.Partition));
     }
 
     /// <summary>Checks each partition's permission to serve before any request is read (sessions.md §6.2).</summary>
@@ -140,12 +140,12 @@ internal sealed partial class GroupHost
     public void Poll(Instant now)
     {
         _now = now;
-        _levels.Poll(now);
+        _stores.Poll(now);
         CloseBroken(); // partitions that failed while input was read
         Reconcile(now);
         AnnounceDirectoryFormat();
         Primaries.NotifyReplicas(now, _all);
-        if (_copies.MayBegin)
+        if (_staleDirectories.MayBegin)
         {
             foreach (var partition in _all)
                 if (partition.Host is { Held: true }) partition.Guarded(now, static (p, now) => p.Release(now));
@@ -212,7 +212,7 @@ internal sealed partial class GroupHost
         if (count == 0) return false;
         _io.Network.FlushPeers();
         _member.Store.Poll(now);
-        _levels.Poll(now);
+        _stores.Poll(now);
         return true;
     }
 
@@ -221,7 +221,7 @@ internal sealed partial class GroupHost
         get
         {
             long wake = Math.Min(Math.Min(_client.NextWake, _planner.NextWake), Math.Min(Primaries.NextWake, _reconcileAt));
-            wake = Math.Min(wake, Math.Min(_levels.NextWake, _transactions.NextWake));
+            wake = Math.Min(wake, Math.Min(_stores.NextWake, _transactions.NextWake));
             if (Gossip is not null) wake = Math.Min(wake, Gossip.NextWake);
             long pause = PauseMicros;
             foreach (var partition in _all) wake = Math.Min(wake, partition.NextWake(pause));
@@ -272,8 +272,8 @@ internal sealed partial class GroupHost
     public void Stop()
     {
         Gossip?.Stop();
-        foreach (var partition in _all) HangUp(partition);
-        _levels.Close();
+        foreach (var partition in _all) DisconnectClients(partition);
+        _stores.Close();
     }
 
     /// <summary>
@@ -297,7 +297,7 @@ internal sealed partial class GroupHost
             {
                 ElectionTimeoutMicros = Math.Max(options.Agreement.ElectionTimeoutMicros, 6 * HeartbeatMicros),
                 HeartbeatMicros = HeartbeatMicros / 2, // one at each line of the grid, however late the last one left
-                IsDurable = options.Agreement.IsDurable && _levels.SurvivesRestart(store), Rotation = assignment.Partition,
+                IsDurable = options.Agreement.IsDurable && _stores.SurvivesRestart(store), Rotation = assignment.Partition,
                 InflightBytes = _member.PartitionLimits.InflightBytes,
             }) is not { } protocol)
         {
@@ -321,7 +321,7 @@ internal sealed partial class GroupHost
 
     private void Begin(Instant now, ReplicaAssignment assignment, MemberStore store, GroupProtocol protocol, PartitionEventLog notes, Bulkhead bulkhead)
     {
-        var (options, mesh, linked) = (_member.Options, _member.Mesh, _levels.LinkedOf(store).ForPartition());
+        var (options, mesh, linked) = (_member.Options, _member.Mesh, _stores.LinkedOf(store).ForPartition());
         var frames = new PeerFrames(mesh, assignment.Partition, assignment.Incarnation);
         var machine = _io.Frontends.CreatePartitionMachine();
         var settings = options.Sessions with
@@ -333,11 +333,11 @@ internal sealed partial class GroupHost
         {
             Share = _window, Time = _member.Sessions.Time, Bulkhead = bulkhead,
         };
-        sessions.Table.BeginAbove(assignment.Epoch);
+        sessions.Table.SetFirstEpoch(assignment.Epoch);
         (machine as IIdIssuingMachine)?.SetFirstEpoch(assignment.Epoch);
         var frontend = _io.Frontends.CreatePartitionFrontend(machine, sessions, _member, assignment.Partition);
         sessions.SetFrontend(frontend);
-        bool isHeld = !_copies.MayBegin; // an older copy would vote twice
+        bool isHeld = !_staleDirectories.MayBegin; // an older copy would vote twice
         Mutants.Swap(Mutant.PartitionsBeginUnasked, ref isHeld, false);
         var host = new ReplicaHost(protocol.MakeCore(), protocol.MakeCodec(), _io.Network, frames, store, sessions, notes)
         {

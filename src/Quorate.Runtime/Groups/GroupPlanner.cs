@@ -10,7 +10,7 @@ namespace Quorate.Runtime.Groups;
 /// nothing. Every member also uses this class to maintain the partitions that it leads.
 /// </summary>
 internal sealed class GroupPlanner(
-    Member member, ICatalog catalog, OwnClient client, GroupLevels levels, LossWatch losses, PrimaryWatch primaries, IEventLog eventLog)
+    Member member, ICatalog catalog, InternalClient client, GroupStores levels, PartitionLossDetector losses, PrimaryCoordinator primaries, IEventLog eventLog)
 {
     private const long CheckIntervalMicros = 250_000;
 
@@ -236,8 +236,8 @@ internal sealed class GroupPlanner(
     /// </summary>
     private bool ReportForRemoved(GroupRow group, GroupPartition p)
     {
-        if (!group.IsForgetful || HasEnded(group, p)) return false;
-        var removed = LossWatch.MembersOf(p).FirstOrDefault(id => !p.HasReportedOver(id) && losses.IsGivenUp(group, id));
+        if (!group.IsVolatile || HasEnded(group, p)) return false;
+        var removed = PartitionLossDetector.MembersOf(p).FirstOrDefault(id => !p.HasReportedOver(id) && losses.IsGivenUp(group, id));
         if (removed.IsNone) return false;
         client.Enqueue(GroupOperation.Over, w =>
         {
@@ -250,7 +250,7 @@ internal sealed class GroupPlanner(
     }
 
     private bool HasEnded(GroupRow group, GroupPartition p) =>
-        group.Protocol == GroupRow.PrimaryBackup ? primaries.HasEnded(group, p) : p.IsLeft;
+        group.Protocol == GroupRow.PrimaryBackup ? primaries.HasEnded(group, p) : p.HasEnded;
 
     /// <summary>Gets the longest time for which a client can hold a lock after the last response of a quorum.</summary>
     private long LongestHold => member.Options.Sessions.MaxTimeoutMillis * Instant.MicrosPerMilli
@@ -287,7 +287,7 @@ internal sealed class GroupPlanner(
     }
 
     /// <summary>
-    /// Recreates a lost partition (<see cref="LossWatch"/>) once no client can still rely on its locks. Returns true if a command was
+    /// Recreates a lost partition (<see cref="PartitionLossDetector"/>) once no client can still rely on its locks. Returns true if a command was
     /// queued.
     /// </summary>
     private bool Renew(Instant now, GroupRow group, GroupPartition p)

@@ -5,7 +5,7 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>Moves all replicas away from a member before an operator removes it, or cancels that (partitions.md §4.3).</summary>
-internal sealed class MemberDrains(Member member, ICatalog catalog, OwnClient client, GroupAdmission admission)
+internal sealed class MemberDrains(Member member, ICatalog catalog, InternalClient client, GroupAdmission admission)
 {
     /// <summary>Part of every answer that reports a drain in progress. `quorate members remove --timeout` waits on it.</summary>
     public const string InProgress = "is being drained";

@@ -61,7 +61,7 @@ internal sealed class MovePlanner
         {
             foreach (var m in p.Wanted.Members) _load[m.Id.Value]++;
             foreach (var m in p.Present.Members) _held[m.Id.Value]++;
-            if (p.Coming is { } coming) _held[coming.Id.Value]++;
+            if (p.Incoming is { } coming) _held[coming.Id.Value]++;
             if (p.IsMoving) _moving++;
         }
     }
@@ -77,7 +77,7 @@ internal sealed class MovePlanner
     {
         foreach (var p in group.Partitions)
         {
-            if (p is { Coming: { } late, Going: { } going } && IsLate(group, late.Id) && ChooseTarget(group, p, going.Id) is null)
+            if (p is { Incoming: { } late, Outgoing: { } going } && IsLate(group, late.Id) && ChooseTarget(group, p, going.Id) is null)
             {
                 return $"member {going.Id.Value} keeps its replica of partition {p.Number}: member {late.Id.Value} was to take it, " +
                     $"and is {(group.Drained.Contains(late.Id.Value) ? "drained, too. Add a member" : "away. Start it, or add a member")}";
@@ -118,7 +118,7 @@ internal sealed class MovePlanner
         return null;
     }
 
-    private static GroupPartition Settled(GroupPartition p) => p with { Present = p.Wanted, Coming = null, Going = null };
+    private static GroupPartition Settled(GroupPartition p) => p with { Present = p.Wanted, Incoming = null, Outgoing = null };
 
     private ConfiguredMember? Reserve(GroupRow group, GroupPartition p, ReplicaId going)
     {
@@ -135,9 +135,9 @@ internal sealed class MovePlanner
     {
         foreach (var (group, p) in Serving)
         {
-            if (p.Coming is not { } coming) continue;
+            if (p.Incoming is not { } coming) continue;
             bool isLost = _members.Of(group).Find(coming.Id) is not { } now || p.DirectoryOf(now.Id, now.Directory) != coming.Directory;
-            if (isLost || (IsLate(group, coming.Id) && (p.Going is null || ChooseTarget(group, p, p.Going.Id) is not null)))
+            if (isLost || (IsLate(group, coming.Id) && (p.Outgoing is null || ChooseTarget(group, p, p.Outgoing.Id) is not null)))
                 return new Move(p, null, coming.Id);
         }
         return null;

@@ -66,7 +66,7 @@ internal sealed class MoveSequencer(ulong term, MoveSequencer? last = null)
         Mutants.Swap(Mutant.MoverTrustsOldCatalogue, ref isFresh, true);
         if (!isFresh) return (MoveStep.Ask, null);
         if (_move != row.Moves) (_move, _before) = (row.Moves, presentAt);
-        bool isProven = row is not { Coming: null, Going: not null } || presentAt > _before;
+        bool isProven = row is not { Incoming: null, Outgoing: not null } || presentAt > _before;
         Mutants.Swap(Mutant.CalledOffByOldProof, ref isProven, true);
         return next.Step == MoveStep.Tell && !isProven ? (MoveStep.Write, null) : next;
     }
@@ -74,7 +74,7 @@ internal sealed class MoveSequencer(ulong term, MoveSequencer? last = null)
     private static (MoveStep Step, ConfiguredMember? Member) Next(
         GroupPartition row, ClusterConfiguration present, ReplicaId self, Func<ReplicaId, bool> isHere)
     {
-        if (!row.IsMoving) return (row.IsSettledBy(present) && row.IsNews(present) ? MoveStep.Tell : MoveStep.None, null);
+        if (!row.IsMoving) return (row.IsSettledBy(present) && row.IsChangedBy(present) ? MoveStep.Tell : MoveStep.None, null);
         var wanted = row.Wanted;
         var leaving = Array.Find(present.Members, m => wanted.Find(m.Id) is null);
 #if MUTANTS

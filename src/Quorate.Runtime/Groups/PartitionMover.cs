@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Groups;
 /// Changes the configuration of a led partition to match the catalog, one step at a time, as <see cref="MoveSequencer"/> decides. A step that
 /// is refused or lost is retried at the next check.
 /// </summary>
-internal sealed class PartitionMover(Member member, OwnClient client)
+internal sealed class PartitionMover(Member member, InternalClient client)
 {
     /// <summary>The time allowed for a leadership transfer.</summary>
     private const long HandOverMicros = 2_000_000;
@@ -60,8 +60,8 @@ internal sealed class PartitionMover(Member member, OwnClient client)
     public void HandOver(Instant now, Partition partition, GroupPartition row)
     {
         var sessions = partition.Sessions;
-        if (!sessions.Leading || row.Going?.Id != sessions.Self) return;
-        if (row.Coming is null || sessions.Configuration.IsVoter(row.Coming.Id, row.Coming.Directory))
+        if (!sessions.Leading || row.Outgoing?.Id != sessions.Self) return;
+        if (row.Incoming is null || sessions.Configuration.IsVoter(row.Incoming.Id, row.Incoming.Directory))
             HandOver(now, partition, LeaderOf(partition));
     }
 

@@ -101,7 +101,7 @@ internal sealed class Placement
         foreach (var m in partition.Present.Members)
             if (MayLead(m) && turn-- == 0) return m.Id;
         return ReplicaId.None;
-        bool MayLead(ConfiguredMember m) => m.Voter && m.Id != partition.Going?.Id && isThere(m.Id);
+        bool MayLead(ConfiguredMember m) => m.Voter && m.Id != partition.Outgoing?.Id && isThere(m.Id);
     }
 
     private int IndexOf(ReplicaId id) => Array.FindIndex(_members, m => m.Id == id);

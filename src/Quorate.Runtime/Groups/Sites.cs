@@ -30,7 +30,7 @@ internal sealed class Sites(Func<ReplicaId, IReadOnlyList<Label>>? labels = null
     /// <summary>Determines whether a member has the labels that a group requires.</summary>
     public bool Suits(GroupRow group, ReplicaId id)
     {
-        bool suits = Labels.Suit(group.Labels, LabelsOf(id));
+        bool suits = Labels.Matches(group.Labels, LabelsOf(id));
         Mutants.Swap(Mutant.PlacementForgetsLabels, ref suits, true);
         return suits;
     }

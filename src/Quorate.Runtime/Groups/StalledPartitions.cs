@@ -6,7 +6,7 @@ namespace Quorate.Runtime.Groups;
 /// <summary>
 /// Describes for operators which partitions are stalled because most of their members are unreachable. A partition cannot report this
 /// itself, because it writes nothing without a quorum. A deletion also needs a majority. For primary-backup, see
-/// <see cref="PrimaryWatch"/>. The text is replicated in the catalog.
+/// <see cref="PrimaryCoordinator"/>. The text is replicated in the catalog.
 /// </summary>
 internal static class StalledPartitions
 {
@@ -23,7 +23,7 @@ internal static class StalledPartitions
         bool isLeaving = group.State == GroupState.Leaving; // otherwise the confirmations refer to its creation
         foreach (var p in group.Partitions)
         {
-            if (p.StateIn(group) != group.State || (isLeaving && p.IsLeft)) continue;
+            if (p.StateIn(group) != group.State || (isLeaving && p.HasEnded)) continue;
             var away = p.Present.Members.Where(m => isAway(m.Id) && !(isLeaving && p.HasReportedOver(m.Id))).ToList();
             int missing = away.Count + p.Present.Members.Count(m => !isAway(m.Id) && isClosed(m.Id, p.Number));
             if (away.Count == 0 || p.Present.Members.Length - missing > p.Present.Members.Length / 2) continue;
@@ -41,7 +41,7 @@ internal static class StalledPartitions
     public static string OfLostQuorums(GroupRow group, IEnumerable<PartitionHealth> partitions)
     {
         // Partitions in memory start again by themselves, and primary-backup has its own message.
-        if (group.IsForgetful || group.Protocol == GroupRow.PrimaryBackup) return "";
+        if (group.IsVolatile || group.Protocol == GroupRow.PrimaryBackup) return "";
         PartitionHealth[] lost = [.. partitions.Where(static p => p.HasLostQuorum)];
         if (lost.Length == 0) return "";
         var emptied = lost.SelectMany(static p => p.Replicas).Where(static r => r.Condition == ReplicaCondition.WithoutVote)

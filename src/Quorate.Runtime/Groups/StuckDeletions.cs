@@ -5,7 +5,7 @@ namespace Quorate.Runtime.Groups;
 /// <summary>
 /// Detects partitions whose deletion cannot finish, because the members that must confirm it are permanently lost (partitions.md §4.8).
 /// </summary>
-internal sealed class StuckDeletions(Member member, ICatalog catalog, GroupLevels levels, PrimaryWatch primaries)
+internal sealed class StuckDeletions(Member member, ICatalog catalog, GroupStores levels, PrimaryCoordinator primaries)
 {
     /// <summary>
     /// Refuses a forced deletion that is not needed, because the reachable members can finish it. Returns <see langword="null"/> if force
@@ -29,9 +29,9 @@ internal sealed class StuckDeletions(Member member, ICatalog catalog, GroupLevel
         {
             if (m.Id != member.Options.Self && !member.Mesh.IsUp(m.Id)) continue;
             if (p.Names(m.Id, p.DirectoryOf(m.Id, m.Directory))) said.Add(m.Id.Value);
-            else if (group.IsForgetful && p.Names(m.Id)) emptied.Add(m.Id.Value);
+            else if (group.IsVolatile && p.Names(m.Id)) emptied.Add(m.Id.Value);
         }
         var then = p with { Reported = [.. said.Distinct()], Emptied = emptied };
-        return group.Protocol == GroupRow.PrimaryBackup ? primaries.HasEnded(group, then) : then.IsLeft;
+        return group.Protocol == GroupRow.PrimaryBackup ? primaries.HasEnded(group, then) : then.HasEnded;
     }
 }

@@ -79,7 +79,7 @@ internal sealed class ClusterSurvey(Member member)
     {
         if (m.Id != Self && !member.Mesh.IsUp(m.Id)) return ReplicaCondition.Unreachable;
         ulong directory = m.Id == Self ? member.Store.Identity.Directory : member.Linked.DirectoryOf(m.Id);
-        if (!m.Voter || m.Directory != directory || member.Copies.IsOlder(m.Id)) return ReplicaCondition.WithoutVote;
+        if (!m.Voter || m.Directory != directory || member.StaleDirectories.IsOlder(m.Id)) return ReplicaCondition.WithoutVote;
         return m.Id != Self && member.DiskSpace.IsFull(m.Id) ? ReplicaCondition.Behind : ReplicaCondition.Current;
     }
 
@@ -113,7 +113,7 @@ internal sealed class ClusterSurvey(Member member)
     {
         if (member.Groups!.Catalog.ViewOf(partition.Number) is not { } row || View.Decode(row) is not { } view) return partition.Present;
         var complete = view.InSync.Concat(view.Eligible).Select(static s => new ConfiguredMember(s.Id, s.Directory, true, ""));
-        var others = view.Learners.Select(s => new ConfiguredMember(s.Id, s.Directory, false, "", Returning: s.Id != partition.Coming?.Id));
+        var others = view.Learners.Select(s => new ConfiguredMember(s.Id, s.Directory, false, "", Returning: s.Id != partition.Incoming?.Id));
         return new ClusterConfiguration(complete.Concat(others));
     }
 }

@@ -25,7 +25,7 @@ internal sealed class EmptiedPartitions(IEventLog eventLog)
     {
         for (int g = 0; g < groups.Count; g++)
         {
-            if (groups[g] is not { State: GroupState.Listed, IsForgetful: true } group) continue;
+            if (groups[g] is not { State: GroupState.Listed, IsVolatile: true } group) continue;
             for (int p = 0; p < group.Partitions.Count; p++)
                 if (group.Partitions[p].State == GroupState.Leaving) Remember(now, group, group.Partitions[p].Number);
         }

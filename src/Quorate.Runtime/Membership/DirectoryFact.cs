@@ -1,6 +1,6 @@
 namespace Quorate.Runtime.Membership;
 
-/// <summary>The facts that a member announces about its data directory (<see cref="CopyWatch"/>).</summary>
+/// <summary>The facts that a member announces about its data directory (<see cref="StaleDirectoryDetector"/>).</summary>
 /// <param name="Run">The number of starts; 0 from release 0.1.0, which announces nothing.</param>
 /// <param name="WrittenAtStart">The newest journal batch when the process started.</param>
 /// <param name="Written">The newest durable journal batch.</param>

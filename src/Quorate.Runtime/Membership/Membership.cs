@@ -18,7 +18,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     private const long RetryMicros = 250_000;
 
     private readonly ulong[] _linked = new ulong[256];
-    private QuorumWatch? _watch;
+    private QuorumMonitor? _watch;
     private long _next;
     private long _votesSince = -1;
     private bool _asked;
@@ -94,7 +94,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
 
     public void Poll(Instant now)
     {
-        if (IsRoot) (_watch ??= new QuorumWatch(sessions, store, eventLog, _linked)).Poll(now, leaderless: !sessions.Serving
+        if (IsRoot) (_watch ??= new QuorumMonitor(sessions, store, eventLog, _linked)).Poll(now, leaderless: !sessions.Serving
             && Host is { Status.Leader.IsNone: true });
         ForgetOldDirectories();
         if (sessions.Configuration.Rule.Kind == QuorumKind.Byzantine) return; // operators replace lost members there (pbft.md §17 H6)

@@ -139,7 +139,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     public bool HasAnnounced(ReplicaId peer) => _received[peer.Value];
 
     /// <summary>Gets or sets the source of the directory facts.</summary>
-    public CopyWatch? Copies { get; set; }
+    public StaleDirectoryDetector? StaleDirectories { get; set; }
 
     public bool IsLinked(ReplicaId peer) => mesh.IsUp(peer);
 
@@ -212,7 +212,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         Write(w, Tag.Features, _own.Features);
         if (_own.LowSpace) Write(w, Tag.LowSpace, 1);
         if (_own.Memory != MemoryLevel.Normal) Write(w, Tag.Memory, (ulong)_own.Memory);
-        if (Copies is { } copies) Write(w, copies.Own, copies.AckFor(peer));
+        if (StaleDirectories is { } copies) Write(w, copies.Own, copies.AckFor(peer));
         Write(w, Tag.Client, _own.Client);
         if (_own.Secure.Length > 0) Write(w, Tag.Secure, _own.Secure);
         if (_own.HttpLogin.Length > 0) Write(w, Tag.HttpLogin, _own.HttpLogin);
@@ -250,8 +250,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             else if (tag == Tag.HttpLogin && value.Length <= MaxTextBytes) fact = fact with { HttpLogin = Encoding.UTF8.GetString(value) };
             else if (tag == Tag.Labels && value.Length <= MaxLabelsBytes)
                 fact = fact with { Labels = Labels.Parse(Encoding.UTF8.GetString(value), isChoice: false, out _) ?? [] };
-            else if (tag == Tag.Closed && value.Length <= sizeof(int) + MaxTextBytes) closed.Add((number.Int32(), Shown(value)));
-            else if (tag == Tag.Unlisted && value.Length <= sizeof(int) + MaxTextBytes) unlisted.Add((number.Int32(), Shown(value)));
+            else if (tag == Tag.Closed && value.Length <= sizeof(int) + MaxTextBytes) closed.Add((number.Int32(), Sanitize(value)));
+            else if (tag == Tag.Unlisted && value.Length <= sizeof(int) + MaxTextBytes) unlisted.Add((number.Int32(), Sanitize(value)));
             else if (tag == Tag.Report) fact = fact with { Report = MemberReport.Decode(value, Of(from.Id)?.Report) };
             if (number.Failed || (tag == Tag.Report && fact.Report is null)) return false;
         }
@@ -291,7 +291,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     }
 
     /// <summary>Removes control characters, because the text is shown on terminals.</summary>
-    private static string Shown(ReadOnlySpan<byte> value) =>
+    private static string Sanitize(ReadOnlySpan<byte> value) =>
         value.Length < sizeof(int) ? ""
             : string.Concat(Encoding.UTF8.GetString(value[sizeof(int)..]).Where(static c => !char.IsControl(c)));
 

@@ -11,7 +11,7 @@ namespace Quorate.Runtime.Membership;
 /// <param name="Http">The member's HTTP address, or an empty string.</param>
 internal readonly record struct MeasuredLoad(long FreeBytes, long DiskBytes, long RequestsPerSecond, string Http)
 {
-    /// <summary>Gets the processor usage of the process, which <see cref="PeerWatch"/> announces.</summary>
+    /// <summary>Gets the processor usage of the process, which <see cref="FailureDetectorHost"/> announces.</summary>
     public int BusyPercent { get; init; }
 }
 

@@ -29,6 +29,6 @@ internal sealed class ReplayLimit(Member member)
     /// <summary>What this leaves is at most an eighth of the data plus half of the slack.</summary>
     private static void Shorten(ReplicaHost host, long share)
     {
-        if (Deleted(host) > Math.Max(share, host.Peak.Live / 8)) host.ForgetPast(share);
+        if (Deleted(host) > Math.Max(share, host.Peak.Live / 8)) host.CompactLog(share);
     }
 }

@@ -22,7 +22,7 @@ internal interface IMessageRoutes
 }
 
 /// <summary>Routes client messages over the mesh. They get only a share of each link, because the links also carry consensus.</summary>
-internal sealed class MeshRoutes(Mesh mesh, PeerWatch peers) : IMessageRoutes
+internal sealed class MeshRoutes(Mesh mesh, FailureDetectorHost peers) : IMessageRoutes
 {
     /// <summary>The unsent bytes per peer at which publishers start to wait, and at which nothing more is written.</summary>
     private const int BackpressureBytes = 512 * 1024, MaxBytes = 4 * 1024 * 1024;
@@ -33,7 +33,7 @@ internal sealed class MeshRoutes(Mesh mesh, PeerWatch peers) : IMessageRoutes
 
     public void End(ReplicaId to) => mesh.End(to);
 
-    public ReplicaId MemberOf(ulong client) => peers.PlaceOf(client);
+    public ReplicaId MemberOf(ulong client) => peers.MemberOf(client);
 
-    public bool HasUnlinkedMembers => peers.HasFar;
+    public bool HasUnlinkedMembers => peers.HasUnlinkedMembers;
 }

@@ -10,7 +10,7 @@ namespace Quorate.Runtime.Recorder;
 internal struct PasswordMask
 {
     private const int Auth = 100, Sasl = 102;
-    private const byte Blot = (byte)'*';
+    private const byte MaskByte = (byte)'*';
 
     /// <summary>Bytes of a frame before what is its operation's own: length, xid, operation.</summary>
     private const int HeadBytes = 12;
@@ -31,7 +31,7 @@ internal struct PasswordMask
             else
             {
                 int rest = Math.Min(_length + 4 - _at, bytes.Length - i);
-                if (_handshaken && _operation is Auth or Sasl) bytes.Slice(i, rest).Fill(Blot);
+                if (_handshaken && _operation is Auth or Sasl) bytes.Slice(i, rest).Fill(MaskByte);
                 i += rest;
                 _at += rest;
             }

@@ -143,7 +143,7 @@ public sealed class RegisterMember : IMemberKind
             var words = new List<string>();
             if (group.Change is { } change) words.Add(change.Decides ? "the next configuration is being decided"
                 : string.Create(CultureInfo.InvariantCulture,
-                    $"scanning the registers before {(group.Votes ? "the group changes" : "this member votes")}: {change.Looked:#,0} "
+                    $"scanning the registers before {(group.Votes ? "the group changes" : "this member votes")}: {change.Scanned:#,0} "
                         + $"so far"));
             foreach (var m in group.Epoch.Configuration.Members)
             {
@@ -166,6 +166,6 @@ public sealed class RegisterMember : IMemberKind
             if (m.Id != Self && present.Find(m.Id) is null) _gone.Add((m, now.Micros + DialRemovedMicros));
         _gone.RemoveAll(g => present.Find(g.Member.Id) is not null);
         _dialled = present;
-        _member!.Mesh.SetPeers(Places.Of(Self, present.Members, _gone, _member.Options.Members));
+        _member!.Mesh.SetPeers(PeerAddresses.Of(Self, present.Members, _gone, _member.Options.Members));
     }
 }

@@ -54,7 +54,7 @@ internal interface IReplicaState
     bool IsBusy => false;
 
     /// <summary>Runs the next slice of that operation. Returns true if it is complete.</summary>
-    bool GoOn() => true;
+    bool Continue() => true;
 
     /// <summary>Ends a batch of applied entries.</summary>
     void EndApply();

@@ -74,7 +74,7 @@ internal partial class ReplicaHost
         public ReplicaId To => to;
         public ReadOnlySpan<byte> Header => _header;
         public long Length => _named.Bytes;
-        public bool IsPressing => host.IsPressing;
+        public bool HasPriority => host.IsPressing;
 
         public void Name(in BodyHandle body, byte[] header) => (_named, _header) = (body, header);
 

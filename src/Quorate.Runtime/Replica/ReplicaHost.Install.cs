@@ -9,7 +9,7 @@ namespace Quorate.Runtime.Replica;
 internal partial class ReplicaHost
 {
     /// <summary>Bytes of a snapshot that one turn restores.</summary>
-    private const int RestoredATurn = 512 * 1024;
+    private const int RestoreBytesPerTurn = 512 * 1024;
 
     private Restoration? _installing;
 
@@ -48,9 +48,9 @@ internal partial class ReplicaHost
         else EndInstall(body, Restore(body));
     }
 
-    private void GoOnInstalling()
+    private void ContinueInstalling()
     {
-        if (_installing is not { } installing || !RestoreSome(installing, RestoredATurn)) return;
+        if (_installing is not { } installing || !RestoreSome(installing, RestoreBytesPerTurn)) return;
         _installing = null;
         EndInstall(installing.Body, installing.Configuration!);
     }

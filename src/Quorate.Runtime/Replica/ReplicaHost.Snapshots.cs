@@ -42,7 +42,7 @@ internal partial class ReplicaHost
 
     /// <summary>Takes a snapshot of the present state and shortens the log, so that no replay passes through the earlier states.</summary>
     /// <param name="trailingBytes">The bytes of journal to keep for followers that lag.</param>
-    public void ForgetPast(long trailingBytes)
+    public void CompactLog(long trailingBytes)
     {
         if (_writer is not null || IsBusy || IsSnapshotUrgent) return;
         Shorten(_log.FirstWithin(trailingBytes));
@@ -89,7 +89,7 @@ internal partial class ReplicaHost
     {
         CheckDelivered();
         NotifyUnstored();
-        if (_log.LetsTrailingGo || (_shortens && _keepFrom > _log.Map.First)) LetTrailingGo();
+        if (_log.ShouldDropTrailing || (_shortens && _keepFrom > _log.Map.First)) TrimTrailingLog();
         _shortens = _awaitsWriter = false;
         if (_writer is not null)
         {
@@ -132,11 +132,11 @@ internal partial class ReplicaHost
     }
 
     /// <summary>Drops log before the newest snapshot, without a new one: nothing may have been applied since.</summary>
-    private void LetTrailingGo()
+    private void TrimTrailingLog()
     {
         var newest = _store.Snapshots.Newest(Partition).Snapshot;
-        long keepFrom = _log.LetsTrailingGo ? newest.Index + 1 : _keepFrom;
-        _log.LetsTrailingGo = false;
+        long keepFrom = _log.ShouldDropTrailing ? newest.Index + 1 : _keepFrom;
+        _log.ShouldDropTrailing = false;
         if (newest.Index > _log.Map.BeginIndex) Notify(_now, new SnapshotStored(newest, keepFrom));
     }
 

@@ -97,28 +97,28 @@ internal partial class ReplicaHost
             if (c.Index > configurations[^1].Index) configurations.Add(c);
         // A lone voter has the only copy of damaged entries, so it stops before anything is delivered (storage.md §2.4).
         if (configurations[^1].Configuration is { VoterCount: 1 } last && last.Find(self) is { Voter: true }
-            && _store.RefusalAlone(Partition) is { } refusal) throw refusal;
+            && _store.SoleVoterRefusal(Partition) is { } refusal) throw refusal;
         Recorded = configurations[^1];
         _recovered = recovered with { Configurations = configurations };
         // A core that keeps values gets them from the state after the whole log is applied. Reading it from disk takes several turns.
         _deliverTo = _state.Records is null ? _state.AppliedIndex : Math.Max(_state.AppliedIndex, _log.Map.Last);
-        BeginWhenRecalled(now);
+        StartCoreWhenReady(now);
     }
 
     /// <summary>
     /// Gets or sets a value indicating whether the core's start is delayed because the directory may be stale
-    /// (<see cref="Membership.CopyWatch"/>).
+    /// (<see cref="Membership.StaleDirectoryDetector"/>).
     /// </summary>
     public bool Held { get; set; }
 
     /// <summary>Gets a value indicating whether the core has started. Until then, frames are ignored.</summary>
     public bool Begun => _recovered is null;
 
-    private void BeginWhenRecalled(Instant now)
+    private void StartCoreWhenReady(Instant now)
     {
         if (_recovered is not { } recovered || Unapplied > 0 || Held) return;
         _recovered = null;
-        _core.Start(now, Known(_state.Records is { } records ? recovered with { Records = records } : recovered), _outbox);
+        _core.Start(now, FilterRecovered(_state.Records is { } records ? recovered with { Records = records } : recovered), _outbox);
         Notify(now, new Answered(0)); // nothing was reported to anybody yet
     }
 
@@ -126,11 +126,11 @@ internal partial class ReplicaHost
     public void BeginNow(Instant now)
     {
         _now = now;
-        BeginWhenRecalled(now);
+        StartCoreWhenReady(now);
     }
 
     /// <summary>Selects the recovered state that is passed to the core.</summary>
-    private protected virtual Recovered Known(Recovered recovered) => recovered;
+    private protected virtual Recovered FilterRecovered(Recovered recovered) => recovered;
 
     /// <summary>
     /// Gets or sets a value indicating whether the replica needs a turn now, because it had input or a write became durable.
@@ -240,15 +240,15 @@ internal partial class ReplicaHost
         TurnParts.Enter(TurnPart.Journal);
         PollStore();
         TurnParts.Enter(TurnPart.Applying);
-        GoOn();
-        GoOnInstalling();
+        ContinueApplying();
+        ContinueInstalling();
         TakeWantedFirst();
         TurnParts.Enter(TurnPart.Protocol);
         if (!Begun)
         {
             TurnParts.Enter(TurnPart.Applying);
             ApplyDelivered(TurnEntries);
-            BeginWhenRecalled(now);
+            StartCoreWhenReady(now);
             if (!Begun) return;
         }
         TakeDurable();
@@ -370,25 +370,25 @@ internal partial class ReplicaHost
     {
         if (_outbox.IsEmpty) return false;
         bool sent = false, hurries = false;
-        foreach (ref readonly var v in _outbox.Verbs)
+        foreach (ref readonly var v in _outbox.Actions)
         {
-            hurries |= v.Kind is VerbKind.Persist or VerbKind.Deliver;
-            if (v.Kind == VerbKind.Persist) _log.Gather(v, _outbox.EntriesOf(v));
+            hurries |= v.Kind is OutboxActionKind.Persist or OutboxActionKind.Deliver;
+            if (v.Kind == OutboxActionKind.Persist) _log.Gather(v, _outbox.EntriesOf(v));
         }
-        foreach (ref readonly var v in _outbox.Verbs)
+        foreach (ref readonly var v in _outbox.Actions)
         {
             switch (v.Kind)
             {
-                case VerbKind.Send when v.Ticket <= _durable: sent |= Send(v.To, v.Message!); break;
-                case VerbKind.Send:
+                case OutboxActionKind.Send when v.Ticket <= _durable: sent |= Send(v.To, v.Message!); break;
+                case OutboxActionKind.Send:
                     _held.Add(new HeldSend(v.To, v.Message!, v.Ticket));
                     MakeReady(v.Message!);
                     break;
-                case VerbKind.Deliver: _deliverTo = Math.Max(_deliverTo, v.Last); break;
-                case VerbKind.Install: Install(v.Body); break;
-                case VerbKind.Answer: TakeAnswer(v); break;
-                case VerbKind.Ask: Asks?.Invoke(v.Result); break;
-                case VerbKind.Note:
+                case OutboxActionKind.Deliver: _deliverTo = Math.Max(_deliverTo, v.Last); break;
+                case OutboxActionKind.Install: Install(v.Body); break;
+                case OutboxActionKind.Answer: TakeAnswer(v); break;
+                case OutboxActionKind.Ask: Asks?.Invoke(v.Result); break;
+                case OutboxActionKind.Note:
                     var (kind, line) = CoreLogMessages.Of(v.Level, v.Text!, v.A, v.B, v.C);
                     _eventLog.Log(kind, v.Level, line);
                     break;
@@ -426,9 +426,9 @@ internal partial class ReplicaHost
     private (long Index, ulong Term, EntryKind Kind, uint Checksum) _unfinished;
 
     /// <summary>Continues an entry that takes several turns. It counts as applied after its last slice.</summary>
-    private void GoOn()
+    private void ContinueApplying()
     {
-        if (!_state.IsBusy || !_state.GoOn() || _unfinished.Index == 0) return;
+        if (!_state.IsBusy || !_state.Continue() || _unfinished.Index == 0) return;
         var (index, term, kind, checksum) = _unfinished;
         _unfinished = default;
         _observer?.OnApplied(new EntryView { Index = index, Term = term, Kind = kind, Checksum = checksum });
@@ -464,7 +464,7 @@ internal partial class ReplicaHost
 
     private protected virtual void Apply(in EntryView entry) => _state.Apply(entry);
 
-    private void TakeAnswer(in Verb v)
+    private void TakeAnswer(in OutboxAction v)
     {
         // Refused, it would leave pending changes of a transaction that is in no log.
         Invariant.That(v.Proposal != ProposalIds.Command, "PreparedNeverRefused", $"a prepared command was answered {v.Answer}: {v.Text}");
@@ -499,7 +499,7 @@ internal partial class ReplicaHost
             ? $"the disk of this member is full: free space in {_store.DataDirectory}, and the member resumes automatically"
             : "the disk of this member has free space again");
         _lowSent = _lowSpace;
-        _log.LetsTrailingGo |= _lowSpace;
+        _log.ShouldDropTrailing |= _lowSpace;
         Notify(_now, new LogSpace(_lowSpace));
     }
 }

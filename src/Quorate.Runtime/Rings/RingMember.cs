@@ -16,10 +16,10 @@ public sealed class RingMember : IMemberKind
 
     private Member? _member;
     private ReplicaHost? _host;
-    private Deliveries? _deliveries;
+    private RingDeliveries? _deliveries;
     private bool _mismatchLogged;
 
-    internal Deliveries Deliveries => _deliveries!;
+    internal RingDeliveries Deliveries => _deliveries!;
 
     ReplicaHost? IMemberKind.Host => _host;
     IReplicaState IMemberKind.State => Deliveries;
@@ -31,7 +31,7 @@ public sealed class RingMember : IMemberKind
     bool IMemberKind.Serving => _host is { Core: AgreedCore { Ring.State.Phase: RingPhase.Operational } };
 
     void IMemberKind.Open(Instant now, Member member, BootstrapRecord? stored, string ownAddress) =>
-        (_member, _deliveries) = (member, new Deliveries(member.Options.Self));
+        (_member, _deliveries) = (member, new RingDeliveries(member.Options.Self));
 
     void IMemberKind.Begin(Instant now, ReplicaHost host, ulong seed, ClusterConfiguration formed)
     {

@@ -36,7 +36,7 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
         if (r.Failed || heartbeat.Term != context.Status.Term || from.Id != context.Status.Leader || from.Id == context.Self) return;
         for (int i = 0; i < stale; i++) CloseStale(r.Int64(), r.UInt64(), r.Int64());
         if (r.Failed) return;
-        (LeaderIsLowOnSpace, LeaderRefusesSessions) = (heartbeat.LowSpace, heartbeat.Closed);
+        (LeaderIsLowOnSpace, LeaderRefusesSessions) = (heartbeat.LowSpace, heartbeat.RefusesSessions);
         if (!from.Old && context.IsOwn(heartbeat.Received)) reports.OnLeaderEcho(heartbeat.ReportEcho);
         RewindIfLost(heartbeat);
         SendReport(from.Id);

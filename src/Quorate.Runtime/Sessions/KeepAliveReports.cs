@@ -88,7 +88,7 @@ internal sealed class KeepAliveReports(SessionContext context, SessionClients cl
     /// <summary>Writes one frame of the current report, starting at keep-alive <paramref name="at"/>. Returns where it ended.</summary>
     public int WritePart(ByteWriter w, int part, int at)
     {
-        int count = Math.Min(_pending.Count - at, context.Options.ReportFrameTouches), end = at + count;
+        int count = Math.Min(_pending.Count - at, context.Options.KeepAlivesPerFrame), end = at + count;
         new KeepAliveReport
         {
             Frame = NextFrame(), Term = context.Status.Term, Run = context.Origin.Run, Number = Number, Applied = context.AppliedIndex,

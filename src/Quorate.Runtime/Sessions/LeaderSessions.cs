@@ -192,7 +192,7 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
     /// </summary>
     private void DropQueue(MemberStream stream)
     {
-        var taken = prepare.TakenOf(stream.Member.Value);
+        var taken = prepare.LastPreparedOf(stream.Member.Value);
         bool same = taken.Directory == stream.Received.Directory && taken.Run == stream.Received.Run;
         stream.Received = stream.Received with { Number = same ? taken.Number : 0 };
         stream.Queue.Reset(stream.Received.Number + 1);
@@ -231,7 +231,7 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
         if (w is null) return;
         var stream = streams.GetOrAdd(member);
         new SessionHeartbeat { Term = prepare.Term, Echo = stream.Echo, ReportEcho = stream.ReportEcho, Received = stream.Received, LowSpace = lowSpace,
-            Closed = !context.MayPrepare }.Write(w);
+            RefusesSessions = !context.MayPrepare }.Write(w);
         w.Int32(stream.StaleConnections.Count);
         foreach (var (session, run, connection) in stream.StaleConnections)
         {

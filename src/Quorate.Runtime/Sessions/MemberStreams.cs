@@ -89,7 +89,7 @@ internal sealed class MemberStreams(SessionContext context, SessionPrepare prepa
     public MemberStream GetOrAdd(ReplicaId member)
     {
         _end = Math.Max(_end, member.Value + 1);
-        return _streams[member.Value] ??= new MemberStream(member) { Received = prepare.TakenOf(member.Value) };
+        return _streams[member.Value] ??= new MemberStream(member) { Received = prepare.LastPreparedOf(member.Value) };
     }
 
     /// <summary>Returns the sender's stream, or null if its run is outdated or the configuration does not list its directory.</summary>

@@ -103,9 +103,9 @@ internal sealed class OrderedSessions(SessionContext context, SessionPrepare pre
                 _table.Stamp(command.Stamp);
                 _prepared.Clear();
                 int witnesses = QuorumSystem.Witnesses(context.Configuration);
-                prepare.PrepareSweepOf(command.Member, witnesses, command.Body, command.Stamp, _prepared);
+                prepare.PrepareOrderedSweep(command.Member, witnesses, command.Body, command.Stamp, _prepared);
                 applier.ApplyToMachine(Command.Read(_prepared.Written), false);
-                prepare.Applied();
+                prepare.OnApplied();
                 break;
         }
     }
@@ -123,7 +123,7 @@ internal sealed class OrderedSessions(SessionContext context, SessionPrepare pre
         _prepared.Clear();
         prepare.Prepare(command.Member, command.Position, request, command.Stamp, _prepared);
         applier.ApplyRequest(Command.Read(_prepared.Written));
-        prepare.Applied();
+        prepare.OnApplied();
         if (command.Member == context.Self.Value) _progressAt = context.NowMicros;
     }
 
@@ -162,7 +162,7 @@ internal sealed class OrderedSessions(SessionContext context, SessionPrepare pre
         _prepared.Clear();
         prepare.PrepareSweep(request, stamp, _prepared, session, key);
         long zxid = applier.ApplyToMachine(Command.Read(_prepared.Written), wantsResult: true);
-        prepare.Applied();
+        prepare.OnApplied();
         result.Bytes(applier.Result);
         return zxid;
     }

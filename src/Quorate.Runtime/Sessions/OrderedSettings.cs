@@ -34,7 +34,7 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
             var w = new ByteWriter(32);
             w.Int32(context.Options.MaxEntryBytes);
             w.UInt32(context.Options.EpochCounterLimit);
-            w.Sized(context.Machine is ISettledMachine machine ? machine.Settings : []);
+            w.Sized(context.Machine is IConfigurableMachine machine ? machine.Settings : []);
             return _own = w.Written.ToArray();
         }
     }
@@ -78,9 +78,9 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
         if (!r.Sized().SequenceEqual(_table.Settings) || r.Failed) return; // another change was applied first
         byte[] next = r.Bytes(r.Remaining).ToArray();
         if (next.Length < MinBytes) return;
-        if (_table.Wish(command.Member, next) < QuorumSystem.Witnesses(context.Configuration)) return; // one member may be Byzantine
+        if (_table.ProposeSettings(command.Member, next) < QuorumSystem.Witnesses(context.Configuration)) return; // one member may be Byzantine
         Activate(next);
-        _table.Settle(next, BitConverter.ToUInt32(next, 4));
+        _table.SetSettings(next, BitConverter.ToUInt32(next, 4));
         context.Log.Log(LogEvent.Setting, 1, $"the group now uses the settings of member {command.Member}");
     }
 
@@ -90,7 +90,7 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
         var r = new ByteReader(settings);
         prepare.MaxEntryBytes = r.Int32();
         r.UInt32();
-        bool known = context.Machine is not ISettledMachine machine || machine.Settle(r.Sized());
+        bool known = context.Machine is not IConfigurableMachine machine || machine.ApplySettings(r.Sized());
         Invariant.That(r.Ok && known, "SettingsKnown", "the group uses the rules of a newer version: upgrade this member");
     }
 }

@@ -2,7 +2,7 @@ namespace Quorate.Runtime.Sessions;
 
 /// <summary>
 /// Keeps clients out of a cluster that was recovered from one surviving member, until every lock that the lost members may have granted
-/// has timed out (<see cref="SessionTable.BeginAnew"/>). Otherwise a lock could have two owners.
+/// has timed out (<see cref="SessionTable.BeginRecovery"/>). Otherwise a lock could have two owners.
 /// </summary>
 internal sealed class RecoveryHoldBack(SessionContext context, MemberStreams streams)
 {

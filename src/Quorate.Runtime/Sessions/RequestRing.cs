@@ -20,10 +20,10 @@ internal struct RequestSlot
 /// </summary>
 internal class RequestRing
 {
-    private const int FirstBytes = 16 * 1024, FirstSlots = 256, SlotBytes = 32;
+    private const int InitialBytes = 16 * 1024, InitialSlots = 256, SlotBytes = 32;
 
-    private byte[] _bytes = new byte[FirstBytes];
-    private RequestSlot[] _slots = new RequestSlot[FirstSlots];
+    private byte[] _bytes = new byte[InitialBytes];
+    private RequestSlot[] _slots = new RequestSlot[InitialSlots];
     private int _head, _tail;   // of _bytes: live bytes are [head, tail) or, wrapped, [head, end) and [0, tail)
     private int _firstSlot;
 
@@ -88,8 +88,8 @@ internal class RequestRing
     public void Trim(int max)
     {
         if (Count > 0) return;
-        if (_bytes.Length > Math.Max(max, FirstBytes)) _bytes = new byte[FirstBytes];
-        if (_slots.Length > Math.Max(max / SlotBytes, FirstSlots)) (_slots, _firstSlot) = (new RequestSlot[FirstSlots], 0);
+        if (_bytes.Length > Math.Max(max, InitialBytes)) _bytes = new byte[InitialBytes];
+        if (_slots.Length > Math.Max(max / SlotBytes, InitialSlots)) (_slots, _firstSlot) = (new RequestSlot[InitialSlots], 0);
     }
 
     private int Allocate(int length)

@@ -128,7 +128,7 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
     {
         if (connection.IsGone) return;
         Remove(connection);
-        connection.HangUp(reason);
+        connection.Disconnect(reason);
     }
 
     /// <summary>Closes a connection whose session has ended or is attached elsewhere (sessions.md §5.3).</summary>
@@ -137,6 +137,6 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
     public void DisconnectAll(string reason)
     {
         while (_live.Count > 0) Disconnect(_live[^1], reason);
-        context.Frontend.HangUpAll(reason);
+        context.Frontend.DisconnectAll(reason);
     }
 }

@@ -81,7 +81,7 @@ internal sealed class SessionContext(ReplicaId self, StreamPosition origin, Sess
         public long NextWake => Instant.Never;
         public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
         public IConnectionOwner? Accept(Connection connection) => null;
-        public void HangUpAll(string reason) { }
+        public void DisconnectAll(string reason) { }
         public void Poll(Instant now) { }
         public void WindowOpened() { }
     }

@@ -36,7 +36,7 @@ internal struct SessionHeartbeat
     public bool LowSpace;
 
     /// <summary>The leader lacks the disk space even to open a session. The first release reads this as <see cref="LowSpace"/>.</summary>
-    public bool Closed;
+    public bool RefusesSessions;
 
     public readonly void Write(ByteWriter w)
     {
@@ -47,7 +47,7 @@ internal struct SessionHeartbeat
         w.UInt64(Received.Directory);
         w.UInt64(Received.Run);
         w.Int64(Received.Number);
-        w.Byte(Closed ? (byte)2 : LowSpace ? (byte)1 : (byte)0);
+        w.Byte(RefusesSessions ? (byte)2 : LowSpace ? (byte)1 : (byte)0);
     }
 
     public static SessionHeartbeat Read(ref ByteReader r)
@@ -55,7 +55,7 @@ internal struct SessionHeartbeat
         var heartbeat = new SessionHeartbeat { Term = r.UInt64(), Echo = r.Int64(), ReportEcho = r.Int64(),
             Received = new StreamPosition(r.UInt64(), r.UInt64(), r.Int64()) };
         byte room = r.Byte();
-        return heartbeat with { LowSpace = room != 0, Closed = room > 1 };
+        return heartbeat with { LowSpace = room != 0, RefusesSessions = room > 1 };
     }
 }
 

@@ -95,7 +95,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public Bulkhead? Bulkhead { get; init; }
 
     /// <summary>Gets or sets the memory budget of the member, which sets this when it first measures the partition.</summary>
-    public MemoryWatch? Memory { get; set; }
+    public MemoryMonitor? Memory { get; set; }
 
     public void SetFrontend(IFrontend frontend) => _context.Frontend = frontend;
 
@@ -127,7 +127,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public long ServesUntil => OrdersRequests || _window.WasFull ? 0 : Serving ? _context.Status.MayServeUntilMicros : Instant.Never;
 
     /// <summary>Gets a value indicating whether this member leads and no request waits for a message from another member.</summary>
-    public bool IsSettled
+    public bool IsIdleLeader
     {
         get
         {
@@ -139,13 +139,13 @@ internal sealed class SessionHost : ISessions, IReplicaState
     }
 
     /// <inheritdoc cref="SessionClients.HasNewRequests"/>
-    public bool IsCalled { get => _clients.HasNewRequests; set => _clients.HasNewRequests = value; }
+    public bool HasNewRequests { get => _clients.HasNewRequests; set => _clients.HasNewRequests = value; }
 
     /// <summary>Gets the time, in microseconds, at which the current leadership or ordered term opened at this member.</summary>
-    public long LeadsSince { get; private set; }
+    public long LeaderSince { get; private set; }
 
     /// <summary>Gets the number of sessions that this member has expired since it started.</summary>
-    public long Expired => _expiry.ExpiredCount + _ordered.ExpiredCount;
+    public long ExpiredCount => _expiry.ExpiredCount + _ordered.ExpiredCount;
 
     public long LastZxid => Table.Zxid;
     public int SessionCount => Table.Sessions.Count;
@@ -153,7 +153,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public bool Knows(long session) => Table.Find(session) is not null;
     public int PendingSyncs => _syncs.Count;
     public int ConnectionCount => _clients.Live.Count;
-    public int UnechoedTouches => _reports.Count;
+    public int PendingKeepAlives => _reports.Count;
     public long WindowBytes => _window.Bytes;
     public (int Last, int Least, int Most) ProposalBytes => _proposals.Sizes;
 
@@ -197,13 +197,13 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     public long Sync(SessionConnection connection)
     {
-        IsCalled = true;
+        HasNewRequests = true;
         return _syncs.Add(connection);
     }
 
     public long Ping(SessionConnection connection)
     {
-        IsCalled = true;
+        HasNewRequests = true;
         return _pings.Add(connection);
     }
 
@@ -257,7 +257,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     private void Advance(Instant now, in ReplicaStatus status)
     {
-        Time.GoOnTo(now);
+        Time.AdvanceTo(now);
         _prepare.ClockMillis = _context.ClockMillis;
         _proposals.BeginTurn();
         OnStatus(status);
@@ -306,7 +306,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     }
 
     /// <summary>Turns waiting requests into <see cref="Proposals"/>. Called before the core runs, and again after apply.</summary>
-    public void TakeNumbers()
+    public void ProposeRequests()
     {
         if (IsBusy) return;
         if (OrdersRequests) _ordered.ProposeRequests();
@@ -335,7 +335,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     /// <summary>Disconnects every client and stops serving.</summary>
     public void Stop() => _gate.Stop();
 
-    void IReplicaState.TakeProposals() => TakeNumbers();
+    void IReplicaState.TakeProposals() => ProposeRequests();
     void IReplicaState.OnCoreWoke() => _leader.OnCoreWoke();
     bool IReplicaState.HasClients => Table.Sessions.Count > 0;
     bool IReplicaState.HasApplied(ReplicaId member, long index) => ReportOf(member).Applied >= index;
@@ -360,7 +360,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     /// <summary>Gets a value indicating whether clients must not see the state: it is between two positions, or broken.</summary>
     public bool IsApplying => _applier.IsEnding || Bulkhead is { Failure: not null };
 
-    public bool GoOn() => _prepare.IsEnding ? _prepare.GoOn() : _applier.ContinueEnding();
+    public bool Continue() => _prepare.IsEnding ? _prepare.ContinueEnding() : _applier.ContinueEnding();
 
     public void Apply(in EntryView entry)
     {
@@ -370,7 +370,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
             case EntryKind.TermOpened: OpenTerm(entry); break;
             case EntryKind.Noop: Table.CloseTerm(); break;
             case EntryKind.Configuration:
-                Adopt(ClusterConfiguration.Decode(entry.Payload)
+                ApplyConfiguration(ClusterConfiguration.Decode(entry.Payload)
                     ?? throw new InvariantException("ConfigurationReadable", $"index {entry.Index}"));
                 break;
             default: ApplyCommand(Command.Read(entry.Payload)); break;
@@ -395,11 +395,11 @@ internal sealed class SessionHost : ISessions, IReplicaState
         var loss = entry.Payload.Length > 9 ? (HistoryLoss)entry.Payload[9] : HistoryLoss.None;
         _holdBack.CountWaitWithoutLeader(loss);
         Table.OpenTerm(term, raises);
-        Table.GoOnBehindLoss(loss);
+        Table.ContinueAfterLoss(loss);
         if (OrdersRequests) _ordered.BeginTerm();
         else if (_context.Status.Role == Role.Leader && _context.Status.Term == term) _leader.Open(term, loss);
         else return;
-        LeadsSince = Now.Micros;
+        LeaderSince = Now.Micros;
         _syncs.RequestAgain();
     }
 
@@ -430,16 +430,16 @@ internal sealed class SessionHost : ISessions, IReplicaState
             case CommandKind.Sweep: _applier.ApplyToMachine(command, false); break;
             default: _applier.ApplyRequest(command); break;
         }
-        if (prepared) _prepare.Applied();
+        if (prepared) _prepare.OnApplied();
     }
 
     /// <summary>Validates and applies an ordered command at the current position (sessions.md §8).</summary>
     public void ApplyOrdered(in Command command) => _ordered.Apply(command);
 
     /// <summary>Applies a configuration at the current position.</summary>
-    public void Adopt(ClusterConfiguration configuration)
+    public void ApplyConfiguration(ClusterConfiguration configuration)
     {
-        Show(configuration);
+        SetUnloggedConfiguration(configuration);
         ConfigurationIndex = AppliedIndex;
         Table.ForgetVotes();
 #if MUTANTS
@@ -453,7 +453,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     /// Sets the members of a partition whose log does not record them (partitions.md §7). This changes whom the member sends to and
     /// accepts frames from, but no replicated state.
     /// </summary>
-    public void Show(ClusterConfiguration configuration)
+    public void SetUnloggedConfiguration(ClusterConfiguration configuration)
     {
         _expiry.OnConfiguration(configuration);
         _context.Configuration = configuration;
@@ -506,5 +506,5 @@ internal sealed class SessionHost : ISessions, IReplicaState
     }
 
     bool IReplicaState.RestoreSome(ReadOnlySpan<byte> slice, ref int taken, ref ConfigurationAt? configuration) =>
-        StateSnapshots.Restore(this, slice, ref taken, StateSnapshots.SessionsAtOnce, ref configuration);
+        StateSnapshots.Restore(this, slice, ref taken, StateSnapshots.SessionsPerStep, ref configuration);
 }

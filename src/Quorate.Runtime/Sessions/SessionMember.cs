@@ -23,10 +23,10 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     private RemovalNotifier? _notifier;
     private PeerLoads? _loads;
     private DiskSpaceMonitor? _diskSpace;
-    private PeerWatch? _peers;
+    private FailureDetectorHost? _peers;
     private Messenger? _messages;
-    private long _peersOf = -1;
-    private bool _dialled, _listCompared;
+    private long _peersIndex = -1;
+    private bool _peersCurrent, _listCompared;
 
     public Partition Partition => _partition!;
     public GroupHost? Groups => _groups;
@@ -36,7 +36,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     public DiskSpaceMonitor DiskSpace => _diskSpace!;
 
     /// <summary>Gets the advisory view of which members and clients are alive, or null if this member keeps none.</summary>
-    public PeerWatch? Peers => _peers;
+    public FailureDetectorHost? Peers => _peers;
 
     /// <summary>Gets the router for messages between clients, or null if this member forwards none.</summary>
     public Messenger? Messages => _messages;
@@ -71,7 +71,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         {
             if (ValidateDirectory(group, stored) is { } foreign) throw new StorageRefusal(foreign);
             foreach (var m in group.Formed.Members.Concat(group.Later.SelectMany(static e => e.Configuration.Members)))
-                Options.Signatures?.Know(new Signer(m.Id, m.Directory), m.Key);
+                Options.Signatures?.AddKey(new Signer(m.Id, m.Directory), m.Key);
         }
         var (identity, machine) = (member.Store.Identity, frontends.CreateMachine());
         var settings = Options.Sessions with
@@ -88,7 +88,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         _notifier = new RemovalNotifier(sessions, member.Mesh, member.Notes);
         _loads = new PeerLoads(member.Mesh, sessions, now);
         if (Options.Release.Length == 0) return;
-        _peers = new PeerWatch(member.Mesh, Options.Self, Options.CheckInvariants);
+        _peers = new FailureDetectorHost(member.Mesh, Options.Self, Options.CheckInvariants);
         _messages = new Messenger(
             now, new MeshRoutes(member.Mesh, _peers), Options.Self, (ulong)now.WallMillis, Options.CheckInvariants);
     }
@@ -107,7 +107,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     public void Begin(Instant now, ReplicaHost host, ulong seed, ClusterConfiguration formed)
     {
         _partition!.Begin(now, host, seed, formed);
-        DialConfigured();
+        UpdatePeers();
     }
 
     public PeerFact Listen(ulong life)
@@ -130,7 +130,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         _diskSpace = new DiskSpaceMonitor(Sessions, member.Facts, member.Notes);
         if (Options.Group is not null || frontends.CatalogOf(Sessions.Machine) is not { } catalog) return;
         var doors = new PartitionIO(member.Network, member.Seed, member.Notes, frontends);
-        _groups = new GroupHost(member, catalog, member.Copies, member.Linked, doors);
+        _groups = new GroupHost(member, catalog, member.StaleDirectories, member.Linked, doors);
         Fences = new FenceLookups(member, Partition, _groups);
         _groups.Start(now);
     }
@@ -149,8 +149,8 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         if (!Partition.IsDue(now, 0)) _member!.Store.Poll(now); // completed disk I/O may make it due
         if (Partition.IsDue(now, 0)) Partition.Poll(now);
         _diskSpace!.Poll(now, Host!);
-        if (_notifier!.Poll(now)) _dialled = false;
-        DialConfigured();
+        if (_notifier!.Poll(now)) _peersCurrent = false;
+        UpdatePeers();
         CheckMemberList();
         _groups?.Poll(now);
         Fences?.Poll(now);
@@ -241,8 +241,8 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     private void BeginWatching(Instant now)
     {
         string client = ClientAddress.Length > 0 ? ClientAddress : SecureClientAddress, dialled = _member!.Mesh.Identity.Address;
-        string reached = dialled.Length > 0 ? ClientPlaces.Reachable(client, dialled, isSelf: true) : client;
-        var own = new PeerProperties(PeerKind.Member, reached, Options.Release, PeerWatch.Short(Options.Labels));
+        string reached = dialled.Length > 0 ? ClientEndpoints.Reachable(client, dialled, isSelf: true) : client;
+        var own = new PeerProperties(PeerKind.Member, reached, Options.Release, FailureDetectorHost.Short(Options.Labels));
         ulong life = PeerFacts.NonceOf(now) ^ Options.Self.Value;
         _peers!.Begin(now, life, _member.Store.Identity.Run, own, Configuration.Members.Select(static m => m.Id));
     }
@@ -251,17 +251,17 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     /// Updates the peers to connect to. The recorded configuration gives members and addresses, and the command line adds further ones.
     /// Members that left recently stay on the list for a while, so that they learn of their removal.
     /// </summary>
-    private void DialConfigured()
+    private void UpdatePeers()
     {
         // After a restart, the configuration in the log counts until apply has caught up with it. Otherwise a member that was bootstrapped
         // alone and lists only itself would never connect to those that joined it, and so could never apply their addition.
         long applied = Sessions.ConfigurationIndex;
         var logged = Host!.Recorded is { } r && r.Index > applied ? r : null;
         long index = logged?.Index ?? applied;
-        if (_dialled && _peersOf == index) return;
-        _dialled = true;
-        _peersOf = index;
-        _member!.Mesh.SetPeers(Places.Of(Options.Self, (logged?.Configuration ?? Configuration).Members, _notifier!.RecentlyRemoved, Options.Members));
+        if (_peersCurrent && _peersIndex == index) return;
+        _peersCurrent = true;
+        _peersIndex = index;
+        _member!.Mesh.SetPeers(PeerAddresses.Of(Options.Self, (logged?.Configuration ?? Configuration).Members, _notifier!.RecentlyRemoved, Options.Members));
     }
 
     /// <summary>

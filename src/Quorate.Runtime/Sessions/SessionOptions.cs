@@ -13,7 +13,7 @@ internal sealed record SessionOptions
     public int StreamFrameBytes { get; init; } = 256 * 1024;
 
     /// <summary>Gets the number of keep-alives in one frame of a report. The default takes 1 MiB.</summary>
-    public int ReportFrameTouches { get; init; } = 64 * 1024;
+    public int KeepAlivesPerFrame { get; init; } = 64 * 1024;
 
     /// <summary>Gets the longest session timeout that this member grants.</summary>
     public int MaxTimeoutMillis { get; init; }

@@ -8,7 +8,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
 {
     private readonly Dictionary<long, PendingSession> _pending = [];
     private readonly Queue<(long Sequence, long Session)> _order = new();
-    private readonly StreamPosition[] _taken = new StreamPosition[256];
+    private readonly StreamPosition[] _positions = new StreamPosition[256];
     private long _sequence, _applied, _stamp, _opened;
 
     private struct PendingSession
@@ -25,7 +25,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     /// <summary>Gets the number of nodes of an ending session that one call processes, or 0 for all.</summary>
     public int EndSlice { get; init; }
 
-    /// <summary>Gets a value indicating whether a session's end is partly prepared. <see cref="GoOn"/> must finish it first.</summary>
+    /// <summary>Gets a value indicating whether a session's end is partly prepared. <see cref="ContinueEnding"/> must finish it first.</summary>
     public bool IsEnding => _ending != 0;
 
     private long _ending;
@@ -36,7 +36,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     /// <summary>Gets a value indicating whether each predicted zxid is compared with the one that apply assigns.</summary>
     public bool CheckInvariants { get; init; }
 
-    private readonly Queue<(long Sequence, long Zxid)> _foreseen = new();
+    private readonly Queue<(long Sequence, long Zxid)> _predicted = new();
     private long _zxid; // the last zxid once everything prepared is applied
 
     /// <summary>Gets or sets the leader's clock (<see cref="PrepareContext.ClockMillis"/>). It is 0 if requests are ordered.</summary>
@@ -56,7 +56,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         Term = term;
         _stamp = table.LogTimeMillis;
         _opened = table.SessionCounter;
-        for (int m = 0; m < _taken.Length; m++) _taken[m] = table.PositionOf((byte)m);
+        for (int m = 0; m < _positions.Length; m++) _positions[m] = table.PositionOf((byte)m);
     }
 
     /// <summary>Stops preparing and discards all pending changes.</summary>
@@ -69,20 +69,20 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         if (Mutants.On(Mutant.PendingKeptAcrossTerms)) return;
 #endif
         Rules.Reached(Rule.PendingThrownAway, _order.Count > 0);
-        _foreseen.Clear();
+        _predicted.Clear();
         _pending.Clear();
         _order.Clear();
         machine.ResetPending();
     }
 
     /// <summary>Returns the position of the member's last prepared request.</summary>
-    public StreamPosition TakenOf(byte member) => _taken[member];
+    public StreamPosition LastPreparedOf(byte member) => _positions[member];
 
     /// <summary>Returns whether a request is the next one in its member's current stream (sessions.md §4.2).</summary>
     public bool IsNextInStream(byte member, in StreamPosition position, ClusterConfiguration configuration)
     {
         if (!configuration.Names(new ReplicaId(member), position.Directory)) return false;
-        var taken = _taken[member];
+        var taken = _positions[member];
 #if MUTANTS
         if (Mutants.On(Mutant.StreamNumberTwice)) return position.Number <= taken.Number + 1;
 #endif
@@ -97,7 +97,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     /// <summary>Writes the entry for a request that <see cref="IsNextInStream"/> has accepted.</summary>
     public void Prepare(byte member, in StreamPosition position, in StreamRequest request, long wallMillis, ByteWriter into)
     {
-        _taken[member] = position;
+        _positions[member] = position;
         var command = Begin(request.Kind, wallMillis);
         command.Member = member;
         command.Position = position;
@@ -110,7 +110,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
                 NextZxid();
                 command.WriteHeader(into);
                 into.Bytes(request.Body);
-                RememberOpen(request.Body, connection);
+                AddPendingOpen(request.Body, connection);
                 return;
             case CommandKind.Attach:
                 PrepareAttach(ref command, request, connection, into);
@@ -148,7 +148,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     public void PrepareEpoch(long wallMillis, ByteWriter into)
     {
         Begin(CommandKind.Epoch, wallMillis).WriteHeader(into);
-        Foresee(((_zxid >> 32) + 1) << 32);
+        Predict(((_zxid >> 32) + 1) << 32);
     }
 
     /// <summary>Writes the entry for a request outside any member's stream: the leader's own, or a direct client's.</summary>
@@ -164,7 +164,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     /// Writes the entry for an ordered sweep. The state machine learns which member proposed it, and how many members must agree to include
     /// an honest one.
     /// </summary>
-    public void PrepareSweepOf(byte member, int witnesses, ReadOnlySpan<byte> request, long wallMillis, ByteWriter into)
+    public void PrepareOrderedSweep(byte member, int witnesses, ReadOnlySpan<byte> request, long wallMillis, ByteWriter into)
     {
         var command = Begin(CommandKind.Sweep, wallMillis);
         command.WriteHeader(into);
@@ -172,11 +172,11 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     }
 
     /// <summary>Releases the pending changes of the oldest prepared transaction, which has now been applied.</summary>
-    public void Applied()
+    public void OnApplied()
     {
         _applied++;
-        if (_foreseen.TryPeek(out var first) && first.Sequence == _applied)
-            Invariant.That(_foreseen.Dequeue().Zxid == table.Zxid, "ZxidForeseen",
+        if (_predicted.TryPeek(out var first) && first.Sequence == _applied)
+            Invariant.That(_predicted.Dequeue().Zxid == table.Zxid, "ZxidForeseen",
                 $"predicted 0x{first.Zxid:x}, assigned 0x{table.Zxid:x}");
         machine.ReleasePending(_applied);
         while (_order.Count > 0 && _order.Peek().Sequence <= _applied)
@@ -203,12 +203,12 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
 #if MUTANTS
         if (Mutants.On(Mutant.ZxidForeseenFromApplied)) _zxid = table.Zxid;
 #endif
-        return Foresee(table.ZxidAfter(_zxid));
+        return Predict(table.ZxidAfter(_zxid));
     }
 
-    private long Foresee(long zxid)
+    private long Predict(long zxid)
     {
-        if (CheckInvariants) _foreseen.Enqueue((_sequence, zxid));
+        if (CheckInvariants) _predicted.Enqueue((_sequence, zxid));
         return _zxid = zxid;
     }
 
@@ -234,19 +234,19 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         into.Byte((byte)result);
         into.Int32(timeout);
         if (result != Frontends.AttachStatus.Attached) return;
-        Remember(request.Session, new PendingSession { Attached = connection, Password = password, TimeoutMillis = timeout });
+        AddPending(request.Session, new PendingSession { Attached = connection, Password = password, TimeoutMillis = timeout });
     }
 
     /// <summary>
     /// Records an open as pending, under the id that apply will assign. A member that applies it before the leader may already serve the
     /// client, whose next write or attach must find the session (sessions.md §2.2).
     /// </summary>
-    private void RememberOpen(ReadOnlySpan<byte> body, in Attachment connection)
+    private void AddPendingOpen(ReadOnlySpan<byte> body, in Attachment connection)
     {
         var r = new ByteReader(body);
         int timeout = r.Int32();
         ulong low = r.UInt64(), high = r.UInt64();
-        Remember(SessionTable.IdOf(connection.Member, ++_opened),
+        AddPending(SessionTable.IdOf(connection.Member, ++_opened),
             new PendingSession { Attached = connection, Password = new UInt128(high, low), TimeoutMillis = timeout });
     }
 
@@ -263,12 +263,12 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     {
         NextZxid();
         _ending = session;
-        GoOn();
-        Remember(session, new PendingSession { Ended = true });
+        ContinueEnding();
+        AddPending(session, new PendingSession { Ended = true });
     }
 
     /// <summary>Prepares the next slice of a session's end. Returns true if it was the last.</summary>
-    public bool GoOn()
+    public bool ContinueEnding()
     {
         if (EndSlice == 0 || machine is not ISlicedMachine sliced) machine.PrepareSessionEnd(_sequence, _ending);
         else if (!sliced.PrepareSessionEnd(_sequence, _ending, EndSlice)) return false;
@@ -276,7 +276,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         return true;
     }
 
-    private void Remember(long session, PendingSession pending)
+    private void AddPending(long session, PendingSession pending)
     {
         pending.Sequence = _sequence;
         _pending[session] = pending;

@@ -26,7 +26,7 @@ internal sealed class Session
 internal readonly record struct SessionLock(byte Member, UInt128 Lock);
 
 /// <summary>A pending move of a session to another member, and the members that have vouched for it so far.</summary>
-internal sealed record SessionClaim(Attachment For, int TimeoutMillis, byte[] By);
+internal sealed record SessionClaim(Attachment For, int TimeoutMillis, byte[] VouchedBy);
 
 /// <summary>A member's vote that a session is silent, with its log time and its position among that member's votes.</summary>
 internal readonly record struct SilenceVote(byte Member, long AtMillis, ulong Run, long Number);
@@ -42,7 +42,7 @@ internal sealed class SessionTable
     private readonly StreamPosition[] _positions = new StreamPosition[256];
     private int _lastPosition; // the highest member id with a position; bounds the digest, which may be read after every entry
     private readonly SortedDictionary<long, List<SilenceVote>> _votes = []; // by session; only if requests are ordered
-    private ulong _prints; // the sum of all session fingerprints, kept incrementally so that a snapshot of 100,000 starts in one turn
+    private ulong _fingerprintSum; // the sum of all session fingerprints, kept incrementally so that a snapshot of 100,000 starts in one turn
 
     /// <summary>Gets the last term that the log opened, against which the fence checks each command.</summary>
     public ulong OpenedTerm { get; private set; }
@@ -68,7 +68,7 @@ internal sealed class SessionTable
         OpenedTerm = term;
         _votes.Clear(); // a session that was unreachable in an earlier term may be reachable in this one
         if (!raisesEpoch) return;
-        Epoch = (uint)Math.Max(_begun + term, Epoch + 1UL);
+        Epoch = (uint)Math.Max(_firstEpoch + term, Epoch + 1UL);
         Counter = 0;
     }
 
@@ -77,10 +77,10 @@ internal sealed class SessionTable
     /// Session ids must jump too, or a new session would inherit what a lost one held. If an operator accepted the loss, clients are also
     /// held back until all earlier grants have timed out.
     /// </summary>
-    public void GoOnBehindLoss(HistoryLoss loss)
+    public void ContinueAfterLoss(HistoryLoss loss)
     {
         if (loss == HistoryLoss.None) return;
-        if (loss == HistoryLoss.Accepted) BeginAnew(Epoch, SessionJump);
+        if (loss == HistoryLoss.Accepted) BeginRecovery(Epoch, SessionJump);
         else SessionCounter += SessionJump;
     }
 
@@ -113,21 +113,21 @@ internal sealed class SessionTable
     /// <summary>Gets the replicated validation settings. Empty until the first are ordered, and always under a trusted leader.</summary>
     public byte[] Settings { get; private set; } = [];
 
-    private readonly SortedDictionary<byte, byte[]> _wishes = []; // the settings that each member proposes
+    private readonly SortedDictionary<byte, byte[]> _proposedSettings = []; // the settings that each member proposes
     private readonly SortedDictionary<byte, (ulong Run, long Number)> _lastVotes = [];
 
     /// <summary>Replaces the settings, including the counter at which a new epoch starts automatically.</summary>
-    public void Settle(byte[] settings, uint counterLimit)
+    public void SetSettings(byte[] settings, uint counterLimit)
     {
         (Settings, _counterLimit) = (settings, counterLimit);
-        _wishes.Clear();
+        _proposedSettings.Clear();
     }
 
     /// <summary>Records that a member proposes these settings, and returns how many members do.</summary>
-    public int Wish(byte member, byte[] settings)
+    public int ProposeSettings(byte member, byte[] settings)
     {
-        _wishes[member] = settings;
-        return _wishes.Count(w => w.Value.AsSpan().SequenceEqual(settings));
+        _proposedSettings[member] = settings;
+        return _proposedSettings.Count(w => w.Value.AsSpan().SequenceEqual(settings));
     }
 
     /// <summary>Records a vote's position. Returns false if that vote or a later one of the member was already seen.</summary>
@@ -153,14 +153,14 @@ internal sealed class SessionTable
     }
 
     /// <summary>Withdraws a member's vote, unless the vote is newer than the withdrawal.</summary>
-    public void TakeBack(long session, byte member, ulong run, long number)
+    public void WithdrawVote(long session, byte member, ulong run, long number)
     {
         if (!_votes.TryGetValue(session, out var votes)) return;
         votes.RemoveAll(v => v.Member == member && (v.Run, v.Number).CompareTo((run, number)) < 0);
         if (votes.Count == 0) _votes.Remove(session);
     }
 
-    /// <summary>The id of the hold-back session, which belongs to no member or client. See <see cref="BeginAnew"/>.</summary>
+    /// <summary>The id of the hold-back session, which belongs to no member or client. See <see cref="BeginRecovery"/>.</summary>
     private const long HoldBackId = long.MaxValue;
 
     /// <summary>
@@ -168,7 +168,7 @@ internal sealed class SessionTable
     /// members may have issued. A session that no client can attach to holds all clients back. It expires after all others, and by then
     /// every lock that the lost members granted has timed out at its client.
     /// </summary>
-    public void BeginAnew(uint epoch, int sessions)
+    public void BeginRecovery(uint epoch, int sessions)
     {
         (Epoch, Counter) = (epoch, 0);
         SessionCounter += sessions;
@@ -178,9 +178,9 @@ internal sealed class SessionTable
     }
 
     /// <summary>Starts at an epoch above all versions that an earlier partition of the same name issued.</summary>
-    public void BeginAbove(uint epoch) => (_begun, Epoch, Counter) = (epoch, epoch, 0);
+    public void SetFirstEpoch(uint epoch) => (_firstEpoch, Epoch, Counter) = (epoch, epoch, 0);
 
-    private uint _begun; // the partition's first epoch; the same at every replica, and not part of snapshots
+    private uint _firstEpoch; // the partition's first epoch; the same at every replica, and not part of snapshots
 
     /// <summary>Gets the session that keeps clients out while it exists, or null if there is none.</summary>
     public Session? HoldBack => Find(HoldBackId);
@@ -214,24 +214,24 @@ internal sealed class SessionTable
     public int Vouch(long session, byte member)
     {
         var claim = _claims[session];
-        if (!claim.By.Contains(member)) _claims[session] = claim = claim with { By = [.. claim.By, member] };
-        return claim.By.Length;
+        if (!claim.VouchedBy.Contains(member)) _claims[session] = claim = claim with { VouchedBy = [.. claim.VouchedBy, member] };
+        return claim.VouchedBy.Length;
     }
 
     /// <summary>Attaches the session to another connection and sets its timeout.</summary>
     public void Attach(Session session, in Attachment attachment, int timeoutMillis)
     {
-        _prints -= PrintOf(session);
+        _fingerprintSum -= FingerprintOf(session);
         _votes.Remove(session.Id); // they were about another attachment
         _claims.Remove(session.Id);
         session.Attached = attachment;
         session.TimeoutMillis = timeoutMillis;
-        _prints += PrintOf(session);
+        _fingerprintSum += FingerprintOf(session);
     }
 
     public void Remove(Session session)
     {
-        _prints -= PrintOf(session);
+        _fingerprintSum -= FingerprintOf(session);
         _votes.Remove(session.Id);
         _claims.Remove(session.Id);
         _byId.Remove(session.Id);
@@ -274,7 +274,7 @@ internal sealed class SessionTable
                 rest.Add(last.Run);
                 rest.Add(last.Number);
             }
-            foreach (var (member, wish) in _wishes)
+            foreach (var (member, wish) in _proposedSettings)
             {
                 rest.Add((ulong)member);
                 rest.Add(wish);
@@ -284,9 +284,9 @@ internal sealed class SessionTable
                 rest.Add(session);
                 rest.Add((ulong)claim.For.Member);
                 rest.Add(claim.For.Connection);
-                rest.Add(claim.By);
+                rest.Add(claim.VouchedBy);
             }
-            return _prints + rest.Value;
+            return _fingerprintSum + rest.Value;
         }
     }
 
@@ -312,7 +312,7 @@ internal sealed class SessionTable
         w.Byte(0);
         w.Int32(_sessions.Count);
         foreach (var s in sorted ? _sessions.OrderBy(static s => s.Id) : (IEnumerable<Session>)_sessions) Write(s, w.Take(SessionBytes));
-        if (Settings.Length + _wishes.Count > 0) WriteOrdered(w);
+        if (Settings.Length + _proposedSettings.Count > 0) WriteOrdered(w);
     }
 
     // Under a trusted leader this part is omitted, which keeps the original format of the table.
@@ -337,8 +337,8 @@ internal sealed class SessionTable
             w.UInt64(last.Run);
             w.Int64(last.Number);
         }
-        w.Int32(_wishes.Count);
-        foreach (var (member, wish) in _wishes)
+        w.Int32(_proposedSettings.Count);
+        foreach (var (member, wish) in _proposedSettings)
         {
             w.Byte(member);
             w.Sized(wish);
@@ -368,7 +368,7 @@ internal sealed class SessionTable
             w.UInt64(claim.For.Run);
             w.Int64(claim.For.Connection);
             w.Int32(claim.TimeoutMillis);
-            w.Sized(claim.By);
+            w.Sized(claim.VouchedBy);
         }
     }
 
@@ -397,7 +397,7 @@ internal sealed class SessionTable
             votes.Add(vote);
         }
         for (int left = r.Count(17); left > 0; left--) _lastVotes[r.Byte()] = (r.UInt64(), r.Int64());
-        for (int left = r.Count(5); left > 0; left--) _wishes[r.Byte()] = r.Sized().ToArray();
+        for (int left = r.Count(5); left > 0; left--) _proposedSettings[r.Byte()] = r.Sized().ToArray();
         ReadLocks(ref r);
     }
 
@@ -451,7 +451,7 @@ internal sealed class SessionTable
         _sessions.Clear();
         _votes.Clear();
         (Settings, _counterLimit) = ([], uint.MaxValue);
-        _wishes.Clear();
+        _proposedSettings.Clear();
         _lastVotes.Clear();
         _claims.Clear();
         Array.Clear(_positions);
@@ -462,7 +462,7 @@ internal sealed class SessionTable
         LogTimeMillis = r.Int64();
         SessionCounter = r.Int64();
         for (byte m = r.Byte(); m != 0 && r.Ok; m = r.Byte()) Advance(m, new StreamPosition(r.UInt64(), r.UInt64(), r.Int64()));
-        _prints = 0;
+        _fingerprintSum = 0;
         _toRead = r.Count(SessionBytes);
         _byId.EnsureCapacity(_toRead);
         _sessions.EnsureCapacity(_toRead);
@@ -473,11 +473,11 @@ internal sealed class SessionTable
         session.Slot = _sessions.Count;
         _sessions.Add(session);
         _byId.Add(session.Id, session);
-        _prints += PrintOf(session);
+        _fingerprintSum += FingerprintOf(session);
         return session;
     }
 
-    private static ulong PrintOf(Session s)
+    private static ulong FingerprintOf(Session s)
     {
         var print = new Fingerprint();
         print.Add(s.Id);

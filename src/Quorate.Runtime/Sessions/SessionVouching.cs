@@ -77,7 +77,7 @@ internal sealed class SessionVouching(SessionContext context, SessionClients cli
         {
             if (!proposals.Fits(budget)) return;
             var claim = _table.ClaimOn(session);
-            if (context.NowMicros - key.ReceivedAt > KeyTimeoutMicros || claim?.By.Contains(context.Self.Value) == true)
+            if (context.NowMicros - key.ReceivedAt > KeyTimeoutMicros || claim?.VouchedBy.Contains(context.Self.Value) == true)
                 _keys.Remove(session);
             else if (claim?.For == key.For && context.NowMicros - key.ProposedAt > OrderedSessions.ProposeAgainMicros)
             {

@@ -65,7 +65,7 @@ internal sealed class SilenceVoting(SessionContext context, MemberStreams stream
 #if MUTANTS
             if (Mutants.On(Mutant.PbftTakesBackInOrderOnly) && !isNewest) return;
 #endif
-            _table.TakeBack(command.Session, command.Member, run, number); // counts even if later votes were ordered before it
+            _table.WithdrawVote(command.Session, command.Member, run, number); // counts even if later votes were ordered before it
             return;
         }
         if (!isNewest) return; // a replay of an old vote

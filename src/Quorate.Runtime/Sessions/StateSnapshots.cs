@@ -9,7 +9,7 @@ internal static class StateSnapshots
     private const byte HostSlice = 1, MachineSlice = 2;
 
     /// <summary>The number of sessions that one step of a restore reads, which takes about a millisecond.</summary>
-    public const int SessionsAtOnce = 2_000;
+    public const int SessionsPerStep = 2_000;
 
     public static ulong DigestOf(SessionHost sessions) => unchecked(sessions.Table.Digest + sessions.Machine.Digest);
 

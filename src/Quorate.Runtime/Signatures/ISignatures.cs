@@ -12,12 +12,12 @@ internal interface IKeys
     ReadOnlyMemory<byte> Sign(in Digest signed);
 
     /// <summary>Verifies a signature with the signer's registered key. Returns false for an unknown signer.</summary>
-    bool Verify(in Claim claim);
+    bool Verify(in SignatureClaim claim);
 
     /// <summary>
     /// Verifies a signature with the specified key, such as the one that a direct client presents when it opens its session.
     /// </summary>
-    bool Verify(in Claim claim, in PublicKey key);
+    bool Verify(in SignatureClaim claim, in PublicKey key);
 }
 
 /// <summary>
@@ -43,7 +43,7 @@ internal interface ISignatures
     /// Registers a signer's key for later tasks: a member by id and directory, a direct client by its key's number. A number keeps its
     /// first key.
     /// </summary>
-    void Know(Signer signer, PublicKey key);
+    void AddKey(Signer signer, PublicKey key);
 
     /// <summary>A direct client's session is closed.</summary>
     void Forget(Signer signer);

@@ -52,7 +52,7 @@ internal sealed class CommitNode
     public void Log(string what)
     {
         _world.Trace.Line(_world.Schedule.NowMicros, "n" + Number, what);
-        _world.Trace.Story?.Happens("n" + Number, Picture.Moment.Note, _world.Schedule.NowMicros, what);
+        _world.Trace.Timeline?.Happens("n" + Number, Picture.TimelineMarkKind.Note, _world.Schedule.NowMicros, what);
     }
 
     // ---- Its process
@@ -64,7 +64,7 @@ internal sealed class CommitNode
         _outbox = new Outbox();
         _durable = default;
         _pausedUntil = 0;
-        _world.Trace.Story?.Ends("n" + Number, Picture.Stretch.Down, _world.Schedule.NowMicros);
+        _world.Trace.Timeline?.Ends("n" + Number, Picture.TimelineSpanKind.Down, _world.Schedule.NowMicros);
         Log($"starts with {_disk.Count} records");
         Step(core => core.Start(Now, new Recovered
         {
@@ -80,7 +80,7 @@ internal sealed class CommitNode
         if (Core is null) return;
         int survive = (int)_prng.Below(_writing.Count + 1);
         Log($"is killed; {survive} of {_writing.Count} writes survive");
-        _world.Trace.Story?.Begins("n" + Number, Picture.Stretch.Down, _world.Schedule.NowMicros, "process down");
+        _world.Trace.Timeline?.Begins("n" + Number, Picture.TimelineSpanKind.Down, _world.Schedule.NowMicros, "process down");
         foreach (var w in _writing.Take(survive)) Keep(w);
         _writing.Clear();
         _held.Clear();
@@ -112,7 +112,7 @@ internal sealed class CommitNode
         {
             var message = _world.Protocol.Codec.Decode(bytes, _chunks, default)
                 ?? throw new BreachException("CodecReadsItself", $"n{from} sent what nobody reads");
-            if (_world.Trace.Verbose) Log($"<- n{from}: {CommitProtocol.Say(message)}");
+            if (_world.Trace.Verbose) Log($"<- n{from}: {CommitProtocol.Describe(message)}");
             Step(core => core.Receive(Now, new Sender(new ReplicaId((byte)from), (ulong)from), message, _outbox));
         });
     }
@@ -129,19 +129,19 @@ internal sealed class CommitNode
     private void Step(Action<IProtocolCore> input)
     {
         input(Core!);
-        foreach (ref readonly var v in _outbox.Verbs)
+        foreach (ref readonly var v in _outbox.Actions)
         {
             switch (v.Kind)
             {
-                case VerbKind.Persist:
+                case OutboxActionKind.Persist:
                     var record = v.EntryCount == 0 ? Payload.Empty : _outbox.EntriesOf(v)[0].Payload;
                     _writing.Add(new Writing(v.Ticket, v.Persist, v.First, record));
                     break;
-                case VerbKind.Send when v.Ticket > _durable: _held.Add(new Held(v.Ticket, v.To, v.Message!)); break;
-                case VerbKind.Send: Send(v.To, v.Message!); break;
-                case VerbKind.Ask: Resource.Ask(ResourceMessage.Decode(v.Result.Span)); break;
-                case VerbKind.Answer: _world.Answer(this, v.Proposal, v.Answer, v.Text); break;
-                case VerbKind.Note: Log($"{v.Text}: {v.A}, {v.B}"); break;
+                case OutboxActionKind.Send when v.Ticket > _durable: _held.Add(new Held(v.Ticket, v.To, v.Message!)); break;
+                case OutboxActionKind.Send: Send(v.To, v.Message!); break;
+                case OutboxActionKind.Ask: Resource.Ask(ResourceMessage.Decode(v.Result.Span)); break;
+                case OutboxActionKind.Answer: _world.Answer(this, v.Proposal, v.Answer, v.Text); break;
+                case OutboxActionKind.Note: Log($"{v.Text}: {v.A}, {v.B}"); break;
                 default: throw new BreachException("OnlyWhatIsKnown", $"a core of atomic commit asked for {v.Kind}");
             }
         }

@@ -26,7 +26,7 @@ internal sealed record CommitProtocol(string Name, bool FailStop, Func<IProtocol
         All.FirstOrDefault(p => p.Name == name)
         ?? throw new ArgumentException($"no protocol of atomic commit is called '{name}'", nameof(name));
 
-    public static string Say(ProtocolMessage message) => message switch
+    public static string Describe(ProtocolMessage message) => message switch
     {
         Prepare m => $"Prepare {m.Id}",
         Voted m => $"{m.Vote} to {m.Id}",

@@ -11,7 +11,7 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
     private const long WorkMicros = 3_000_000;
 
     private readonly SortedDictionary<TransactionId, Part> _held = [];
-    private readonly List<Asked> _asked = [];
+    private readonly List<QueuedRequest> _asked = [];
     private Prng _prng = new(seed);
     private long _busyUntil;
 
@@ -19,7 +19,7 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
     private readonly record struct Part(bool Prepared, ResourceReply Vote, long Since);
 
     /// <summary>A queued request and the member incarnation that sent it.</summary>
-    private sealed record Asked(int Incarnation, ResourceMessage? Word);
+    private sealed record QueuedRequest(int Incarnation, ResourceMessage? Word);
 
     public int Held => _held.Count;
 
@@ -29,10 +29,10 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
     /// <summary>A word of the member; null: it wants to hear what is prepared.</summary>
     public void Ask(ResourceMessage? word)
     {
-        var asked = new Asked(node.Incarnation, word);
-        _asked.Add(asked);
+        var request = new QueuedRequest(node.Incarnation, word);
+        _asked.Add(request);
         _busyUntil = Math.Max(_busyUntil, world.Schedule.NowMicros) + 1 + _prng.Below(world.Plan.ResourceMicros);
-        world.Schedule.At(_busyUntil, () => Do(asked));
+        world.Schedule.At(_busyUntil, () => Do(request));
     }
 
     /// <summary>The member is gone. Of what it asked any first part is still done, at its own time, and nobody hears so.</summary>
@@ -44,19 +44,19 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
     }
 
     /// <summary>It waits for no vote for ever: until then it may abort alone (§2.3).</summary>
-    public void LookAround() => Undo(p => p.Value.Since + WorkMicros < world.Schedule.NowMicros);
+    public void Scan() => Undo(p => p.Value.Since + WorkMicros < world.Schedule.NowMicros);
 
     private void Undo(Func<KeyValuePair<TransactionId, Part>, bool> which)
     {
         foreach (var part in _held.Where(p => !p.Value.Prepared && which(p)).ToArray()) End(part.Key, false);
     }
 
-    private void Do(Asked asked)
+    private void Do(QueuedRequest request)
     {
-        if (!_asked.Remove(asked)) return;
-        if (asked.Word is not { } word)
+        if (!_asked.Remove(request)) return;
+        if (request.Word is not { } word)
         {
-            foreach (var (id, _) in _held.Where(p => p.Value.Prepared).ToArray()) Say(asked, ResourceReply.Holds, id);
+            foreach (var (id, _) in _held.Where(p => p.Value.Prepared).ToArray()) Respond(request, ResourceReply.Holds, id);
             return;
         }
         bool held = _held.TryGetValue(word.Id, out var part);
@@ -66,7 +66,7 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
             ResourceCommand.Commit => !held || End(word.Id, true) ? ResourceReply.Done : default,
             _ => held && End(word.Id, false) ? ResourceReply.Undone : ResourceReply.NothingHere,
         };
-        Say(asked, says, word.Id);
+        Respond(request, says, word.Id);
     }
 
     private ResourceReply Vote(TransactionId id, bool held, in Part part)
@@ -88,8 +88,8 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
         return true;
     }
 
-    private void Say(Asked asked, ResourceReply says, TransactionId id)
+    private void Respond(QueuedRequest request, ResourceReply says, TransactionId id)
     {
-        if (asked.Incarnation == node.Incarnation) node.Notify(ResourceMessage.Of(says, id));
+        if (request.Incarnation == node.Incarnation) node.Notify(ResourceMessage.Of(says, id));
     }
 }

@@ -16,7 +16,7 @@ internal sealed class CommitWorld : IThreePhaseWitness
     private readonly SortedDictionary<long, TransactionId> _proposals = [];
     private readonly SortedDictionary<TransactionId, bool> _answers = [];
     private readonly CommitNetwork _network;
-    private Prng _prng, _chance;
+    private Prng _prng, _random;
     private ulong _transactions;
     private long _asked;
 
@@ -24,9 +24,9 @@ internal sealed class CommitWorld : IThreePhaseWitness
     {
         _options = options;
         Protocol = CommitProtocol.Of(options.Protocol);
-        Trace = new Trace(options.Line) { Story = options.Story };
+        Trace = new Trace(options.Line) { Timeline = options.Timeline };
         _prng = new Prng(seed);
-        _chance = new Prng(seed ^ 0x2BC);
+        _random = new Prng(seed ^ 0x2BC);
         Plan = new CommitPlan(ref _prng, Protocol.FailStop);
         Global = Protocol.Name == "2pc" ? new TwoPhaseGlobalInvariants() : new ThreePhaseGlobalInvariants(Protocol.FailStop ? this : null);
         _network = new CommitNetwork(Schedule, Plan, Faults, _prng.Next());
@@ -54,7 +54,7 @@ internal sealed class CommitWorld : IThreePhaseWitness
         }
         foreach (var node in _nodes) node.Start();
         NextTransaction();
-        LookAround();
+        Scan();
         Every(Plan.Kill, () => KillOne(AnyNode()));
         Every(Plan.PowerCutOfAll, KillAll);
         Every(Plan.Partition, Cut);
@@ -65,22 +65,22 @@ internal sealed class CommitWorld : IThreePhaseWitness
         RunUntil(Schedule.NowMicros + 1_000_000); // whoever pauses wakes, and late messages come
         EndAll("after late messages");
         MustCommit();
-        BecomeQuiet();
+        AwaitQuiescence();
     }
 
     public void Transmit(CommitNode from, ReplicaId to, byte[] bytes, ProtocolMessage message)
     {
         Trace.Add(Schedule.NowMicros, 1, from.Number * 16 + to.Value, Crc32C.Of(bytes));
         var target = _nodes[to.Value - 1];
-        if (Trace.Story is not { } story)
+        if (Trace.Timeline is not { } timeline)
         {
             _network.Send(from.Number, to.Value, bytes, target.Arrive);
             return;
         }
-        long drawn = story.Sent("n" + from.Number, "n" + to.Value, Schedule.NowMicros, CommitProtocol.Say(message));
+        long drawn = timeline.Sent("n" + from.Number, "n" + to.Value, Schedule.NowMicros, CommitProtocol.Describe(message));
         _network.Send(from.Number, to.Value, bytes, (sender, copy) =>
         {
-            story.Arrived(drawn, Schedule.NowMicros);
+            timeline.Arrived(drawn, Schedule.NowMicros);
             target.Arrive(sender, copy);
         });
     }
@@ -104,12 +104,12 @@ internal sealed class CommitWorld : IThreePhaseWitness
 
     // ---- Load
 
-    private void NextTransaction() => Schedule.After(1 + _chance.Below(2 * Plan.ThinkMicros), () =>
+    private void NextTransaction() => Schedule.After(1 + _random.Below(2 * Plan.ThinkMicros), () =>
     {
         if (_network.Healed) return;
         var coordinator = AnyNode();
-        var others = _nodes.Where(n => n != coordinator && n.Core is not null && _chance.Chance(0.7)).ToArray();
-        bool takesPart = Protocol.Name != "2pc" || others.Length == 0 || _chance.Chance(0.6);
+        var others = _nodes.Where(n => n != coordinator && n.Core is not null && _random.Chance(0.7)).ToArray();
+        bool takesPart = Protocol.Name != "2pc" || others.Length == 0 || _random.Chance(0.6);
         if (coordinator.Core is not null) Ask(coordinator, takesPart ? [.. others, coordinator] : others, willing: false);
         NextTransaction();
     });
@@ -120,38 +120,38 @@ internal sealed class CommitWorld : IThreePhaseWitness
         foreach (var p in participants)
         {
             var vote = ResourceReply.Yes;
-            if (!willing && _chance.Chance(Plan.Refuses)) vote = ResourceReply.No;
-            else if (!willing && _chance.Chance(Plan.ReadOnly)) vote = ResourceReply.ReadOnly;
+            if (!willing && _random.Chance(Plan.Refuses)) vote = ResourceReply.No;
+            else if (!willing && _random.Chance(Plan.ReadOnly)) vote = ResourceReply.ReadOnly;
             p.Resource.Work(id, vote);
         }
         var request = new CommitRequest(id, [.. participants.Select(p => p.Self)]);
         long proposal = ++_asked;
         _proposals.Add(proposal, id);
-        Global.Asked(request);
+        Global.OnRequested(request);
         coordinator.Log($"{id} is to commit at {string.Join(", ", request.Participants)}");
         coordinator.Propose(coordinator.Incarnation, proposal, request);
         return id;
     }
 
     /// <summary>Resources let go what nobody votes on, and hosts look for what is prepared and unknown.</summary>
-    private void LookAround() => Schedule.After(500_000, () =>
+    private void Scan() => Schedule.After(500_000, () =>
     {
         foreach (var node in _nodes)
         {
-            node.Resource.LookAround();
+            node.Resource.Scan();
             if (node.Core is not null && node.Resource.Held > 0) node.Resource.Ask(null);
         }
-        LookAround();
+        Scan();
     });
 
     // ---- Faults
 
-    private CommitNode AnyNode() => _nodes[(int)_chance.Below(_nodes.Count)];
+    private CommitNode AnyNode() => _nodes[(int)_random.Below(_nodes.Count)];
 
     private void Every(long micros, Action fault)
     {
         if (micros == 0) return;
-        Schedule.After(1 + _chance.Below(2 * micros), () =>
+        Schedule.After(1 + _random.Below(2 * micros), () =>
         {
             if (_network.Healed) return;
             fault();
@@ -164,7 +164,7 @@ internal sealed class CommitWorld : IThreePhaseWitness
         if (node.Core is null) return;
         Faults.Struck(FaultKind.Kill, 0);
         node.Crash();
-        Schedule.After(1_000 + _chance.Below(Plan.DownMicros), () =>
+        Schedule.After(1_000 + _random.Below(Plan.DownMicros), () =>
         {
             if (node.Core is null) node.Start();
         });
@@ -178,19 +178,19 @@ internal sealed class CommitWorld : IThreePhaseWitness
 
     private void Cut()
     {
-        int side = (int)_chance.Between(1, 1 << Plan.Members) << 1;
+        int side = (int)_random.Between(1, 1 << Plan.Members) << 1;
         Faults.Struck(FaultKind.Partition, 0);
         string some = string.Join(", ", _nodes.Where(n => (side >> n.Number & 1) != 0).Select(n => n.Self));
         Trace.Line(Schedule.NowMicros, "net", $"cut: {some} do not hear the others");
         _network.Cut(side);
-        Schedule.After(1_000 + _chance.Below(Plan.DownMicros), () => _network.Cut(0));
+        Schedule.After(1_000 + _random.Below(Plan.DownMicros), () => _network.Cut(0));
     }
 
     private void PauseOne()
     {
         if (AnyNode() is not { Core: not null } node) return;
         Faults.Struck(FaultKind.Pause, 0);
-        node.Pause(1_000 + _chance.Below(Plan.DownMicros));
+        node.Pause(1_000 + _random.Below(Plan.DownMicros));
     }
 
     // ---- The end
@@ -237,7 +237,7 @@ internal sealed class CommitWorld : IThreePhaseWitness
         }
     }
 
-    private void BecomeQuiet()
+    private void AwaitQuiescence()
     {
         long sent = _network.Sent;
         RunUntil(Schedule.NowMicros + 1_000_000);

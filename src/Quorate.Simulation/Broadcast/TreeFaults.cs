@@ -26,7 +26,7 @@ internal sealed class TreeFaults(TreeWorld world, ulong seed)
     public void Heal()
     {
         _isOver = true;
-        foreach (var link in world.Links) link.Mend();
+        foreach (var link in world.Links) link.Repair();
         foreach (var node in world.Nodes)
         {
             if (!node.IsUp) node.Begin();
@@ -63,7 +63,7 @@ internal sealed class TreeFaults(TreeWorld world, ulong seed)
         foreach (var link in links) link.Cut();
         Later(_prng.Between(Second / 10, 20 * Second), () =>
         {
-            foreach (var link in links) link.Mend();
+            foreach (var link in links) link.Repair();
         });
         return true;
     }
@@ -75,7 +75,7 @@ internal sealed class TreeFaults(TreeWorld world, ulong seed)
         foreach (var link in cut) link.Cut();
         Later(_prng.Between(Second / 2, 6 * Second), () =>
         {
-            foreach (var link in cut) link.Mend();
+            foreach (var link in cut) link.Repair();
         });
         return cut.Length > 0;
     }

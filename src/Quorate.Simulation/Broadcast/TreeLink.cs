@@ -41,7 +41,7 @@ internal sealed class TreeLink
         Settle(_prng.Between(50_000, 2_000_000));
     }
 
-    public void Mend()
+    public void Repair()
     {
         _isCut = false;
         Settle(_prng.Between(5_000, 300_000));
@@ -71,7 +71,7 @@ internal sealed class TreeLink
             if (change != _changes) return;
             (IsUp, SoundSince) = (works, works ? _world.Schedule.NowMicros : Instant.Never);
             _way.Clear();
-            if (_world.IsTold) _world.Log(From, $"{(works ? "is linked to" : "lost its link to")} {To.Id}");
+            if (_world.IsVerbose) _world.Log(From, $"{(works ? "is linked to" : "lost its link to")} {To.Id}");
             if (works) From.Hears(() => From.Core.Up(From.Now, To.Id, From.Out));
             else From.Hears(() => From.Core.Down(From.Now, To.Id, From.Out));
         });

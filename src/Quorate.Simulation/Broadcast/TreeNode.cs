@@ -51,7 +51,7 @@ internal sealed class TreeNode
         _clock.Restart(_prng.Below(1L << 40));
         Core = new TreeCore(_world.Plan.Options);
         ulong life = (ulong)(late ? 1 + Run : 1_000_000 + _world.Schedule.NowMicros);
-        if (_world.IsTold) _world.Log(this, $"begins life {life}");
+        if (_world.IsVerbose) _world.Log(this, $"begins life {life}");
         Core.Start(Now, Id, life, Out);
         Settle();
         _world.LinksOf(this, static link => link.Settle(link.From.Delay()));
@@ -64,7 +64,7 @@ internal sealed class TreeNode
         Check();
         _alarm.Clear();
         _waiting.Clear();
-        if (_world.IsTold) _world.Log(this, "is killed");
+        if (_world.IsVerbose) _world.Log(this, "is killed");
         _world.LinksOf(this, static link => link.Break());
     }
 
@@ -72,7 +72,7 @@ internal sealed class TreeNode
     {
         _sleeps = true;
         Check();
-        if (_world.IsTold) _world.Log(this, "sleeps");
+        if (_world.IsVerbose) _world.Log(this, "sleeps");
     }
 
     public void Awake()
@@ -80,7 +80,7 @@ internal sealed class TreeNode
         if (!_sleeps) return;
         _sleeps = false;
         Check();
-        if (_world.IsTold) _world.Log(this, "wakes");
+        if (_world.IsVerbose) _world.Log(this, "wakes");
         foreach (var what in _waiting.ToArray()) Hears(what);
         _waiting.Clear();
         _world.LinksOf(this, static link => link.Drain());

@@ -21,7 +21,7 @@ internal sealed class TreeOracle(TreeWorld world)
     {
         if (!_published.TryAdd((by.Id, life, number), (payload, world.Schedule.NowMicros)))
             throw new BreachException("NamedOnce", $"{by.Id} published {life}.{number} a second time");
-        if (world.IsTold) world.Log(by, $"publishes {life}.{number}");
+        if (world.IsVerbose) world.Log(by, $"publishes {life}.{number}");
         int run = by.Run;
         long at = world.Schedule.NowMicros;
         world.Schedule.After(TreeWorld.ArrivesWithinMicros, () => CheckArrival(by, run, life, number, at));
@@ -32,7 +32,7 @@ internal sealed class TreeOracle(TreeWorld world)
         Deliveries++;
         Missed += d.Missed;
         world.Trace.Add(world.Schedule.NowMicros, to.Id.Value, d.Source.Value, d.Number);
-        if (world.IsTold) world.Log(to, $"has {d.Source} {d.Incarnation}.{d.Number}{(d.Missed > 0 ? $", {d.Missed} missed" : "")}");
+        if (world.IsVerbose) world.Log(to, $"has {d.Source} {d.Incarnation}.{d.Number}{(d.Missed > 0 ? $", {d.Missed} missed" : "")}");
         if (!_published.TryGetValue((d.Source, d.Incarnation, d.Number), out var said) || !d.Payload.Span.SequenceEqual(said.Payload))
             throw new BreachException("AsPublished", $"{to.Id} was given {d.Source} {d.Incarnation}.{d.Number}, which was not published so");
         LongestMillis = Math.Max(LongestMillis, (world.Schedule.NowMicros - said.At) / 1_000.0);

@@ -30,7 +30,7 @@ internal sealed class TreeWorld
     public TreeWorld(ulong seed, SimOptions options, TreePlan? plan = null)
     {
         _options = options;
-        Trace = new Trace(options.Line) { Story = options.Story };
+        Trace = new Trace(options.Line) { Timeline = options.Timeline };
         _prng = new Prng(seed);
         Plan = plan ?? new TreePlan(ref _prng);
         Oracle = new TreeOracle(this);
@@ -59,12 +59,12 @@ internal sealed class TreeWorld
     /// <summary>Messages that found a full queue.</summary>
     public long Refused { get; set; }
 
-    public bool IsTold => Trace.Verbose || Trace.Story is not null;
+    public bool IsVerbose => Trace.Verbose || Trace.Timeline is not null;
 
     public void Log(TreeNode node, string what)
     {
         Trace.Line(Schedule.NowMicros, node.Id.ToString(), what);
-        Trace.Story?.Happens(node.Id.ToString(), Picture.Moment.Note, Schedule.NowMicros, what);
+        Trace.Timeline?.Happens(node.Id.ToString(), Picture.TimelineMarkKind.Note, Schedule.NowMicros, what);
     }
 
     public TreeLink LinkOf(TreeNode from, ReplicaId to) => _links[from.Id.Value, to.Value]!;
@@ -99,7 +99,7 @@ internal sealed class TreeWorld
         RunFor(ArrivesWithinMicros);
         CheckTraffic();
         CheckRest();
-        if (IsTold)
+        if (IsVerbose)
             Log(Nodes[0], $"the end: {Frames} messages, {Payloads} payloads, {Grafts} grafts, {Prunes} prunes, {Refused} refused, " +
                 $"{Oracle.Missed} missed, {Nodes.Sum(static n => n.Core.Late)} late");
     }

@@ -80,7 +80,7 @@ internal sealed class CasClient(CasWorld world, int number, ulong seed)
     {
         long asking = ++_asking;
         _tries++;
-        world.Trace.Story?.Begins("c" + number, Picture.Stretch.Operation, world.Schedule.NowMicros, $"{change.Kind} {change.Key} at n{_target}, try {_tries}:");
+        world.Trace.Timeline?.Begins("c" + number, Picture.TimelineSpanKind.Operation, world.Schedule.NowMicros, $"{change.Kind} {change.Key} at n{_target}, try {_tries}:");
         var request = new CasRequest(change, (answer, result) => world.Schedule.After(30 + _prng.Below(100), () => Answered(asking, operation, change, answer, result)));
         int target = _target;
         world.Schedule.After(30 + _prng.Below(100), () => world.NodeAt(target)?.Ask(request));
@@ -93,7 +93,7 @@ internal sealed class CasClient(CasWorld world, int number, ulong seed)
     private void Answered(long asking, Operation operation, RegisterChange change, AnswerKind answer, RegisterResult? result)
     {
         if (asking != _asking) return;
-        world.Trace.Story?.Ends("c" + number, Picture.Stretch.Operation, world.Schedule.NowMicros, answer == AnswerKind.Value ? $"{result!.Outcome}, version {result.Version}" : answer == AnswerKind.Unknown ? "unknown" : "refused");
+        world.Trace.Timeline?.Ends("c" + number, Picture.TimelineSpanKind.Operation, world.Schedule.NowMicros, answer == AnswerKind.Value ? $"{result!.Outcome}, version {result.Version}" : answer == AnswerKind.Unknown ? "unknown" : "refused");
         if (answer == AnswerKind.Unknown)
         {
             Unanswered(operation, change);
@@ -131,7 +131,7 @@ internal sealed class CasClient(CasWorld world, int number, ulong seed)
     private void Unanswered(Operation operation, RegisterChange change)
     {
         _target = AnyNode();
-        world.Trace.Story?.Ends("c" + number, Picture.Stretch.Operation, world.Schedule.NowMicros, "unknown: no answer");
+        world.Trace.Timeline?.Ends("c" + number, Picture.TimelineSpanKind.Operation, world.Schedule.NowMicros, "unknown: no answer");
         if (world.Plan.Retries && _tries < MaxTries)
         {
             Ask(operation, change);

@@ -8,8 +8,8 @@ namespace Quorate.Simulation.Cas;
 /// </summary>
 internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNode> nodes, ulong seed) : FaultSchedule<CasNode>(world.Plan, world.Schedule, world.Trace, nodes, seed)
 {
-    protected override int Places => Machines.Count;
-    protected override int FirstPlace => 1;
+    protected override int Endpoints => Machines.Count;
+    protected override int FirstEndpoint => 1;
     protected override bool MayLeaveOneDown => world.Plan is { Members: >= 3, Membership: 0 };
 
     protected override void ArrangeMore()
@@ -17,7 +17,7 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
         network.Struck = Count;
         network.IncarnationOf = number => Machines[number - 1].Incarnation;
         Every(world.Plan.Membership, FaultKind.MembershipChange, ChangeGroup);
-        Every(world.Plan.Unmounted, FaultKind.DiskLost, () => WhenOthersAreWell(AnyMachine(), Unmount), "disk not mounted");
+        Every(world.Plan.Unmounted, FaultKind.DiskLost, () => WhenOthersAreHealthy(AnyMachine(), Unmount), "disk not mounted");
     }
 
     // A vote is taken only from the well among the well; who has none may get one at any time.
@@ -25,24 +25,24 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
     {
         var (asked, member) = (AnyMachine(), AnyMachine());
         bool removes = world.Global.Newest.Configuration.Find(member.Self) is not null;
-        if (removes && (!world.Settled || !Machines.TrueForAll(m => m.Harm == Harm.None))) return false;
+        if (removes && (!world.Settled || !Machines.TrueForAll(m => m.DamageLevel == Harm.None))) return false;
         return world.ChangeGroup(asked, member);
     }
 
     // Its disk is whole and comes back, at whatever point the others are in taking the new one in.
     private void Unmount(CasNode node)
     {
-        EndFor(node, power: Chance.Chance(0.5), 10_000 + Chance.Below(100_000));
+        EndFor(node, power: Random.Chance(0.5), 10_000 + Random.Below(100_000));
         Count(FaultKind.DiskLost);
         var disk = node.Disk;
         ReplaceDisk(node);
         node.SetAside(disk);
-        MarkAsHarmed(node, Harm.Disk);
-        Later(20_000 + Chance.Below(600_000), () =>
+        MarkAsDamaged(node, Harm.Disk);
+        Later(20_000 + Random.Below(600_000), () =>
         {
             node.SetAside(null);
-            if (Healed || node.Harm != Harm.Disk) return;
-            EndFor(node, power: false, 10_000 + Chance.Below(100_000));
+            if (Healed || node.DamageLevel != Harm.Disk) return;
+            EndFor(node, power: false, 10_000 + Random.Below(100_000));
             node.Note(1, "its own disk is mounted again");
             node.Disk = disk;
         });
@@ -52,7 +52,7 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
 
     protected override void Unblock(int from, int to) => network.Block(from, to, false);
 
-    protected override void MendNetwork()
+    protected override void RepairNetwork()
     {
         network.Heal();
         network.Loss = network.Double = 0;
@@ -65,7 +65,7 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
     {
     }
 
-    protected override void Quieten() => network.Late = 0;
+    protected override void Quiesce() => network.Late = 0;
 
     protected override bool Transfer() => false; // nobody leads
 
@@ -81,7 +81,7 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
     protected override void Ended(CasNode node, bool power)
     {
         foreach (var other in Machines)
-            if (other.Alive && (!power || Chance.Chance(0.3))) other.Notify(new LinkDown(node.Self));
+            if (other.Alive && (!power || Random.Chance(0.3))) other.Notify(new LinkDown(node.Self));
     }
 
     protected override void Started(CasNode node)

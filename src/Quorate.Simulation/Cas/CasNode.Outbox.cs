@@ -14,51 +14,51 @@ internal sealed partial class CasNode
 
     private void Process()
     {
-        foreach (ref readonly var verb in _outbox.Verbs)
+        foreach (ref readonly var action in _outbox.Actions)
         {
-            switch (verb.Kind)
+            switch (action.Kind)
             {
-                case VerbKind.Persist:
+                case OutboxActionKind.Persist:
                     Busy++;
-                    if (_world.Trace.Verbose) _world.Log(this, $"persists {verb.Persist} ticket {verb.Ticket.Value} from {verb.First} x{verb.EntryCount}");
-                    _log!.Gather(verb, _outbox.EntriesOf(verb));
-                    Shadow.OnPersist(verb.Ticket, _outbox.EntriesOf(verb));
+                    if (_world.Trace.Verbose) _world.Log(this, $"persists {action.Persist} ticket {action.Ticket.Value} from {action.First} x{action.EntryCount}");
+                    _log!.Gather(action, _outbox.EntriesOf(action));
+                    Shadow.OnPersist(action.Ticket, _outbox.EntriesOf(action));
                     break;
-                case VerbKind.Send when verb.Ticket > _told:
-                    _held.Add((verb.To, verb.Message!, verb.Ticket, _heldOrder++));
+                case OutboxActionKind.Send when action.Ticket > _reported:
+                    _held.Add((action.To, action.Message!, action.Ticket, _heldOrder++));
                     break;
-                case VerbKind.Send:
-                    _world.Global.OnSend(Self, Directory, verb.Message!);
-                    Send(verb.To, verb.Message!);
+                case OutboxActionKind.Send:
+                    _world.Global.OnSend(Self, Directory, action.Message!);
+                    Send(action.To, action.Message!);
                     break;
-                case VerbKind.Deliver:
+                case OutboxActionKind.Deliver:
                     Busy++;
-                    if (verb.First != _deliverTo + 1) throw new BreachException("DeliverInOrder", $"n{Number} delivers {verb.First} behind {_deliverTo}");
-                    _deliverTo = verb.Last;
+                    if (action.First != _deliverTo + 1) throw new BreachException("DeliverInOrder", $"n{Number} delivers {action.First} behind {_deliverTo}");
+                    _deliverTo = action.Last;
                     break;
-                case VerbKind.Answer:
-                    Answer(verb);
+                case OutboxActionKind.Answer:
+                    Answer(action);
                     break;
                 default:
-                    if (_world.Trace.Verbose) _world.Log(this, $"note {verb.Text} {verb.A} {verb.B} {verb.C}");
+                    if (_world.Trace.Verbose) _world.Log(this, $"note {action.Text} {action.A} {action.B} {action.C}");
                     break;
             }
         }
         _outbox.Clear();
     }
 
-    private void Answer(in Verb verb)
+    private void Answer(in OutboxAction action)
     {
-        if (verb.Answer is AnswerKind.Done or AnswerKind.Refused or AnswerKind.Busy or AnswerKind.Unknown && !_proposals.ContainsKey(verb.Proposal) && verb.Proposal <= _nextProposal)
+        if (action.Answer is AnswerKind.Done or AnswerKind.Refused or AnswerKind.Busy or AnswerKind.Unknown && !_proposals.ContainsKey(action.Proposal) && action.Proposal <= _nextProposal)
         {
-            if (_world.Trace.Verbose) _world.Log(this, $"answers the operator: {verb.Answer} {verb.Text}");
+            if (_world.Trace.Verbose) _world.Log(this, $"answers the operator: {action.Answer} {action.Text}");
             return;
         }
-        if (!_proposals.Remove(verb.Proposal, out var asked)) throw new BreachException("AnsweredOnce", $"n{Number} answers {verb.Proposal}, which nobody asks any more");
-        var result = verb.Answer == AnswerKind.Value ? RegisterResult.Decode(verb.Result.Span) ?? throw new BreachException("AnsweredOnce", "an answer is none") : null;
-        if (_world.Trace.Verbose) _world.Log(this, $"answers {asked.Request.Change.Kind} {asked.Request.Change.Key}: {verb.Answer} {result?.Outcome} {result?.Version} {verb.Text}");
+        if (!_proposals.Remove(action.Proposal, out var asked)) throw new BreachException("AnsweredOnce", $"n{Number} answers {action.Proposal}, which nobody asks any more");
+        var result = action.Answer == AnswerKind.Value ? RegisterResult.Decode(action.Result.Span) ?? throw new BreachException("AnsweredOnce", "an answer is none") : null;
+        if (_world.Trace.Verbose) _world.Log(this, $"answers {asked.Request.Change.Kind} {asked.Request.Change.Key}: {action.Answer} {result?.Outcome} {result?.Version} {action.Text}");
         if (result is not null) _world.Global.Answered(asked.Request.Change, result, asked.Before);
-        asked.Request.Answered(verb.Answer, result);
+        asked.Request.Answered(action.Answer, result);
     }
 
     private void ApplyDelivered()
@@ -82,9 +82,9 @@ internal sealed partial class CasNode
 
     private void Send(ReplicaId to, ProtocolMessage message)
     {
-        var parcel = new Parcel { From = Number, Directory = Directory, Link = _link, SentMicros = _world.Schedule.NowMicros };
-        _world.Codec.Encode(message, _log!, parcel.Bytes);
-        _world.Transmit(this, to, parcel, message);
+        var corePacket = new CorePacket { From = Number, Directory = Directory, Link = _link, SentMicros = _world.Schedule.NowMicros };
+        _world.Codec.Encode(message, _log!, corePacket.Bytes);
+        _world.Transmit(this, to, corePacket, message);
     }
 
     private void WriteSnapshot()
@@ -109,7 +109,7 @@ internal sealed partial class CasNode
         WakeAfter(20);
     }
 
-    private void HearSnapshots()
+    private void ProcessSnapshots()
     {
         while (_store!.Snapshots.TryTakeEvent(out var e))
         {

@@ -14,7 +14,7 @@ namespace Quorate.Simulation.Cas;
 internal sealed partial class CasNode : SimMachine
 {
     private readonly CasWorld _world;
-    private readonly Queue<Parcel> _inbox = new();
+    private readonly Queue<CorePacket> _inbox = new();
     private readonly Queue<CasRequest> _asked = new();
     private readonly Queue<ClusterConfiguration> _groups = new();
     private readonly Queue<HostMessage> _hostInputs = new();
@@ -30,7 +30,7 @@ internal sealed partial class CasNode : SimMachine
     private List<Payload> _records = [];
     private EntryFetch? _fetch;
     private RegisterRows _rows = new();
-    private Ticket _told;
+    private Ticket _reported;
     private long _deliverTo, _heldOrder, _nextProposal, _link, _entered;
     private ulong _appliedTerm;
     private SimDisk? _seenOn;        // where its directory was found
@@ -75,7 +75,7 @@ internal sealed partial class CasNode : SimMachine
     public override bool IsUnmarked => _core is not null;
 
     /// <summary>Nobody else has its records: damage in any of them is as if their content were not known (storage.md §2.1).</summary>
-    public override Harm Harm { get => base.Harm; set => base.Harm = value == Harm.Entries ? Harm.Headers : value; }
+    public override Harm DamageLevel { get => base.DamageLevel; set => base.DamageLevel = value == Harm.Entries ? Harm.Headers : value; }
 
     /// <summary>The disk that it has to do without for now.</summary>
     public void SetAside(SimDisk? disk) => _aside = (disk, disk is null ? 0 : Directory);
@@ -95,11 +95,11 @@ internal sealed partial class CasNode : SimMachine
     public override MemberStore? Store => _store;
     public PartitionLog Log => _log!;
 
-    protected override Picture.Story? Story => _world.Trace.Story;
+    protected override Picture.RunTimeline? Timeline => _world.Trace.Timeline;
 
     public override void Note(int level, string text)
     {
-        Story?.Happens("n" + Number, Picture.Moment.Note, _world.Schedule.NowMicros, text);
+        Timeline?.Happens("n" + Number, Picture.TimelineMarkKind.Note, _world.Schedule.NowMicros, text);
         if (_world.Trace.Verbose) _world.Log(this, text);
     }
 
@@ -116,8 +116,8 @@ internal sealed partial class CasNode : SimMachine
             MaxEntryBytes = CoreWorld.MaxEntryBytes,
             RecentBytes = _world.Plan.RecentBytes,
             Self = Self,
-            OwnRecords = true,
-            MayBeginAnew = static lost => Runtime.Membership.Membership.OthersAreAQuorum(lost) || !lost.Identity.Formed,
+            HasUnreplicatedRecords = true,
+            MayResetDirectory = static lost => Runtime.Membership.Membership.OthersAreAQuorum(lost) || !lost.Identity.Formed,
         }, Seed, this);
         SeeDirectory();
         _seenOn = Disk;
@@ -137,7 +137,7 @@ internal sealed partial class CasNode : SimMachine
         _core = null;
         _outbox = new Outbox();
         _chunks = new PayloadChunks();
-        _told = default;
+        _reported = default;
         _low = false;
         _link++;
         _entered = -1;
@@ -169,10 +169,10 @@ internal sealed partial class CasNode : SimMachine
         _store = null;
     }
 
-    public void Arrive(Parcel parcel)
+    public void Arrive(CorePacket corePacket)
     {
         if (!Alive) return;
-        _inbox.Enqueue(parcel);
+        _inbox.Enqueue(corePacket);
         WakeAfter(1);
     }
 
@@ -204,7 +204,7 @@ internal sealed partial class CasNode : SimMachine
         if (_core is not null)
         {
             Feed();
-            while (_inbox.TryDequeue(out var parcel)) Receive(parcel);
+            while (_inbox.TryDequeue(out var corePacket)) Receive(corePacket);
             Propose();
             if (_core.NextWake <= Now.Micros)
             {
@@ -222,11 +222,11 @@ internal sealed partial class CasNode : SimMachine
                 _world.OnStopped(this);
                 return;
             }
-            HearSpace();
+            ProcessDiskSpace();
             ApplyDelivered();
-            HearSnapshots();
+            ProcessSnapshots();
         }
-        while (HearDurable());
+        while (ProcessDurable());
         WriteSnapshot();
         // A turn takes its time, also when there is more to do at once.
         long next = _core is null ? (_fetch!.IsReading ? Instant.Never : Now.Micros) : _core.NextWake;
@@ -270,12 +270,12 @@ internal sealed partial class CasNode : SimMachine
         Stepped();
     }
 
-    private bool HearDurable()
+    private bool ProcessDurable()
     {
         if (_core is null) return false;
         var durable = _log!.Durable;
-        if (durable <= _told) return false;
-        _told = durable;
+        if (durable <= _reported) return false;
+        _reported = durable;
         // Each held message is judged by what was durable when its own ticket became so: later writes of the same batch may have overwritten what it claims.
         var released = _held.FindAll(h => h.After <= durable);
         _held.RemoveAll(h => h.After <= durable);
@@ -292,7 +292,7 @@ internal sealed partial class CasNode : SimMachine
         return true;
     }
 
-    private void HearSpace()
+    private void ProcessDiskSpace()
     {
         if (_core is null || _log!.LowSpace == _low) return;
         _low = _log.LowSpace;
@@ -300,11 +300,11 @@ internal sealed partial class CasNode : SimMachine
         Feed();
     }
 
-    private void Receive(Parcel parcel)
+    private void Receive(CorePacket corePacket)
     {
-        if (_world.Codec.Decode(parcel.Bytes.Written, _chunks, default) is not { } message) return;
-        if (_world.Trace.Verbose) _world.Log(this, $"<- n{parcel.From} {Describe(message)}");
-        _core!.Receive(Now, new Sender(new ReplicaId((byte)parcel.From), parcel.Directory, parcel.Link), message, _outbox);
+        if (_world.Codec.Decode(corePacket.Bytes.Written, _chunks, default) is not { } message) return;
+        if (_world.Trace.Verbose) _world.Log(this, $"<- n{corePacket.From} {Describe(message)}");
+        _core!.Receive(Now, new Sender(new ReplicaId((byte)corePacket.From), corePacket.Directory, corePacket.Link), message, _outbox);
         Stepped();
     }
 
@@ -313,7 +313,7 @@ internal sealed partial class CasNode : SimMachine
         while (_asked.TryDequeue(out var request))
         {
             long id = ++_nextProposal;
-            _proposals[id] = (request, _world.Global.Asked(request.Change.Key));
+            _proposals[id] = (request, _world.Global.OnRequested(request.Change.Key));
             _core!.Propose(Now, [new Proposal(id, ProposalKind.Change, request.Change.Encode())], _outbox);
             Stepped();
         }

@@ -25,7 +25,7 @@ internal sealed class CasWorld : ICasPaxosWitness
     public CasWorld(ulong seed, SimOptions options)
     {
         _options = options;
-        Trace = new Trace(options.Line) { Story = options.Story };
+        Trace = new Trace(options.Line) { Timeline = options.Timeline };
         _prng = new Prng(seed);
         _seeds = new Prng(seed ^ 0xCA5);
         Plan = new CasPlan(ref _prng);
@@ -46,7 +46,7 @@ internal sealed class CasWorld : ICasPaxosWitness
             CollectPauseMicros = 400_000,
             RequestTimeoutMicros = 1_500_000,
             RoundTimeoutMicros = 60_000,
-            LookPauseMicros = 400_000,
+            MaxGroupCheckMicros = 400_000,
             RescanKeys = Plan.RescanKeys,
             EpochRounds = Plan.EpochRounds,
         };
@@ -83,7 +83,7 @@ internal sealed class CasWorld : ICasPaxosWitness
         _faults.Heal();
         foreach (var client in _clients) client.Finish();
         RunUntilDone();
-        BecomeQuiet();
+        AwaitQuiescence();
         Check();
     }
 
@@ -107,19 +107,19 @@ internal sealed class CasWorld : ICasPaxosWitness
 
     public void OnStopped(CasNode node) => _faults.OnStopped(node);
 
-    public void Transmit(CasNode from, ReplicaId to, Parcel parcel, ProtocolMessage message)
+    public void Transmit(CasNode from, ReplicaId to, CorePacket corePacket, ProtocolMessage message)
     {
-        Trace.Add(Schedule.NowMicros, 1, from.Number * 16 + to.Value, Crc32C.Of(parcel.Bytes.Written));
+        Trace.Add(Schedule.NowMicros, 1, from.Number * 16 + to.Value, Crc32C.Of(corePacket.Bytes.Written));
         var target = NodeAt(to.Value)!;
-        if (Trace.Story is not { } story)
+        if (Trace.Timeline is not { } timeline)
         {
-            _network.Send(from.Number, to.Value, parcel, target.Arrive);
+            _network.Send(from.Number, to.Value, corePacket, target.Arrive);
             return;
         }
-        long drawn = story.Sent("n" + from.Number, "n" + to.Value, Schedule.NowMicros, CasNode.Describe(message));
-        _network.Send(from.Number, to.Value, parcel, p =>
+        long drawn = timeline.Sent("n" + from.Number, "n" + to.Value, Schedule.NowMicros, CasNode.Describe(message));
+        _network.Send(from.Number, to.Value, corePacket, p =>
         {
-            story.Arrived(drawn, Schedule.NowMicros);
+            timeline.Arrived(drawn, Schedule.NowMicros);
             target.Arrive(p);
         });
     }
@@ -184,7 +184,7 @@ internal sealed class CasWorld : ICasPaxosWitness
         while (!AllDone())
         {
             if (Schedule.NowMicros >= deadline)
-                throw new BreachException("Progress", $"healed at {deadline - _options.HealMicros} us, and {_clients.Count(c => !c.Done)} clients still wait {_options.HealMicros} us later; {Standings()}");
+                throw new BreachException("Progress", $"healed at {deadline - _options.HealMicros} us, and {_clients.Count(c => !c.Done)} clients still wait {_options.HealMicros} us later; {DescribeMembers()}");
             RunUntil(Math.Min(deadline, Schedule.NowMicros + 50_000));
         }
     }
@@ -202,13 +202,13 @@ internal sealed class CasWorld : ICasPaxosWitness
     }
 
     // DESIGN §3: an idle group costs nothing but looking whether who is away came back.
-    private void BecomeQuiet()
+    private void AwaitQuiescence()
     {
         RunUntil(Schedule.NowMicros + 1_500_000);
         var before = _nodes.ConvertAll(n => n.Busy);
         RunUntil(Schedule.NowMicros + 1_000_000);
         for (int i = 0; i < _nodes.Count; i++)
-            if (_nodes[i].Busy != before[i]) throw new BreachException("IdleIsQuiet", $"n{i + 1} wrote or delivered {_nodes[i].Busy - before[i]} times in an idle second; {Standings()}");
+            if (_nodes[i].Busy != before[i]) throw new BreachException("IdleIsQuiet", $"n{i + 1} wrote or delivered {_nodes[i].Busy - before[i]} times in an idle second; {DescribeMembers()}");
     }
 
     private void Check()
@@ -216,9 +216,9 @@ internal sealed class CasWorld : ICasPaxosWitness
         RegisterVersionModel.LearnVersions(_history);
         switch (Linearizability.Check(new RegisterVersionModel(), _history, out var broken))
         {
-            case Verdict.Broken:
+            case LinearizabilityResult.Broken:
                 throw new BreachException("Linearizable", string.Join("\n  ", broken.Prepend((object)$"no order explains key {broken[0].Key}:")));
-            case Verdict.Undecided:
+            case LinearizabilityResult.Undecided:
                 Undecided++;
                 break;
             default:
@@ -226,5 +226,5 @@ internal sealed class CasWorld : ICasPaxosWitness
         }
     }
 
-    private string Standings() => string.Join("; ", _nodes.Select(n => !n.Alive ? $"n{n.Number} down" : n.Cas is null ? $"n{n.Number} starts" : $"n{n.Number} {n.Cas.State.InactiveReason ?? "takes part"} in epoch {n.Cas.State.Epoch.Number} ({n.Cas.Configuration}){(n.Cas.State.Change is { } c ? $", changes it to ({c.Next})" : "")}, registers {string.Join(" ", n.Cas.State.Registers.Select(r => $"{r.Key}:{r.Value.Acceptor.Promised}/{r.Value.Acceptor.Accepted}"))}, {n.Cas.State.Deleted.Count} deleted, at work on {string.Join(" ", n.Cas.State.Proposers.Select(p => $"{p.Key}:{p.Value.Attempt?.Phase}"))}"));
+    private string DescribeMembers() => string.Join("; ", _nodes.Select(n => !n.Alive ? $"n{n.Number} down" : n.Cas is null ? $"n{n.Number} starts" : $"n{n.Number} {n.Cas.State.InactiveReason ?? "takes part"} in epoch {n.Cas.State.Epoch.Number} ({n.Cas.Configuration}){(n.Cas.State.Change is { } c ? $", changes it to ({c.Next})" : "")}, registers {string.Join(" ", n.Cas.State.Registers.Select(r => $"{r.Key}:{r.Value.Acceptor.Promised}/{r.Value.Acceptor.Accepted}"))}, {n.Cas.State.Deleted.Count} deleted, at work on {string.Join(" ", n.Cas.State.Proposers.Select(p => $"{p.Key}:{p.Value.Attempt?.Phase}"))}"));
 }

@@ -18,7 +18,7 @@ internal sealed class DigestChecker
     }
 
     /// <summary>A new cluster begins: what another one had at these positions is nothing to it.</summary>
-    public void BeginAnew()
+    public void Reset()
     {
         _seen.Clear();
         _entries.Clear();

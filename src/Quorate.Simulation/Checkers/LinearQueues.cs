@@ -9,37 +9,37 @@ namespace Quorate.Simulation.Checkers;
 internal static class LinearQueues
 {
     /// <summary>The call and return times of the enqueue and dequeue of one value.</summary>
-    private readonly record struct Life(long PutCalled, long PutReturned, long TakeCalled, long TakeReturned);
+    private readonly record struct ValueTimes(long PutCalled, long PutReturned, long TakeCalled, long TakeReturned);
 
     /// <summary>One queue's history, in any order.</summary>
-    public static Verdict Check(List<Operation> history)
+    public static LinearizabilityResult Check(List<Operation> history)
     {
-        if (history.Exists(o => o.Kind == QueueModel.Take && o.Unknown)) return Verdict.Undecided;
-        return Lives(history) is { } lives && TakenInOrder(lives) && EmptyMayBe(history, lives) ? Verdict.Linearizable : Verdict.Broken;
+        if (history.Exists(o => o.Kind == QueueModel.Take && o.Unknown)) return LinearizabilityResult.Undecided;
+        return Lives(history) is { } lives && TakenInOrder(lives) && EmptyMayBe(history, lives) ? LinearizabilityResult.Linearizable : LinearizabilityResult.Broken;
     }
 
     // Each value from its put to its take; null for a value from nowhere, from the future, or taken twice.
-    private static List<Life>? Lives(List<Operation> history)
+    private static List<ValueTimes>? Lives(List<Operation> history)
     {
         var puts = new SortedDictionary<long, Operation>();
         foreach (var o in history)
             if (o.Kind == QueueModel.Put) puts.Add(o.Input, o);
-        var lives = new List<Life>();
+        var lives = new List<ValueTimes>();
         foreach (var o in history)
         {
             if (o.Kind != QueueModel.Take || o.Output == 0) continue;
             if (!puts.Remove(o.Output, out var put) || o.Returned < put.Called) return null;
-            lives.Add(new Life(put.Called, put.Returned, o.Called, o.Returned));
+            lives.Add(new ValueTimes(put.Called, put.Returned, o.Called, o.Returned));
         }
         foreach (var put in puts.Values)
-            if (!put.Unknown) lives.Add(new Life(put.Called, put.Returned, long.MaxValue, long.MaxValue)); // one without an answer that nobody took may never have been put
+            if (!put.Unknown) lives.Add(new ValueTimes(put.Called, put.Returned, long.MaxValue, long.MaxValue)); // one without an answer that nobody took may never have been put
         return lives;
     }
 
     /// <summary>Nobody takes b, in a take that ends before a's begins, if a was put in a put that ended before b's began.</summary>
-    private static bool TakenInOrder(List<Life> lives)
+    private static bool TakenInOrder(List<ValueTimes> lives)
     {
-        var byEnd = new List<Life>(lives);
+        var byEnd = new List<ValueTimes>(lives);
         byEnd.Sort(static (x, y) => x.PutReturned.CompareTo(y.PutReturned));
         lives.Sort(static (x, y) => x.PutCalled.CompareTo(y.PutCalled));
         long latestTake = long.MinValue; // of those that were put before
@@ -53,16 +53,16 @@ internal static class LinearQueues
     }
 
     /// <summary>Whoever was told that it is empty had a moment at which it can have been.</summary>
-    private static bool EmptyMayBe(List<Operation> history, List<Life> lives)
+    private static bool EmptyMayBe(List<Operation> history, List<ValueTimes> lives)
     {
         // When something surely stood in it, as spans that do not touch.
         var full = new List<(long From, long To)>();
         lives.Sort(static (x, y) => x.PutReturned.CompareTo(y.PutReturned));
-        foreach (var life in lives)
+        foreach (var valueTimes in lives)
         {
-            if (life.TakeCalled <= life.PutReturned) continue;
-            if (full.Count > 0 && life.PutReturned < full[^1].To) full[^1] = (full[^1].From, Math.Max(full[^1].To, life.TakeCalled));
-            else full.Add((life.PutReturned, life.TakeCalled));
+            if (valueTimes.TakeCalled <= valueTimes.PutReturned) continue;
+            if (full.Count > 0 && valueTimes.PutReturned < full[^1].To) full[^1] = (full[^1].From, Math.Max(full[^1].To, valueTimes.TakeCalled));
+            else full.Add((valueTimes.PutReturned, valueTimes.TakeCalled));
         }
         foreach (var o in history)
         {

@@ -11,10 +11,10 @@ internal static class Linearizability
     public const long Budget = 2_000_000;
 
     /// <summary>Checks every key's history; <paramref name="broken"/> is the first that cannot be explained.</summary>
-    public static Verdict Check(ISequentialModel model, List<Operation> all, out List<Operation> broken, long budget = Budget)
+    public static LinearizabilityResult Check(ISequentialModel model, List<Operation> all, out List<Operation> broken, long budget = Budget)
     {
         broken = [];
-        var result = Verdict.Linearizable;
+        var result = LinearizabilityResult.Linearizable;
         var sorted = new List<Operation>(all);
         sorted.Sort((a, b) => a.Key != b.Key ? a.Key.CompareTo(b.Key) : a.Called.CompareTo(b.Called));
         for (int from = 0; from < sorted.Count;)
@@ -25,11 +25,11 @@ internal static class Linearizability
             from = to;
             switch (CheckKey(model, history, budget))
             {
-                case Verdict.Broken:
+                case LinearizabilityResult.Broken:
                     broken = history;
-                    return Verdict.Broken;
-                case Verdict.Undecided:
-                    result = Verdict.Undecided;
+                    return LinearizabilityResult.Broken;
+                case LinearizabilityResult.Undecided:
+                    result = LinearizabilityResult.Undecided;
                     break;
                 default:
                     break;
@@ -38,10 +38,10 @@ internal static class Linearizability
         return result;
     }
 
-    private static Verdict CheckKey(ISequentialModel model, List<Operation> history, long budget)
+    private static LinearizabilityResult CheckKey(ISequentialModel model, List<Operation> history, long budget)
     {
         var seen = history.FindAll(o => !(o.Unknown && model.MayLeaveOut(o, history)));
-        if (seen.Count < history.Count && new Search(model, seen).Run(budget) == Verdict.Linearizable) return Verdict.Linearizable;
+        if (seen.Count < history.Count && new Search(model, seen).Run(budget) == LinearizabilityResult.Linearizable) return LinearizabilityResult.Linearizable;
         return new Search(model, history).Run(budget);
     }
 
@@ -79,30 +79,30 @@ internal static class Linearizability
             _previous[_head] = last;
         }
 
-        public Verdict Run(long budget)
+        public LinearizabilityResult Run(long budget)
         {
             var state = _model.Initial;
             long steps = 0;
             int at = _next[_head];
             while (_path.Count < _operations.Length && _next[_head] != _head)
             {
-                if (++steps > budget) return Verdict.Undecided;
+                if (++steps > budget) return LinearizabilityResult.Undecided;
                 bool call = at != _head && at % 2 == 0;
                 if (call && Take(at / 2, ref state)) at = _next[_head];
                 else if (call) at = _next[at];
                 else if (at != _head && !_operations[at / 2].Unknown || at == _head)
                 {
                     // A return that was not taken stands in the way: the last choice was wrong.
-                    if (_path.Count == 0) return Verdict.Broken;
+                    if (_path.Count == 0) return LinearizabilityResult.Broken;
                     (int operation, state) = _path[^1];
                     _path.RemoveAt(_path.Count - 1);
                     _taken[operation / 64] &= ~(1UL << (operation % 64));
                     PutBack(operation);
                     at = _next[2 * operation];
                 }
-                else return Verdict.Linearizable; // only operations without an answer are left: they may never have happened
+                else return LinearizabilityResult.Linearizable; // only operations without an answer are left: they may never have happened
             }
-            return Verdict.Linearizable;
+            return LinearizabilityResult.Linearizable;
         }
 
         private long TimeOf(int e) => e % 2 == 0 ? _operations[e / 2].Called : _operations[e / 2].Returned;

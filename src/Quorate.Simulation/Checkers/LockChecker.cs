@@ -15,7 +15,7 @@ internal sealed class LockChecker(int locks)
     public long Owned { get; private set; }
 
     /// <summary>It was told so, or it came back with the session that made it.</summary>
-    public void Believes(int number, int client, long session, long token)
+    public void AssumeHeld(int number, int client, long session, long token)
     {
         if (_owner[number] != 0 && _owner[number] != client)
             throw new BreachException("LockExclusion", $"client {client} (session 0x{session:x}) owns lock {number}, which client {_owner[number]} (session 0x{_session[number]:x}) owns as well");
@@ -28,7 +28,7 @@ internal sealed class LockChecker(int locks)
     }
 
     /// <summary>It gave it back, or lost its connection and does not know.</summary>
-    public void Doubts(int number, int client)
+    public void StopAssumingHeld(int number, int client)
     {
         if (_owner[number] == client) _owner[number] = 0;
     }

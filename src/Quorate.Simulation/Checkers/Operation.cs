@@ -40,7 +40,7 @@ internal interface ISequentialModel
 }
 
 /// <summary>The result of a linearizability check.</summary>
-internal enum Verdict
+internal enum LinearizabilityResult
 {
     Linearizable,
     Broken,

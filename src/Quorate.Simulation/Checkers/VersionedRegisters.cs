@@ -10,7 +10,7 @@ internal static class VersionedRegisters
     /// <param name="all">Operations, in any order.</param>
     /// <param name="broken">One key's.</param>
     /// <param name="refusalsShowVersion">False where a write that did not fit is told no more than that, as setData is.</param>
-    public static Verdict Check(List<Operation> all, out List<Operation> broken, bool refusalsShowVersion = true)
+    public static LinearizabilityResult Check(List<Operation> all, out List<Operation> broken, bool refusalsShowVersion = true)
     {
         broken = [];
         var keys = new SortedDictionary<long, List<Operation>>();
@@ -23,9 +23,9 @@ internal static class VersionedRegisters
         {
             if (IsLinearizable(refusalsShowVersion ? history : WithVersions(history))) continue;
             broken = history;
-            return Verdict.Broken;
+            return LinearizabilityResult.Broken;
         }
-        return Verdict.Linearizable;
+        return LinearizabilityResult.Linearizable;
     }
 
     /// <summary>

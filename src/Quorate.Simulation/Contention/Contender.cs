@@ -95,12 +95,12 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
 
     private IEnumerable<Step> RunSpread(ILookup<int, MapChange> changes)
     {
-        if (_decider == 0 || _deciderSession != caller.CoreOf(0).Session)
+        if (_decider == 0 || _deciderSession != caller.CoreOf(0).SessionId)
         {
             var begun = caller.Do(0, TransactionOperation.Begin, static _ => { });
             yield return begun.IsOver;
             if (!begun.IsDone) yield break;
-            (_decider, _deciderSession) = (new ByteReader(begun.Rest).Int64(), caller.CoreOf(0).Session);
+            (_decider, _deciderSession) = (new ByteReader(begun.Rest).Int64(), caller.CoreOf(0).SessionId);
         }
         var id = new TransactionId(_decider, ++_lastNumber);
         var others = ledger.Partitions.Where(static partition => partition != 0).ToList();

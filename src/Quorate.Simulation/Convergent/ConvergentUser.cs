@@ -10,18 +10,18 @@ internal sealed class ConvergentUser(ConvergentNode node, ConvergentOracle oracl
 
     private const int HotEntries = 6;
 
-    private Prng _chance = new(seed);
+    private Prng _random = new(seed);
 
     public void Act()
     {
-        if (!_chance.Chance(0.25)) return;
-        if (_chance.Chance(0.3)) Count((int)_chance.Below(oracle.Counters.Count));
-        else Change(oracle.Entries[(int)_chance.Below(_chance.Chance(0.5) ? HotEntries : oracle.Entries.Count)]);
+        if (!_random.Chance(0.25)) return;
+        if (_random.Chance(0.3)) Count((int)_random.Below(oracle.Counters.Count));
+        else Change(oracle.Entries[(int)_random.Below(_random.Chance(0.5) ? HotEntries : oracle.Entries.Count)]);
     }
 
     private void Count(int counter)
     {
-        long amount = _chance.Between(counter == ConvergentOracle.Rising ? 1 : -2, 10);
+        long amount = _random.Between(counter == ConvergentOracle.Rising ? 1 : -2, 10);
         var arguments = new ByteWriter();
         arguments.Int64(amount);
         if (node.Execute(GossipFrame.Add, oracle.Counters[counter], arguments) is not null) oracle.Counted(node, counter, amount);
@@ -31,10 +31,10 @@ internal sealed class ConvergentUser(ConvergentNode node, ConvergentOracle oracl
 
     private void Change(byte[] key)
     {
-        bool removes = _chance.Chance(0.3), isBlind = !removes && _chance.Chance(0.3); // a blind write leaves the other siblings
+        bool removes = _random.Chance(0.3), isBlind = !removes && _random.Chance(0.3); // a blind write leaves the other siblings
         var before = Sibling.DotsOf(node.State.Find(key));
         var arguments = new ByteWriter();
-        if (!removes) arguments.Sized(new byte[_chance.Below(MaxValueBytes)]);
+        if (!removes) arguments.Sized(new byte[_random.Below(MaxValueBytes)]);
         arguments.Bool(isBlind);
         arguments.Int32(0);
         if (node.Execute(removes ? GossipFrame.Remove : GossipFrame.Write, key, arguments) is null) return;

@@ -24,25 +24,25 @@ internal sealed class ConvergentWorld
     private readonly bool[,] _isCut;
     private readonly double _loss;
     private readonly bool _kills, _seesCuts;
-    private Prng _chance;
+    private Prng _random;
     private bool _hasFaults = true;
 
     public ConvergentWorld(ulong seed, SimOptions options)
     {
         _options = options;
-        Trace = new Trace(options.Line) { Story = options.Story };
-        _chance = new Prng(seed);
-        int nodes = (int)_chance.Between(2, 7);
+        Trace = new Trace(options.Line) { Timeline = options.Timeline };
+        _random = new Prng(seed);
+        int nodes = (int)_random.Between(2, 7);
         _isCut = new bool[nodes + 1, nodes + 1];
-        _loss = _chance.Chance(0.5) ? _chance.Below(30) / 100.0 : 0;
-        (_kills, _seesCuts) = (_chance.Chance(0.4), _chance.Chance(0.5));
-        Limits = _chance.Chance(0.3) ? GossipLimits.Default : new GossipLimits
+        _loss = _random.Chance(0.5) ? _random.Below(30) / 100.0 : 0;
+        (_kills, _seesCuts) = (_random.Chance(0.4), _random.Chance(0.5));
+        Limits = _random.Chance(0.3) ? GossipLimits.Default : new GossipLimits
         {
-            PageBytes = 64 << (int)_chance.Below(7), ContextBytes = 32 << (int)_chance.Below(6),
-            QueueBytes = 4_096 << (int)_chance.Below(3), EntryBytes = 1_024 << (int)_chance.Below(3),
+            PageBytes = 64 << (int)_random.Below(7), ContextBytes = 32 << (int)_random.Below(6),
+            QueueBytes = 4_096 << (int)_random.Below(3), EntryBytes = 1_024 << (int)_random.Below(3),
         };
-        double legacy = _chance.Chance(0.3) ? 0.5 : 0;
-        for (byte i = 1; i <= nodes; i++) _nodes.Add(new ConvergentNode(this, i, _chance.Next()) { IsLegacy = _chance.Chance(legacy) });
+        double legacy = _random.Chance(0.3) ? 0.5 : 0;
+        for (byte i = 1; i <= nodes; i++) _nodes.Add(new ConvergentNode(this, i, _random.Next()) { IsLegacy = _random.Chance(legacy) });
     }
 
     public Schedule Schedule { get; } = new();
@@ -56,8 +56,8 @@ internal sealed class ConvergentWorld
     {
         for (long until = _options.FaultMicros; Schedule.NowMicros < until;)
         {
-            Strike();
-            RunFor(_chance.Between(Second / 20, Second / 2));
+            Inject();
+            RunFor(_random.Between(Second / 20, Second / 2));
         }
         _hasFaults = false;
         Array.Clear(_isCut);
@@ -80,14 +80,14 @@ internal sealed class ConvergentWorld
         if (kind is not (GossipMessage.Leaves or GossipMessage.Items) && frame.Length > Limits.PageBytes + Limits.ContextBytes + SlackBytes)
             throw new BreachException("MessagesFit", $"n{from.Number} sends {kind} of {frame.Length} bytes with {Limits}");
         if (_isCut[from.Number, to]) return;
-        if (_chance.Chance(_hasFaults ? _loss : kind == GossipMessage.Changes ? 0.5 : 0))
+        if (_random.Chance(_hasFaults ? _loss : kind == GossipMessage.Changes ? 0.5 : 0))
         {
             Faults.Struck(FaultKind.MessageLost, 0);
             return;
         }
-        long late = !_hasFaults ? 500 : _chance.Chance(0.1) ? _chance.Below(2 * Second) : _chance.Between(50, 2_000);
+        long late = !_hasFaults ? 500 : _random.Chance(0.1) ? _random.Below(2 * Second) : _random.Between(50, 2_000);
         Schedule.After(late, () => Receive(from, to, frame));
-        if (_hasFaults && _chance.Chance(0.05)) Schedule.After(late + _chance.Below(Second), () => Receive(from, to, frame));
+        if (_hasFaults && _random.Chance(0.05)) Schedule.After(late + _random.Below(Second), () => Receive(from, to, frame));
     }
 
     private void Receive(ConvergentNode from, byte to, byte[] frame)
@@ -106,7 +106,7 @@ internal sealed class ConvergentWorld
 
     private void Restart(ConvergentNode node)
     {
-        RunFor(_chance.Below(Second / 2));
+        RunFor(_random.Below(Second / 2));
         node.TraceLine("begins to stop");
         node.Groups.Retire();
         RunUntil("HandOverEnds", 1_000, () => node.Groups.IsHandedOver ? null : $"n{node.Number} has not handed its data over");
@@ -118,13 +118,13 @@ internal sealed class ConvergentWorld
         Oracle.CheckHolds(node, writes, "CaughtUpHasAll");
     }
 
-    private void Strike()
+    private void Inject()
     {
-        int one = (int)_chance.Below(_nodes.Count), other = (int)_chance.Below(_nodes.Count);
-        switch (_chance.Below(6))
+        int one = (int)_random.Below(_nodes.Count), other = (int)_random.Below(_nodes.Count);
+        switch (_random.Below(6))
         {
             case 0: // two halves
-                ulong side = _chance.Next();
+                ulong side = _random.Next();
                 for (int a = 0; a < _nodes.Count; a++)
                     for (int b = 0; b < _nodes.Count; b++) _isCut[a + 1, b + 1] = (side >> a & 1) != (side >> b & 1);
                 Faults.Struck(FaultKind.Partition, 0);
@@ -134,7 +134,7 @@ internal sealed class ConvergentWorld
                 Faults.Struck(FaultKind.PartialPartition, 0);
                 break;
             case 2:
-                _nodes[one].PausedUntil = Schedule.NowMicros + _chance.Below(LongestDelay);
+                _nodes[one].PausedUntil = Schedule.NowMicros + _random.Below(LongestDelay);
                 Faults.Struck(FaultKind.Pause, 0);
                 break;
             case 3 when _kills:
@@ -142,7 +142,7 @@ internal sealed class ConvergentWorld
                 Faults.Struck(FaultKind.Kill, 0);
                 break;
             case 4:
-                _nodes[one].BusyUntil = Schedule.NowMicros + _chance.Below(LongestDelay);
+                _nodes[one].BusyUntil = Schedule.NowMicros + _random.Below(LongestDelay);
                 break;
             default:
                 Array.Clear(_isCut);

@@ -8,7 +8,7 @@ namespace Quorate.Simulation.Core;
 /// may have. An operation is recorded as called when the node receives it and as returned when the node responds. This interval is shorter
 /// than the client's own, which makes the linearizability check stricter.
 /// </summary>
-internal sealed class CoreClient : Timed
+internal sealed class CoreClient : ScheduledEvent
 {
     private const long TimeoutMicros = 400_000;
     private readonly CoreWorld _world;
@@ -81,7 +81,7 @@ internal sealed class CoreClient : Timed
         _asking++;
         _waits = true;
         _timeout.Set(_world.Schedule.NowMicros + TimeoutMicros);
-        if (_world.Trace.Story is { } story) story.Begins("c" + _number, Picture.Stretch.Operation, _world.Schedule.NowMicros, $"{Said()} at n{_target}:");
+        if (_world.Trace.Timeline is { } timeline) timeline.Begins("c" + _number, Picture.TimelineSpanKind.Operation, _world.Schedule.NowMicros, $"{Said()} at n{_target}:");
         if (_world.NodeAt(_target) is not { } node) return;
         _incarnation = node.Incarnation;
         node.Ask(new CoreRequest(read ? RequestKind.Read : RequestKind.Command) { Client = this, Command = new RegisterCommand(_place, _asking, _key, _operation.Value, expected) });
@@ -92,7 +92,7 @@ internal sealed class CoreClient : Timed
     {
         _waits = false;
         _timeout.Clear();
-        if (_world.Trace.Story is { } story) story.Ends("c" + _number, Picture.Stretch.Operation, _world.Schedule.NowMicros, Heard(reply, value, version));
+        if (_world.Trace.Timeline is { } timeline) timeline.Ends("c" + _number, Picture.TimelineSpanKind.Operation, _world.Schedule.NowMicros, Heard(reply, value, version));
         if (reply == Reply.Refused)
         {
             // The leader, when one is known, is a good guess; any other node keeps it from being the only one that is asked.
@@ -109,7 +109,7 @@ internal sealed class CoreClient : Timed
     private void GiveUp()
     {
         _waits = false;
-        _world.Trace.Story?.Ends("c" + _number, Picture.Stretch.Operation, _world.Schedule.NowMicros, "unknown: gives up");
+        _world.Trace.Timeline?.Ends("c" + _number, Picture.TimelineSpanKind.Operation, _world.Schedule.NowMicros, "unknown: gives up");
         _world.Record(_key, _operation);
         _incarnations++;
         _target = 0;

@@ -7,15 +7,15 @@ namespace Quorate.Simulation.Core;
 /// </summary>
 internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<CoreNode> nodes, ulong seed) : FaultSchedule<CoreNode>(world.Plan, world.Schedule, world.Trace, nodes, seed)
 {
-    protected override int Places => Machines.Count;
-    protected override int FirstPlace => 1;
+    protected override int Endpoints => Machines.Count;
+    protected override int FirstEndpoint => 1;
     protected override bool MayLeaveOneDown => world.Plan is { Members: >= 3, Membership: 0, Rot: 0 } && world.Protocol.MayDoWithoutOne;
 
     protected override void ArrangeMore()
     {
         network.Struck = Count;
         network.IncarnationOf = number => Machines[number - 1].Incarnation;
-        Every(world.Plan.LyingHints, FaultKind.LyingHint, LyingHint);
+        Every(world.Plan.FalseHints, FaultKind.LyingHint, FalseHint);
         Every(world.Plan.Rot, FaultKind.BitFlipped, Rot, "rot");
         Every(world.Plan.Upgrade, FaultKind.Upgrade, Upgrade);
         if (world.Plan.Dwindle > 0) Every(world.Plan.Dwindle, FaultKind.Kill, Dwindle, "one by one");
@@ -27,17 +27,17 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
     protected override void Block(int from, int to)
     {
         network.Block(from, to, true);
-        if (Chance.Chance(0.5)) Machines[to - 1].Notify(new LinkDown(Machines[from - 1].Self));
+        if (Random.Chance(0.5)) Machines[to - 1].Notify(new LinkDown(Machines[from - 1].Self));
     }
 
     protected override void Unblock(int from, int to)
     {
         network.Block(from, to, false);
         var (sender, receiver) = (Machines[from - 1], Machines[to - 1]);
-        if (sender.Alive && receiver.Alive && Chance.Chance(0.5)) receiver.Notify(new LinkUp(sender.Self, sender.Directory, sender.Run));
+        if (sender.Alive && receiver.Alive && Random.Chance(0.5)) receiver.Notify(new LinkUp(sender.Self, sender.Directory, sender.Run));
     }
 
-    protected override void MendNetwork()
+    protected override void RepairNetwork()
     {
         network.Heal();
         network.Loss = network.Double = 0;
@@ -51,12 +51,12 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
     {
     }
 
-    protected override void Quieten() => network.Late = 0;
+    protected override void Quiesce() => network.Late = 0;
 
     protected override bool Transfer()
     {
         if (world.Leader() is not { } leader) return false;
-        leader.Ask(new CoreRequest(RequestKind.Transfer) { Target = Chance.Chance(0.5) ? ReplicaId.None : AnyMachine().Self });
+        leader.Ask(new CoreRequest(RequestKind.Transfer) { Target = Random.Chance(0.5) ? ReplicaId.None : AnyMachine().Self });
         return true;
     }
 
@@ -70,7 +70,7 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
     protected override void Ended(CoreNode node, bool power)
     {
         foreach (var other in Machines)
-            if (other.Alive && (!power || Chance.Chance(0.3))) other.Notify(new LinkDown(node.Self));
+            if (other.Alive && (!power || Random.Chance(0.3))) other.Notify(new LinkDown(node.Self));
     }
 
     protected override void Started(CoreNode node)
@@ -87,9 +87,9 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
         foreach (var node in Machines)
         {
             if (node == last) continue;
-            Later(at += 300_000 + Chance.Below(400_000), () =>
+            Later(at += 300_000 + Random.Below(400_000), () =>
             {
-                if (!Healed) EndFor(node, power: Chance.Chance(0.5), 1_500_000);
+                if (!Healed) EndFor(node, power: Random.Chance(0.5), 1_500_000);
             });
         }
         return true;
@@ -98,12 +98,12 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
     private bool Upgrade()
     {
         var node = AnyMachine();
-        if (!node.SpeaksV010 || !EndFor(node, power: Chance.Chance(0.2), 5_000 + Chance.Below(100_000))) return false;
-        node.SpeaksV010 = false;
+        if (!node.UsesV010 || !EndFor(node, power: Random.Chance(0.2), 5_000 + Random.Below(100_000))) return false;
+        node.UsesV010 = false;
         return true;
     }
 
-    private bool LyingHint()
+    private bool FalseHint()
     {
         var (at, about) = (AnyMachine(), AnyMachine());
         if (at == about || !at.Alive || !about.Alive) return false;
@@ -116,23 +116,23 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
     // The disks count what struck them.
     private bool Rot()
     {
-        if (world.Leader() is { } leader && Chance.Chance(0.5))
+        if (world.Leader() is { } leader && Random.Chance(0.5))
         {
             foreach (var other in Machines)
                 if (other != leader) BlockForAWhile(leader.Number, other.Number);
-            Later(5_000 + Chance.Below(60_000), () => RotAt(leader));
+            Later(5_000 + Random.Below(60_000), () => RotAt(leader));
             return false;
         }
-        int spared = (int)Chance.Below(Machines.Count + 1);
+        int spared = (int)Random.Below(Machines.Count + 1);
         foreach (var node in Machines)
-            if (node.Number != spared && Chance.Chance(0.6)) RotAt(node);
+            if (node.Number != spared && Random.Chance(0.6)) RotAt(node);
         return false;
     }
 
     private void RotAt(CoreNode node)
     {
         if (Healed || !node.Alive || node.Number > world.Plan.Members) return;
-        EndFor(node, power: true, 1_000 + Chance.Below(150_000));
-        if (DiskDamage.StrikeNewest(node.Disk, node.Directory, ref Chance)) MarkAsHarmed(node, Harm.Entries);
+        EndFor(node, power: true, 1_000 + Random.Below(150_000));
+        if (DiskDamage.InjectIntoNewest(node.Disk, node.Directory, ref Random)) MarkAsDamaged(node, Harm.Entries);
     }
 }

@@ -5,44 +5,44 @@ internal sealed partial class CoreNode
 {
     private void Process()
     {
-        foreach (ref readonly var verb in _outbox.Verbs)
+        foreach (ref readonly var action in _outbox.Actions)
         {
-            switch (verb.Kind)
+            switch (action.Kind)
             {
-                case VerbKind.Persist:
+                case OutboxActionKind.Persist:
                     Busy++;
                     _storeWake = 0;
-                    if (_world.Trace.Verbose) _world.Log(this, $"persists {verb.Persist} ticket {verb.Ticket.Value} from {verb.First} x{verb.EntryCount} t{(verb.Persist == PersistKind.Promise ? verb.Promise.Term : verb.Term)}");
-                    _log!.Gather(verb, _outbox.EntriesOf(verb));
-                    Shadow.OnPersist(verb, _outbox.EntriesOf(verb));
-                    _log!.Map.TryTermOf(verb.First - 1, out ulong before);
-                    _world.Protocol.Persisted(this, verb, _outbox.EntriesOf(verb), before);
+                    if (_world.Trace.Verbose) _world.Log(this, $"persists {action.Persist} ticket {action.Ticket.Value} from {action.First} x{action.EntryCount} t{(action.Persist == PersistKind.Promise ? action.Promise.Term : action.Term)}");
+                    _log!.Gather(action, _outbox.EntriesOf(action));
+                    Shadow.OnPersist(action, _outbox.EntriesOf(action));
+                    _log!.Map.TryTermOf(action.First - 1, out ulong before);
+                    _world.Protocol.Persisted(this, action, _outbox.EntriesOf(action), before);
                     break;
-                case VerbKind.Send when verb.Ticket > _told:
-                    _held.Add((verb.To, verb.Message!, verb.Ticket, _heldOrder++));
+                case OutboxActionKind.Send when action.Ticket > _reported:
+                    _held.Add((action.To, action.Message!, action.Ticket, _heldOrder++));
                     break;
-                case VerbKind.Send:
-                    _world.Protocol.Leaves(this, verb.To, verb.Message!);
-                    Send(verb.To, verb.Message!);
+                case OutboxActionKind.Send:
+                    _world.Protocol.Leaves(this, action.To, action.Message!);
+                    Send(action.To, action.Message!);
                     break;
-                case VerbKind.Deliver:
+                case OutboxActionKind.Deliver:
                     Busy++;
-                    _deliverTo = Math.Max(_deliverTo, verb.Last);
+                    _deliverTo = Math.Max(_deliverTo, action.Last);
                     ApplyDelivered();
                     break;
-                case VerbKind.Install:
+                case OutboxActionKind.Install:
                     Busy++;
-                    _world.Protocol.Installed(this, verb.Body.Snapshot);
-                    Restore(verb.Body, verb.Body.Snapshot);
+                    _world.Protocol.Installed(this, action.Body.Snapshot);
+                    Restore(action.Body, action.Body.Snapshot);
                     break;
-                case VerbKind.Answer:
-                    Answer(verb);
+                case OutboxActionKind.Answer:
+                    Answer(action);
                     break;
-                case VerbKind.Ask:
-                    _world.Protocol.Asked(this, verb.Result);
+                case OutboxActionKind.Ask:
+                    _world.Protocol.Asked(this, action.Result);
                     break;
                 default:
-                    if (_world.Trace.Verbose) _world.Log(this, $"note {verb.Text} {verb.A} {verb.B} {verb.C}");
+                    if (_world.Trace.Verbose) _world.Log(this, $"note {action.Text} {action.A} {action.B} {action.C}");
                     break;
             }
         }
@@ -80,21 +80,21 @@ internal sealed partial class CoreNode
             if (client.WaitsFor(command.Asking, this)) client.Receive(done ? Reply.Done : Reply.Unfit, command.Value, version);
         }
         else if (entry.Kind == EntryKind.Configuration && ClusterConfiguration.Decode(entry.Payload) is { } configuration) Machine.Configuration = new ConfigurationAt(index, configuration);
-        _world.Ghost.OnDigest(Number, index, Machine.Digest);
+        _world.DigestOracle.OnDigest(Number, index, Machine.Digest);
         _world.Trace.Add(_world.Schedule.NowMicros, 3, Number, index);
     }
 
-    private void Answer(in Verb verb)
+    private void Answer(in OutboxAction action)
     {
-        var asked = Asked.Of(verb.Proposal);
-        if (verb.Answer == AnswerKind.ReadAt)
+        var tag = ProposalTag.Of(action.Proposal);
+        if (action.Answer == AnswerKind.ReadAt)
         {
-            if (verb.A <= Applied) AnswerRead(asked);
-            else _reads.Add((verb.A, asked));
+            if (action.A <= Applied) AnswerRead(tag);
+            else _reads.Add((action.A, tag));
             return;
         }
-        if (_world.Trace.Verbose) _world.Log(this, $"answers {asked.Kind}: {verb.Answer} {verb.Text}");
-        if (asked.Kind == RequestKind.Read && _world.ClientAt(asked.Client) is var client && client.WaitsFor(asked.Asking, this)) client.Receive(Reply.Refused, 0, 0);
+        if (_world.Trace.Verbose) _world.Log(this, $"answers {tag.Kind}: {action.Answer} {action.Text}");
+        if (tag.Kind == RequestKind.Read && _world.ClientAt(tag.Client) is var client && client.WaitsFor(tag.Asking, this)) client.Receive(Reply.Refused, 0, 0);
     }
 
     private void AnswerReads()
@@ -108,10 +108,10 @@ internal sealed partial class CoreNode
         _reads.RemoveRange(kept, _reads.Count - kept);
     }
 
-    private void AnswerRead(Asked asked)
+    private void AnswerRead(ProposalTag tag)
     {
-        var client = _world.ClientAt(asked.Client);
-        if (!client.WaitsFor(asked.Asking, this)) return;
+        var client = _world.ClientAt(tag.Client);
+        if (!client.WaitsFor(tag.Asking, this)) return;
         var (value, version) = Machine[client.Key];
         client.Receive(Reply.Done, value, version);
     }
@@ -135,20 +135,20 @@ internal sealed partial class CoreNode
 
     private void Transmit(ReplicaId to, ProtocolMessage message, IEntrySource entries)
     {
-        var parcel = _world.NewParcel(Number, Directory, _link);
-        switch (Codec.Encode(message, entries, parcel.Bytes))
+        var corePacket = _world.NewPacket(Number, Directory, _link);
+        switch (Codec.Encode(message, entries, corePacket.Bytes))
         {
             case EntryRead.Later:
                 _delayed!.Add(to, message);
-                _world.Recycle(parcel);
+                _world.Recycle(corePacket);
                 return;
             case EntryRead.Gone:
                 _delayed!.Drop(to);
                 _hostInputs.Enqueue(new Undelivered(to));
-                _world.Recycle(parcel);
+                _world.Recycle(corePacket);
                 return;
         }
-        if (message is BodyMessage { Body.Snapshot: var snapshot }) BeginBody(to, snapshot, parcel, message);
-        else _world.Transmit(this, to, parcel, message);
+        if (message is BodyMessage { Body.Snapshot: var snapshot }) BeginBody(to, snapshot, corePacket, message);
+        else _world.Transmit(this, to, corePacket, message);
     }
 }

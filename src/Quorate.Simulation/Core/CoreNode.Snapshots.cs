@@ -5,9 +5,9 @@ namespace Quorate.Simulation.Core;
 /// <summary>Writes snapshots in slices over several turns, receives them whole, and restores them.</summary>
 internal sealed partial class CoreNode
 {
-    private readonly Queue<Parcel> _bodies = new();
+    private readonly Queue<CorePacket> _bodies = new();
     private readonly List<OutgoingBody> _outgoing = [];
-    private Parcel? _receiving;
+    private CorePacket? _receiving;
     private SnapshotWriter? _writing;
     private byte[] _slices = [];
     private int _written;
@@ -39,7 +39,7 @@ internal sealed partial class CoreNode
 
     private bool _snapshotPending;
 
-    private void HearSnapshots()
+    private void ProcessSnapshots()
     {
         while (_store!.Snapshots.TryTakeEvent(out var e))
         {
@@ -53,9 +53,9 @@ internal sealed partial class CoreNode
                     _snapshotPending = false;
                     _hostInputs.Enqueue(new SnapshotFailed());
                     break;
-                case SnapshotEventKind.Received when _receiving is { } parcel:
+                case SnapshotEventKind.Received when _receiving is { } corePacket:
                     _receiving = null;
-                    if (Codec.Decode(parcel.Bytes.Written, _chunks, e.Body) is { } message) Hand(parcel, message);
+                    if (Codec.Decode(corePacket.Bytes.Written, _chunks, e.Body) is { } message) Hand(corePacket, message);
                     break;
                 default:
                     if (_receiving is { } lost) _hostInputs.Enqueue(new ReceiveFailed(new ReplicaId((byte)lost.From), e.Identity));
@@ -67,31 +67,31 @@ internal sealed partial class CoreNode
         Feed();
     }
 
-    private void BeginReceiving(Parcel parcel)
+    private void BeginReceiving(CorePacket corePacket)
     {
         if (_receiving is not null)
         {
-            _bodies.Enqueue(parcel);
+            _bodies.Enqueue(corePacket);
             return;
         }
-        _receiving = parcel;
-        var receiver = _store!.Snapshots.BeginReceive(0, parcel.Snapshot, parcel.Body!.Length);
-        receiver.Append(parcel.Body);
+        _receiving = corePacket;
+        var receiver = _store!.Snapshots.BeginReceive(0, corePacket.Snapshot, corePacket.Body!.Length);
+        receiver.Append(corePacket.Body);
         receiver.Finish();
     }
 
     /// <summary>A snapshot body that is being sent.</summary>
-    private sealed record OutgoingBody(ReplicaId To, ProtocolMessage Said, Parcel Parcel, BodyStream Stream, byte[] Bytes)
+    private sealed record OutgoingBody(ReplicaId To, ProtocolMessage Said, CorePacket Packet, BodyStream Stream, byte[] Bytes)
     {
         public int Read { get; set; }
     }
 
     // The core names what to stream; the store holds it under that identity, or holds a newer one by now.
-    private void BeginBody(ReplicaId to, SnapshotIdentity wanted, Parcel parcel, ProtocolMessage said)
+    private void BeginBody(ReplicaId to, SnapshotIdentity wanted, CorePacket corePacket, ProtocolMessage said)
     {
         var handle = _store!.Snapshots.Newest(0);
         if (handle.Snapshot != wanted) _hostInputs.Enqueue(new Undelivered(to));
-        else _outgoing.Add(new OutgoingBody(to, said, parcel, _store.Snapshots.OpenBody(handle)!, new byte[handle.Bytes]));
+        else _outgoing.Add(new OutgoingBody(to, said, corePacket, _store.Snapshots.OpenBody(handle)!, new byte[handle.Bytes]));
     }
 
     private void SendBodies()
@@ -107,8 +107,8 @@ internal sealed partial class CoreNode
             if (body.Read < body.Bytes.Length) _hostInputs.Enqueue(new Undelivered(body.To));
             else
             {
-                (body.Parcel.Body, body.Parcel.Snapshot, body.Parcel.SentMicros) = (body.Bytes, body.Stream.Body.Snapshot, _world.Schedule.NowMicros);
-                _world.Transmit(this, body.To, body.Parcel, body.Said);
+                (body.Packet.Body, body.Packet.Snapshot, body.Packet.SentMicros) = (body.Bytes, body.Stream.Body.Snapshot, _world.Schedule.NowMicros);
+                _world.Transmit(this, body.To, body.Packet, body.Said);
             }
         }
     }
@@ -124,7 +124,7 @@ internal sealed partial class CoreNode
         Applied = identity.Index;
         _deliverTo = Math.Max(_deliverTo, Applied);
         _appliedTerm = identity.Term;
-        _world.Ghost.OnDigest(Number, Applied, Machine.Digest);
+        _world.DigestOracle.OnDigest(Number, Applied, Machine.Digest);
         AnswerReads();
     }
 }

@@ -4,7 +4,7 @@ namespace Quorate.Simulation.Core;
 internal sealed partial class CoreNode
 {
     /// <summary>Changed between two lives only.</summary>
-    public bool SpeaksV010 { get; set; }
+    public bool UsesV010 { get; set; }
 
     private IProtocolCodec Codec => _world.Protocol.CodecOf(this);
 }

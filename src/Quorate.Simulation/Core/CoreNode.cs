@@ -13,21 +13,21 @@ namespace Quorate.Simulation.Core;
 internal sealed partial class CoreNode : SimMachine
 {
     private readonly CoreWorld _world;
-    private readonly Queue<Parcel> _inbox = new();
+    private readonly Queue<CorePacket> _inbox = new();
     private readonly Queue<CoreRequest> _asked = new();
     private readonly Queue<HostMessage> _hostInputs = new();
     private readonly List<(ReplicaId To, ProtocolMessage Message, Ticket After, long Order)> _held = [], _released = [];
-    private readonly List<(long Position, Asked Asked)> _reads = [];
+    private readonly List<(long Position, ProposalTag Asked)> _reads = [];
     private readonly List<Proposal> _batch = [];
     private Outbox _outbox = new();
     private PayloadChunks _chunks = new();
     private MemberStore? _store;
     private PartitionLog? _log;
     private IProtocolCore? _core;
-    private Ticket _told;
+    private Ticket _reported;
     private DelayedSends? _delayed;
     private EntryFetch? _applying;
-    private long _deliverTo, _appliedTold;
+    private long _deliverTo, _appliedReported;
     private Role _lastRole;
     private long _heldOrder, _operated, _lastTurn, _gapEnd, _link;
     private ulong _appliedTerm;
@@ -69,11 +69,11 @@ internal sealed partial class CoreNode : SimMachine
 
     public ReplicaStatus Status => _core!.StatusAt(Now);
 
-    protected override Picture.Story? Story => _world.Trace.Story;
+    protected override Picture.RunTimeline? Timeline => _world.Trace.Timeline;
 
     public override void Note(int level, string text)
     {
-        Story?.Happens("n" + Number, Picture.Moment.Note, _world.Schedule.NowMicros, text);
+        Timeline?.Happens("n" + Number, Picture.TimelineMarkKind.Note, _world.Schedule.NowMicros, text);
         if (_world.Trace.Verbose) _world.Log(this, text);
     }
 
@@ -105,17 +105,17 @@ internal sealed partial class CoreNode : SimMachine
         _applying = new EntryFetch(_log);
         var recovered = _log.Recover(Self, _world.NextSeed());
         Machine = new RegisterMachine(_world.Plan.Keys);
-        Applied = _deliverTo = _appliedTold = 0;
+        Applied = _deliverTo = _appliedReported = 0;
         if (!recovered.Snapshot.IsNone) Restore(_store.Snapshots.Newest(0), recovered.Snapshot);
         recovered = WithBootstrap(recovered);
         if (ShadowOf != Directory) Shadow = new CoreShadow { EntriesAreVotes = _world.Protocol.EntriesAreVotes };
         ShadowOf = Directory;
         Shadow.OnRecovered(Number, recovered.Log, recovered.Promise, recovered.Snapshot);
         _world.Protocol.Starting(this);
-        _core = _world.Protocol.MakeCore();
+        _core = _world.Protocol.CreateCore();
         _outbox = new Outbox();
         _chunks = new PayloadChunks();
-        _told = default;
+        _reported = default;
         _lastRole = Role.Follower;
         _link++;
         _alive = true;
@@ -125,7 +125,7 @@ internal sealed partial class CoreNode : SimMachine
         _looksRound = true;
         _core.Start(_now, recovered, _outbox);
         _world.Protocol.Started(this, recovered);
-        Story?.Begins("n" + Number, Picture.Stretch.Role, _world.Schedule.NowMicros, $"{Status.Role} of term {Status.Term}");
+        Timeline?.Begins("n" + Number, Picture.TimelineSpanKind.Role, _world.Schedule.NowMicros, $"{Status.Role} of term {Status.Term}");
         Stepped();
         WakeAfter(0);
         WatchDisk();
@@ -156,12 +156,12 @@ internal sealed partial class CoreNode : SimMachine
     }
 
     /// <summary><see cref="Arrive"/>, made once.</summary>
-    public Action<Parcel> Arriving { get; }
+    public Action<CorePacket> Arriving { get; }
 
-    public void Arrive(Parcel parcel)
+    public void Arrive(CorePacket corePacket)
     {
         if (!Alive) return;
-        _inbox.Enqueue(parcel);
+        _inbox.Enqueue(corePacket);
         Hear();
     }
 
@@ -188,7 +188,7 @@ internal sealed partial class CoreNode : SimMachine
         if (_now.Micros - _lastTurn > Limits.MaxCountedGapMicros) _gapEnd = _world.Schedule.NowMicros;
         _lastTurn = _now.Micros;
         Feed();
-        while (_inbox.TryDequeue(out var parcel)) Receive(parcel);
+        while (_inbox.TryDequeue(out var corePacket)) Receive(corePacket);
         if (_asked.Count > 0) Propose();
         if (_core!.NextWake <= _now.Micros)
         {
@@ -196,9 +196,9 @@ internal sealed partial class CoreNode : SimMachine
             Stepped();
             _looksRound = true;
         }
-        if (_looksRound && Applied != _appliedTold)
+        if (_looksRound && Applied != _appliedReported)
         {
-            _hostInputs.Enqueue(new Applied(_appliedTold = Applied));
+            _hostInputs.Enqueue(new Applied(_appliedReported = Applied));
             Feed();
         }
         if ((_looksRound || HasStorageWork) && !Poll()) return;
@@ -227,18 +227,18 @@ internal sealed partial class CoreNode : SimMachine
             ApplyDelivered();
             SendDelayed();
             SendBodies();
-            HearSnapshots();
+            ProcessSnapshots();
         }
-        while (HearDurable());
+        while (ProcessDurable());
         _storeWake = _store!.NextWake;
         return true;
     }
 
-    private bool HearDurable()
+    private bool ProcessDurable()
     {
         var durable = _log!.Durable;
-        if (durable <= _told) return false;
-        _told = durable;
+        if (durable <= _reported) return false;
+        _reported = durable;
         Release(durable);
         _core!.Durable(_now, durable, _outbox);
         Stepped();
@@ -266,21 +266,21 @@ internal sealed partial class CoreNode : SimMachine
         _released.Clear();
     }
 
-    private void Receive(Parcel parcel)
+    private void Receive(CorePacket corePacket)
     {
-        if (parcel.Body is not null)
+        if (corePacket.Body is not null)
         {
-            BeginReceiving(parcel);
+            BeginReceiving(corePacket);
             return;
         }
-        if (Codec.Decode(parcel.Bytes.Written, _chunks, default) is { } message) Hand(parcel, message);
-        if (--parcel.Copies == 0) _world.Recycle(parcel);
+        if (Codec.Decode(corePacket.Bytes.Written, _chunks, default) is { } message) Hand(corePacket, message);
+        if (--corePacket.Copies == 0) _world.Recycle(corePacket);
     }
 
-    private void Hand(Parcel parcel, ProtocolMessage message)
+    private void Hand(CorePacket corePacket, ProtocolMessage message)
     {
-        if (_world.Trace.Verbose) _world.Log(this, $"<- n{parcel.From} {_world.Protocol.Describe(message)}");
-        var from = new Sender(new ReplicaId((byte)parcel.From), parcel.Directory, parcel.Link, parcel.SentMicros <= _gapEnd);
+        if (_world.Trace.Verbose) _world.Log(this, $"<- n{corePacket.From} {_world.Protocol.Describe(message)}");
+        var from = new Sender(new ReplicaId((byte)corePacket.From), corePacket.Directory, corePacket.Link, corePacket.SentMicros <= _gapEnd);
         var role = Status.Role;
         if (role == Role.Follower && _core!.Configuration is var now && !now.IsVoter(Self, Directory)) role = Role.Learner;
         _core!.Receive(_now, from, message, _outbox);
@@ -293,7 +293,7 @@ internal sealed partial class CoreNode : SimMachine
         int room = Status.MayPropose;
         while (_asked.TryDequeue(out var request))
         {
-            long id = new Asked(request.Kind, request.Command.Client, request.Client is null ? ++_operated : request.Command.Asking).Number;
+            long id = new ProposalTag(request.Kind, request.Command.Client, request.Client is null ? ++_operated : request.Command.Asking).Number;
             switch (request.Kind)
             {
                 case RequestKind.Command:
@@ -345,9 +345,9 @@ internal sealed partial class CoreNode : SimMachine
     {
         _core!.CheckInvariants();
         _world.Protocol.Stepped(this);
-        if ((!_world.Trace.Verbose && _world.Trace.Story is null) || (Status.Role is var role && role == _lastRole)) return;
+        if ((!_world.Trace.Verbose && _world.Trace.Timeline is null) || (Status.Role is var role && role == _lastRole)) return;
         _lastRole = role;
-        _world.Trace.Story?.Begins("n" + Number, Picture.Stretch.Role, _world.Schedule.NowMicros, $"{role} of term {Status.Term}");
+        _world.Trace.Timeline?.Begins("n" + Number, Picture.TimelineSpanKind.Role, _world.Schedule.NowMicros, $"{role} of term {Status.Term}");
         if (_world.Trace.Verbose) _world.Log(this, $"is {role} of term {Status.Term}");
     }
 

@@ -16,7 +16,7 @@ internal sealed class CorePlan : FaultPlan
         Double = prng.Chance(0.5) ? Pick(ref prng, 0.01, 0.1) : 0;
         Late = prng.Chance(0.5) ? Pick(ref prng, 0.01, 0.05, 0.2) : 0;
         LateMicros = Pick(ref prng, 5_000, 100_000, 800_000);
-        LyingHints = Rate(ref prng, 0.3);
+        FalseHints = Rate(ref prng, 0.3);
         Membership = Rate(ref prng, 0.35);
         if (Membership > 0) Wipe = Damage = 0; // an operator who takes a vote from the well while another is ill asks for what nobody promises
         SnapshotBytes = Pick(ref prng, 2_000, 20_000, 1_000_000);
@@ -29,13 +29,13 @@ internal sealed class CorePlan : FaultPlan
         if (Members >= 3 && Membership + Wipe + Damage == 0) Rot = Rate(ref aside, 0.6);
         aside = new Prng(aside.Next() ^ 0x0101);
         Upgrade = Rate(ref aside, 0.2);
-        if (Upgrade > 0) SpeakV010 = 1 + aside.Below(63);
+        if (Upgrade > 0) UseV010 = 1 + aside.Below(63);
         LastKeys = Keys;
         Wander = 0.1;
         if (options.World != WorldKind.Core) BeLong(ref aside, options.World == WorldKind.Busy);
         if (options.Members > 0) (Members, Spares) = (options.Members, 0);
         if (options.Protocol != "primary-backup") return;
-        Membership = Rot = Upgrade = SpeakV010 = Spares = 0; // the catalogue seats its replicas, and who lost entries is not in sync
+        Membership = Rot = Upgrade = UseV010 = Spares = 0; // the catalogue seats its replicas, and who lost entries is not in sync
         if (Members > 1 && options.World == WorldKind.Core) Dwindle = Rate(ref aside, 0.3);
     }
 
@@ -44,7 +44,7 @@ internal sealed class CorePlan : FaultPlan
     {
         Members = prng.Chance(0.6) ? 3 : 5;
         Spares = 0;
-        Loss = Double = Late = LyingHints = Membership = Rot = Upgrade = SpeakV010 = 0;
+        Loss = Double = Late = FalseHints = Membership = Rot = Upgrade = UseV010 = 0;
         SmallWindows = false;
         Overtaking = 0.01;
         TurnMicros = busy ? 50 : 1;
@@ -69,7 +69,7 @@ internal sealed class CorePlan : FaultPlan
     public long Dwindle { get; private set; }
 
     /// <summary>A bit for each node that begins with v0.1.0's messages.</summary>
-    public long SpeakV010 { get; private set; }
+    public long UseV010 { get; private set; }
 
     public int Members { get; private set; }
     public int Spares { get; private set; }
@@ -89,7 +89,7 @@ internal sealed class CorePlan : FaultPlan
 
     /// <summary>Chance that a message may overtake others of its link.</summary>
     public double Overtaking { get; private set; } = 1;
-    public long LyingHints { get; private set; }
+    public long FalseHints { get; private set; }
     public long Membership { get; private set; }
 
     /// <summary>Entries rot at any number of members at a time, while their machines have no power: that may stop them, and must not make them forget (storage.md §2.4). Only where nothing else takes a disk or a vote away.</summary>

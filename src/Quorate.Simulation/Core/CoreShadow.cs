@@ -20,9 +20,9 @@ internal sealed class CoreShadow
     public LogMap Log { get; private set; } = new();
     public Promise Promise { get; private set; }
 
-    public void OnPersist(in Verb verb, ReadOnlySpan<Entry> entries)
+    public void OnPersist(in OutboxAction action, ReadOnlySpan<Entry> entries)
     {
-        _pending.Add(new Written(verb, _lengths.Count, entries.Length));
+        _pending.Add(new Written(action, _lengths.Count, entries.Length));
         foreach (ref readonly var entry in entries) _lengths.Add(entry.Payload.Length);
     }
 
@@ -193,7 +193,7 @@ internal sealed class CoreShadow
     /// <summary>A persist request without its payload.</summary>
     private readonly record struct Written(PersistKind Kind, Ticket Ticket, long First, long Last, ulong Term, Promise Promise, SnapshotIdentity Snapshot, bool KeepTail, int LengthsAt, int Count)
     {
-        public Written(in Verb verb, int lengthsAt, int count) : this(verb.Persist, verb.Ticket, verb.First, verb.Last, verb.Term, verb.Promise, verb.Snapshot, verb.KeepTail, lengthsAt, count)
+        public Written(in OutboxAction action, int lengthsAt, int count) : this(action.Persist, action.Ticket, action.First, action.Last, action.Term, action.Promise, action.Snapshot, action.KeepTail, lengthsAt, count)
         {
         }
     }

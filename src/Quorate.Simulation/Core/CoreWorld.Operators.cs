@@ -47,12 +47,12 @@ internal sealed partial class CoreWorld
     {
         Schedule.After(30_000 + _prng.Below(100_000), () =>
         {
-            if (Loaded) Mend();
+            if (Loaded) Repair();
             Operate();
         });
     }
 
-    private void Mend()
+    private void Repair()
     {
         if (Leader() is not { } leader) return;
         var configuration = leader.Core.Configuration;

@@ -20,7 +20,7 @@ internal sealed partial class CoreWorld
     private readonly List<CoreClient> _clients = [];
     private readonly VersionedRegister[] _registers; // by key: what came of all operations
     private readonly List<Operation> _history = [];  // the operations themselves, where they are few
-    private readonly Stack<Parcel> _parcels = new();
+    private readonly Stack<CorePacket> _packets = new();
     private readonly LossyNetwork _network;
     private readonly CoreFaults _faults;
     private Prng _prng, _seeds;
@@ -30,7 +30,7 @@ internal sealed partial class CoreWorld
     public CoreWorld(ulong seed, SimOptions options)
     {
         _options = options;
-        Trace = new Trace(options.Line) { Story = options.Story };
+        Trace = new Trace(options.Line) { Timeline = options.Timeline };
         _prng = new Prng(seed);
         _seeds = new Prng(seed ^ 0x5EED);
         Plan = new CorePlan(ref _prng, options);
@@ -47,16 +47,16 @@ internal sealed partial class CoreWorld
         };
         _faults = new CoreFaults(this, _network, _nodes, NextSeed()) { Script = options.Script, Record = options.Record };
         Protocol = ProtocolUnderTest.Of(options.Protocol, this);
-        Seen = new Coverage.Sightings(Protocol.Book);
+        Seen = new Coverage.MessageCoverage(Protocol.Classifier);
         _maxSteps = options.World == WorldKind.Core ? StepsASecond * Math.Max(10, options.FaultMicros / 1_000_000) : long.MaxValue;
     }
 
     public CorePlan Plan { get; }
     public Schedule Schedule { get; } = new();
     public Trace Trace { get; }
-    public CoreGhost Ghost { get; } = new();
+    public CoreDigestOracle DigestOracle { get; } = new();
     public ProtocolUnderTest Protocol { get; }
-    public Coverage.Sightings Seen { get; }
+    public Coverage.MessageCoverage Seen { get; }
     public FaultTally Faults => _faults.Tally;
     public long Operations { get; private set; }
 
@@ -89,7 +89,7 @@ internal sealed partial class CoreWorld
         RunUntil(_options.FaultMicros);
         _faults.Heal();
         foreach (var client in _clients) client.Finish();
-        if (RunUntilDone()) BecomeQuiet();
+        if (RunUntilDone()) AwaitQuiescence();
         Check();
     }
 
@@ -125,41 +125,41 @@ internal sealed partial class CoreWorld
     public void OnStopped(CoreNode node) => _faults.OnStopped(node);
 
     /// <summary>A message's room; <see cref="Recycle"/> takes it back when nobody reads it any more.</summary>
-    public Parcel NewParcel(int from, ulong directory, long link)
+    public CorePacket NewPacket(int from, ulong directory, long link)
     {
-        if (!_parcels.TryPop(out var parcel)) parcel = new Parcel();
-        (parcel.From, parcel.Directory, parcel.Link, parcel.SentMicros) = (from, directory, link, Schedule.NowMicros);
-        return parcel;
+        if (!_packets.TryPop(out var corePacket)) corePacket = new CorePacket();
+        (corePacket.From, corePacket.Directory, corePacket.Link, corePacket.SentMicros) = (from, directory, link, Schedule.NowMicros);
+        return corePacket;
     }
 
-    public void Recycle(Parcel parcel)
+    public void Recycle(CorePacket corePacket)
     {
-        parcel.Bytes.Clear();
-        parcel.Body = null;
-        _parcels.Push(parcel);
+        corePacket.Bytes.Clear();
+        corePacket.Body = null;
+        _packets.Push(corePacket);
     }
 
-    public void Transmit(CoreNode from, ReplicaId to, Parcel parcel, ProtocolMessage message)
+    public void Transmit(CoreNode from, ReplicaId to, CorePacket corePacket, ProtocolMessage message)
     {
         if (NodeAt(to.Value) is not { } target) return;
-        Trace.Add(Schedule.NowMicros, 1, from.Number * 16 + to.Value, Crc32C.Of(parcel.Bytes.Written));
-        if (parcel.Body is null && Trace.Story is null) _network.Send(from.Number, to.Value, parcel, target.Arriving);
-        else TransmitTold(from, target, parcel, message);
+        Trace.Add(Schedule.NowMicros, 1, from.Number * 16 + to.Value, Crc32C.Of(corePacket.Bytes.Written));
+        if (corePacket.Body is null && Trace.Timeline is null) _network.Send(from.Number, to.Value, corePacket, target.Arriving);
+        else TransmitTold(from, target, corePacket, message);
     }
 
     // A body that does not arrive is undelivered, and its link says so; a story hears of every arrival.
-    private void TransmitTold(CoreNode from, CoreNode target, Parcel parcel, ProtocolMessage message)
+    private void TransmitTold(CoreNode from, CoreNode target, CorePacket corePacket, ProtocolMessage message)
     {
-        long drawn = Trace.Story?.Sent("n" + from.Number, "n" + target.Number, Schedule.NowMicros, Protocol.Describe(message)) ?? 0;
+        long drawn = Trace.Timeline?.Sent("n" + from.Number, "n" + target.Number, Schedule.NowMicros, Protocol.Describe(message)) ?? 0;
         int life = from.Incarnation;
         bool arrived = false;
-        _network.Send(from.Number, target.Number, parcel, p =>
+        _network.Send(from.Number, target.Number, corePacket, p =>
         {
-            Trace.Story?.Arrived(drawn, Schedule.NowMicros);
+            Trace.Timeline?.Arrived(drawn, Schedule.NowMicros);
             arrived = target.Alive;
             target.Arrive(p);
         });
-        if (parcel.Body is null) return;
+        if (corePacket.Body is null) return;
         Schedule.After(200_000, () =>
         {
             if (!arrived && from.Incarnation == life) from.Notify(new Undelivered(target.Self));
@@ -187,7 +187,7 @@ internal sealed partial class CoreWorld
     private CoreNode NewNode(int number)
     {
         var clock = new SimClock(_prng.Below(1L << 40), (int)_prng.Between(-300, 300), 1_700_000_000_000 + _prng.Below(1_000_000));
-        return new CoreNode(this, number, clock, Plan.NewDisk(NextSeed()), NextSeed()) { SpeaksV010 = (Plan.SpeakV010 >> number & 1) != 0 };
+        return new CoreNode(this, number, clock, Plan.NewDisk(NextSeed()), NextSeed()) { UsesV010 = (Plan.UseV010 >> number & 1) != 0 };
     }
 
     /// <summary>A node that has just begun hears of everybody, and everybody of it.</summary>
@@ -214,7 +214,7 @@ internal sealed partial class CoreWorld
     private void RunUntil(long until)
     {
         while (Schedule.Step(until))
-            if (Schedule.Steps > _maxSteps) throw new BreachException("Progress", $"{_maxSteps} steps, and it is {Schedule.NowMicros} us: messages beget messages; {Standings()}");
+            if (Schedule.Steps > _maxSteps) throw new BreachException("Progress", $"{_maxSteps} steps, and it is {Schedule.NowMicros} us: messages beget messages; {DescribeMembers()}");
     }
 
     // False when so much rotted that nobody may lead, or decide.
@@ -223,15 +223,15 @@ internal sealed partial class CoreWorld
         long deadline = Schedule.NowMicros + _options.HealMicros;
         while (!AllDone())
         {
-            if (Schedule.NowMicros >= deadline && MarksForbidALeader()) return false;
+            if (Schedule.NowMicros >= deadline && MarksPreventElection()) return false;
             if (Schedule.NowMicros >= deadline)
-                throw new BreachException("Progress", $"healed at {deadline - _options.HealMicros} us, and {_clients.Count(c => !c.Done)} clients still wait {_options.HealMicros} us later; {Standings()}");
+                throw new BreachException("Progress", $"healed at {deadline - _options.HealMicros} us, and {_clients.Count(c => !c.Done)} clients still wait {_options.HealMicros} us later; {DescribeMembers()}");
             RunUntil(Math.Min(deadline, Schedule.NowMicros + 50_000));
         }
         return true;
     }
 
-    private bool MarksForbidALeader()
+    private bool MarksPreventElection()
     {
         if (Plan.Rot == 0 || !(Protocol.LostBasesForbidProgress(_nodes) || (Leader() is null && Protocol.MarksForbidProgress(_nodes)))) return false;
         if (Trace.Verbose) Trace.Line(Schedule.NowMicros, "", "*** so much rotted that nobody may lead, or decide");
@@ -249,7 +249,7 @@ internal sealed partial class CoreWorld
     // Every replica that lives and is configured has reached the end of what is decided.
     private bool Level()
     {
-        long end = Ghost.Last;
+        long end = DigestOracle.Last;
         foreach (var node in _nodes)
             if (node.Alive && Configuration()?.Find(node.Self) is { } me && me.Directory == node.Directory && node.Applied < end) return false;
         return true;
@@ -267,14 +267,14 @@ internal sealed partial class CoreWorld
     }
 
     // DESIGN §3: an idle group costs beats and nothing else.
-    private void BecomeQuiet()
+    private void AwaitQuiescence()
     {
         Loaded = false;
         RunUntil(Schedule.NowMicros + 1_500_000);
         var before = _nodes.ConvertAll(n => n.Busy);
         RunUntil(Schedule.NowMicros + 1_000_000);
         for (int i = 0; i < _nodes.Count; i++)
-            if (_nodes[i].Busy != before[i]) throw new BreachException("IdleIsQuiet", $"n{i + 1} wrote or delivered {_nodes[i].Busy - before[i]} times in an idle second; {Standings()}");
+            if (_nodes[i].Busy != before[i]) throw new BreachException("IdleIsQuiet", $"n{i + 1} wrote or delivered {_nodes[i].Busy - before[i]} times in an idle second; {DescribeMembers()}");
     }
 
     private void Check()
@@ -282,9 +282,9 @@ internal sealed partial class CoreWorld
         for (int key = 0; key < _registers.Length; key++)
             if (_registers[key].Check() is { } reason) throw new BreachException("Linearizable", string.Join("\n  ", _history.FindAll(o => o.Key == key).Prepend((object)$"no order explains key {key}: {reason}")));
         // Short histories are searched as well, for a while: a second opinion of a checker that knows nothing of the first.
-        if (_history.Count <= SearchedOperations && Linearizability.Check(new VersionedModel(refusalsShowVersion: true), _history, out var broken, SearchedSteps) == Verdict.Broken)
+        if (_history.Count <= SearchedOperations && Linearizability.Check(new VersionedModel(refusalsShowVersion: true), _history, out var broken, SearchedSteps) == LinearizabilityResult.Broken)
             throw new BreachException("Linearizable", string.Join("\n  ", broken.Prepend((object)$"no order explains key {broken[0].Key} (found by the search alone):")));
     }
 
-    private string Standings() => string.Join("; ", _nodes.Select(n => n.Alive ? $"n{n.Number} {n.Status.Role} t{n.Status.Term} applied {n.Applied} log {n.Log.Map.BeginIndex}..{n.Log.Map.Last} of [{n.Core.Configuration}]" : $"n{n.Number} down"));
+    private string DescribeMembers() => string.Join("; ", _nodes.Select(n => n.Alive ? $"n{n.Number} {n.Status.Role} t{n.Status.Term} applied {n.Applied} log {n.Log.Map.BeginIndex}..{n.Log.Map.Last} of [{n.Core.Configuration}]" : $"n{n.Number} down"));
 }

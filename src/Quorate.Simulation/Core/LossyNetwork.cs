@@ -3,7 +3,7 @@ using Quorate.Simulation.Time;
 namespace Quorate.Simulation.Core;
 
 /// <summary>A message in flight between two cores. It returns to the pool after all copies have been delivered.</summary>
-internal sealed class Parcel
+internal sealed class CorePacket
 {
     public int From { get; set; }
 
@@ -31,15 +31,15 @@ internal sealed class Parcel
 /// A network with weaker guarantees than TCP. It loses, duplicates, delays and reorders messages, even across restarts of the sender and
 /// receiver.
 /// </summary>
-internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) : Timed
+internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) : ScheduledEvent
 {
     private readonly bool[] _blocked = new bool[machines * machines];
-    private readonly List<Flying> _flying = [];
+    private readonly List<Delivery> _flying = [];
     private readonly Stack<int> _free = new();
     private Prng _prng = new(seed);
 
     /// <summary>A scheduled delivery of one copy of a message.</summary>
-    private readonly record struct Flying(int From, int To, Parcel Parcel, Action<Parcel> Arrive, long Number, int Lives);
+    private readonly record struct Delivery(int From, int To, CorePacket Packet, Action<CorePacket> Arrive, long Number, int Lives);
 
     public double Loss { get; set; }
     public double Double { get; set; }
@@ -64,12 +64,12 @@ internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) 
     private readonly long[] _arrived = new long[machines * machines], _newest = new long[machines * machines];
     private long _sent;
 
-    public void Send(int from, int to, Parcel parcel, Action<Parcel> arrive)
+    public void Send(int from, int to, CorePacket corePacket, Action<CorePacket> arrive)
     {
         int copies = Loss > 0 && _prng.Chance(Loss) ? 0 : Double > 0 && _prng.Chance(Double) ? 2 : 1;
         if (copies != 1) Struck?.Invoke(copies == 0 ? Faults.FaultKind.MessageLost : Faults.FaultKind.MessageDoubled);
-        parcel.Copies = copies;
-        var flying = new Flying(from, to, parcel, arrive, ++_sent, IncarnationsOf(from, to));
+        corePacket.Copies = copies;
+        var delivery = new Delivery(from, to, corePacket, arrive, ++_sent, IncarnationsOf(from, to));
         for (int i = 0; i < copies; i++)
         {
             long delay = 40 + _prng.Below(80);
@@ -78,12 +78,12 @@ internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) 
                 delay += _prng.Below(LateMicros);
                 Struck?.Invoke(Faults.FaultKind.MessageDelayed);
             }
-            if (parcel.Body is { } body) delay += body.Length / 100;
-            if (_free.TryPop(out int slot)) _flying[slot] = flying;
+            if (corePacket.Body is { } body) delay += body.Length / 100;
+            if (_free.TryPop(out int slot)) _flying[slot] = delivery;
             else
             {
                 slot = _flying.Count;
-                _flying.Add(flying);
+                _flying.Add(delivery);
             }
             long due = schedule.NowMicros + delay;
             ref long newest = ref _newest[from * machines + to];
@@ -95,7 +95,7 @@ internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) 
 
     public override void Due(long detail)
     {
-        var (from, to, parcel, arrive, number, lives) = _flying[(int)detail];
+        var (from, to, corePacket, arrive, number, lives) = _flying[(int)detail];
         _flying[(int)detail] = default;
         _free.Push((int)detail);
         if (IsBlocked(from, to)) return;
@@ -103,7 +103,7 @@ internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) 
         if (number < last) Struck?.Invoke(Faults.FaultKind.MessageReordered);
         last = Math.Max(last, number);
         if (IncarnationsOf(from, to) != lives) Struck?.Invoke(Faults.FaultKind.MessageOfEarlierLife);
-        arrive(parcel);
+        arrive(corePacket);
     }
 
     private int IncarnationsOf(int from, int to) => IncarnationOf is null ? 0 : IncarnationOf(from) + IncarnationOf(to);

@@ -45,9 +45,9 @@ internal sealed class RegisterMachine(int keys)
         Count++;
         ref var register = ref _registers[command.Key];
         if (command.Expected >= 0 && command.Expected != register.Version) return (false, register.Version);
-        _sum -= PrintOf(command.Key, register);
+        _sum -= FingerprintOf(command.Key, register);
         register = (command.Value, register.Version + 1);
-        _sum += PrintOf(command.Key, register);
+        _sum += FingerprintOf(command.Key, register);
         return (true, register.Version);
     }
 
@@ -83,7 +83,7 @@ internal sealed class RegisterMachine(int keys)
         for (int i = 0; i < _registers.Length; i++)
         {
             _registers[i] = (r.Int64(), r.Int64());
-            if (_registers[i].Version > 0) _sum += PrintOf(i, _registers[i]);
+            if (_registers[i].Version > 0) _sum += FingerprintOf(i, _registers[i]);
         }
         long index = r.Int64();
         var configuration = ClusterConfiguration.Decode(r.Sized());
@@ -91,7 +91,7 @@ internal sealed class RegisterMachine(int keys)
         return r.Ok && r.AtEnd;
     }
 
-    private static ulong PrintOf(int key, (long Value, long Version) register)
+    private static ulong FingerprintOf(int key, (long Value, long Version) register)
     {
         if (register.Version == 0) return 0;
         var print = new Fingerprint();

@@ -11,10 +11,10 @@ internal sealed class CoverageTally
     /// <summary>Pairs of (message, role) that came up so far, and how many there are: what the plain build can see of the rules, for a line of progress.</summary>
     public int Reached { get; private set; }
 
-    public int Pairs => Book is null ? 0 : (Book.Names.Count - 1) * Sightings.Roles;
+    public int Pairs => Classifier is null ? 0 : (Classifier.Names.Count - 1) * MessageCoverage.Roles;
 
     /// <summary>Whose messages were seen; null for nobody's.</summary>
-    public MessageBook? Book { get; private set; }
+    public MessageClassifier? Classifier { get; private set; }
 
     public long Seeds { get; private set; }
 
@@ -35,32 +35,32 @@ internal sealed class CoverageTally
                 if ((rules[i >> 6] >> (i & 63) & 1) != 0) _rules[i]++;
 #endif
         if (outcome.Seen is not { } seen) return;
-        int kinds = seen.Book.Names.Count;
-        if (Book is null)
+        int kinds = seen.Classifier.Names.Count;
+        if (Classifier is null)
         {
-            Book = seen.Book;
-            _pairs = new int[kinds * Sightings.Roles];
-            _answers = new int[kinds * Sightings.Roles * kinds];
+            Classifier = seen.Classifier;
+            _pairs = new int[kinds * MessageCoverage.Roles];
+            _answers = new int[kinds * MessageCoverage.Roles * kinds];
         }
         for (int kind = 1; kind < kinds; kind++)
         {
-            for (int role = 0; role < Sightings.Roles; role++)
+            for (int role = 0; role < MessageCoverage.Roles; role++)
             {
                 bool any = false;
                 for (int answer = 0; answer < kinds; answer++)
                 {
                     if (!seen.Has(kind, (Role)role, answer)) continue;
                     any = true;
-                    _answers[(kind * Sightings.Roles + role) * kinds + answer]++;
+                    _answers[(kind * MessageCoverage.Roles + role) * kinds + answer]++;
                 }
-                if (any && _pairs[kind * Sightings.Roles + role]++ == 0) Reached++;
+                if (any && _pairs[kind * MessageCoverage.Roles + role]++ == 0) Reached++;
             }
         }
     }
 
-    public int SeedsOf(int message, Role role) => _pairs[message * Sightings.Roles + (int)role];
+    public int SeedsOf(int message, Role role) => _pairs[message * MessageCoverage.Roles + (int)role];
 
-    public int SeedsOf(int message, Role role, int answer) => _answers[(message * Sightings.Roles + (int)role) * Book!.Names.Count + answer];
+    public int SeedsOf(int message, Role role, int answer) => _answers[(message * MessageCoverage.Roles + (int)role) * Classifier!.Names.Count + answer];
 
 #if MUTANTS
     private readonly int[] _rules = new int[Enum.GetValues<Rule>().Length];

@@ -3,7 +3,7 @@ using System.Reflection;
 namespace Quorate.Simulation.Coverage;
 
 /// <summary>A numbered rule: its identifier in the code, its section, its number in that section, and its description.</summary>
-internal sealed record NumberedRule(Rule Rule, string Room, int Number, string Text);
+internal sealed record NumberedRule(Rule Rule, string Section, int Number, string Text);
 
 /// <summary>Loads the rules tracked for coverage from rules.txt. The Raft README lists its rules under the same numbers.</summary>
 internal static class RuleCatalog
@@ -36,7 +36,7 @@ internal static class RuleCatalog
     {
         var text = new System.Text.StringBuilder();
         foreach (var rule in All)
-            if (rule.Room.StartsWith(room, StringComparison.Ordinal)) text.Append(System.Globalization.CultureInfo.InvariantCulture, $"{rule.Number}. {rule.Text} (`{rule.Rule}`)\n");
+            if (rule.Section.StartsWith(room, StringComparison.Ordinal)) text.Append(System.Globalization.CultureInfo.InvariantCulture, $"{rule.Number}. {rule.Text} (`{rule.Rule}`)\n");
         return text.ToString();
     }
 }

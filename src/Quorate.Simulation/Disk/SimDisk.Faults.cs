@@ -92,7 +92,7 @@ internal sealed partial class SimDisk
     }
 
     /// <summary>Room again, no failure in waiting, no stall: what was written badly stays as it is.</summary>
-    public void Mend()
+    public void Repair()
     {
         Capacity = long.MaxValue;
         _failOps = _trapOps = SimDiskOp.None;
@@ -153,7 +153,7 @@ internal sealed partial class SimDisk
         Path.GetDirectoryName(directory) == parent
         && !_names.Keys.Any(path => Path.GetDirectoryName(path) == directory && path.EndsWith(ending, StringComparison.Ordinal)));
 
-    private void TakeRoom(string path, SimFile file, long end)
+    private void ReserveSpace(string path, SimFile file, long end)
     {
         if (end <= file.Length || UsedBytes + end - file.Length <= Capacity) return;
         if (!_refusedSince) Struck?.Invoke(Faults.FaultKind.DiskFull);

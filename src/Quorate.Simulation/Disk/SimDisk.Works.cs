@@ -38,7 +38,7 @@ internal sealed partial class SimDisk
     {
         var q = Of(queue);
         var (min, max) = q == _journal ? JournalMicros : q == _reads ? ReadMicros : BackgroundMicros;
-        ref var chance = ref (queue == DiskQueue.Reads ? ref _readChance : ref _chance);
+        ref var chance = ref (queue == DiskQueue.Reads ? ref _readRandom : ref _random);
         work.Failure = null;
         CountStall(q);
         q.LastDue = Math.Max(Math.Max(q.LastDue, _now), q.StalledUntil) + chance.Between(min, max + 1);
@@ -115,7 +115,7 @@ internal sealed partial class SimDisk
     /// <summary>At a crash what waits may have run, to any point: a work stops after some of its operations, and those behind it in its queue did not begin.</summary>
     private void StopWorks()
     {
-        bool journalFirst = _chance.Chance(0.5);
+        bool journalFirst = _random.Chance(0.5);
         StopQueue(journalFirst ? _journal : _background);
         StopQueue(journalFirst ? _background : _journal);
         _reads.Works.Clear(); // a read leaves nothing behind
@@ -127,7 +127,7 @@ internal sealed partial class SimDisk
     private void StopQueue(Queue q)
     {
         bool stopped = _stopped; // in the middle of a work: those behind it do not begin
-        _budget = _chance.Below(3) == 0 ? 0 : _chance.Below(8);
+        _budget = _random.Below(3) == 0 ? 0 : _random.Below(8);
         try
         {
             while (q.Works.Count > 0 && _budget > 0 && !stopped)

@@ -23,13 +23,13 @@ internal sealed partial class SimDisk : IDisk
     private readonly List<NameChange> _unsyncedNames = [];
     private readonly SortedDictionary<string, bool> _directories = new(StringComparer.Ordinal);     // and whether its name is durable
     private readonly SortedSet<string> _locks = new(StringComparer.Ordinal);
-    private Prng _chance, _readChance; // how long a read takes moves nothing else that the seed draws
+    private Prng _random, _readRandom; // how long a read takes moves nothing else that the seed draws
     private long _generation; // raised at a crash: handles of before are dead
 
     public SimDisk(ulong seed)
     {
-        _chance = new Prng(seed);
-        _readChance = new Prng(~seed);
+        _random = new Prng(seed);
+        _readRandom = new Prng(~seed);
     }
 
     /// <summary>Changes at <see cref="Crash"/>, as a machine's boot id does.</summary>
@@ -121,7 +121,7 @@ internal sealed partial class SimDisk : IDisk
             if (!files.Contains(file)) files.Add(file);
         foreach (var file in files)
         {
-            var (lost, torn) = file.CutPower(ref _chance);
+            var (lost, torn) = file.CutPower(ref _random);
             if (lost) Struck?.Invoke(FaultKind.UnsyncedLost);
             if (torn) Struck?.Invoke(FaultKind.WriteTorn);
         }
@@ -152,7 +152,7 @@ internal sealed partial class SimDisk : IDisk
         foreach (var change in _unsyncedNames)
         {
             if (cut.ContainsKey(change.Directory)) continue;
-            if (_chance.Chance(0.5)) Apply(_durableNames, change);
+            if (_random.Chance(0.5)) Apply(_durableNames, change);
             else cut.Add(change.Directory, true);
         }
         if (cut.Count > 0) Struck?.Invoke(FaultKind.NameLost);
@@ -160,7 +160,7 @@ internal sealed partial class SimDisk : IDisk
         foreach (string directory in _directories.Keys.ToArray())
         {
             if (!_directories.TryGetValue(directory, out bool durable) || durable) continue;
-            if (_chance.Chance(0.5)) _directories[directory] = true;
+            if (_random.Chance(0.5)) _directories[directory] = true;
             else Forget(directory);
         }
         _names.Clear();
@@ -225,7 +225,7 @@ internal sealed partial class SimDisk : IDisk
         public void Write(long offset, ReadOnlySpan<byte> bytes)
         {
             Check(SimDiskOp.Write);
-            disk.TakeRoom(path, file, offset + bytes.Length);
+            disk.ReserveSpace(path, file, offset + bytes.Length);
             file.Write(offset, bytes, disk.LandingOf(path, offset));
         }
 
@@ -237,7 +237,7 @@ internal sealed partial class SimDisk : IDisk
             }
             catch (DiskException)
             {
-                if (file.FailSync(ref disk._chance)) disk.Struck?.Invoke(FaultKind.StaleAfterFailedSync);
+                if (file.FailSync(ref disk._random)) disk.Struck?.Invoke(FaultKind.StaleAfterFailedSync);
                 throw;
             }
             file.Sync();
@@ -247,7 +247,7 @@ internal sealed partial class SimDisk : IDisk
         {
             Check(SimDiskOp.Write);
             if (length <= file.Length) return;
-            disk.TakeRoom(path, file, length);
+            disk.ReserveSpace(path, file, length);
             file.SetLength(length);
         }
 

@@ -75,7 +75,7 @@ public sealed record ExploreBounds
     };
 
     /// <summary>The largest number of anything that is bounded in all.</summary>
-    public const int Most = Allowance.Max;
+    public const int Most = StepBudget.Max;
 }
 
 /// <summary>The partial-order reductions with which the explorer skips equivalent executions (docs/simulator.md).</summary>

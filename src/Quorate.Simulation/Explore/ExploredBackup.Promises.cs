@@ -15,19 +15,19 @@ internal sealed partial class ExploredBackup
 
     public override History Begin() => new BackupHistory(new PrimaryBackupGlobalInvariants(this, _founded));
 
-    public override void Survived(Writing write, List<Event> events)
+    public override void Survived(ExploredWrite write, List<Event> events)
     {
         if (write.Kind == PersistKind.Record) events.Add(new Event(EventKind.Recorded, Entry: write.Entries[0].Entry));
     }
 
     /// <summary>No read is older than what was delivered anywhere before it was asked for.</summary>
-    public override void See(ExploredNode node, in Verb verb, List<Event> events)
+    public override void See(ExploredNode node, in OutboxAction action, List<Event> events)
     {
-        if (verb is not { Kind: VerbKind.Answer, Answer: AnswerKind.ReadAt }) return;
+        if (action is not { Kind: OutboxActionKind.Answer, Answer: AnswerKind.ReadAt }) return;
         foreach (var r in node.Reads)
         {
-            if (r.Proposal != verb.Proposal) continue;
-            Invariant.That(verb.A >= r.Fresh, "ReadsAreFresh", $"{node.Id} reads at {verb.A}; {r.Fresh} was delivered before it asked");
+            if (r.Proposal != action.Proposal) continue;
+            Invariant.That(action.A >= r.Fresh, "ReadsAreFresh", $"{node.Id} reads at {action.A}; {r.Fresh} was delivered before it asked");
         }
     }
 
@@ -38,7 +38,7 @@ internal sealed partial class ExploredBackup
         if (!had) events.Add(new Event(EventKind.Leads));
     }
 
-    public override History Judge(History history, NodeStep step, ExploredNode[] members)
+    public override History Verify(History history, NodeStep step, ExploredNode[] members)
     {
         _everybody = members;
         if (!step.Remembers && !step.Visible && step.Left.Length == 0) return history;
@@ -70,7 +70,7 @@ internal sealed partial class ExploredBackup
     LogMap? IPrimaryBackupWitness.LogOfPrimary(ulong term)
     {
         foreach (var n in _everybody)
-            if (n is not null && StateOf(n) is { Leads: true } s && s.Term == term) return s.Log;
+            if (n is not null && StateOf(n) is { IsPrimary: true } s && s.Term == term) return s.Log;
         return null;
     }
 
@@ -85,7 +85,7 @@ internal sealed partial class ExploredBackup
         print.Add(Math.Max(0, s.AckedGate.Value - node.Durable.Value));
         print.Add(s.Reads.LastToken);
         print.Add(s.Round);
-        print.Add(s.Leads ? Math.Max(0, s.HeartbeatDeadline - s.CountedNow) : 0);
+        print.Add(s.IsPrimary ? Math.Max(0, s.HeartbeatDeadline - s.CountedNow) : 0);
         foreach (var r in s.Reads.Forwarded)
         {
             print.Add(r.Proposal);

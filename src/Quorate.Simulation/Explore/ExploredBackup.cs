@@ -3,7 +3,7 @@ using Quorate.Protocols.PrimaryBackup;
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
-/// Adapts primary-backup to the explorer. Member 1 is the management group (<see cref="ExploredSeat"/>) and the others are replicas. A
+/// Adapts primary-backup to the explorer. Member 1 is the management group (<see cref="ExploredBackupMember"/>) and the others are replicas. A
 /// timeout at member 1 appoints another primary, even if the current one is alive; a timeout at the primary requests the removal of a
 /// backup. Clocks are independent, so reads use message rounds instead of leases.
 /// </summary>
@@ -21,7 +21,7 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
     public ExploredBackup(ExploreBounds bounds)
     {
         _replicas = bounds.Members;
-        _founded = View.Founded(Enumerable.Range(2, _replicas).Select(i => new ReplicaIncarnation(new ReplicaId((byte)i), (ulong)i, 1)));
+        _founded = View.CreateInitial(Enumerable.Range(2, _replicas).Select(i => new ReplicaIncarnation(new ReplicaId((byte)i), (ulong)i, 1)));
     }
 
     public override IProtocolCodec Codec { get; } = new ExploredBackupCodec();
@@ -31,7 +31,7 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
     /// <summary>The row names its members in bytes that are printed as they are.</summary>
     public override bool Interchangeable => false;
 
-    public override IProtocolCore MakeCore() => new ExploredSeat(_options, _founded);
+    public override IProtocolCore CreateCore() => new ExploredBackupMember(_options, _founded);
 
     public override ulong TermOf(ExploredNode node) => StateOf(node)?.Term ?? 0;
 
@@ -39,7 +39,7 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
 
     public override IReadOnlyList<Payload> RecordsOf(ExploredNode node) => node.DiskRecords;
 
-    private static PrimaryBackupState? StateOf(ExploredNode node) => ((ExploredSeat)node.Core).Core?.State;
+    private static PrimaryBackupState? StateOf(ExploredNode node) => ((ExploredBackupMember)node.Core).Core?.State;
 
     public override void Begun(ExploredNode node, ExploredStep host)
     {
@@ -49,56 +49,56 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
         if (node.Run == 1) host.Receive(node, Sender.Host, new Told(_founded.Encode()));
     }
 
-    public override Verb? Query(in Payload query) =>
+    public override OutboxAction? Query(in Payload query) =>
         ViewRequest.Decode(query.Span) is { Kind: not ViewRequestKind.Report }
-            ? new Verb { Kind = VerbKind.Send, To = s_catalog, Message = new CatalogQuery(query) } : null;
+            ? new OutboxAction { Kind = OutboxActionKind.Send, To = s_catalog, Message = new CatalogQuery(query) } : null;
 
     // ---- What can happen
 
-    public override void AddActs(ExploredNode node, ExploredState state, List<Act> acts)
+    public override void AddActions(ExploredNode node, ExploredState state, List<ExplorerAction> acts)
     {
         byte id = node.Id.Value;
         var left = state.Left;
         if (StateOf(node) is not { } s)
         {
-            var row = ((ExploredSeat)node.Core).Row;
-            for (byte of = 2; left[Deed.Timeout] > 0 && of <= Members; of++)
-                if (row.Primary.Id.Value != of) acts.Add(new Act(Deed.Timeout, id, of));
+            var row = ((ExploredBackupMember)node.Core).Row;
+            for (byte of = 2; left[StepKind.Timeout] > 0 && of <= Members; of++)
+                if (row.Primary.Id.Value != of) acts.Add(new ExplorerAction(StepKind.Timeout, id, of));
             return;
         }
-        if (left[Deed.Read] > 0 && s.Place != Place.Unregistered) acts.Add(new Act(Deed.Read, id, (short)state.History.Known));
-        if (!s.Leads) return;
-        if (left[Deed.Timeout] > 0 && s.Asked is null && Array.Exists(s.Peers, p => p.Gates)) acts.Add(new Act(Deed.Timeout, id, 0));
-        if (left[Deed.Beat] > 0) acts.Add(new Act(Deed.Beat, id, 0));
-        if (left[Deed.Propose] > 0) acts.Add(new Act(Deed.Propose, id, 0));
-        if (left[Deed.Transfer] > 0)
+        if (left[StepKind.Read] > 0 && s.Role != ReplicaRole.Unregistered) acts.Add(new ExplorerAction(StepKind.Read, id, (short)state.History.Known));
+        if (!s.IsPrimary) return;
+        if (left[StepKind.Timeout] > 0 && s.PendingRequest is null && Array.Exists(s.Peers, p => p.GatesCommits)) acts.Add(new ExplorerAction(StepKind.Timeout, id, 0));
+        if (left[StepKind.Beat] > 0) acts.Add(new ExplorerAction(StepKind.Beat, id, 0));
+        if (left[StepKind.Propose] > 0) acts.Add(new ExplorerAction(StepKind.Propose, id, 0));
+        if (left[StepKind.Transfer] > 0)
             foreach (var p in s.Peers)
-                if (s.View.IsInSync(p.Identity)) acts.Add(new Act(Deed.Transfer, id, p.Id.Value));
+                if (s.View.IsInSync(p.Identity)) acts.Add(new ExplorerAction(StepKind.Transfer, id, p.Id.Value));
     }
 
-    public override void Do(ExploredNode node, Act act, ExploredStep host)
+    public override void Do(ExploredNode node, ExplorerAction action, ExploredStep host)
     {
-        var of = new ReplicaId((byte)act.Of);
+        var of = new ReplicaId((byte)action.Of);
         var s = StateOf(node);
-        switch (act.Deed)
+        switch (action.Kind)
         {
-            case Deed.Timeout when s is null:
-                host.Propose(node, new Proposal(1, ProposalKind.Transfer, Target: act.Of == 0 ? new ReplicaId(2) : of));
+            case StepKind.Timeout when s is null:
+                host.Propose(node, new Proposal(1, ProposalKind.Transfer, Target: action.Of == 0 ? new ReplicaId(2) : of));
                 break;
-            case Deed.Timeout:
+            case StepKind.Timeout:
                 node.Now = Math.Max(node.Now, s.LastNow + _options.SilenceMicros);
                 host.Wake(node);
                 break;
-            case Deed.Beat:
+            case StepKind.Beat:
                 node.Now = Math.Max(node.Now, s!.LastNow + Math.Max(0, s.HeartbeatDeadline - s.CountedNow));
                 host.Wake(node);
                 break;
-            case Deed.Propose:
+            case StepKind.Propose:
                 host.Propose(node, new Proposal(1, ProposalKind.Command, Payload.Of([(byte)s!.Term, (byte)node.Memory.Last])));
                 break;
-            case Deed.Read: host.Ask(node, act.Of, id => new Proposal(id, ProposalKind.Read)); break;
-            case Deed.Transfer: host.Propose(node, new Proposal(1, ProposalKind.Transfer, Target: of)); break;
-            default: throw new InvalidOperationException($"primary-backup has no {act.Deed}");
+            case StepKind.Read: host.Ask(node, action.Of, id => new Proposal(id, ProposalKind.Read)); break;
+            case StepKind.Transfer: host.Propose(node, new Proposal(1, ProposalKind.Transfer, Target: of)); break;
+            default: throw new InvalidOperationException($"primary-backup has no {action.Kind}");
         }
     }
 
@@ -110,19 +110,19 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
 
     // ---- For a reader
 
-    public override string Say(ProtocolMessage message) =>
-        message is CatalogQuery m ? $"asks {ViewRequest.Decode(m.Query.Span)}" : Core.PrimaryBackupMessageBook.Words(message);
+    public override string Describe(ProtocolMessage message) =>
+        message is CatalogQuery m ? $"asks {ViewRequest.Decode(m.Query.Span)}" : Core.PrimaryBackupMessageClassifier.Format(message);
 
-    public override string Say(ExploredNode node, Act act)
+    public override string Describe(ExploredNode node, ExplorerAction action)
     {
-        var of = new ReplicaId((byte)act.Of);
-        return act.Deed switch
+        var of = new ReplicaId((byte)action.Of);
+        return action.Kind switch
         {
-            Deed.Timeout when node.Id == s_catalog => $"timeout: the management group names {of}",
-            Deed.Timeout => $"timeout {node.Id}: a backup is silent",
-            Deed.Beat => $"beat {node.Id}",
-            Deed.Propose => $"propose {node.Id} in term {TermOf(node)}",
-            Deed.Read => $"read {node.Id}; {act.Of} is delivered somewhere",
+            StepKind.Timeout when node.Id == s_catalog => $"timeout: the management group names {of}",
+            StepKind.Timeout => $"timeout {node.Id}: a backup is silent",
+            StepKind.Beat => $"beat {node.Id}",
+            StepKind.Propose => $"propose {node.Id} in term {TermOf(node)}",
+            StepKind.Read => $"read {node.Id}; {action.Of} is delivered somewhere",
             _ => $"transfer {node.Id} to {of}",
         };
     }

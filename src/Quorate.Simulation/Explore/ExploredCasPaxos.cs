@@ -47,7 +47,7 @@ internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
     public override int Members => _formed.Configuration.Members.Length + (_changes ? 1 : 0); // one more stands by
     public override long FirstNow => 0;
     public override bool Interchangeable => false;
-    public override IProtocolCore MakeCore() => new CasPaxosCore(_options);
+    public override IProtocolCore CreateCore() => new CasPaxosCore(_options);
     public override ulong TermOf(ExploredNode node) => 0;
     public override IEnumerable<ConfigurationAt> FormedOf(ReplicaId id) => [_formed];
     public override IReadOnlyList<Payload> RecordsOf(ExploredNode node) => [.. node.Disk.Slots.Where(s => s.Entry.Kind == EntryKind.Command).Select(s => s.Entry.Payload)];
@@ -62,40 +62,40 @@ internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
 
     // ---- What can happen
 
-    public override void AddActs(ExploredNode node, ExploredState state, List<Act> acts)
+    public override void AddActions(ExploredNode node, ExploredState state, List<ExplorerAction> acts)
     {
         byte id = node.Id.Value;
-        if (state.Left[Deed.Timeout] > 0 && node.Core.NextWake < Forever / 2) acts.Add(new Act(Deed.Timeout, id, 0));
+        if (state.Left[StepKind.Timeout] > 0 && node.Core.NextWake < Forever / 2) acts.Add(new ExplorerAction(StepKind.Timeout, id, 0));
         var core = (CasPaxosCore)node.Core;
-        for (byte other = 1; state.Left[Deed.Change] > 0 && core.State.Votes && other <= Members; other++) acts.Add(new Act(Deed.Change, id, other));
+        for (byte other = 1; state.Left[StepKind.Change] > 0 && core.State.Votes && other <= Members; other++) acts.Add(new ExplorerAction(StepKind.Change, id, other));
         if (core.State.InactiveReason is not null) return;
-        if (state.Left[Deed.Read] > 0) acts.Add(new Act(Deed.Read, id, (short)state.History.Known));
-        if (state.Left[Deed.Propose] == 0) return;
-        int number = _proposals - state.Left[Deed.Propose] + 1;
-        acts.Add(new Act(Deed.Propose, id, (short)number));
-        if (number > 1) acts.Add(new Act(Deed.Propose, id, (short)(number - 1))); // whoever asked last asks again
+        if (state.Left[StepKind.Read] > 0) acts.Add(new ExplorerAction(StepKind.Read, id, (short)state.History.Known));
+        if (state.Left[StepKind.Propose] == 0) return;
+        int number = _proposals - state.Left[StepKind.Propose] + 1;
+        acts.Add(new ExplorerAction(StepKind.Propose, id, (short)number));
+        if (number > 1) acts.Add(new ExplorerAction(StepKind.Propose, id, (short)(number - 1))); // whoever asked last asks again
     }
 
-    public override void Do(ExploredNode node, Act act, ExploredStep host)
+    public override void Do(ExploredNode node, ExplorerAction action, ExploredStep host)
     {
-        switch (act.Deed)
+        switch (action.Kind)
         {
-            case Deed.Timeout:
+            case StepKind.Timeout:
                 node.Now = Math.Max(node.Now, node.Core.NextWake);
                 host.Wake(node);
                 break;
-            case Deed.Propose:
-                host.Propose(node, new Proposal(++node.LastProposal, ProposalKind.Change, new RegisterChange(ChangeKind.Write, Key, Payload.Of([(byte)act.Of]), Client: (ulong)act.Of, Sequence: 1).Encode()));
+            case StepKind.Propose:
+                host.Propose(node, new Proposal(++node.LastProposal, ProposalKind.Change, new RegisterChange(ChangeKind.Write, Key, Payload.Of([(byte)action.Of]), Client: (ulong)action.Of, Sequence: 1).Encode()));
                 break;
-            case Deed.Read:
-                host.Ask(node, act.Of, id => new Proposal(id, ProposalKind.Change, new RegisterChange(ChangeKind.Read, Key).Encode()));
+            case StepKind.Read:
+                host.Ask(node, action.Of, id => new Proposal(id, ProposalKind.Change, new RegisterChange(ChangeKind.Read, Key).Encode()));
                 break;
-            case Deed.Change:
+            case StepKind.Change:
                 var present = ((CasPaxosCore)node.Core).Configuration;
-                var of = new ReplicaId((byte)act.Of);
+                var of = new ReplicaId((byte)action.Of);
                 host.Propose(node, new Proposal(++node.LastProposal, ProposalKind.Configuration, Configuration: present.Find(of) is null ? present.With(Member(of.Value, false)) : present.Without(of)));
                 break;
-            default: throw new InvalidOperationException($"CASPaxos has no {act.Deed}");
+            default: throw new InvalidOperationException($"CASPaxos has no {action.Kind}");
         }
     }
 
@@ -114,18 +114,18 @@ internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
 
     public override History Begin() => new RegisterHistory(new CasPaxosGlobalInvariants(this, _formed.Configuration), 0);
 
-    public override void Survived(Writing write, List<Event> events)
+    public override void Survived(ExploredWrite write, List<Event> events)
     {
         foreach (var slot in write.Entries)
             if (slot.Entry.Kind == EntryKind.Command) events.Add(new Event(EventKind.Recorded, Entry: slot.Entry));
     }
 
-    public override void See(ExploredNode node, in Verb verb, List<Event> events)
+    public override void See(ExploredNode node, in OutboxAction action, List<Event> events)
     {
-        if (verb is { Kind: VerbKind.Send, Message: RegisterPromise or RegisterVote or RegisterAccept } && verb.Ticket <= node.Durable) events.Add(new Event(EventKind.Claimed));
-        if (verb is not { Kind: VerbKind.Answer, Answer: AnswerKind.Value } || RegisterResult.Decode(verb.Result.Span) is not { } result) return;
+        if (action is { Kind: OutboxActionKind.Send, Message: RegisterPromise or RegisterVote or RegisterAccept } && action.Ticket <= node.Durable) events.Add(new Event(EventKind.Claimed));
+        if (action is not { Kind: OutboxActionKind.Answer, Answer: AnswerKind.Value } || RegisterResult.Decode(action.Result.Span) is not { } result) return;
         foreach (var r in node.Reads)
-            if (r.Proposal == verb.Proposal) Invariant.That(result.Version >= r.Fresh, "ReadFresh", $"{node.Id} reads version {result.Version}; {r.Fresh} was answered before it asked");
+            if (r.Proposal == action.Proposal) Invariant.That(result.Version >= r.Fresh, "ReadFresh", $"{node.Id} reads version {result.Version}; {r.Fresh} was answered before it asked");
         events.Add(new Event(EventKind.Told, result.Version));
     }
 
@@ -136,7 +136,7 @@ internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
 
     private static Epoch EpochOf(ExploredNode node) => ((CasPaxosCore)node.Core).State.Epoch;
 
-    public override History Judge(History history, NodeStep step, ExploredNode[] members)
+    public override History Verify(History history, NodeStep step, ExploredNode[] members)
     {
         _members = members;
         if (!step.Remembers) return history;
@@ -183,15 +183,15 @@ internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
 
     // ---- For a reader
 
-    public override string Say(ExploredNode node, Act act) => act.Deed switch
+    public override string Describe(ExploredNode node, ExplorerAction action) => action.Kind switch
     {
-        Deed.Timeout => $"timeout {node.Id}",
-        Deed.Change => $"change {node.Id}: {(((CasPaxosCore)node.Core).Configuration.Find(new ReplicaId((byte)act.Of)) is null ? "add" : "remove")} {act.Of}",
-        Deed.Read => $"read {node.Id}; version {act.Of} was answered",
-        _ => $"propose {node.Id}: change {act.Of}",
+        StepKind.Timeout => $"timeout {node.Id}",
+        StepKind.Change => $"change {node.Id}: {(((CasPaxosCore)node.Core).Configuration.Find(new ReplicaId((byte)action.Of)) is null ? "add" : "remove")} {action.Of}",
+        StepKind.Read => $"read {node.Id}; version {action.Of} was answered",
+        _ => $"propose {node.Id}: change {action.Of}",
     };
 
-    public override string Say(ProtocolMessage message) => message switch
+    public override string Describe(ProtocolMessage message) => message switch
     {
         RegisterPrepare m => $"Prepare {m.Ballot}",
         RegisterPromise m => $"Promise {m.Ballot}, voted in {m.Accepted}",

@@ -30,7 +30,7 @@ internal sealed class ExploredBackupCodec : IProtocolCodec
 /// A core that learns its role at startup. Member 1 acts as a management group that never loses data: it stores each row as a record and
 /// publishes it only when it is durable. The other members are primary-backup replicas.
 /// </summary>
-internal sealed class ExploredSeat(PrimaryBackupOptions options, View founded) : IProtocolCore
+internal sealed class ExploredBackupMember(PrimaryBackupOptions options, View founded) : IProtocolCore
 {
     private long _records;
     private Ticket _written;
@@ -96,7 +96,7 @@ internal sealed class ExploredSeat(PrimaryBackupOptions options, View founded) :
     public ClusterConfiguration Configuration => Core?.Configuration ?? ClusterConfiguration.None;
 
     public IProtocolCore Fork() =>
-        new ExploredSeat(options, Row) { Core = (PrimaryBackupCore?)Core?.Fork(), _records = _records, _written = _written };
+        new ExploredBackupMember(options, Row) { Core = (PrimaryBackupCore?)Core?.Fork(), _records = _records, _written = _written };
 
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
     {

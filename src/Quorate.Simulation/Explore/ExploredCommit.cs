@@ -11,13 +11,13 @@ namespace Quorate.Simulation.Explore;
 internal sealed class ExploredCommit(ExploreBounds bounds) : ExploredProtocol
 {
     private readonly CommitCodec _codec = new();
-    private readonly Dictionary<ulong, Past> _pasts = []; // one object for what is one history
+    private readonly Dictionary<ulong, CommitHistory> _pasts = []; // one object for what is one history
     private readonly ConfigurationAt _formed =
         new(0, new ClusterConfiguration(Enumerable.Range(1, bounds.Members).Select(i =>
             new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "n" + i))));
 
     /// <summary>The history that the protocol's global invariants depend on.</summary>
-    private sealed class Past(AtomicCommitInvariants all) : History
+    private sealed class CommitHistory(AtomicCommitInvariants all) : History
     {
         public AtomicCommitInvariants All { get; } = all;
         public override long Known => 0;
@@ -30,7 +30,7 @@ internal sealed class ExploredCommit(ExploreBounds bounds) : ExploredProtocol
     public override int Members => bounds.Members;
     public override long FirstNow => 0;
     public override bool Interchangeable => false;
-    public override IProtocolCore MakeCore() => new ExploredPart(IsTwoPhase, bounds.Members);
+    public override IProtocolCore CreateCore() => new ExploredParticipant(IsTwoPhase, bounds.Members);
     public override ulong TermOf(ExploredNode node) => 0;
     public override IEnumerable<ConfigurationAt> FormedOf(ReplicaId id) => [_formed];
     public override IReadOnlyList<Payload> RecordsOf(ExploredNode node) => node.DiskRecords;
@@ -38,26 +38,26 @@ internal sealed class ExploredCommit(ExploreBounds bounds) : ExploredProtocol
 
     // ---- What can happen
 
-    public override void AddActs(ExploredNode node, ExploredState state, List<Act> acts)
+    public override void AddActions(ExploredNode node, ExploredState state, List<ExplorerAction> acts)
     {
         byte id = node.Id.Value;
-        if (state.Left[Deed.Timeout] > 0 && node.Core.NextWake != Instant.Never) acts.Add(new Act(Deed.Timeout, id, 0));
-        if (id != 1 || state.Left[Deed.Propose] == 0) return;
-        int first = (bounds.Proposals - state.Left[Deed.Propose]) * ExploredPart.Ways;
-        for (int way = 0; way < ExploredPart.Ways; way++) acts.Add(new Act(Deed.Propose, id, (short)(first + way)));
+        if (state.Left[StepKind.Timeout] > 0 && node.Core.NextWake != Instant.Never) acts.Add(new ExplorerAction(StepKind.Timeout, id, 0));
+        if (id != 1 || state.Left[StepKind.Propose] == 0) return;
+        int first = (bounds.Proposals - state.Left[StepKind.Propose]) * ExploredParticipant.Ways;
+        for (int way = 0; way < ExploredParticipant.Ways; way++) acts.Add(new ExplorerAction(StepKind.Propose, id, (short)(first + way)));
     }
 
-    public override void Do(ExploredNode node, Act act, ExploredStep host)
+    public override void Do(ExploredNode node, ExplorerAction action, ExploredStep host)
     {
-        if (act.Deed == Deed.Timeout)
+        if (action.Kind == StepKind.Timeout)
         {
             node.Now = Math.Max(node.Now, node.Core.NextWake);
             host.Wake(node);
             return;
         }
-        var request = new CommitRequest(new TransactionId(node.Id, node.Run, (ulong)act.Of),
+        var request = new CommitRequest(new TransactionId(node.Id, node.Run, (ulong)action.Of),
             [.. _formed.Configuration.Members.Select(m => m.Id)]);
-        host.Propose(node, new Proposal(act.Of, ProposalKind.Command, request.Encode()));
+        host.Propose(node, new Proposal(action.Of, ProposalKind.Command, request.Encode()));
     }
 
     public override void AddCore(ref Fingerprint print, ExploredNode node, ReadOnlySpan<byte> names)
@@ -68,31 +68,31 @@ internal sealed class ExploredCommit(ExploreBounds bounds) : ExploredProtocol
 
     // ---- Promises
 
-    public override History Begin() => new Past(IsTwoPhase ? new TwoPhaseGlobalInvariants() : new ThreePhaseGlobalInvariants(null));
+    public override History Begin() => new CommitHistory(IsTwoPhase ? new TwoPhaseGlobalInvariants() : new ThreePhaseGlobalInvariants(null));
 
-    public override void Survived(Writing write, List<Event> events)
+    public override void Survived(ExploredWrite write, List<Event> events)
     {
         foreach (var slot in write.Entries) events.Add(new Event(EventKind.Recorded, Entry: slot.Entry));
     }
 
     /// <summary>Votes, what resources did, what clients heard, and that something leaves at once.</summary>
-    public override void See(ExploredNode node, in Verb verb, List<Event> events)
+    public override void See(ExploredNode node, in OutboxAction action, List<Event> events)
     {
-        if (verb.Kind == VerbKind.Send && verb.Ticket <= node.Durable) events.Add(new Event(EventKind.Claimed));
-        else if (verb is { Kind: VerbKind.Note, Text: ExploredPart.Votes or ExploredPart.Ends })
+        if (action.Kind == OutboxActionKind.Send && action.Ticket <= node.Durable) events.Add(new Event(EventKind.Claimed));
+        else if (action is { Kind: OutboxActionKind.Note, Text: ExploredParticipant.Votes or ExploredParticipant.Ends })
         {
-            var kind = verb.Text == ExploredPart.Votes ? EventKind.Entered : EventKind.Told;
-            events.Add(new Event(kind, verb.A, (ulong)verb.B, (ulong)verb.C));
+            var kind = action.Text == ExploredParticipant.Votes ? EventKind.Entered : EventKind.Told;
+            events.Add(new Event(kind, action.A, (ulong)action.B, (ulong)action.C));
         }
-        else if (verb is { Kind: VerbKind.Answer, Answer: AnswerKind.Done or AnswerKind.Refused })
-            events.Add(new Event(EventKind.Told, verb.Answer == AnswerKind.Done ? 3 : 2, node.Run, (ulong)verb.Proposal));
+        else if (action is { Kind: OutboxActionKind.Answer, Answer: AnswerKind.Done or AnswerKind.Refused })
+            events.Add(new Event(EventKind.Told, action.Answer == AnswerKind.Done ? 3 : 2, node.Run, (ulong)action.Proposal));
     }
 
-    public override History Judge(History history, NodeStep step, ExploredNode[] members)
+    public override History Verify(History history, NodeStep step, ExploredNode[] members)
     {
         if (!step.Remembers) return history;
         if (step.Histories.TryGetValue(history, out var known)) return known;
-        var all = ((Past)history).All.Copy();
+        var all = ((CommitHistory)history).All.Copy();
         var by = step.After.Id;
         int left = 0;
         foreach (ref readonly var e in step.Events.AsSpan())
@@ -103,7 +103,7 @@ internal sealed class ExploredCommit(ExploreBounds bounds) : ExploredProtocol
                 case EventKind.Recorded: all.Recorded(by, e.Entry.Payload); break;
                 case EventKind.Left: all.OnSend(by, step.Left[left++].Message); break;
                 case EventKind.Entered:
-                    all.Asked(new CommitRequest(id, [.. _formed.Configuration.Members.Select(m => m.Id)]));
+                    all.OnRequested(new CommitRequest(id, [.. _formed.Configuration.Members.Select(m => m.Id)]));
                     all.Voted(by, id, (ResourceReply)e.Index);
                     break;
                 case EventKind.Told when e.Index < 2: all.Ended(by, id, e.Index == 1); break;
@@ -112,19 +112,19 @@ internal sealed class ExploredCommit(ExploreBounds bounds) : ExploredProtocol
         }
         var print = new Fingerprint();
         all.AddTo(ref print);
-        if (!_pasts.TryGetValue(print.Value, out var past)) _pasts.Add(print.Value, past = new Past(all));
+        if (!_pasts.TryGetValue(print.Value, out var past)) _pasts.Add(print.Value, past = new CommitHistory(all));
         step.Histories.Add(history, past);
         return past;
     }
 
     // ---- For a reader
 
-    public override string Say(ProtocolMessage message) => CommitProtocol.Say(message);
+    public override string Describe(ProtocolMessage message) => CommitProtocol.Describe(message);
 
-    public override string Say(ExploredNode node, Act act)
+    public override string Describe(ExploredNode node, ExplorerAction action)
     {
-        if (act.Deed == Deed.Timeout) return $"timeout {node.Id}";
-        string way = (act.Of % ExploredPart.Ways) switch { 0 => "all can", 1 => "the last one only read", _ => "the last one cannot" };
-        return $"commit {node.Id}: transaction {act.Of}, {way}";
+        if (action.Kind == StepKind.Timeout) return $"timeout {node.Id}";
+        string way = (action.Of % ExploredParticipant.Ways) switch { 0 => "all can", 1 => "the last one only read", _ => "the last one cannot" };
+        return $"commit {node.Id}: transaction {action.Of}, {way}";
     }
 }

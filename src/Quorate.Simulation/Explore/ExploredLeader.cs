@@ -41,45 +41,45 @@ internal abstract class ExploredLeader : ExploredProtocol
     protected abstract byte[] CommandOf(ExploredNode node);
 
     /// <summary>Its term, epoch or ballot in words.</summary>
-    protected abstract string TermWords(ExploredNode node);
+    protected abstract string DescribeTerm(ExploredNode node);
 
     private static ConfiguredMember Member(byte id, bool voter) => new(new ReplicaId(id), id, voter, "");
 
     // ---- What can happen
 
-    public override void AddActs(ExploredNode node, ExploredState state, List<Act> acts)
+    public override void AddActions(ExploredNode node, ExploredState state, List<ExplorerAction> acts)
     {
         byte id = node.Id.Value;
         var (v, left) = (ViewOf(node), state.Left);
-        if (left[Deed.Timeout] > 0) AddTimeouts(node, v, acts);
-        if (!v.Leads && v.Election != Instant.Never && Judged(node, v) < v.Silence) acts.Add(new Act(Deed.Quiet, id, 0));
-        if (left[Deed.Read] > 0) acts.Add(new Act(Deed.Read, id, (short)state.History.Known));
-        if (left[Deed.Reset] > 0)
+        if (left[StepKind.Timeout] > 0) AddTimeouts(node, v, acts);
+        if (!v.Leads && v.Election != Instant.Never && Judged(node, v) < v.Silence) acts.Add(new ExplorerAction(StepKind.Quiet, id, 0));
+        if (left[StepKind.Read] > 0) acts.Add(new ExplorerAction(StepKind.Read, id, (short)state.History.Known));
+        if (left[StepKind.Reset] > 0)
             foreach (var peer in state.Nodes)
-                if (peer.Id != node.Id) acts.Add(new Act(Deed.Reset, id, peer.Id.Value));
-        if (left[Deed.Beat] > 0 && v.Heartbeat != Instant.Never) acts.Add(new Act(Deed.Beat, id, 0));
+                if (peer.Id != node.Id) acts.Add(new ExplorerAction(StepKind.Reset, id, peer.Id.Value));
+        if (left[StepKind.Beat] > 0 && v.Heartbeat != Instant.Never) acts.Add(new ExplorerAction(StepKind.Beat, id, 0));
         if (!v.Leads) return;
-        if (left[Deed.Propose] > 0) acts.Add(new Act(Deed.Propose, id, 0));
-        if (left[Deed.Transfer] > 0)
+        if (left[StepKind.Propose] > 0) acts.Add(new ExplorerAction(StepKind.Propose, id, 0));
+        if (left[StepKind.Transfer] > 0)
             foreach (var m in v.Configuration.Members)
-                if (m.Voter && m.Id != node.Id) acts.Add(new Act(Deed.Transfer, id, m.Id.Value));
-        if (left[Deed.Change] > 0)
+                if (m.Voter && m.Id != node.Id) acts.Add(new ExplorerAction(StepKind.Transfer, id, m.Id.Value));
+        if (left[StepKind.Change] > 0)
             for (byte other = 1; other <= Members; other++) AddChanges(v.Configuration, id, other, acts);
     }
 
     /// <summary>1: of a transfer; 0: every other.</summary>
-    protected virtual void AddTimeouts(ExploredNode node, in LeaderView v, List<Act> acts)
+    protected virtual void AddTimeouts(ExploredNode node, in LeaderView v, List<ExplorerAction> acts)
     {
-        if ((v.Leads ? v.Quorum : v.Election) != Instant.Never) acts.Add(new Act(Deed.Timeout, node.Id.Value, 0));
-        if (v.Leads && v.Transfer != Instant.Never) acts.Add(new Act(Deed.Timeout, node.Id.Value, 1));
+        if ((v.Leads ? v.Quorum : v.Election) != Instant.Never) acts.Add(new ExplorerAction(StepKind.Timeout, node.Id.Value, 0));
+        if (v.Leads && v.Transfer != Instant.Never) acts.Add(new ExplorerAction(StepKind.Timeout, node.Id.Value, 1));
     }
 
-    private static void AddChanges(ClusterConfiguration now, byte leader, byte other, List<Act> acts)
+    private static void AddChanges(ClusterConfiguration now, byte leader, byte other, List<ExplorerAction> acts)
     {
         var m = now.Find(new ReplicaId(other));
-        if (m is null) acts.Add(new Act(Deed.Change, leader, Of(Change.AddLearner, other)));
-        else if (!m.Voter) acts.Add(new Act(Deed.Change, leader, Of(Change.Promote, other)));
-        else if (now.VoterCount > 1) acts.Add(new Act(Deed.Change, leader, Of(Change.Remove, other)));
+        if (m is null) acts.Add(new ExplorerAction(StepKind.Change, leader, Of(Change.AddLearner, other)));
+        else if (!m.Voter) acts.Add(new ExplorerAction(StepKind.Change, leader, Of(Change.Promote, other)));
+        else if (now.VoterCount > 1) acts.Add(new ExplorerAction(StepKind.Change, leader, Of(Change.Remove, other)));
     }
 
     private static short Of(Change change, byte member) => (short)((int)change << 8 | member);
@@ -88,65 +88,65 @@ internal abstract class ExploredLeader : ExploredProtocol
 
     protected static void Reach(ExploredNode node, in LeaderView v, long deadline) => node.Now = Math.Max(node.Now, v.LastNow + (deadline - v.Judged));
 
-    public override void Do(ExploredNode node, Act act, ExploredStep host)
+    public override void Do(ExploredNode node, ExplorerAction action, ExploredStep host)
     {
         var v = ViewOf(node);
-        var of = new ReplicaId((byte)act.Of);
-        switch (act.Deed)
+        var of = new ReplicaId((byte)action.Of);
+        switch (action.Kind)
         {
-            case Deed.Timeout: TimeOut(node, v, act, host); break;
-            case Deed.Quiet:
+            case StepKind.Timeout: TimeOut(node, v, action, host); break;
+            case StepKind.Quiet:
                 Reach(node, v, v.Silence); // the next input finds that the time has passed; the timer itself did not fire yet
                 break;
-            case Deed.Beat:
+            case StepKind.Beat:
                 Reach(node, v, v.Heartbeat);
                 host.Wake(node);
                 break;
-            case Deed.Propose: host.Propose(node, new Proposal(1, ProposalKind.Command, Payload.Of(CommandOf(node)))); break;
-            case Deed.Read: host.Ask(node, act.Of, id => new Proposal(id, ProposalKind.Read)); break;
-            case Deed.Transfer: host.Propose(node, new Proposal(1, ProposalKind.Transfer, Target: of)); break;
-            case Deed.Reset: host.Receive(node, Sender.Host, new LinkDown(of)); break;
-            case Deed.Change: host.Propose(node, new Proposal(1, ProposalKind.Configuration, Configuration: Changed(v.Configuration, (Change)(act.Of >> 8), of))); break;
-            default: throw new InvalidOperationException($"a protocol with a leader has no {act.Deed}");
+            case StepKind.Propose: host.Propose(node, new Proposal(1, ProposalKind.Command, Payload.Of(CommandOf(node)))); break;
+            case StepKind.Read: host.Ask(node, action.Of, id => new Proposal(id, ProposalKind.Read)); break;
+            case StepKind.Transfer: host.Propose(node, new Proposal(1, ProposalKind.Transfer, Target: of)); break;
+            case StepKind.Reset: host.Receive(node, Sender.Host, new LinkDown(of)); break;
+            case StepKind.Change: host.Propose(node, new Proposal(1, ProposalKind.Configuration, Configuration: Changed(v.Configuration, (Change)(action.Of >> 8), of))); break;
+            default: throw new InvalidOperationException($"a protocol with a leader has no {action.Kind}");
         }
     }
 
-    protected virtual void TimeOut(ExploredNode node, in LeaderView v, Act act, ExploredStep host)
+    protected virtual void TimeOut(ExploredNode node, in LeaderView v, ExplorerAction action, ExploredStep host)
     {
-        Reach(node, v, act.Of == 1 ? v.Transfer : v.Leads ? v.Quorum : v.Election);
+        Reach(node, v, action.Of == 1 ? v.Transfer : v.Leads ? v.Quorum : v.Election);
         host.Wake(node);
     }
 
     private static ClusterConfiguration Changed(ClusterConfiguration now, Change change, ReplicaId of) => change == Change.Remove ? now.Without(of) : now.With(Member(of.Value, change == Change.Promote));
 
     /// <summary>No read is older than what was delivered anywhere before it was asked for.</summary>
-    protected static void CheckRead(ExploredNode node, in Verb verb, string promise)
+    protected static void CheckRead(ExploredNode node, in OutboxAction action, string promise)
     {
-        if (verb is not { Kind: VerbKind.Answer, Answer: AnswerKind.ReadAt }) return;
+        if (action is not { Kind: OutboxActionKind.Answer, Answer: AnswerKind.ReadAt }) return;
         foreach (var r in node.Reads)
-            if (r.Proposal == verb.Proposal) Invariant.That(verb.A >= r.Fresh, promise, $"{node.Id} reads at {verb.A}; {r.Fresh} was delivered before it asked");
+            if (r.Proposal == action.Proposal) Invariant.That(action.A >= r.Fresh, promise, $"{node.Id} reads at {action.A}; {r.Fresh} was delivered before it asked");
     }
 
     // ---- For a reader
 
-    public override string Say(ExploredNode node, Act act)
+    public override string Describe(ExploredNode node, ExplorerAction action)
     {
-        var of = new ReplicaId((byte)act.Of);
-        return act.Deed switch
+        var of = new ReplicaId((byte)action.Of);
+        return action.Kind switch
         {
-            Deed.Timeout => DescribeTimeout(node, act),
-            Deed.Quiet => $"quiet {node.Id}: it heard no leader for a time-out",
-            Deed.Beat => $"beat {node.Id}",
-            Deed.Propose => $"propose {node.Id} in {TermWords(node)}",
-            Deed.Read => $"read {node.Id}; {act.Of} is delivered somewhere",
-            Deed.Transfer => $"transfer {node.Id} to {of}",
-            Deed.Reset => $"reset {node.Id}: its link to {of}",
-            _ => $"change {node.Id}: {((Change)(act.Of >> 8)) switch { Change.Remove => "remove", Change.AddLearner => "add", _ => "promote" }} {of}",
+            StepKind.Timeout => DescribeTimeout(node, action),
+            StepKind.Quiet => $"quiet {node.Id}: it heard no leader for a time-out",
+            StepKind.Beat => $"beat {node.Id}",
+            StepKind.Propose => $"propose {node.Id} in {DescribeTerm(node)}",
+            StepKind.Read => $"read {node.Id}; {action.Of} is delivered somewhere",
+            StepKind.Transfer => $"transfer {node.Id} to {of}",
+            StepKind.Reset => $"reset {node.Id}: its link to {of}",
+            _ => $"change {node.Id}: {((Change)(action.Of >> 8)) switch { Change.Remove => "remove", Change.AddLearner => "add", _ => "promote" }} {of}",
         };
     }
 
-    protected virtual string DescribeTimeout(ExploredNode node, Act act) =>
-        act.Of == 1 ? $"timeout {node.Id}: the transfer took too long" : $"timeout {node.Id} ({node.Core.StatusAt(new Instant(node.Now, 0)).Role}, {TermWords(node)})";
+    protected virtual string DescribeTimeout(ExploredNode node, ExplorerAction action) =>
+        action.Of == 1 ? $"timeout {node.Id}: the transfer took too long" : $"timeout {node.Id} ({node.Core.StatusAt(new Instant(node.Now, 0)).Role}, {DescribeTerm(node)})";
 
     // ---- What promises about all members ask
 
@@ -154,5 +154,5 @@ internal abstract class ExploredLeader : ExploredProtocol
 
     public Promise DurablePromise(ReplicaId id) => Everybody[id.Value - 1]?.DiskPromise ?? default;
 
-    public bool IsMarked(ReplicaId id, long index) => false;
+    public bool IsDamaged(ReplicaId id, long index) => false;
 }

@@ -4,17 +4,17 @@ namespace Quorate.Simulation.Explore;
 internal readonly record struct Slot(ulong Term, Entry Entry);
 
 /// <summary>A stored snapshot: its identity and the configuration at that position.</summary>
-internal sealed record Snap(SnapshotIdentity Identity, ConfigurationAt Configuration);
+internal sealed record ExploredSnapshot(SnapshotIdentity Identity, ConfigurationAt Configuration);
 
 /// <summary>A write that is not yet durable.</summary>
-internal sealed record Writing(Ticket Ticket, PersistKind Kind, Promise Promise, long First, long Last, ulong Term, Slot[] Entries, Snap? Snap, bool KeepTail)
+internal sealed record ExploredWrite(Ticket Ticket, PersistKind Kind, Promise Promise, long First, long Last, ulong Term, Slot[] Entries, ExploredSnapshot? Snap, bool KeepTail)
 {
     /// <summary>What stands beside the log as this write leaves it. A switch without a snapshot takes what is staged, and its promise with it.</summary>
     public Promise After(in Promise before) => Kind == PersistKind.Promise || (Kind == PersistKind.Switch && Snap is null) ? Promise : before;
 
     public Payload[] After(Payload[] before) => Kind == PersistKind.Record ? [.. before, Entries[0].Entry.Payload] : before;
 
-    public Snap? After(Snap? before) => Kind == PersistKind.Switch && Snap is not null ? Snap : before;
+    public ExploredSnapshot? After(ExploredSnapshot? before) => Kind == PersistKind.Switch && Snap is not null ? Snap : before;
 }
 
 /// <summary>An immutable log: its base position and its entries. A write creates a new instance.</summary>
@@ -38,7 +38,7 @@ internal sealed class ExploredLog(long begin, ulong beginTerm, Slot[] slots)
     /// <summary>Shared by all who only read it.</summary>
     public LogMap Map => _map ??= MakeMap();
 
-    public ExploredLog Write(Writing w) => w.Kind switch
+    public ExploredLog Write(ExploredWrite w) => w.Kind switch
     {
         PersistKind.Stage => With(w.Entries.Length == 0 ? null : (Staged ?? new ExploredLog(w.First - 1, TermOf(w.First - 1), [])).Appended(w)),
         PersistKind.Switch when w.Snap is null => Staged is not { } staged ? this : new ExploredLog(Begin, beginTerm, [.. Slots.AsSpan(0, (int)(staged.Begin - Begin)), .. staged.Slots]),
@@ -47,9 +47,9 @@ internal sealed class ExploredLog(long begin, ulong beginTerm, Slot[] slots)
 
     private ExploredLog With(ExploredLog? staged) => staged == Staged ? this : new ExploredLog(Begin, beginTerm, Slots) { Staged = staged };
 
-    private ExploredLog Appended(Writing w) => new(Begin, beginTerm, [.. Slots.AsSpan(0, (int)(w.First - Begin - 1)), .. w.Entries]);
+    private ExploredLog Appended(ExploredWrite w) => new(Begin, beginTerm, [.. Slots.AsSpan(0, (int)(w.First - Begin - 1)), .. w.Entries]);
 
-    private ExploredLog Written(Writing w) => w.Kind switch
+    private ExploredLog Written(ExploredWrite w) => w.Kind switch
     {
         PersistKind.Promise or PersistKind.Record => this,
         PersistKind.Append => Appended(w),
@@ -62,10 +62,10 @@ internal sealed class ExploredLog(long begin, ulong beginTerm, Slot[] slots)
     };
 
     /// <summary>What recovery makes of it beside this snapshot: a log that does not reach the snapshot, or contradicts it, begins anew behind it (storage.md §4.5).</summary>
-    public ExploredLog Under(Snap? snap, bool keepTail)
+    public ExploredLog Under(ExploredSnapshot? snapshot, bool keepTail)
     {
-        if (snap is null || Map.Matches(snap.Identity.Index, snap.Identity.Term) || snap.Identity.Index < Begin) return this;
-        return keepTail ? From(snap.Identity.Index, snap.Identity.Term) : new ExploredLog(snap.Identity.Index, snap.Identity.Term, []);
+        if (snapshot is null || Map.Matches(snapshot.Identity.Index, snapshot.Identity.Term) || snapshot.Identity.Index < Begin) return this;
+        return keepTail ? From(snapshot.Identity.Index, snapshot.Identity.Term) : new ExploredLog(snapshot.Identity.Index, snapshot.Identity.Term, []);
     }
 
     private ExploredLog From(long index, ulong term) => index <= Begin ? this : new ExploredLog(index, term, Slots[(int)Math.Min(index - Begin, Slots.Length)..]);

@@ -16,14 +16,14 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
     public override History Begin() => new VoteHistory(new MultiPaxosGlobalInvariants(this));
 
     /// <summary>Each entry that survives under a ballot is a vote.</summary>
-    public override void Survived(Writing write, List<Event> events)
+    public override void Survived(ExploredWrite write, List<Event> events)
     {
         long last = write.Kind == PersistKind.Stamp ? write.Last : write.First + write.Entries.Length - 1;
         if (write.Kind is not (PersistKind.Append or PersistKind.Put or PersistKind.Stamp)) return;
         for (long slot = write.First; slot <= last; slot++) events.Add(new Event(EventKind.Recorded, slot, write.Term));
     }
 
-    public override void See(ExploredNode node, in Verb verb, List<Event> events) => CheckRead(node, verb, "ReadFresh"); // paxos.md §4.6.1
+    public override void See(ExploredNode node, in OutboxAction action, List<Event> events) => CheckRead(node, action, "ReadFresh"); // paxos.md §4.6.1
 
     /// <summary>It stands or leads in a ballot that it has durably promised: the quorums that the ballot is counted by are known from here on.</summary>
     public override void Stepped(ExploredNode? before, ExploredNode node, List<Event> events)
@@ -34,7 +34,7 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
 
     private static bool Stands(ExploredNode node) => StateOf(node) is { Role: Role.Candidate or Role.Leader } s && node.DiskPromise.Term >= s.Promised.Term;
 
-    public override History Judge(History history, NodeStep step, ExploredNode[] members)
+    public override History Verify(History history, NodeStep step, ExploredNode[] members)
     {
         Everybody = members;
         var node = step.After;

@@ -15,7 +15,7 @@ internal sealed partial class ExploredMultiPaxos(ExploreBounds bounds) : Explore
     public override long FirstNow => _options.ElectionTimeoutMicros;
     public override bool Interchangeable => false;
     public override bool EntriesAreVotes => true;
-    public override IProtocolCore MakeCore() => new MultiPaxosCore(_options);
+    public override IProtocolCore CreateCore() => new MultiPaxosCore(_options);
     public override ulong TermOf(ExploredNode node) => StateOf(node).Promised.Term;
 
     /// <summary>Promises only grow, and such an answer counts for its own ballot alone.</summary>
@@ -38,7 +38,7 @@ internal sealed partial class ExploredMultiPaxos(ExploreBounds bounds) : Explore
 
     protected override byte[] CommandOf(ExploredNode node) => [(byte)StateOf(node).Promised.Round, StateOf(node).Promised.Owner.Value, (byte)node.Memory.Last];
 
-    protected override string TermWords(ExploredNode node) => $"ballot {StateOf(node).Promised}";
+    protected override string DescribeTerm(ExploredNode node) => $"ballot {StateOf(node).Promised}";
 
-    public override string Say(ProtocolMessage message) => Core.MultiPaxosMessageBook.Words(message);
+    public override string Describe(ProtocolMessage message) => Core.MultiPaxosMessageClassifier.Format(message);
 }

@@ -1,7 +1,7 @@
 namespace Quorate.Simulation.Explore;
 
 /// <summary>A message that waits for a ticket.</summary>
-internal readonly record struct Held(Flying Flying, Ticket After);
+internal readonly record struct GatedMessage(InFlightMessage Flying, Ticket After);
 
 /// <summary>A pending read, and the highest position that its client could have known when it was issued.</summary>
 internal readonly record struct WaitingRead(long Proposal, long Fresh);
@@ -27,22 +27,22 @@ internal sealed class ExploredNode : IEntrySource
 
     /// <summary>What stands beside the log (<see cref="Outbox.PersistRecord"/>).</summary>
     public Payload[] DiskRecords = [];
-    public Writing[] Pending = [];
-    public Held[] Held = [];
+    public ExploredWrite[] Pending = [];
+    public GatedMessage[] Held = [];
 
     /// <summary>What the state machine has seen.</summary>
     public long Applied;
     public ConfigurationAt AppliedConfiguration = new(0, ClusterConfiguration.None);
 
     /// <summary>The newest stored snapshot; what a crash would leave of it (an installed one counts when a durable switch names it); one that is being written.</summary>
-    public Snap? Snap;
-    public Snap? DiskSnap;
-    public Snap? Making;
+    public ExploredSnapshot? Snap;
+    public ExploredSnapshot? DiskSnap;
+    public ExploredSnapshot? Making;
     public WaitingRead[] Reads = [];
     public long LastProposal;
 
     private ulong _signature;
-    private readonly ulong[] _printedNames = new ulong[6], _prints = new ulong[6]; // as many as three members have orders
+    private readonly ulong[] _printedNames = new ulong[6], _fingerprints = new ulong[6]; // as many as three members have orders
     private int _printed;
 
     /// <summary>What each step of this member leads to: a pure function of it and of the step, whatever the others do, so it is made once.</summary>
@@ -85,21 +85,21 @@ internal sealed class ExploredNode : IEntrySource
             if (_signature != 0) return _signature;
             Span<byte> none = stackalloc byte[256];
             none.Clear();
-            return _signature = PrintNamed(none);
+            return _signature = FingerprintNamed(none);
         }
     }
 
     /// <summary>Its whole state, each member called by its place in <paramref name="names"/>.</summary>
-    public ulong Print(ReadOnlySpan<byte> names, ulong key)
+    public ulong Fingerprint(ReadOnlySpan<byte> names, ulong key)
     {
-        for (int i = 0; i < _prints.Length; i++)
-            if (_printedNames[i] == key) return _prints[i];
-        int at = _printed++ % _prints.Length;
+        for (int i = 0; i < _fingerprints.Length; i++)
+            if (_printedNames[i] == key) return _fingerprints[i];
+        int at = _printed++ % _fingerprints.Length;
         _printedNames[at] = key;
-        return _prints[at] = PrintNamed(names);
+        return _fingerprints[at] = FingerprintNamed(names);
     }
 
-    public ulong PrintNamed(ReadOnlySpan<byte> names)
+    public ulong FingerprintNamed(ReadOnlySpan<byte> names)
     {
         var print = new Fingerprint();
         print.Add((ulong)names[Id.Value]);
@@ -116,7 +116,7 @@ internal sealed class ExploredNode : IEntrySource
         {
             print.Add((ulong)names[h.Flying.To.Value]);
             print.Add(h.After.Value - Durable.Value);
-            print.Add(h.Flying.Print);
+            print.Add(h.Flying.Fingerprint);
         }
         foreach (var r in Reads)
         {

@@ -15,23 +15,23 @@ internal sealed partial class ExploredPbft
     private readonly List<PbftMessage> _words = [];
     private readonly Dictionary<ulong, short> _places = [];
 
-    private void AddByzantineActions(ExploredNode node, PbftState s, PbftHistory history, List<Act> acts)
+    private void AddByzantineActions(ExploredNode node, PbftState s, PbftHistory history, List<ExplorerAction> acts)
     {
         var slot = s.Find(1);
         if (s.Log.Last > 0) slot = null;
         if (s.Active && s.Log.Last == 0)
         {
-            if (s.Primary == _liar)
+            if (s.Primary == _byzantine)
                 foreach (var batch in s_batches)
                     if (slot?.Order?.Statement.Digest != batch.Digest && MayBeTold(batch, history)) CreateByzantineMessage(node, new Assignment(Sealed(new PrePrepare(s.View, 1, batch.Digest)), batch), acts);
-            if (slot is { Voted: true, Prepared: false } && s.Primary != _liar) CreateByzantineMessage(node, Sealed(new Prepare(s.View, 1, slot.Batch!.Digest)), acts);
+            if (slot is { Voted: true, Prepared: false } && s.Primary != _byzantine) CreateByzantineMessage(node, Sealed(new Prepare(s.View, 1, slot.Batch!.Digest)), acts);
         }
         foreach (var batch in s_batches)
             if (Wants(s, slot, batch.Digest)) CreateByzantineMessage(node, new Body(1, batch), acts);
         if (s is { IsPrimary: true, Active: false, OpensView: false } && s.ViewChanges[^1] is null)
             foreach (var change in ChangesOf(s.View, history)) CreateByzantineMessage(node, change, acts);
         for (var view = s.View; view.Number <= s.View.Number + 1; view = view.Next)
-            if (_voters.PrimaryOf(view) == _liar && !(view == s.View && s.Active)) AddNewViews(node, view, history, acts);
+            if (_voters.PrimaryOf(view) == _byzantine && !(view == s.View && s.Active)) AddNewViews(node, view, history, acts);
     }
 
     /// <summary>Neither batch is worth more than the other: the first that anybody votes for is the first.</summary>
@@ -52,13 +52,13 @@ internal sealed partial class ExploredPbft
         {
             if (View.Unpack(prepared) >= view) continue;
             var primary = _voters.PrimaryOf(View.Unpack(prepared));
-            Seal[] backups = [.. _voters.Voters.Where(v => v != primary && (v == _liar || (signers & 1 << v.Id.Value) != 0)).Select(v => new Seal(v, s_signed)).Take(_voters.Quorum - 1)];
+            Seal[] backups = [.. _voters.Voters.Where(v => v != primary && (v == _byzantine || (signers & 1 << v.Id.Value) != 0)).Select(v => new Seal(v, s_signed)).Take(_voters.Quorum - 1)];
             if (backups.Length == _voters.Quorum - 1) yield return Sealed(new ViewChange(view, null, [new PreparedCertificate(View.Unpack(prepared), 1, digest, new Seal(primary, s_signed), backups)]));
         }
     }
 
     /// <summary>A NEW-VIEW from each quorum of view changes for it, and one that says another batch than follows.</summary>
-    private void AddNewViews(ExploredNode node, View view, PbftHistory history, List<Act> acts)
+    private void AddNewViews(ExploredNode node, View view, PbftHistory history, List<ExplorerAction> acts)
     {
         Signed<ViewChange>[] others = [.. history.Changes.Where(c => c.Key.View == view.Packed).Select(c => c.Value)];
         for (int chosen = 0; chosen < 1 << others.Length; chosen++)
@@ -79,9 +79,9 @@ internal sealed partial class ExploredPbft
 
     private Signed<PrePrepare>[] Orders(View view, Digest[] plan) => [.. plan.Select((d, i) => Sealed(new PrePrepare(view, 1 + i, d)))];
 
-    private Signed<T> Sealed<T>(T statement) where T : Statement => new(statement, new Seal(_liar!.Value, s_signed));
+    private Signed<T> Sealed<T>(T statement) where T : Statement => new(statement, new Seal(_byzantine!.Value, s_signed));
 
-    private void CreateByzantineMessage(ExploredNode node, PbftMessage words, List<Act> acts)
+    private void CreateByzantineMessage(ExploredNode node, PbftMessage words, List<ExplorerAction> acts)
     {
         _bytes.Clear();
         _codec.Encode(words, node, _bytes);
@@ -92,13 +92,13 @@ internal sealed partial class ExploredPbft
             _places.Add(print.Value, place = (short)_words.Count);
             _words.Add(words);
         }
-        acts.Add(new Act(Deed.Lie, node.Id.Value, place));
+        acts.Add(new ExplorerAction(StepKind.Lie, node.Id.Value, place));
     }
 
     /// <summary>It votes along: whoever is handed the votes of others for something is handed the liar's, too.</summary>
     public override void Came(ExploredNode node, ProtocolMessage message, ExploredStep host)
     {
-        if (_liar is not { } liar) return;
+        if (_byzantine is not { } liar) return;
         if (message is Signed<Prepare> p && _voters.PrimaryOf(p.Statement.View) != liar) host.Receive(node, SenderOf(liar), Sealed(new Prepare(p.Statement.View, p.Statement.Slot, p.Statement.Digest)));
         if (message is Signed<Commit> c) host.Receive(node, SenderOf(liar), Sealed(new Commit(c.Statement.View, c.Statement.Slot, c.Statement.Digest)));
     }

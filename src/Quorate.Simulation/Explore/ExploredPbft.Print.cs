@@ -36,7 +36,7 @@ internal sealed partial class ExploredPbft
     }
 
     /// <summary>Of a certificate it matters what it certifies, not whose votes are in it; of a view's opening what it orders.</summary>
-    public override ulong PrintOf(ExploredNode sender, ProtocolMessage message, ReadOnlySpan<byte> bytes)
+    public override ulong FingerprintOf(ExploredNode sender, ProtocolMessage message, ReadOnlySpan<byte> bytes)
     {
         var print = new Fingerprint();
         switch (message)
@@ -54,7 +54,7 @@ internal sealed partial class ExploredPbft
                 print.Add(m.First);
                 AddLog(ref print, sender.Memory);
                 break;
-            default: return base.PrintOf(sender, message, bytes);
+            default: return base.FingerprintOf(sender, message, bytes);
         }
         return print.Value;
     }

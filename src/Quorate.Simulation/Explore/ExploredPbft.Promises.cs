@@ -42,13 +42,13 @@ internal sealed partial class ExploredPbft
 
     public override History Begin() => new PbftHistory(new PbftGlobalInvariants(this), [], []);
 
-    public override void Survived(Writing write, List<Event> events)
+    public override void Survived(ExploredWrite write, List<Event> events)
     {
         if (write.Kind == PersistKind.Record) events.Add(new Event(EventKind.Claimed, Entry: write.Entries[0].Entry));
     }
 
     /// <summary>Everything that is judged is the acting member's own, and it does not matter in which order what is of two members is judged.</summary>
-    public override History Judge(History history, NodeStep step, ExploredNode[] members)
+    public override History Verify(History history, NodeStep step, ExploredNode[] members)
     {
         if (!step.Remembers && step.Left.Length == 0) return history;
         if (step.Histories.TryGetValue(history, out var known)) return known;
@@ -84,7 +84,7 @@ internal sealed partial class ExploredPbft
         if (message is Signed<ViewChange> c && c.By == self) history.Changes.TryAdd((c.Statement.View.Packed, self.Id), c);
     }
 
-    public bool IsCorrect(Signer signer) => signer != _liar;
+    public bool IsCorrect(Signer signer) => signer != _byzantine;
 
     public Promise DurablePromise(Signer signer) => _judged.DiskPromise;
 

@@ -16,7 +16,7 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
     private readonly PbftCodec _codec = new();
     private readonly ConfigurationAt _formed;
     private readonly Electorate _voters;
-    private readonly Signer? _liar;
+    private readonly Signer? _byzantine;
     private readonly View _first;
     private readonly int _proposals;
     private readonly bool _crashes;
@@ -25,14 +25,14 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
     {
         _formed = new ConfigurationAt(0, new ClusterConfiguration(Enumerable.Range(1, bounds.Members).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, ""))));
         _voters = new Electorate(0, 0, _formed.Configuration);
-        if (_voters.Weak > 1) _liar = _voters.Voters[^1];
-        _first = new View(0, _liar is null ? 0 : (ulong)(bounds.Members - (bounds.Led ? 2 : 1)));
+        if (_voters.WeakQuorum > 1) _byzantine = _voters.Voters[^1];
+        _first = new View(0, _byzantine is null ? 0 : (ulong)(bounds.Members - (bounds.Led ? 2 : 1)));
         (_proposals, _crashes) = (bounds.Proposals, bounds.Crashes > 0);
         _options = new PbftOptions { Window = 1, MaxBatchBytes = 1, MonitorsPrimary = false, MaxCountedGapMicros = long.MaxValue / 2, MaxTimeoutMicros = Long };
     }
 
     public override IProtocolCodec Codec => _codec;
-    public override int Members => _voters.Voters.Length - (_liar is null ? 0 : 1);
+    public override int Members => _voters.Voters.Length - (_byzantine is null ? 0 : 1);
     public override Promise FirstPromise => new(_first.Packed, 0, 0);
     public override bool IsAtOnce => !_crashes;
     public override long FirstNow => 0;
@@ -42,7 +42,7 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
     /// <summary>Views name their primaries.</summary>
     public override bool Interchangeable => false;
 
-    public override IProtocolCore MakeCore() => new PbftCore(_options);
+    public override IProtocolCore CreateCore() => new PbftCore(_options);
     public override ulong TermOf(ExploredNode node) => 0;
     public override IEnumerable<ConfigurationAt> FormedOf(ReplicaId id) => [_formed];
     public override IReadOnlyList<Payload> RecordsOf(ExploredNode node) => node.DiskRecords;
@@ -51,7 +51,7 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
 
     // ---- Messages
 
-    public override ProtocolMessage? Sent(ExploredNode node, ProtocolMessage message) => message is Status m ? Wish(m) : Claims.Sign(message, default, static _ => s_signed);
+    public override ProtocolMessage? Sent(ExploredNode node, ProtocolMessage message) => message is Status m ? Wish(m) : SignatureClaims.Sign(message, default, static _ => s_signed);
 
     private static readonly byte[] s_signed = [1];
 
@@ -92,7 +92,7 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
             Assignment m => IsDone(s, m.Order.Statement) || (entered && s.Find(m.Order.Statement.Slot)?.Order?.Statement.Digest == m.Order.Statement.Digest),
             Signed<Prepare> m => IsDone(s, m.Statement) || (entered && s.Find(m.Statement.Slot) is { Prepared: true }),
             Signed<Commit> m => IsDone(s, m.Statement),
-            Signed<ViewChange> m => entered || s.Ruler.PrimaryOf(m.Statement.View) != s.Self || (s.View == m.Statement.View && s.OpensView) || s.ViewChanges[s.Ruler.IndexOf(m.By)]?.Statement.View >= m.Statement.View,
+            Signed<ViewChange> m => entered || s.Electorate.PrimaryOf(m.Statement.View) != s.Self || (s.View == m.Statement.View && s.OpensView) || s.ViewChanges[s.Electorate.IndexOf(m.By)]?.Statement.View >= m.Statement.View,
             Signed<NewView> => entered,
             Status m => entered || (m.View == s.View && !m.Active),
             Request m => Array.TrueForAll(m.Envelopes, e => s.Queues.Knows(e.Id)),
@@ -128,41 +128,41 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
     /// <summary>Whoever wants to leave has the liar with it, so that one is enough: a liar that does not join is a message that comes late.</summary>
     public override void Begun(ExploredNode node, ExploredStep host)
     {
-        if (_liar is { } liar) host.Receive(node, SenderOf(liar), WishFor(_first with { Number = _first.Number + (ulong)ExploreBounds.Most }, true, 0, long.MaxValue / 2, complains: true));
+        if (_byzantine is { } liar) host.Receive(node, SenderOf(liar), WishFor(_first with { Number = _first.Number + (ulong)ExploreBounds.Most }, true, 0, long.MaxValue / 2, complains: true));
     }
 
-    public override void AddActs(ExploredNode node, ExploredState state, List<Act> acts)
+    public override void AddActions(ExploredNode node, ExploredState state, List<ExplorerAction> acts)
     {
         var s = StateOf(node);
-        if (state.Left[Deed.Propose] > 0) acts.Add(new Act(Deed.Propose, node.Id.Value, (short)(_proposals - state.Left[Deed.Propose] + 1)));
-        if (state.Left[Deed.Timeout] > 0 && CompanyOf(s, state) is >= 0 and var company) acts.Add(new Act(Deed.Timeout, node.Id.Value, (short)company));
-        if (_liar is not null) AddByzantineActions(node, s, (PbftHistory)state.History, acts);
+        if (state.Left[StepKind.Propose] > 0) acts.Add(new ExplorerAction(StepKind.Propose, node.Id.Value, (short)(_proposals - state.Left[StepKind.Propose] + 1)));
+        if (state.Left[StepKind.Timeout] > 0 && CompanyOf(s, state) is >= 0 and var company) acts.Add(new ExplorerAction(StepKind.Timeout, node.Id.Value, (short)company));
+        if (_byzantine is not null) AddByzantineActions(node, s, (PbftHistory)state.History, acts);
     }
 
     /// <summary>Who has come to the view that a member waits for, a bit each: its time begins when they are a quorum. 0: it is in an open view. -1: they are too few.</summary>
     private int CompanyOf(PbftState s, ExploredState state)
     {
         if (s.Active) return 0;
-        int there = 0, count = 1 + (_liar is null ? 0 : 1);
+        int there = 0, count = 1 + (_byzantine is null ? 0 : 1);
         foreach (var other in state.Nodes)
             if (other.Id != s.Self.Id && StateOf(other).View >= s.View)
             {
                 there |= 1 << other.Id.Value;
                 count++;
             }
-        return count >= s.Ruler.Quorum ? there : -1;
+        return count >= s.Electorate.Quorum ? there : -1;
     }
 
-    public override bool KeepsItsPlace(Act act) => act is { Deed: Deed.Timeout, Of: > 0 } || (act.Deed == Deed.Lie && RestsOnOthers(_words[act.Of]));
+    public override bool KeepsItsPlace(ExplorerAction action) => action is { Kind: StepKind.Timeout, Of: > 0 } || (action.Kind == StepKind.Lie && RestsOnOthers(_words[action.Of]));
 
-    public override void Do(ExploredNode node, Act act, ExploredStep host)
+    public override void Do(ExploredNode node, ExplorerAction action, ExploredStep host)
     {
-        switch (act.Deed)
+        switch (action.Kind)
         {
-            case Deed.Timeout: TimeOut(node, act.Of, host); break;
-            case Deed.Propose: host.Propose(node, new Proposal(1, ProposalKind.Command, EnvelopeOf(node.Id.Value, (byte)act.Of).ToPayload())); break;
-            case Deed.Lie: host.Receive(node, SenderOf(_liar!.Value), _words[act.Of]); break;
-            default: throw new InvalidOperationException($"PBFT has no {act.Deed} here");
+            case StepKind.Timeout: TimeOut(node, action.Of, host); break;
+            case StepKind.Propose: host.Propose(node, new Proposal(1, ProposalKind.Command, EnvelopeOf(node.Id.Value, (byte)action.Of).ToPayload())); break;
+            case StepKind.Lie: host.Receive(node, SenderOf(_byzantine!.Value), _words[action.Of]); break;
+            default: throw new InvalidOperationException($"PBFT has no {action.Kind} here");
         }
     }
 
@@ -190,12 +190,12 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
 
     // ---- For a reader
 
-    public override string Say(ProtocolMessage message) => Pbft.PbftWords.Of(message);
+    public override string Describe(ProtocolMessage message) => Pbft.PbftMessageFormatter.Of(message);
 
-    public override string Say(ExploredNode node, Act act) => act.Deed switch
+    public override string Describe(ExploredNode node, ExplorerAction action) => action.Kind switch
     {
-        Deed.Timeout => act.Of == 0 ? $"timeout {node.Id}: it has waited long enough for {StateOf(node).Primary}" : $"timeout {node.Id}: view {StateOf(node).View} does not open",
-        Deed.Lie => $"lie {_liar} to {node.Id}: {Say(_words[act.Of])}",
-        _ => $"propose {node.Id}: {act.Of}",
+        StepKind.Timeout => action.Of == 0 ? $"timeout {node.Id}: it has waited long enough for {StateOf(node).Primary}" : $"timeout {node.Id}: view {StateOf(node).View} does not open",
+        StepKind.Lie => $"lie {_byzantine} to {node.Id}: {Describe(_words[action.Of])}",
+        _ => $"propose {node.Id}: {action.Of}",
     };
 }

@@ -51,7 +51,7 @@ internal abstract class ExploredProtocol
     /// <summary>Whether installing a snapshot keeps the log entries after it.</summary>
     public virtual bool EntriesAreVotes => false;
 
-    public abstract IProtocolCore MakeCore();
+    public abstract IProtocolCore CreateCore();
 
     /// <summary>Returns the member's term, ballot or epoch.</summary>
     public abstract ulong TermOf(ExploredNode node);
@@ -68,13 +68,13 @@ internal abstract class ExploredProtocol
     /// <summary>
     /// Adds the member's protocol-specific steps. Deliveries, disk completions, crashes and snapshots are common to all protocols.
     /// </summary>
-    public abstract void AddActs(ExploredNode node, ExploredState state, List<Act> acts);
+    public abstract void AddActions(ExploredNode node, ExploredState state, List<ExplorerAction> acts);
 
     /// <summary>Executes a protocol-specific step.</summary>
-    public abstract void Do(ExploredNode node, Act act, ExploredStep host);
+    public abstract void Do(ExploredNode node, ExplorerAction action, ExploredStep host);
 
     /// <summary>Returns whether the step depends on other members' steps, so that it cannot be moved earlier.</summary>
-    public virtual bool KeepsItsPlace(Act act) => false;
+    public virtual bool KeepsItsPlace(ExplorerAction action) => false;
 
     /// <summary>
     /// Whether sending depends on the receiver's state: unneeded messages are omitted and votes of a kind are delivered together. If so,
@@ -86,10 +86,10 @@ internal abstract class ExploredProtocol
     public virtual ProtocolMessage? Sent(ExploredNode node, ProtocolMessage message) => message;
 
     /// <summary>Converts a core's query into a message to the management group, or returns null to omit it.</summary>
-    public virtual Verb? Query(in Payload query) => null;
+    public virtual OutboxAction? Query(in Payload query) => null;
 
     /// <summary>Returns a message's fingerprint, which ignores differences that cannot affect a receiver.</summary>
-    public virtual ulong PrintOf(ExploredNode sender, ProtocolMessage message, ReadOnlySpan<byte> bytes)
+    public virtual ulong FingerprintOf(ExploredNode sender, ProtocolMessage message, ReadOnlySpan<byte> bytes)
     {
         var print = new Fingerprint();
         print.Add(bytes);
@@ -128,19 +128,19 @@ internal abstract class ExploredProtocol
     /// <summary>
     /// Records events for the global invariants. The following hooks cover durable writes, outbox items and completed steps.
     /// </summary>
-    public virtual void Survived(Writing write, List<Event> events) { }
+    public virtual void Survived(ExploredWrite write, List<Event> events) { }
 
-    public virtual void See(ExploredNode node, in Verb verb, List<Event> events) { }
+    public virtual void See(ExploredNode node, in OutboxAction action, List<Event> events) { }
 
     public virtual void Stepped(ExploredNode? before, ExploredNode node, List<Event> events) { }
 
     /// <summary>
     /// Checks the global invariants after a step and returns the new history. Throws <see cref="InvariantException"/> on a violation.
     /// </summary>
-    public abstract History Judge(History history, NodeStep step, ExploredNode[] members);
+    public abstract History Verify(History history, NodeStep step, ExploredNode[] members);
 
-    public abstract string Say(ProtocolMessage message);
+    public abstract string Describe(ProtocolMessage message);
 
     /// <summary>Formats a protocol-specific step for the trace.</summary>
-    public abstract string Say(ExploredNode node, Act act);
+    public abstract string Describe(ExploredNode node, ExplorerAction action);
 }

@@ -17,7 +17,7 @@ internal sealed partial class ExploredRaft(ExploreBounds bounds) : ExploredLeade
     /// <summary>A configuration names its members in an entry's bytes, which are printed as they are.</summary>
     public override bool Interchangeable => !Changes;
 
-    public override IProtocolCore MakeCore() => new RaftCore(_options);
+    public override IProtocolCore CreateCore() => new RaftCore(_options);
 
     public override ulong TermOf(ExploredNode node) => StateOf(node).Term;
 
@@ -43,11 +43,11 @@ internal sealed partial class ExploredRaft(ExploreBounds bounds) : ExploredLeade
 
     protected override byte[] CommandOf(ExploredNode node) => [(byte)StateOf(node).Term, (byte)node.Memory.Last];
 
-    protected override string TermWords(ExploredNode node) => $"term {StateOf(node).Term}";
+    protected override string DescribeTerm(ExploredNode node) => $"term {StateOf(node).Term}";
 
     // ---- For a reader
 
-    public override string Say(ProtocolMessage message) => message switch
+    public override string Describe(ProtocolMessage message) => message switch
     {
         PreVote m => $"PreVote term {m.NextTerm}, log ({m.LastIndex}, {m.LastTerm})",
         PreVoteReply m => $"PreVoteReply term {m.Term} {(m.Granted ? "granted" : "refused")}",

@@ -4,23 +4,23 @@ namespace Quorate.Simulation.Explore;
 internal sealed partial class ExploredStep
 {
     private ExploredNode? _stepped;
-    private Snap? _arrived;
+    private ExploredSnapshot? _arrived;
 
-    private void Do(ExploredNode node, Act act, Flying? message)
+    private void Do(ExploredNode node, ExplorerAction action, InFlightMessage? message)
     {
-        switch (act.Deed)
+        switch (action.Kind)
         {
-            case Deed.Deliver or Deed.Double:
+            case StepKind.Deliver or StepKind.Double:
                 Hand(node, message!);
                 if (message!.Kind == 0) break;
                 foreach (var other in _together) Hand(node, other);
                 protocol.Came(node, message.Message, this);
                 break;
-            case Deed.Sync: Sync(node); break;
-            case Deed.Snapshot:
-                node.Making = new Snap(new SnapshotIdentity(node.Applied, node.Memory.TermOf(node.Applied), 0), node.AppliedConfiguration);
+            case StepKind.Sync: Sync(node); break;
+            case StepKind.Snapshot:
+                node.Making = new ExploredSnapshot(new SnapshotIdentity(node.Applied, node.Memory.TermOf(node.Applied), 0), node.AppliedConfiguration);
                 break;
-            case Deed.Store:
+            case StepKind.Store:
                 var made = node.Making!;
                 node.Making = null;
                 if (made.Identity.Index <= (node.Snap?.Identity.Index ?? 0)) break;
@@ -29,12 +29,12 @@ internal sealed partial class ExploredStep
                 Receive(node, Sender.Host, new SnapshotStored(made.Identity));
                 break;
             default:
-                protocol.Do(node, act, this);
+                protocol.Do(node, action, this);
                 break;
         }
     }
 
-    private void Hand(ExploredNode node, Flying message)
+    private void Hand(ExploredNode node, InFlightMessage message)
     {
         _arrived = message.Body;
         var body = _arrived is null ? default : new BodyHandle(_arrived.Identity, 0, 0);
@@ -84,25 +84,25 @@ internal sealed partial class ExploredStep
 
     private ExploredNode Restarted(ExploredNode old, int survive)
     {
-        var (disk, promise, records, snap) = (old.Disk, old.DiskPromise, old.DiskRecords, old.DiskSnap);
+        var (disk, promise, records, snapshot) = (old.Disk, old.DiskPromise, old.DiskRecords, old.DiskSnap);
         for (int i = 0; i < survive; i++)
         {
             var w = old.Pending[i];
             disk = disk.Write(w);
             promise = w.After(promise);
             records = w.After(records);
-            snap = w.After(snap);
+            snapshot = w.After(snapshot);
             protocol.Survived(w, _events);
         }
-        disk = disk.Under(snap, protocol.EntriesAreVotes);
-        return new ExploredNode { Protocol = old.Protocol, Core = old.Protocol.MakeCore(), Id = old.Id, Run = old.Run + 1, Now = old.Now, Memory = disk, Disk = disk, DiskPromise = promise, DiskRecords = records, Snap = snap, DiskSnap = snap };
+        disk = disk.Under(snapshot, protocol.EntriesAreVotes);
+        return new ExploredNode { Protocol = old.Protocol, Core = old.Protocol.CreateCore(), Id = old.Id, Run = old.Run + 1, Now = old.Now, Memory = disk, Disk = disk, DiskPromise = promise, DiskRecords = records, Snap = snapshot, DiskSnap = snapshot };
     }
 
     private void Start(ExploredNode node)
     {
         _outbox.LastTicket = default;
         var configurations = new List<ConfigurationAt>(protocol.FormedOf(node.Id));
-        if (node.Snap is { } snap) configurations = [.. configurations.Where(c => c.Index > snap.Configuration.Index).Prepend(snap.Configuration)];
+        if (node.Snap is { } snapshot) configurations = [.. configurations.Where(c => c.Index > snapshot.Configuration.Index).Prepend(snapshot.Configuration)];
         node.Applied = node.Snap?.Identity.Index ?? 0;
         if (configurations.Count > 0) node.AppliedConfiguration = configurations[^1];
         for (long i = node.Disk.Begin + 1; i <= node.Disk.Last; i++)
@@ -126,27 +126,27 @@ internal sealed partial class ExploredStep
     {
         long delivered = 0;
         List<ReplicaId>? undelivered = null;
-        foreach (ref readonly var v in _outbox.Verbs)
+        foreach (ref readonly var v in _outbox.Actions)
         {
             protocol.See(node, v, _events);
             switch (v.Kind)
             {
-                case VerbKind.Persist: Persist(node, v); break;
-                case VerbKind.Send:
+                case OutboxActionKind.Persist: Persist(node, v); break;
+                case OutboxActionKind.Send:
                     if (!Send(node, v)) (undelivered ??= []).Add(v.To);
                     break;
-                case VerbKind.Ask:
+                case OutboxActionKind.Ask:
                     if (protocol.Query(v.Result) is { } query) Send(node, query);
                     break;
-                case VerbKind.Deliver:
+                case OutboxActionKind.Deliver:
                     Deliver(node, v.First, v.Last);
                     delivered = v.Last;
                     break;
-                case VerbKind.Install:
+                case OutboxActionKind.Install:
                     Install(node, _arrived!);
                     delivered = node.Applied;
                     break;
-                case VerbKind.Answer:
+                case OutboxActionKind.Answer:
                     long answered = v.Proposal;
                     node.Reads = Array.FindAll(node.Reads, r => r.Proposal != answered);
                     break;
@@ -160,11 +160,11 @@ internal sealed partial class ExploredStep
         foreach (var to in undelivered ?? []) Receive(node, Sender.Host, new Undelivered(to));
     }
 
-    private void Persist(ExploredNode node, in Verb v)
+    private void Persist(ExploredNode node, in OutboxAction v)
     {
         Slot[] entries = v.EntryCount == 0 ? [] : new Slot[v.EntryCount];
         for (int i = 0; i < entries.Length; i++) entries[i] = new Slot(v.Term, _outbox.EntriesOf(v)[i]);
-        var write = new Writing(v.Ticket, v.Persist, v.Promise, v.First, v.Last, v.Term, entries, v.Persist == PersistKind.Switch ? _arrived : null, v.KeepTail);
+        var write = new ExploredWrite(v.Ticket, v.Persist, v.Promise, v.First, v.Last, v.Term, entries, v.Persist == PersistKind.Switch ? _arrived : null, v.KeepTail);
         node.Memory = node.Memory.Write(write);
         node.Pending = [.. node.Pending, write];
         if (v.Persist == PersistKind.Record) return;
@@ -179,12 +179,12 @@ internal sealed partial class ExploredStep
     }
 
     /// <summary>False: it does not leave.</summary>
-    private bool Send(ExploredNode node, in Verb v)
+    private bool Send(ExploredNode node, in OutboxAction v)
     {
         if (protocol.Sent(node, v.Message!) is not { } message) return true;
         if (Encoded(node, v.To, message) is not { } flying) return false;
         if (v.Ticket <= node.Durable) Leave(flying);
-        else node.Held = [.. node.Held, new Held(flying, v.Ticket)];
+        else node.Held = [.. node.Held, new GatedMessage(flying, v.Ticket)];
         return true;
     }
 
@@ -196,9 +196,9 @@ internal sealed partial class ExploredStep
     }
 
     /// <summary>Its bytes, by the codec that serves; null when the log does not hold its range any more, or another snapshot stands where its body was: then it does not leave, and the core hears so.</summary>
-    private Flying? Encoded(ExploredNode node, ReplicaId to, ProtocolMessage message)
+    private InFlightMessage? Encoded(ExploredNode node, ReplicaId to, ProtocolMessage message)
     {
-        Snap? body = null;
+        ExploredSnapshot? body = null;
         if (message is BodyMessage m)
         {
             if (node.Snap is null || node.Snap.Identity != m.Body.Snapshot) return null;
@@ -206,17 +206,17 @@ internal sealed partial class ExploredStep
         }
         _bytes.Clear();
         if (protocol.Codec.Encode(message, node, _bytes) != EntryRead.Here) return null;
-        return new Flying(node.Id, to, message, _bytes.Written.ToArray(), body, protocol.PrintOf(node, message, _bytes.Written)) { Kind = protocol.KindOf(message) };
+        return new InFlightMessage(node.Id, to, message, _bytes.Written.ToArray(), body, protocol.FingerprintOf(node, message, _bytes.Written)) { Kind = protocol.KindOf(message) };
     }
 
-    private void Leave(Flying flying)
+    private void Leave(InFlightMessage message)
     {
-        if (protocol.IsAtOnce && flying.To == flying.From)
+        if (protocol.IsAtOnce && message.To == message.From)
         {
-            _own.Enqueue(flying);
+            _own.Enqueue(message);
             return;
         }
-        _left.Add(flying);
+        _left.Add(message);
         _events.Add(new Event(EventKind.Left));
     }
 
@@ -231,13 +231,13 @@ internal sealed partial class ExploredStep
         node.Applied = last;
     }
 
-    private void Install(ExploredNode node, Snap snap)
+    private void Install(ExploredNode node, ExploredSnapshot snapshot)
     {
-        node.Snap = snap;
+        node.Snap = snapshot;
         node.Making = null;
-        node.Applied = snap.Identity.Index;
-        node.AppliedConfiguration = snap.Configuration;
-        _events.Add(new Event(EventKind.Installed, snap.Identity.Index, snap.Identity.Term));
+        node.Applied = snapshot.Identity.Index;
+        node.AppliedConfiguration = snapshot.Configuration;
+        _events.Add(new Event(EventKind.Installed, snapshot.Identity.Index, snapshot.Identity.Term));
     }
 
     // ---- Reads

@@ -8,20 +8,20 @@ internal sealed partial class ExploredStep(ExploredProtocol protocol, Reductions
     private readonly Outbox _outbox = new();
     private readonly PayloadChunks _chunks = new();
     private readonly ByteWriter _bytes = new(256);
-    private readonly List<Flying> _net = [], _left = [], _together = [];
-    private readonly Queue<Flying> _own = [];
+    private readonly List<InFlightMessage> _net = [], _left = [], _together = [];
+    private readonly Queue<InFlightMessage> _own = [];
     private readonly List<Event> _events = [];
     private readonly Dictionary<ulong, ExploredNode> _known = [];
     private readonly byte[] _ownNames = [.. Enumerable.Range(0, 256).Select(i => (byte)i)];
     private ExploredNode[] _nodes = [];
     private History _history = null!;
-    private Allowance _allowed;
+    private StepBudget _allowed;
     private Reductions _reductions;
     private byte _last;
-    private Deed _lastDeed;
+    private StepKind _lastKind;
     private int _before;
     private ulong _lastKey;
-    private Flying[] _lastLeft = [];
+    private InFlightMessage[] _lastLeft = [];
 
     public ExploredState Begin(ExploreBounds bounds)
     {
@@ -29,16 +29,16 @@ internal sealed partial class ExploredStep(ExploredProtocol protocol, Reductions
         _history = protocol.Begin();
         for (int i = 0; i < _nodes.Length; i++)
         {
-            var node = new ExploredNode { Protocol = protocol, Core = protocol.MakeCore(), Id = new ReplicaId((byte)(i + 1)), Run = 1, DiskPromise = protocol.FirstPromise };
+            var node = new ExploredNode { Protocol = protocol, Core = protocol.CreateCore(), Id = new ReplicaId((byte)(i + 1)), Run = 1, DiskPromise = protocol.FirstPromise };
             Start(node);
             Settle(node);
             node.Now = protocol.FirstNow;
             var begun = Finish(node);
             _nodes[i] = begun.After;
-            _history = protocol.Judge(_history, begun, _nodes);
+            _history = protocol.Verify(_history, begun, _nodes);
         }
         _net.Clear();
-        _allowed = Allowance.Of(bounds);
+        _allowed = StepBudget.Of(bounds);
         if (bounds.Led) Lead();
         _reductions = reductions;
         _last = 0;
@@ -49,83 +49,83 @@ internal sealed partial class ExploredStep(ExploredProtocol protocol, Reductions
     private void Lead()
     {
         var allowed = _allowed;
-        _allowed = default(Allowance).With(Deed.Timeout, protocol.Callers).With(Deed.Beat, 1);
-        for (byte member = 1; member <= protocol.Callers; member++) Take(Taken(), new Act(Deed.Timeout, member, 0), out _);
+        _allowed = default(StepBudget).With(StepKind.Timeout, protocol.Callers).With(StepKind.Beat, 1);
+        for (byte member = 1; member <= protocol.Callers; member++) Take(Taken(), new ExplorerAction(StepKind.Timeout, member, 0), out _);
         for (var state = Taken(); ; state = Taken())
         {
-            var acts = new List<Act>();
+            var acts = new List<ExplorerAction>();
             state.AddActs(protocol, acts);
-            int next = acts.FindIndex(a => a.Deed is Deed.Deliver or Deed.Sync);
-            if (next < 0) next = acts.FindIndex(a => a.Deed == Deed.Beat);
+            int next = acts.FindIndex(a => a.Kind is StepKind.Deliver or StepKind.Sync);
+            if (next < 0) next = acts.FindIndex(a => a.Kind == StepKind.Beat);
             if (next < 0) break;
             Take(state, acts[next], out _);
         }
         _allowed = allowed;
     }
 
-    public ulong Print() => new StatePrint(_nodes, CollectionsMarshal.AsSpan(_net), _history, _allowed, protocol.Interchangeable).Min();
+    public ulong Fingerprint() => new StateFingerprint(_nodes, CollectionsMarshal.AsSpan(_net), _history, _allowed, protocol.Interchangeable).Min();
 
     /// <summary>Takes the step and says the print of what it leads to, which <see cref="Taken"/> makes a state: most steps lead to one that is known. False: it is left out. Throws <see cref="InvariantException"/> when a promise breaks.</summary>
-    public bool Take(ExploredState state, Act act, out ulong print)
+    public bool Take(ExploredState state, ExplorerAction action, out ulong print)
     {
         print = 0;
-        int at = act.Member - 1;
+        int at = action.Member - 1;
         var node = state.Nodes[at];
-        var message = act.IsDelivery ? state.Net[act.Of] : null;
-        int newest = act.IsDelivery ? act.Of : -1;
+        var message = action.IsDelivery ? state.Net[action.Of] : null;
+        int newest = action.IsDelivery ? action.Of : -1;
         _together.Clear();
         if (message is { Kind: not 0 })
-            for (int i = act.Of + 1; i < state.Net.Length; i++)
+            for (int i = action.Of + 1; i < state.Net.Length; i++)
                 if (state.Net[i].ComesWith(message)) _together.Add(state.Net[newest = i]);
-        var step = StepOf(node, act, message);
+        var step = StepOf(node, action, message);
         if ((_reductions & Reductions.Losses) != 0 && step.After == node && step.Left.Length == 0 && !step.Remembers) return false;
         ulong key = 0;
         if ((_reductions & Reductions.Order) != 0)
         {
-            key = KeyOf(node, act, message);
-            if (!protocol.KeepsItsPlace(act) && state.ComesFirstElsewhere(act, newest, key, step) && !(protocol.SendsByReceiver && state.Meets(message, step))) return false;
+            key = KeyOf(node, action, message);
+            if (!protocol.KeepsItsPlace(action) && state.ComesFirstElsewhere(action, newest, key, step) && !(protocol.SendsByReceiver && state.Meets(message, step))) return false;
         }
         state.Nodes.CopyTo(_nodes, 0);
         _nodes[at] = step.After;
         _net.Clear();
-        _allowed = state.Left.Without(act.Deed);
-        bool promised = step.After.DiskPromise != node.DiskPromise, lives = _allowed[Deed.Crash] == 0;
+        _allowed = state.Left.Without(action.Kind);
+        bool promised = step.After.DiskPromise != node.DiskPromise, lives = _allowed[StepKind.Crash] == 0;
         for (int i = 0; i < state.Net.Length; i++)
         {
             var f = state.Net[i];
-            if (act.Deed == Deed.Deliver && (i == act.Of || f.ComesWith(message!))) continue;
-            if (f.To.Value != act.Member || !((promised && protocol.IsDead(f.Message, step.After.DiskPromise)) || (lives && protocol.IsPast(f.Message, f.From, step.After)))) _net.Add(f);
+            if (action.Kind == StepKind.Deliver && (i == action.Of || f.ComesWith(message!))) continue;
+            if (f.To.Value != action.Member || !((promised && protocol.IsDead(f.Message, step.After.DiskPromise)) || (lives && protocol.IsPast(f.Message, f.From, step.After)))) _net.Add(f);
         }
         _before = _net.Count;
         foreach (var f in step.Left)
             if (f.To.Value <= _nodes.Length && _nodes[f.To.Value - 1] is var to && !protocol.IsDead(f.Message, to.DiskPromise) && !(lives && (protocol.IsPast(f.Message, f.From, to) || (protocol.CountsOnce(f.Message) && _net.Exists(f.Same))))) _net.Add(f);
-        _last = (_reductions & Reductions.Order) != 0 && !step.Visible ? act.Member : (byte)0;
-        (_lastDeed, _lastKey, _lastLeft) = (act.Deed, key, step.Left);
-        _history = protocol.Judge(state.History, step, _nodes);
-        print = Print();
+        _last = (_reductions & Reductions.Order) != 0 && !step.Visible ? action.Member : (byte)0;
+        (_lastKind, _lastKey, _lastLeft) = (action.Kind, key, step.Left);
+        _history = protocol.Verify(state.History, step, _nodes);
+        print = Fingerprint();
         return true;
     }
 
     /// <summary>The state behind the step that was taken last.</summary>
-    public ExploredState Taken() => new() { Nodes = [.. _nodes], Net = [.. _net], History = _history, Left = _allowed, Last = _last, LastDeed = _lastDeed, Before = _before, LastKey = _lastKey, LastLeft = _lastLeft };
+    public ExploredState Taken() => new() { Nodes = [.. _nodes], Net = [.. _net], History = _history, Left = _allowed, Last = _last, LastKind = _lastKind, Before = _before, LastKey = _lastKey, LastLeft = _lastLeft };
 
     // ---- One member's part, made once
 
-    private NodeStep StepOf(ExploredNode node, Act act, Flying? message)
+    private NodeStep StepOf(ExploredNode node, ExplorerAction action, InFlightMessage? message)
     {
         var key = new Fingerprint();
-        key.Add((ulong)(act.Deed == Deed.Double ? Deed.Deliver : act.Deed));
-        key.Add(message is null ? (ulong)act.Of : message.Print);
+        key.Add((ulong)(action.Kind == StepKind.Double ? StepKind.Deliver : action.Kind));
+        key.Add(message is null ? (ulong)action.Of : message.Fingerprint);
         key.Add(message is null ? 0UL : message.From.Value);
-        foreach (var other in _together) key.Add(other.Print);
+        foreach (var other in _together) key.Add(other.Fingerprint);
         if (node.Steps.TryGetValue(key.Value, out var known)) return known;
-        var next = act.Deed == Deed.Crash ? Restarted(node, act.Of) : node.Fork();
-        if (act.Deed == Deed.Crash) Start(next);
+        var next = action.Kind == StepKind.Crash ? Restarted(node, action.Of) : node.Fork();
+        if (action.Kind == StepKind.Crash) Start(next);
         else
         {
             _outbox.LastTicket = next.LastTicket;
             _stepped = node;
-            Do(next, act, message);
+            Do(next, action, message);
         }
         Settle(next);
         _stepped = null;
@@ -135,19 +135,19 @@ internal sealed partial class ExploredStep(ExploredProtocol protocol, Reductions
     }
 
     /// <summary>Of a step and of who takes it, without a name in it: the same for members that could stand for each other.</summary>
-    private ulong KeyOf(ExploredNode node, Act act, Flying? message)
+    private ulong KeyOf(ExploredNode node, ExplorerAction action, InFlightMessage? message)
     {
         var key = new Fingerprint();
-        key.Add((ulong)act.Deed);
-        key.Add(message is null ? (ulong)act.Of : message.Print);
-        foreach (var other in _together) key.Add(other.Print);
+        key.Add((ulong)action.Kind);
+        key.Add(message is null ? (ulong)action.Of : message.Fingerprint);
+        foreach (var other in _together) key.Add(other.Fingerprint);
         key.Add(node.Signature);
         return key.Value;
     }
 
     private NodeStep Finish(ExploredNode node)
     {
-        ulong print = node.PrintNamed(_ownNames);
+        ulong print = node.FingerprintNamed(_ownNames);
         if (_known.TryGetValue(print, out var same)) node = same;
         else _known.Add(print, node);
         var step = new NodeStep(node, [.. _left], [.. _events]);

@@ -32,14 +32,14 @@ internal sealed partial class ExploredTotem
         AddTimes(ref print, node, s, ring);
         print.Add(ring.HighestNumber);
         print.Add(ring.GreetingNumber);
-        print.Add(ring.FruitlessRounds);
-        print.Add(ring.Aside);
+        print.Add(ring.FailedRounds);
+        print.Add(ring.IsWithdrawn);
         print.Add(ring.Mark);
         ring.HeardSent.AddTo(ref print);
         foreach (var p in ring.Peers)
         {
             print.Add(p.GreetingNumber);
-            print.Add(p.Falls);
+            print.Add(p.Dropouts);
             if (p.Greeting is { } handshake) Add(ref print, handshake, node);
         }
         for (int i = ring.QueueFirst; i < ring.Queue.Count; i++) print.Add((ulong)ring.Queue[i].Entry.Payload.Checksum);

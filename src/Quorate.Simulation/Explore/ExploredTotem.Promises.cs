@@ -16,10 +16,10 @@ internal sealed partial class ExploredTotem
     public override History Begin() => new EpochHistory(new TotemGlobalInvariants(this));
 
     /// <summary>A delivery is judged before what it delivers.</summary>
-    public override void See(ExploredNode node, in Verb verb, List<Event> events)
+    public override void See(ExploredNode node, in OutboxAction action, List<Event> events)
     {
-        if (verb.Kind == VerbKind.Deliver) events.Add(new Event(EventKind.Committed, verb.First - 1));
-        CheckRead(node, verb, "ReadIndexFresh");
+        if (action.Kind == OutboxActionKind.Deliver) events.Add(new Event(EventKind.Committed, action.First - 1));
+        CheckRead(node, action, "ReadIndexFresh");
     }
 
     public override void Stepped(ExploredNode? before, ExploredNode node, List<Event> events)
@@ -27,7 +27,7 @@ internal sealed partial class ExploredTotem
         if (StateOf(node).Epoch is not 0 and var epoch && (before is null || StateOf(before).Epoch != epoch)) events.Insert(0, new Event(EventKind.Leads));
     }
 
-    public override History Judge(History history, NodeStep step, ExploredNode[] members)
+    public override History Verify(History history, NodeStep step, ExploredNode[] members)
     {
         Everybody = members;
         var node = step.After;

@@ -24,7 +24,7 @@ internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLead
     /// <summary>The lowest makes the ring.</summary>
     public override bool Interchangeable => false;
 
-    public override IProtocolCore MakeCore() => new TotemCore(_options);
+    public override IProtocolCore CreateCore() => new TotemCore(_options);
 
     public override ulong TermOf(ExploredNode node) => StateOf(node).Epoch;
 
@@ -46,9 +46,9 @@ internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLead
         return message switch
         {
             Greeting m => s.Peer(from) is { } peer && peer.Run == m.Run && peer.GreetingNumber >= m.Number,
-            Token m => m.Ring.Number <= s.Entered && (s.Turning is not { } ring ? s.Phase == RingPhase.Gather : ring.Id != m.Ring || ring.TokenNumber >= m.Number),
+            Token m => m.Ring.Number <= s.Entered && (s.ActiveRing is not { } ring ? s.Phase == RingPhase.Gather : ring.Id != m.Ring || ring.TokenNumber >= m.Number),
             CommitToken m => m.Ring.Number <= s.Entered && (s.Phase == RingPhase.Gather || (s.Forming ?? s.Settled).Id != m.Ring || (s.Committed is { } last && last.Hop >= m.Hop)),
-            Protocols.Totem.Held m => m.Ring.Number <= s.Settled.Id.Number && (!turns || s.Settled.Id != m.Ring || (s.Settled.Marks[s.Settled.SeatOf(from)] >= m.Mark && s.Settled.Decided >= m.Decided)),
+            Protocols.Totem.Held m => m.Ring.Number <= s.Settled.Id.Number && (!turns || s.Settled.Id != m.Ring || (s.Settled.Marks[s.Settled.IndexOf(from)] >= m.Mark && s.Settled.Decided >= m.Decided)),
             Wanted m => m.Ring.Number <= s.Settled.Id.Number && (!turns || s.Settled.Id != m.Ring),
             Regular m => m.Ring.Number < s.Settled.Id.Number || (s.Settled.Id == m.Ring && (m.Seq <= s.Settled.Discarded || s.Settled[m.Seq] is not null)),
             _ => false,
@@ -69,25 +69,25 @@ internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLead
         return new LeaderView(((TotemCore)node.Core).IsOpen, s.Configuration, ring.LastNow, ring.CountedNow, Heartbeat: heartbeat < lost ? heartbeat : Instant.Never, Quorum: lost, Transfer: s.FetchDeadline, Election: Instant.Never, Silence: Instant.Never);
     }
 
-    protected override void AddTimeouts(ExploredNode node, in LeaderView v, List<Act> acts)
+    protected override void AddTimeouts(ExploredNode node, in LeaderView v, List<ExplorerAction> acts)
     {
-        if (v.Quorum != Instant.Never) acts.Add(new Act(Deed.Timeout, node.Id.Value, 0));
-        if (v.Transfer != Instant.Never) acts.Add(new Act(Deed.Timeout, node.Id.Value, 1));
+        if (v.Quorum != Instant.Never) acts.Add(new ExplorerAction(StepKind.Timeout, node.Id.Value, 0));
+        if (v.Transfer != Instant.Never) acts.Add(new ExplorerAction(StepKind.Timeout, node.Id.Value, 1));
     }
 
-    protected override void TimeOut(ExploredNode node, in LeaderView v, Act act, ExploredStep host)
+    protected override void TimeOut(ExploredNode node, in LeaderView v, ExplorerAction action, ExploredStep host)
     {
-        Reach(node, v, act.Of == 1 ? v.Transfer : v.Quorum);
+        Reach(node, v, action.Of == 1 ? v.Transfer : v.Quorum);
         host.Wake(node);
     }
 
     /// <summary>No two members' are equal at an index of an epoch.</summary>
     protected override byte[] CommandOf(ExploredNode node) => [(byte)StateOf(node).Epoch, node.Id.Value, (byte)node.Memory.Last, (byte)RingOf(node).Settled.High];
 
-    protected override string TermWords(ExploredNode node) => $"epoch {StateOf(node).Epoch}";
+    protected override string DescribeTerm(ExploredNode node) => $"epoch {StateOf(node).Epoch}";
 
-    protected override string DescribeTimeout(ExploredNode node, Act act) =>
-        act.Of == 1 ? $"timeout {node.Id}: nobody answers what it fetches" : RingOf(node).Phase == RingPhase.Gather ? $"timeout {node.Id}: its round ends without an agreement" : $"timeout {node.Id}: the token of {(RingOf(node).Forming ?? RingOf(node).Settled).Id} is lost";
+    protected override string DescribeTimeout(ExploredNode node, ExplorerAction action) =>
+        action.Of == 1 ? $"timeout {node.Id}: nobody answers what it fetches" : RingOf(node).Phase == RingPhase.Gather ? $"timeout {node.Id}: its round ends without an agreement" : $"timeout {node.Id}: the token of {(RingOf(node).Forming ?? RingOf(node).Settled).Id} is lost";
 
-    public override string Say(ProtocolMessage message) => Core.TotemUnderTest.Words(message);
+    public override string Describe(ProtocolMessage message) => Core.TotemUnderTest.Format(message);
 }

@@ -13,8 +13,8 @@ internal sealed partial class ExploredZab
         var s = StateOf(node);
         print.Add((ulong)s.Self.Value);
         print.Add(s.Accepted);
-        print.Add((ulong)s.GivenTo.Value);
-        print.Add((ulong)s.Phase | (ulong)s.Role << 8 | (ulong)s.Leader.Value << 16 | (ulong)s.Doubted.Value << 24 | (s.Opened ? 1UL << 32 : 0) | (s.Frozen ? 1UL << 33 : 0));
+        print.Add((ulong)s.PromisedTo.Value);
+        print.Add((ulong)s.Phase | (ulong)s.Role << 8 | (ulong)s.Leader.Value << 16 | (ulong)s.SuspectedLeader.Value << 24 | (s.Opened ? 1UL << 32 : 0) | (s.EpochChosen ? 1UL << 33 : 0));
         Add(ref print, s.LeaderEnd);
         print.Add(s.HighestAccepted);
         print.Add(s.Activated);
@@ -24,7 +24,7 @@ internal sealed partial class ExploredZab
             foreach (var c in s.Configurations) print.Add(c.Index);
         AddTickets(ref print, node, s);
         AddTimes(ref print, node, s);
-        foreach (var e in s.Early)
+        foreach (var e in s.EarlyCEpochs)
         {
             print.Add((ulong)e.Id.Value | (e.Message.Stands ? 256UL : 0) | (s.CountedNow - e.At < _options.SilenceMicros ? 512UL : 0));
             print.Add(e.Message.Run);
@@ -68,7 +68,7 @@ internal sealed partial class ExploredZab
     private void AddTimes(ref Fingerprint print, ExploredNode node, ZabState s)
     {
         long judged = Judged(node, ViewOf(node));
-        foreach (long deadline in (ReadOnlySpan<long>)[s.SilenceDeadline, s.InitDeadline, s.HeartbeatDeadline, s.QuorumDeadline, s.TransferDeadline, s.Doubted.IsNone ? Instant.Never : s.DoubtEnds])
+        foreach (long deadline in (ReadOnlySpan<long>)[s.SilenceDeadline, s.InitDeadline, s.HeartbeatDeadline, s.QuorumDeadline, s.TransferDeadline, s.SuspectedLeader.IsNone ? Instant.Never : s.SuspectedUntil])
             print.Add(deadline == Instant.Never ? -1 : Math.Max(0, deadline - judged));
     }
 
@@ -77,7 +77,7 @@ internal sealed partial class ExploredZab
         print.Add(s.EpochStart);
         print.Add(s.Reads.Confirmed);
         print.Add(s.ChangeIndex);
-        print.Add((ulong)s.Heir.Value);
+        print.Add((ulong)s.Successor.Value);
         foreach (var r in s.Reads.Pending)
         {
             print.Add(r.Proposal);
@@ -89,8 +89,8 @@ internal sealed partial class ExploredZab
         }
         foreach (var p in s.Learners)
         {
-            print.Add((ulong)p.Id.Value | (ulong)p.State << 8 | (p.Turned ? 1UL << 16 : 0) | (p.GotNewEpoch ? 1UL << 17 : 0) | (p.Promised ? 1UL << 18 : 0) | (p.CanLead ? 1UL << 19 : 0)
-                | (p.Votes ? 1UL << 20 : 0) | (p.Leaving ? 1UL << 21 : 0) | (p.Opened ? 1UL << 22 : 0) | (p.Careful ? 1UL << 23 : 0) | (p.Delayed ? 1UL << 24 : 0));
+            print.Add((ulong)p.Id.Value | (ulong)p.State << 8 | (p.SentCEpoch ? 1UL << 16 : 0) | (p.GotNewEpoch ? 1UL << 17 : 0) | (p.Promised ? 1UL << 18 : 0) | (p.CanLead ? 1UL << 19 : 0)
+                | (p.IsVoter ? 1UL << 20 : 0) | (p.Leaving ? 1UL << 21 : 0) | (p.Opened ? 1UL << 22 : 0) | (p.StopAndWait ? 1UL << 23 : 0) | (p.Delayed ? 1UL << 24 : 0));
             print.Add(p.Run);
             print.Add(p.Attempt);
             print.Add(p.Begin);

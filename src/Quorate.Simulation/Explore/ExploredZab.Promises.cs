@@ -15,10 +15,10 @@ internal sealed partial class ExploredZab
 
     public override History Begin() => new ZabHistory(new ZabGlobalInvariants(this));
 
-    public override void See(ExploredNode node, in Verb verb, List<Event> events)
+    public override void See(ExploredNode node, in OutboxAction action, List<Event> events)
     {
-        if (verb.Kind == VerbKind.Deliver && StateOf(node).Role == Role.Leader) events.Add(new Event(EventKind.Committed));
-        CheckRead(node, verb, "Z-ROUND");
+        if (action.Kind == OutboxActionKind.Deliver && StateOf(node).Role == Role.Leader) events.Add(new Event(EventKind.Committed));
+        CheckRead(node, action, "Z-ROUND");
     }
 
     public override void Stepped(ExploredNode? before, ExploredNode node, List<Event> events)
@@ -27,7 +27,7 @@ internal sealed partial class ExploredZab
         if (s.Role == Role.Leader && (before is null || StateOf(before) is var was && (was.Role != Role.Leader || was.Accepted != s.Accepted))) events.Add(new Event(EventKind.Leads));
     }
 
-    public override History Judge(History history, NodeStep step, ExploredNode[] members)
+    public override History Verify(History history, NodeStep step, ExploredNode[] members)
     {
         Everybody = members;
         var node = step.After;

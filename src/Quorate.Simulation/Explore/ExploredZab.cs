@@ -20,7 +20,7 @@ internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader
     /// <summary>Equal histories are ranked by their members' numbers.</summary>
     public override bool Interchangeable => false;
 
-    public override IProtocolCore MakeCore() => new ZabCore(_options, new AnyElection());
+    public override IProtocolCore CreateCore() => new ZabCore(_options, new AnyElection());
 
     public override ulong TermOf(ExploredNode node) => StateOf(node).Accepted;
 
@@ -44,48 +44,48 @@ internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader
 
     protected override byte[] CommandOf(ExploredNode node) => [(byte)StateOf(node).Accepted, (byte)node.Memory.Last];
 
-    protected override string TermWords(ExploredNode node) => $"epoch {StateOf(node).Accepted}";
+    protected override string DescribeTerm(ExploredNode node) => $"epoch {StateOf(node).Accepted}";
 
     // ---- Time-outs: an election among them
 
-    protected override void AddTimeouts(ExploredNode node, in LeaderView v, List<Act> acts)
+    protected override void AddTimeouts(ExploredNode node, in LeaderView v, List<ExplorerAction> acts)
     {
         var s = StateOf(node);
         byte id = node.Id.Value;
         if (v.Leads)
         {
-            if (v.Quorum != Instant.Never) acts.Add(new Act(Deed.Timeout, id, 0));
-            if (v.Transfer != Instant.Never) acts.Add(new Act(Deed.Timeout, id, TimeoutWithATransfer));
+            if (v.Quorum != Instant.Never) acts.Add(new ExplorerAction(StepKind.Timeout, id, 0));
+            if (v.Transfer != Instant.Never) acts.Add(new ExplorerAction(StepKind.Timeout, id, TimeoutWithATransfer));
         }
-        else if (s.Phase >= ZabPhase.Synchronisation) acts.Add(new Act(Deed.Timeout, id, 0));
+        else if (s.Phase >= ZabPhase.Synchronisation) acts.Add(new ExplorerAction(StepKind.Timeout, id, 0));
         else if (s.SelfVotes)
             for (byte named = 0; named <= Members; named++)
-                if (named != id) acts.Add(new Act(Deed.Timeout, id, named)); // 0: itself
+                if (named != id) acts.Add(new ExplorerAction(StepKind.Timeout, id, named)); // 0: itself
     }
 
-    protected override void TimeOut(ExploredNode node, in LeaderView v, Act act, ExploredStep host)
+    protected override void TimeOut(ExploredNode node, in LeaderView v, ExplorerAction action, ExploredStep host)
     {
         var s = StateOf(node);
-        var of = new ReplicaId((byte)act.Of);
+        var of = new ReplicaId((byte)action.Of);
         if (!v.Leads && s.Phase < ZabPhase.Synchronisation)
         {
             host.Receive(node, new Sender(node.Id, node.Id.Value), new Named(new Vote(of.IsNone ? node.Id : of, s.End)));
             return;
         }
-        Reach(node, v, !v.Leads ? v.Silence : act.Of == 0 ? v.Quorum : v.Transfer);
+        Reach(node, v, !v.Leads ? v.Silence : action.Of == 0 ? v.Quorum : v.Transfer);
         host.Wake(node);
     }
 
-    protected override string DescribeTimeout(ExploredNode node, Act act)
+    protected override string DescribeTimeout(ExploredNode node, ExplorerAction action)
     {
         var s = StateOf(node);
-        if (s.Role == Role.Leader) return act.Of == 0 ? $"timeout {node.Id}: it hears no quorum (epoch {s.Accepted})" : $"timeout {node.Id}: the transfer took too long";
-        return s.Phase >= ZabPhase.Synchronisation ? $"timeout {node.Id}: its leader {s.Leader} is silent" : $"elect {node.Id}: its election names {(act.Of == 0 ? "itself" : new ReplicaId((byte)act.Of))}";
+        if (s.Role == Role.Leader) return action.Of == 0 ? $"timeout {node.Id}: it hears no quorum (epoch {s.Accepted})" : $"timeout {node.Id}: the transfer took too long";
+        return s.Phase >= ZabPhase.Synchronisation ? $"timeout {node.Id}: its leader {s.Leader} is silent" : $"elect {node.Id}: its election names {(action.Of == 0 ? "itself" : new ReplicaId((byte)action.Of))}";
     }
 
     // ---- For a reader
 
-    public override string Say(ProtocolMessage message) => ZabUnderTest.Words(message);
+    public override string Describe(ProtocolMessage message) => ZabUnderTest.Format(message);
 
     // ---- Any election
 
@@ -100,18 +100,18 @@ internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader
     /// </summary>
     private sealed class AnyElection : IElection
     {
-        public Vote Look(long now, in Vote own, Electorate electorate, Outbox outbox) => Vote.None;
+        public Vote StartLooking(long now, in Vote own, Electorate electorate, Outbox outbox) => Vote.None;
         public Vote Receive(long now, in Sender from, ElectionMessage message, Outbox outbox) => message is Named named ? named.Vote : Vote.None;
         public Vote Wake(long now, Outbox outbox) => Vote.None;
-        public Vote Leaning => Vote.None;
+        public Vote CurrentVote => Vote.None;
         public long NextWake => Instant.Never;
         public IElection Copy() => this;
 
-        public void Found(ReplicaId leader, ulong epoch, in LogEnd end)
+        public void OnLeaderFound(ReplicaId leader, ulong epoch, in LogEnd end)
         {
         }
 
-        public void Linked(ReplicaId peer, Outbox outbox)
+        public void OnLinkUp(ReplicaId peer, Outbox outbox)
         {
         }
 

@@ -6,12 +6,12 @@ namespace Quorate.Simulation.Explore;
 /// <param name="Steps">Steps that were taken, also those that led to a state that was known.</param>
 /// <param name="LeftOut">Steps that were left out, because something else shows the same (<see cref="Reductions"/>).</param>
 /// <param name="Frontier">States of this depth.</param>
-internal readonly record struct Explored(int Depth, long States, long Steps, long LeftOut, long Frontier);
+internal readonly record struct ExplorationProgress(int Depth, long States, long Steps, long LeftOut, long Frontier);
 
 /// <summary>
 /// The result of a search: whether it covered all states within the bounds, how far it got, and any violation with the shortest path to it.
 /// </summary>
-internal sealed record Exploration(Explored Reached, bool Whole, string? Broken, string? Detail, IReadOnlyList<string> Trace);
+internal sealed record Exploration(ExplorationProgress Reached, bool Whole, string? Broken, string? Detail, IReadOnlyList<string> Trace);
 
 /// <summary>
 /// A model checker that visits every state of a small cluster of real cores, breadth first. States that differ only in member names are
@@ -24,7 +24,7 @@ internal sealed class Explorer
     private readonly ExploredProtocol _protocol;
     private readonly ExploredStep _step;
     private readonly StateSet _seen = new();
-    private readonly List<(int Parent, Act Act)> _ways = []; // how each seen state was reached first
+    private readonly List<(int Parent, ExplorerAction Act)> _ways = []; // how each seen state was reached first
     private long _steps, _leftOut;
 
     public Explorer(ExploreBounds bounds)
@@ -39,7 +39,7 @@ internal sealed class Explorer
     public Mutant Mutant { get; init; }
 #endif
 
-    public Exploration Run(Action<Explored>? onDepth = null, Func<bool>? stop = null)
+    public Exploration Run(Action<ExplorationProgress>? onDepth = null, Func<bool>? stop = null)
     {
 #if MUTANTS
         Mutants.Planted = Mutant;
@@ -53,7 +53,7 @@ internal sealed class Explorer
         {
             return new Exploration(Reached(0, 0), false, broken.Name, broken.Message, []); // on the way to where it should have begun
         }
-        _seen.Add(_step.Print());
+        _seen.Add(_step.Fingerprint());
         for (int depth = 0; ; depth++)
         {
             onDepth?.Invoke(Reached(depth, level.Count));
@@ -64,22 +64,22 @@ internal sealed class Explorer
         }
     }
 
-    private Explored Reached(int depth, int frontier) => new(depth, _seen.Count, _steps, _leftOut, frontier);
+    private ExplorationProgress Reached(int depth, int frontier) => new(depth, _seen.Count, _steps, _leftOut, frontier);
 
     /// <summary>Every step of every state of a depth; what it says when the search ends here.</summary>
     private Exploration? Expand(List<(ExploredState State, int Way)> level, List<(ExploredState State, int Way)> next, int depth, Func<bool>? stop)
     {
-        var acts = new List<Act>();
+        var acts = new List<ExplorerAction>();
         foreach (var (state, way) in level)
         {
             acts.Clear();
             state.AddActs(_protocol, acts);
-            foreach (var act in acts)
+            foreach (var action in acts)
             {
                 ulong print;
                 try
                 {
-                    if (!_step.Take(state, act, out print))
+                    if (!_step.Take(state, action, out print))
                     {
                         _leftOut++;
                         continue;
@@ -88,11 +88,11 @@ internal sealed class Explorer
                 catch (InvariantException broken)
                 {
                     _steps++;
-                    return new Exploration(Reached(depth, next.Count), false, broken.Name, broken.Message, ExploredWay.Tell(_protocol, _bounds, Acts(way, act)));
+                    return new Exploration(Reached(depth, next.Count), false, broken.Name, broken.Message, ExploredPath.Describe(_protocol, _bounds, Acts(way, action)));
                 }
                 _steps++;
                 if (!_seen.Add(print)) continue;
-                _ways.Add((way, act));
+                _ways.Add((way, action));
                 next.Add((_step.Taken(), _ways.Count - 1));
             }
             if (_seen.Count >= _bounds.States || stop?.Invoke() == true) return new Exploration(Reached(depth, next.Count), false, null, null, []);
@@ -100,9 +100,9 @@ internal sealed class Explorer
         return null;
     }
 
-    private List<Act> Acts(int way, Act last)
+    private List<ExplorerAction> Acts(int way, ExplorerAction last)
     {
-        var acts = new List<Act> { last };
+        var acts = new List<ExplorerAction> { last };
         for (; way >= 0; way = _ways[way].Parent) acts.Add(_ways[way].Act);
         acts.Reverse();
         return acts;

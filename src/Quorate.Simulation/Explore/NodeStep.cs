@@ -13,10 +13,10 @@ internal readonly record struct Event(EventKind Kind, long Index = 0, ulong Term
 /// The result of a step at one member: its new state, the messages it sent and the events to check. All states in which that member takes
 /// the same step share it.
 /// </summary>
-internal sealed class NodeStep(ExploredNode after, Flying[] left, Event[] events)
+internal sealed class NodeStep(ExploredNode after, InFlightMessage[] left, Event[] events)
 {
     public ExploredNode After { get; } = after;
-    public Flying[] Left { get; } = left;
+    public InFlightMessage[] Left { get; } = left;
     public Event[] Events { get; } = events;
 
     /// <summary>It adds to what was ever appended and decided.</summary>

@@ -15,7 +15,7 @@ internal static class DiskDamage
     private readonly record struct Found(string File, long Front, long Back, int HeaderLength, long Region, int RegionLength, ulong Number, ulong Needed);
 
     /// <summary>Strikes once, as chance has it; <see cref="Harm.None"/> when there was nothing to strike.</summary>
-    public static Harm Strike(SimDisk disk, ulong directory, ref Prng chance)
+    public static Harm Inject(SimDisk disk, ulong directory, ref Prng chance)
     {
         string folder = FolderOf(directory);
         return chance.Below(24) switch
@@ -32,7 +32,7 @@ internal static class DiskDamage
     }
 
     /// <summary>Strikes entries, the newest rather than any others, for what only some may have is there; at times the newest snapshot as well. False when there are none.</summary>
-    public static bool StrikeNewest(SimDisk disk, ulong directory, ref Prng chance)
+    public static bool InjectIntoNewest(SimDisk disk, ulong directory, ref Prng chance)
     {
         bool struck = chance.Chance(0.2) && InSnapshot(disk, FolderOf(directory), ref chance) != Harm.None;
         var batches = Below(disk, FolderOf(directory)).FindAll(b => b.RegionLength > 0);

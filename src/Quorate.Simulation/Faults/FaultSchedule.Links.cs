@@ -16,9 +16,9 @@ internal abstract partial class FaultSchedule<TMachine>
     // With a third that hears both, each of the two may believe that the other is gone, and everybody else that all is well.
     private bool SplitTwo()
     {
-        var (a, b) = (PlaceOf(AnyMachine()), PlaceOf(AnyMachine()));
+        var (a, b) = (EndpointOf(AnyMachine()), EndpointOf(AnyMachine()));
         if (a == b || Machines.Count < 3) return false;
-        long until = 20_000 + Chance.Below(plan.Pace * 900_000);
+        long until = 20_000 + Random.Below(plan.Pace * 900_000);
         foreach (var (from, to) in ((int, int)[])[(a, b), (b, a)])
         {
             Block(from, to);
@@ -30,13 +30,13 @@ internal abstract partial class FaultSchedule<TMachine>
     // Up and down for times about as long as a beat or an election.
     private bool Flap()
     {
-        int from = AnyPlace(), to = AnyPlace(), times = 4 + (int)Chance.Below(16);
+        int from = AnyEndpoint(), to = AnyEndpoint(), times = 4 + (int)Random.Below(16);
         if (from == to) return false;
-        bool both = Chance.Chance(0.5);
+        bool both = Random.Chance(0.5);
         long at = 0;
         for (int i = 0; i < times; i++)
         {
-            long begins = at += 1_000 + Chance.Below(plan.Pace * 40_000), ends = at += 1_000 + Chance.Below(plan.Pace * 60_000);
+            long begins = at += 1_000 + Random.Below(plan.Pace * 40_000), ends = at += 1_000 + Random.Below(plan.Pace * 60_000);
             BlockBetween(from, to, begins, ends);
             if (both) BlockBetween(to, from, begins, ends);
         }
@@ -46,15 +46,15 @@ internal abstract partial class FaultSchedule<TMachine>
     private bool Swizzle()
     {
         var links = new List<(int From, int To)>();
-        for (int a = FirstPlace; a < FirstPlace + Places; a++)
-            for (int b = FirstPlace; b < FirstPlace + Places; b++)
-                if (a != b && Chance.Chance(0.5)) links.Add((a, b));
+        for (int a = FirstEndpoint; a < FirstEndpoint + Endpoints; a++)
+            for (int b = FirstEndpoint; b < FirstEndpoint + Endpoints; b++)
+                if (a != b && Random.Chance(0.5)) links.Add((a, b));
         if (links.Count == 0) return false;
         long at = 0;
         Shuffle(links);
         foreach (var (from, to) in links)
         {
-            at += Chance.Below(plan.Pace * 20_000);
+            at += Random.Below(plan.Pace * 20_000);
             Later(at, () =>
             {
                 if (!Healed) Block(from, to);
@@ -63,7 +63,7 @@ internal abstract partial class FaultSchedule<TMachine>
         Shuffle(links);
         foreach (var (from, to) in links)
         {
-            at += Chance.Below(plan.Pace * 40_000);
+            at += Random.Below(plan.Pace * 40_000);
             Later(at, () => Unblock(from, to));
         }
         return true;
@@ -83,7 +83,7 @@ internal abstract partial class FaultSchedule<TMachine>
     {
         for (int i = links.Count - 1; i > 0; i--)
         {
-            int other = (int)Chance.Below(i + 1);
+            int other = (int)Random.Below(i + 1);
             (links[i], links[other]) = (links[other], links[i]);
         }
     }

@@ -17,7 +17,7 @@ internal abstract partial class FaultSchedule<TMachine>
     private bool SetTrap(FaultKind kind, SimDiskOp operations, int within, params string[] pathParts)
     {
         var machine = AnyMachine();
-        machine.Disk.CrashAt(operations, Chance.Below(within), pathParts);
+        machine.Disk.CrashAt(operations, Random.Below(within), pathParts);
         _traps[machine.Number] = kind;
         return false;
     }
@@ -25,13 +25,13 @@ internal abstract partial class FaultSchedule<TMachine>
     private void StopInTheMiddle(TMachine machine)
     {
         Count(_traps[machine.Number]);
-        With(seed ^ (ulong)(machine.Number * 7_000_003 + machine.Incarnation), () => EndFor(machine, power: Chance.Chance(0.6), 1_000 + Chance.Below(plan.Pace * 200_000)));
+        With(seed ^ (ulong)(machine.Number * 7_000_003 + machine.Incarnation), () => EndFor(machine, power: Random.Chance(0.6), 1_000 + Random.Below(plan.Pace * 200_000)));
     }
 
     // It is counted by the disk. Nobody is harmed: such a file is never stored.
     private bool LoseSnapshotWrite()
     {
-        AnyMachine().Disk.LoseWriteOnce(Chance.Below(4), ".snapshot", Chance.Chance(0.5) ? 0 : Limits.BlockBytes * (1 + Chance.Below(3)));
+        AnyMachine().Disk.LoseWriteOnce(Random.Below(4), ".snapshot", Random.Chance(0.5) ? 0 : Limits.BlockBytes * (1 + Random.Below(3)));
         return false;
     }
 }

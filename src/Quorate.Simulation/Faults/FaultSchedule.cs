@@ -13,10 +13,10 @@ namespace Quorate.Simulation.Faults;
 internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule schedule, Trace trace, List<TMachine> machines, ulong seed) where TMachine : SimMachine
 {
 #pragma warning disable CA1051 // a generator is a struct: a property would hand out copies
-    protected Prng Chance = new(seed);
+    protected Prng Random = new(seed);
 #pragma warning restore CA1051
     private Prng _times = new(seed ^ 0x71_4E5);
-    private Aim? _aim;
+    private FaultTarget? _target;
     private readonly SortedSet<string> _known = new(StringComparer.Ordinal) { "pause-of-a-minority" }; // the one that is arranged at healing alone
 
     /// <summary>The explicit faults to inject, or null to select them randomly.</summary>
@@ -43,17 +43,17 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     protected Schedule Schedule { get; } = schedule;
     protected List<TMachine> Machines { get; } = machines;
 
-    /// <summary>The number of network endpoints, including the members, numbered from <see cref="FirstPlace"/>.</summary>
-    protected abstract int Places { get; }
-    protected abstract int FirstPlace { get; }
+    /// <summary>The number of network endpoints, including the members, numbered from <see cref="FirstEndpoint"/>.</summary>
+    protected abstract int Endpoints { get; }
+    protected abstract int FirstEndpoint { get; }
 
     public void Arrange()
     {
-        Every(plan.Crash, FaultKind.PowerCut, () => EndFor(AnyMachine(), power: true, 1_000 + Chance.Below(plan.Pace * 400_000)));
-        Every(plan.Kill, FaultKind.Kill, () => EndFor(AnyMachine(), power: false, 1_000 + Chance.Below(plan.Pace * 220_000)));
-        Every(plan.Pause, FaultKind.Pause, () => PauseFor(AnyMachine(), 20_000 + Chance.Below(plan.Pace * 1_300_000)));
+        Every(plan.Crash, FaultKind.PowerCut, () => EndFor(AnyMachine(), power: true, 1_000 + Random.Below(plan.Pace * 400_000)));
+        Every(plan.Kill, FaultKind.Kill, () => EndFor(AnyMachine(), power: false, 1_000 + Random.Below(plan.Pace * 220_000)));
+        Every(plan.Pause, FaultKind.Pause, () => PauseFor(AnyMachine(), 20_000 + Random.Below(plan.Pace * 1_300_000)));
         Every(plan.Partition, FaultKind.Partition, Partition);
-        Every(plan.OneWay, FaultKind.OneWay, () => BlockForAWhile(AnyPlace(), AnyPlace()));
+        Every(plan.OneWay, FaultKind.OneWay, () => BlockForAWhile(AnyEndpoint(), AnyEndpoint()));
         Every(plan.DiskStall, FaultKind.DiskStalled, StallDisk);
         Every(plan.WallJump, FaultKind.ClockJump, JumpWall);
         Every(plan.AllWallJump, FaultKind.ClocksJump, JumpAllWalls);
@@ -61,13 +61,13 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         AtOnce(plan.AllCrash, FaultKind.PowerCutOfAll, () =>
         {
             bool any = false;
-            foreach (var machine in Machines) any |= EndFor(machine, power: true, 1_000 + Chance.Below(plan.Pace * 250_000));
+            foreach (var machine in Machines) any |= EndFor(machine, power: true, 1_000 + Random.Below(plan.Pace * 250_000));
             return any;
         });
         Every(plan.DiskFull, FaultKind.DiskFull, FillDisk);
         Every(plan.DiskFails, FaultKind.DiskError, FailDisk);
-        Every(plan.Damage, FaultKind.BitFlipped, () => WhenOthersAreWell(AnyMachine(), Damage), "damage");
-        Every(plan.Wipe, FaultKind.DiskLost, () => WhenOthersAreWell(AnyMachine(), Wipe));
+        Every(plan.Damage, FaultKind.BitFlipped, () => WhenOthersAreHealthy(AnyMachine(), Damage), "damage");
+        Every(plan.Wipe, FaultKind.DiskLost, () => WhenOthersAreHealthy(AnyMachine(), Wipe));
         ArrangeLinks();
         ArrangeStops();
         ArrangeMore();
@@ -97,14 +97,14 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     public void Heal()
     {
         Healed = true;
-        Chance = new Prng(seed ^ 0x4EA1);
+        Random = new Prng(seed ^ 0x4EA1);
         Log("healed");
-        MendNetwork();
-        bool leaveOne = MayLeaveOneDown && Machines.TrueForAll(m => m.Harm == Harm.None) && Chance.Chance(0.3);
+        RepairNetwork();
+        bool leaveOne = MayLeaveOneDown && Machines.TrueForAll(m => m.DamageLevel == Harm.None) && Random.Chance(0.3);
         foreach (var machine in Machines)
         {
             machine.PausedUntil = 0;
-            machine.Disk.Mend();
+            machine.Disk.Repair();
             if (machine.Alive) machine.WakeAfter(1);
             else if (leaveOne)
             {
@@ -125,7 +125,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     {
         if (_calm) return;
         _calm = true;
-        Quieten();
+        Quiesce();
         foreach (var machine in Machines)
         {
             machine.PausedUntil = 0;
@@ -134,7 +134,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     }
 
     /// <summary>Restarts a member that stopped itself (storage.md §2.5).</summary>
-    public void OnStopped(TMachine machine) => With(seed ^ (ulong)(machine.Number * 1_000_003 + machine.Incarnation), () => EndFor(machine, power: false, 50_000 + Chance.Below(200_000)));
+    public void OnStopped(TMachine machine) => With(seed ^ (ulong)(machine.Number * 1_000_003 + machine.Incarnation), () => EndFor(machine, power: false, 50_000 + Random.Below(200_000)));
 
     protected abstract void ArrangeMore();
 
@@ -142,7 +142,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     protected abstract void LingerMore();
 
     /// <summary>Undoes the effects of <see cref="LingerMore"/>.</summary>
-    protected abstract void Quieten();
+    protected abstract void Quiesce();
 
     /// <summary>Whether no configuration change is in progress on any member.</summary>
     protected virtual bool Settled => true;
@@ -151,7 +151,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
 
     protected abstract void Unblock(int from, int to);
 
-    protected abstract void MendNetwork();
+    protected abstract void RepairNetwork();
 
     /// <summary>Requests a leadership transfer. Returns false if no member was asked.</summary>
     protected abstract bool Transfer();
@@ -191,7 +191,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
             Schedule.After(mean / 4 + _times.Below(mean * 3 / 2), () =>
             {
                 if (Healed) return;
-                if (!Held) Strike(kind, name, strike);
+                if (!Held) Inject(kind, name, strike);
                 Every(mean, kind, strike, name);
             });
     }
@@ -206,7 +206,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
             Schedule.After(pause / 4 + _times.Below(pause * 3 / 2), () =>
             {
                 if (_calm) return;
-                Strike(kind, name, strike);
+                Inject(kind, name, strike);
                 WhileLingering(mean, kind, strike, name);
             });
     }
@@ -219,14 +219,14 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         else if (at > 0)
             Schedule.After(at, () =>
             {
-                if (!Healed && !Forming) Strike(kind, name, strike);
+                if (!Healed && !Forming) Inject(kind, name, strike);
             });
     }
 
     /// <summary>Schedules an action with its own random stream, so that intervening faults do not affect it.</summary>
     protected void Later(long micros, Action then)
     {
-        ulong own = Chance.Next();
+        ulong own = Random.Next();
         Schedule.After(micros, () => With(own, then));
     }
 
@@ -237,36 +237,36 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         Schedule.At(faults[at].Micros, () =>
         {
             if (over()) return;
-            Strike(kind, name, strike, faults[at]);
+            Inject(kind, name, strike, faults[at]);
             Follow(faults, at + 1, kind, name, strike, over);
         });
     }
 
     private void With(ulong own, Action act)
     {
-        var outer = Chance;
-        Chance = new Prng(own);
+        var outer = Random;
+        Random = new Prng(own);
         try
         {
             act();
         }
         finally
         {
-            Chance = outer;
+            Random = outer;
         }
     }
 
-    protected TMachine AnyMachine() => Machines[Aimed('n', 1 + (int)Chance.Below(Machines.Count), n => n >= 1 && n <= Machines.Count) - 1];
+    protected TMachine AnyMachine() => Machines[Aimed('n', 1 + (int)Random.Below(Machines.Count), n => n >= 1 && n <= Machines.Count) - 1];
 
-    protected virtual int AnyPlace() => PlaceOf(AnyMachine());
+    protected virtual int AnyEndpoint() => EndpointOf(AnyMachine());
 
-    protected virtual int PlaceOf(TMachine machine) => machine.Number;
+    protected virtual int EndpointOf(TMachine machine) => machine.Number;
 
     /// <summary>Returns the name of a network endpoint in scripts and timelines.</summary>
-    protected virtual string PlaceName(int place) => string.Create(System.Globalization.CultureInfo.InvariantCulture, $"n{place}");
+    protected virtual string EndpointName(int place) => string.Create(System.Globalization.CultureInfo.InvariantCulture, $"n{place}");
 
     /// <summary>Returns the target of the current fault: the scripted one if any, and otherwise the random one.</summary>
-    protected int Aimed(char kind, int drawn, Func<int, bool> exists) => _aim is null ? drawn : _aim.At(kind, drawn, exists);
+    protected int Aimed(char kind, int drawn, Func<int, bool> exists) => _target is null ? drawn : _target.At(kind, drawn, exists);
 
     /// <summary>Ends a process and schedules its restart. Returns false if it is not running.</summary>
     protected bool EndFor(TMachine machine, bool power, long micros)
@@ -285,24 +285,24 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     {
         if (from == to) return false;
         Block(from, to);
-        long micros = 20_000 + Chance.Below(plan.Pace * 700_000);
-        trace.Story?.Lasts("faults", Picture.Stretch.Fault, Schedule.NowMicros, Schedule.NowMicros + micros, $"{PlaceName(from)} -> {PlaceName(to)} blocked");
+        long micros = 20_000 + Random.Below(plan.Pace * 700_000);
+        trace.Timeline?.Lasts("faults", Picture.TimelineSpanKind.Fault, Schedule.NowMicros, Schedule.NowMicros + micros, $"{EndpointName(from)} -> {EndpointName(to)} blocked");
         Later(micros, () => Unblock(from, to));
         return true;
     }
 
     protected void Log(string what)
     {
-        trace.Story?.Happens("faults", Picture.Moment.Fault, Schedule.NowMicros, what);
+        trace.Timeline?.Happens("faults", Picture.TimelineMarkKind.Fault, Schedule.NowMicros, what);
         if (trace.Verbose) trace.Line(Schedule.NowMicros, "", $"*** {what}");
     }
 
-    private void Strike(FaultKind kind, string name, Func<bool> strike, ScriptedFault? scripted = null)
+    private void Inject(FaultKind kind, string name, Func<bool> strike, ScriptedFault? scripted = null)
     {
-        ulong own = scripted?.Chance ?? _times.Next();
+        ulong own = scripted?.Random ?? _times.Next();
         trace.Add(Schedule.NowMicros, 2, (long)kind, 0);
         if (trace.Verbose) trace.Line(Schedule.NowMicros, "", $"*** {name}");
-        var aim = _aim = new Aim(scripted?.On ?? []);
+        var target = _target = new FaultTarget(scripted?.On ?? []);
         try
         {
             With(own, () =>
@@ -312,9 +312,9 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         }
         finally
         {
-            _aim = null;
-            trace.Story?.Happens("faults", Picture.Moment.Fault, Schedule.NowMicros, $"{name} {string.Join(' ', aim.Hit)}");
-            Record?.Faults.Add(new ScriptedFault(Schedule.NowMicros, Word(name), aim.Hit, own));
+            _target = null;
+            trace.Timeline?.Happens("faults", Picture.TimelineMarkKind.Fault, Schedule.NowMicros, $"{name} {string.Join(' ', target.Hit)}");
+            Record?.Faults.Add(new ScriptedFault(Schedule.NowMicros, Word(name), target.Hit, own));
         }
     }
 
@@ -366,9 +366,9 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     // Recovery itself may be cut short, at any operation of the disk.
     private void Restart(TMachine machine)
     {
-        machine.Clock.Restart(Chance.Below(1L << 40));
-        bool cutShort = !Healed && Chance.Chance(plan.CrashInRecovery);
-        if (cutShort) machine.Disk.CrashAfter(Chance.Below(150));
+        machine.Clock.Restart(Random.Below(1L << 40));
+        bool cutShort = !Healed && Random.Chance(plan.CrashInRecovery);
+        if (cutShort) machine.Disk.CrashAfter(Random.Below(150));
         bool full = machine.Disk.Capacity != long.MaxValue;
         foreach (var other in Machines) machine.RecoversUpTo = Math.Max(machine.RecoversUpTo, other.AppliedIndex);
         try
@@ -378,10 +378,10 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         catch (SimCrash)
         {
             Count(FaultKind.CrashInRecovery);
-            EndStart(machine, "stops in the middle of a disk operation of its start", power: Chance.Chance(0.6));
+            EndStart(machine, "stops in the middle of a disk operation of its start", power: Random.Chance(0.6));
             return;
         }
-        catch (DiskException e) when (e.Failure != DiskFailure.Full || machine.Harm >= Harm.Headers || BeginsAnew(machine.Disk))
+        catch (DiskException e) when (e.Failure != DiskFailure.Full || machine.DamageLevel >= Harm.Headers || StartsEmpty(machine.Disk))
         {
             EndStart(machine, e.Message, power: false);
             return;
@@ -389,37 +389,37 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         catch (StorageRefusal e)
         {
             // One clear line; then an operator replaces the disk.
-            StartChecker.Refused($"n{machine.Number}", machine.Harm, e.Message);
+            StartChecker.Refused($"n{machine.Number}", machine.DamageLevel, e.Message);
             ReplaceDisk(machine);
             EndStart(machine, e.Message, power: false);
             return;
         }
         if (cutShort) machine.Disk.CrashAfter(long.MaxValue);
         var store = machine.Store!;
-        StartChecker.Started($"n{machine.Number}", machine.Harm, store.Damage, store.Fresh, full);
+        StartChecker.Started($"n{machine.Number}", machine.DamageLevel, store.Damage, store.Fresh, full);
         Started(machine);
     }
 
     // A directory that was emptied, or set aside as an older copy, needs room for its first segment. One that holds a log starts on a
     // full disk.
-    private static bool BeginsAnew(SimDisk disk) => disk.HasBareDirectory("/data/disk", ".segment");
+    private static bool StartsEmpty(SimDisk disk) => disk.HasBareDirectory("/data/disk", ".segment");
 
     private void EndStart(TMachine machine, string reason, bool power)
     {
         machine.Note(1, reason);
         if (power) machine.LosePower();
         else machine.Kill();
-        RestartAfter(machine, 1_000 + Chance.Below(100_000));
+        RestartAfter(machine, 1_000 + Random.Below(100_000));
     }
 
     // Everybody is on one of two sides.
     private bool Partition()
     {
-        ulong sides = Chance.Next();
-        if (_aim is not null) sides = _aim.Sides(sides, FirstPlace, Places, PlaceName);
+        ulong sides = Random.Next();
+        if (_target is not null) sides = _target.Sides(sides, FirstEndpoint, Endpoints, EndpointName);
         bool any = false;
-        for (int a = FirstPlace; a < FirstPlace + Places; a++)
-            for (int b = a + 1; b < FirstPlace + Places; b++)
+        for (int a = FirstEndpoint; a < FirstEndpoint + Endpoints; a++)
+            for (int b = a + 1; b < FirstEndpoint + Endpoints; b++)
                 if (((sides >> (a % 64)) & 1) != ((sides >> (b % 64)) & 1))
                 {
                     BlockForAWhile(a, b);
@@ -437,28 +437,28 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     // It is counted when something waits for its end.
     private bool StallDisk()
     {
-        AnyMachine().Disk.Stall(Chance.Chance(0.7) ? DiskQueue.Journal : DiskQueue.Background, Schedule.NowMicros + 5_000 + Chance.Below(plan.Pace * 400_000));
+        AnyMachine().Disk.Stall(Random.Chance(0.7) ? DiskQueue.Journal : DiskQueue.Background, Schedule.NowMicros + 5_000 + Random.Below(plan.Pace * 400_000));
         return false;
     }
 
     // It is counted when an operation fails.
     private bool FailDisk()
     {
-        AnyMachine().Disk.FailOnce(Chance.Chance(0.5) ? SimDiskOp.Write : SimDiskOp.Sync, Chance.Below(30), DiskFailure.Broken, Chance.Chance(0.7) ? ".segment" : "");
+        AnyMachine().Disk.FailOnce(Random.Chance(0.5) ? SimDiskOp.Write : SimDiskOp.Sync, Random.Below(30), DiskFailure.Broken, Random.Chance(0.7) ? ".segment" : "");
         return false;
     }
 
     protected virtual bool JumpWall()
     {
-        AnyMachine().Clock.WallOffsetMillis += Chance.Between(-10_000_000, 10_000_000);
+        AnyMachine().Clock.WallOffsetMillis += Random.Between(-10_000_000, 10_000_000);
         return true;
     }
 
     // By one leap, as a wrong time server would have it, and each a little beside it.
     protected virtual bool JumpAllWalls()
     {
-        long leap = Chance.Between(-100_000_000, 100_000_000);
-        foreach (var machine in Machines) machine.Clock.WallOffsetMillis += leap + Chance.Between(-1_000, 1_000);
+        long leap = Random.Between(-100_000_000, 100_000_000);
+        foreach (var machine in Machines) machine.Clock.WallOffsetMillis += leap + Random.Between(-1_000, 1_000);
         return true;
     }
 
@@ -468,8 +468,8 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         var machine = AnyMachine();
         int others = 0;
         foreach (var other in Machines)
-            if (other != machine && other.Alive && other.Harm == Harm.None && other.PausedUntil <= Schedule.NowMicros) others++;
-        return MajoritiesDecide && others > Machines.Count / 2 && PauseFor(machine, 20_000 + Chance.Below(plan.Pace * 200_000));
+            if (other != machine && other.Alive && other.DamageLevel == Harm.None && other.PausedUntil <= Schedule.NowMicros) others++;
+        return MajoritiesDecide && others > Machines.Count / 2 && PauseFor(machine, 20_000 + Random.Below(plan.Pace * 200_000));
     }
 
     // It is counted when a write finds no room.
@@ -477,63 +477,63 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     {
         var machine = AnyMachine();
         var disk = machine.Disk;
-        disk.Capacity = disk.UsedBytes + Chance.Below(128 * 1024);
-        Schedule.After(50_000 + Chance.Below(plan.Pace * 800_000), () => disk.Capacity = long.MaxValue);
+        disk.Capacity = disk.UsedBytes + Random.Below(128 * 1024);
+        Schedule.After(50_000 + Random.Below(plan.Pace * 800_000), () => disk.Capacity = long.MaxValue);
         return false;
     }
 
     private void Wipe(TMachine machine)
     {
-        EndFor(machine, power: true, 50_000 + Chance.Below(300_000));
+        EndFor(machine, power: true, 50_000 + Random.Below(300_000));
         Count(FaultKind.DiskLost);
         ReplaceDisk(machine);
-        WatchMending(machine);
+        WatchRepair(machine);
     }
 
     protected void ReplaceDisk(TMachine machine, SimDisk? by = null)
     {
         machine.Disk = by ?? NewDisk();
         if (_attending) machine.Disk.Struck = Count;
-        machine.Harm = Harm.Disk;
+        machine.DamageLevel = Harm.Disk;
     }
 
     // The disk counts what struck it.
     private void Damage(TMachine machine)
     {
         // The power first: what the page cache alone held is no evidence of anything, and a flip in it is a flip in the highest batch.
-        EndFor(machine, power: true, 1_000 + Chance.Below(plan.Pace * 300_000));
-        for (int tries = 0; tries < 4 && machine.Harm == Harm.None; tries++) machine.Harm = DiskDamage.Strike(machine.Disk, machine.Directory, ref Chance);
-        machine.Note(1, $"has damage: {machine.Harm}");
-        if (machine.Harm != Harm.None) MarkAsHarmed(machine, machine.Harm);
+        EndFor(machine, power: true, 1_000 + Random.Below(plan.Pace * 300_000));
+        for (int tries = 0; tries < 4 && machine.DamageLevel == Harm.None; tries++) machine.DamageLevel = DiskDamage.Inject(machine.Disk, machine.Directory, ref Random);
+        machine.Note(1, $"has damage: {machine.DamageLevel}");
+        if (machine.DamageLevel != Harm.None) MarkAsDamaged(machine, machine.DamageLevel);
     }
 
     /// <summary>Tracks a damaged member until it has been repaired.</summary>
-    protected void MarkAsHarmed(TMachine machine, Harm harm)
+    protected void MarkAsDamaged(TMachine machine, Harm harm)
     {
-        machine.Harm = harm;
-        WatchMending(machine);
+        machine.DamageLevel = harm;
+        WatchRepair(machine);
     }
 
     /// <summary>
     /// All the others take part and nobody's disk is harmed: then what is durable on a majority is on the others, or comes back by them, once who is down among them is up again. More is no fault that anybody promises to survive.
     /// It waits a little for such a moment; what it does counts itself.
     /// </summary>
-    protected bool WhenOthersAreWell(TMachine machine, Action<TMachine> strike, int tries = 20)
+    protected bool WhenOthersAreHealthy(TMachine machine, Action<TMachine> strike, int tries = 20)
     {
         if (Healed || tries == 0 || Machines.Count < 3) return false;
-        if (machine.Alive && Settled && Machines.TrueForAll(m => m.Harm == Harm.None && (m == machine || TakesPart(m)))) strike(machine);
-        else Later(25_000, () => WhenOthersAreWell(machine, strike, tries - 1));
+        if (machine.Alive && Settled && Machines.TrueForAll(m => m.DamageLevel == Harm.None && (m == machine || TakesPart(m)))) strike(machine);
+        else Later(25_000, () => WhenOthersAreHealthy(machine, strike, tries - 1));
         return false;
     }
 
     // Mended: it took part, without a mark, at two looks with time for its disk to finish between them, and neither died nor slept meanwhile.
-    private void WatchMending(TMachine machine, int seenIn = -1)
+    private void WatchRepair(TMachine machine, int seenIn = -1)
     {
         Schedule.After(plan.Pace * 450_000, () =>
         {
             bool whole = machine.Alive && machine.PausedUntil <= Schedule.NowMicros - plan.Pace * 450_000 && machine.IsUnmarked && TakesPart(machine);
-            if (whole && seenIn == machine.Incarnation) machine.Harm = Harm.None;
-            else WatchMending(machine, whole ? machine.Incarnation : -1);
+            if (whole && seenIn == machine.Incarnation) machine.DamageLevel = Harm.None;
+            else WatchRepair(machine, whole ? machine.Incarnation : -1);
         });
     }
 }

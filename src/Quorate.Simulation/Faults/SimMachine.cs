@@ -35,7 +35,7 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
     public long RecoversUpTo { get; set; }
 
     /// <summary>The disk damage that has not been repaired yet.</summary>
-    public virtual Harm Harm { get; set; }
+    public virtual Harm DamageLevel { get; set; }
 
     /// <summary>The process's storage, or null while it is down.</summary>
     public abstract MemberStore? Store { get; }
@@ -50,7 +50,7 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
     public virtual bool IsUnmarked => Core is not null && Marked == 0;
 
     /// <summary>The timeline, if one is being recorded.</summary>
-    protected virtual Picture.Story? Story => null;
+    protected virtual Picture.RunTimeline? Timeline => null;
 
     /// <summary>The directory id with which the process is running or last ran.</summary>
     public ulong Directory { get; private set; }
@@ -172,9 +172,9 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
     protected void BeginIncarnation()
     {
         Incarnation++;
-        if (Story is not { } story) return;
-        story.Ends("n" + Number, Picture.Stretch.Down, schedule.NowMicros);
-        Disk.Submitted = (queue, from, due) => story.Lasts("n" + Number, Picture.Stretch.Disk, from, due, queue == DiskQueue.Journal ? "a batch of the journal" : queue == DiskQueue.Reads ? "a read" : "background (segments, snapshots)");
+        if (Timeline is not { } timeline) return;
+        timeline.Ends("n" + Number, Picture.TimelineSpanKind.Down, schedule.NowMicros);
+        Disk.Submitted = (queue, from, due) => timeline.Lasts("n" + Number, Picture.TimelineSpanKind.Disk, from, due, queue == DiskQueue.Journal ? "a batch of the journal" : queue == DiskQueue.Reads ? "a read" : "background (segments, snapshots)");
     }
 
     protected void SeeDirectory() => Directory = Store!.Identity.Directory;
@@ -194,8 +194,8 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
         _turn?.Clear();
         _disk?.Clear();
         _ownWake = Instant.Never;
-        Story?.Ends("n" + Number, Picture.Stretch.Role, schedule.NowMicros);
-        Story?.Begins("n" + Number, Picture.Stretch.Down, schedule.NowMicros, silent ? "without power" : "process down");
+        Timeline?.Ends("n" + Number, Picture.TimelineSpanKind.Role, schedule.NowMicros);
+        Timeline?.Begins("n" + Number, Picture.TimelineSpanKind.Down, schedule.NowMicros, silent ? "without power" : "process down");
         Forget(silent);
     }
 }

@@ -18,7 +18,7 @@ internal sealed class FenceCluster : IMemberWorld
     private readonly SortedDictionary<int, DigestChecker> _digests = [];
     private readonly MemberChecker _checker;
     private Prng _seeds;
-    private GroupFounder? _operator;
+    private GroupOperator? _operator;
 
     /// <param name="members">The number of members.</param>
     /// <param name="maxMarks">The number of marks that each partition keeps.</param>
@@ -62,7 +62,7 @@ internal sealed class FenceCluster : IMemberWorld
 
     public void CreateGroup(string protocol, int partitions, int replicas, string name = GroupName)
     {
-        (_operator ??= new GroupFounder(Fabric, Servers, NewClock())).Create(name, protocol, partitions, replicas);
+        (_operator ??= new GroupOperator(Fabric, Servers, NewClock())).Create(name, protocol, partitions, replicas);
         RunUntil(() => Catalogs.All(static groups => groups is [{ State: GroupState.Listed }]), "the group is listed");
         Group = Catalogs.First()[0];
         Partitions = [0, .. Group.Partitions.Select(static p => p.Number)];

@@ -26,13 +26,13 @@ internal sealed class AsyncUser : IEventLog
     private readonly ServedWorld _world;
     private readonly Turns _turns;
     private readonly ClientCore _core;
-    private readonly AsyncStats _sights;
+    private readonly AsyncStats _stats;
     private readonly string _name;
     private bool _isGone;
 
     public AsyncUser(ServedWorld world, SimClock clock, int number, int partition, AsyncStats sights)
     {
-        (_world, _sights, _name) = (world, sights, "async" + number);
+        (_world, _stats, _name) = (world, sights, "async" + number);
         _turns = new Turns(this, world.Fabric, clock);
         _core = new ClientCore(_turns.Network, new ClientSettings
         {
@@ -73,7 +73,7 @@ internal sealed class AsyncUser : IEventLog
     /// <summary>A command that increments a counter.</summary>
     private sealed class Addition(AsyncUser user) : Command(PrimitiveKind.Counter, "sum"u8.ToArray(), (byte)DataOperation.Change)
     {
-        private readonly long _before = user._sights.Highest;
+        private readonly long _before = user._stats.Highest;
         private readonly bool _isCalm = !user._world.Loaded;
 
         internal override bool IsWanted => true;
@@ -94,8 +94,8 @@ internal sealed class AsyncUser : IEventLog
             {
                 if (Version <= _before)
                     throw new BreachException("VersionsGoOn", $"{user._name} is answered {Version:x}, behind {_before:x}");
-                user._sights.Highest = Math.Max(user._sights.Highest, Version);
-                user._sights.Answers++;
+                user._stats.Highest = Math.Max(user._stats.Highest, Version);
+                user._stats.Answers++;
             }
             user.IsServed |= _isCalm && code == AnswerCode.Done;
             user.Next();

@@ -4,7 +4,7 @@ using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
 using Quorate.Simulation.Typed.Queues;
 using Quorate.Wire;
-using Told = Quorate.Simulation.Typed.Queues.Told;
+using Told = Quorate.Simulation.Typed.Queues.CommandCallback;
 
 namespace Quorate.Simulation.Groups;
 
@@ -22,7 +22,7 @@ internal sealed class BankUser : IEventLog
     private readonly ClientCore[] _cores;
     private readonly (long Value, long Count, long Version)[] _seen;
     private readonly string _name;
-    private Prng _chance;
+    private Prng _random;
     private TransactionId _id;
     private long _session, _decider, _number, _nextAt;
     private int _open;
@@ -30,11 +30,11 @@ internal sealed class BankUser : IEventLog
 
     public BankUser(ServedWorld world, Bank bank, SimClock clock, int number, IReadOnlyList<int> partitions, ulong seed)
     {
-        (_world, _bank, _name, _chance) = (world, bank, "bank" + number, new Prng(seed));
+        (_world, _bank, _name, _random) = (world, bank, "bank" + number, new Prng(seed));
         _turns = new Turns(this, world.Fabric, clock);
         _cores = [.. partitions.Select(p => new ClientCore(_turns.Network, new ClientSettings
         {
-            Servers = world.ClientAddresses, Name = _name, SessionTimeoutMillis = TimeoutMillis, Partition = p, Seed = _chance.Next(),
+            Servers = world.ClientAddresses, Name = _name, SessionTimeoutMillis = TimeoutMillis, Partition = p, Seed = _random.Next(),
         }, this))];
         _seen = new (long, long, long)[partitions.Count];
         _turns.WakeAt(world.Schedule.NowMicros + 1);
@@ -60,11 +60,11 @@ internal sealed class BankUser : IEventLog
     {
         if (_isBusy || now.Micros < _nextAt || IsStopped) return;
         _isBusy = true;
-        if (_bank.IsAsked && _bank.Begun.Count > 0 && _chance.Chance(0.3)) AskAbout(_bank.Begun[(int)_chance.Below(_bank.Begun.Count)]);
-        else if (_session != 0 && _session == Root.Session) Read(0);
+        if (_bank.IsAsked && _bank.Begun.Count > 0 && _random.Chance(0.3)) AskAbout(_bank.Begun[(int)_random.Below(_bank.Begun.Count)]);
+        else if (_session != 0 && _session == Root.SessionId) Read(0);
         else Do(0, TransactionOperation.Begin, static _ => { }, (Outcome outcome, AnswerCode _, ref ByteReader rest) =>
         {
-            if (outcome == Outcome.Answered) (_session, _decider) = (Root.Session, rest.Int64());
+            if (outcome == Outcome.Answered) (_session, _decider) = (Root.SessionId, rest.Int64());
             End();
         });
     }
@@ -74,7 +74,7 @@ internal sealed class BankUser : IEventLog
     private void End()
     {
         _isBusy = false;
-        _nextAt = _turns.Now.Micros + _chance.Between(2_000, 60_000);
+        _nextAt = _turns.Now.Micros + _random.Between(2_000, 60_000);
     }
 
     /// <summary>Any read shows at least what anybody had seen of any account when it began: all of them change together.</summary>
@@ -204,14 +204,14 @@ internal sealed class BankUser : IEventLog
     /// <summary>True: it forgets the transaction, which the members bring to its end.</summary>
     private bool MayFail()
     {
-        if (!_world.Loaded || !_chance.Chance(0.04)) return false;
-        switch (_chance.Below(4))
+        if (!_world.Loaded || !_random.Chance(0.04)) return false;
+        switch (_random.Below(4))
         {
             case 0:
-                _turns.PausedUntil = _world.Schedule.NowMicros + _chance.Between(100_000, 2 * TimeoutMillis * 1_000);
+                _turns.PausedUntil = _world.Schedule.NowMicros + _random.Between(100_000, 2 * TimeoutMillis * 1_000);
                 return false;
             case 1:
-                _cores[(int)_chance.Below(_cores.Length)].Lose("a fault of this world");
+                _cores[(int)_random.Below(_cores.Length)].LoseSession("a fault of this world");
                 return false;
             default:
                 return _open == 0;
@@ -245,9 +245,9 @@ internal sealed class BankUser : IEventLog
         }.Write(into);
     }
 
-    private void Do(int account, TransactionOperation operation, Action<ByteWriter> arguments, Told told) =>
+    private void Do(int account, TransactionOperation operation, Action<ByteWriter> arguments, CommandCallback callback) =>
         _cores[account].Commands.Submit(
-            new AskedCommand(PrimitiveKind.Transaction, TransactionLog.Key.ToArray(), (byte)operation, arguments, told)
+            new CallbackCommand(PrimitiveKind.Transaction, TransactionLog.Key.ToArray(), (byte)operation, arguments, callback)
             {
                 WaitsIndefinitely = true,
             });

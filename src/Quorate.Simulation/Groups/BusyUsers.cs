@@ -75,14 +75,14 @@ internal sealed class BusyUsers
         private readonly Turns _turns;
         private readonly ClientCore _core;
         private readonly Stack<Addition> _additions = [];
-        private readonly Stack<Look> _looks = [];
-        private Prng _chance;
+        private readonly Stack<CounterRead> _looks = [];
+        private Prng _random;
         private int _open, _seenAtEnd;
         private bool _hasWorked, _leaves;
 
         public User(BusyUsers all, int number, SimClock clock, int partition, int window, ulong seed)
         {
-            (_all, _number, _partition, _window, _chance) = (all, number, partition, window, new Prng(seed));
+            (_all, _number, _partition, _window, _random) = (all, number, partition, window, new Prng(seed));
             _turns = new Turns(this, all._world.Fabric, clock);
             _core = new ClientCore(_turns.Network, new ClientSettings
             {
@@ -126,8 +126,8 @@ internal sealed class BusyUsers
             if (_open > _window / 2) return; // many at once, so that each turn does much
             while (_open < _window)
             {
-                int counter = (int)_chance.Below(Counters);
-                if (_chance.Below(4) == 0) Read(counter);
+                int counter = (int)_random.Below(Counters);
+                if (_random.Below(4) == 0) Read(counter);
                 else Add(counter);
             }
         }
@@ -143,9 +143,9 @@ internal sealed class BusyUsers
         private void Read(int counter)
         {
             _open++;
-            if (!_looks.TryPop(out var look)) look = new Look(this);
-            look.Begin(counter);
-            _core.Queries.Submit(look);
+            if (!_looks.TryPop(out var read)) read = new CounterRead(this);
+            read.Begin(counter);
+            _core.Queries.Submit(read);
         }
 
         private void Over(int counter, bool writes, long called, bool isKnown, long seen)
@@ -202,7 +202,7 @@ internal sealed class BusyUsers
         }
 
         /// <summary>A linearizable read.</summary>
-        private sealed class Look(User user) : Query(PrimitiveKind.Counter, s_names[0], (byte)DataOperation.Get)
+        private sealed class CounterRead(User user) : Query(PrimitiveKind.Counter, s_names[0], (byte)DataOperation.Get)
         {
             private int _counter;
             private long _called;

@@ -22,7 +22,7 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
     private const int WritesPerConnection = 10;
     private static readonly byte[] s_map = "pages"u8.ToArray();
 
-    private readonly NeighbourWorld _cluster;
+    private readonly NeighborWorld _cluster;
     private readonly GossipLimits _limits;
     private readonly double _loss;
     private readonly List<(long Key, SimMember At, int Life)> _acknowledged = [];
@@ -33,7 +33,7 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
     private long _lastKey, _nextAt;
     private bool _isWelcome, _isWaiting, _isStopped;
 
-    public GossipLoad(NeighbourWorld cluster, ulong seed) : base(cluster.Fabric, new SimClock(0, 0, 0))
+    public GossipLoad(NeighborWorld cluster, ulong seed) : base(cluster.Fabric, new SimClock(0, 0, 0))
     {
         (_cluster, _prng) = (cluster, new Prng(seed ^ 0x60_551B));
         _loss = _prng.Between(2, 10) / 10.0;
@@ -51,7 +51,7 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
     /// <summary>Creates the group, and runs until it has some entries.</summary>
     public void Start()
     {
-        _cluster.Founder.Create(Name, GroupRow.Gossip, 1, 0, GroupRow.Memory);
+        _cluster.Operator.Create(Name, GroupRow.Gossip, 1, 0, GroupRow.Memory);
         _cluster.Until(() => _cluster.Members.All(static m => ReplicaAt(m) is not null), "all members have the gossip group");
         WakeAt(_cluster.Schedule.NowMicros + 1);
         _cluster.Until(() => _acknowledged.Count >= 100, "the gossip group has entries");

@@ -22,9 +22,9 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
     /// <summary>A move to somebody who is away for so long is called off, if another one can come.</summary>
     private const long CallOffMicros = 2_500_000;
 
-    private Prng _chance = new(seed ^ 0x303E_5EED);
+    private Prng _random = new(seed ^ 0x303E_5EED);
     private readonly SortedDictionary<int, int> _fewest = []; // for each partition: the fewest replicas that it was meant to have
-    private GroupFounder? _founder; // changes replica counts, in every other world
+    private GroupOperator? _operator; // changes replica counts, in every other world
     private long _wishAt;
     private bool _isEnding;
 
@@ -34,7 +34,7 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
     public void Begin()
     {
         if (AreMany && seed % 2 == 1)
-            _founder = new GroupFounder(world.Fabric, world.ClientAddresses, new SimClock(0, 0, world.WallMillis));
+            _operator = new GroupOperator(world.Fabric, world.ClientAddresses, new SimClock(0, 0, world.WallMillis));
         if (AreMany) world.Schedule.After(LookMicros, Look);
     }
 
@@ -46,10 +46,10 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
 
     /// <summary>One member may stay down for ever, and nobody else may be left who could come in its place.</summary>
     private bool WaitsForWhoIsDown(GroupPartition partition) =>
-        partition.Coming is { } coming && members.Any(m => m.Number == coming.Id.Value && !m.Alive);
+        partition.Incoming is { } coming && members.Any(m => m.Number == coming.Id.Value && !m.Alive);
 
     /// <summary>What was lost moves when it has begun anew, which may be long after everything else is calm.</summary>
-    private static bool WaitsAfterLoss(GroupRow group) => group.IsForgetful
+    private static bool WaitsAfterLoss(GroupRow group) => group.IsVolatile
         && group.Partitions.Any(static p => p.IsMoving || p.State != GroupState.Listed);
 
     /// <summary>What the member knows that has the newest state of the root.</summary>
@@ -57,7 +57,7 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
         .Select(static m => m.Member.Groups!.Catalog).MaxBy(static c => c.Version);
 
     /// <summary>This member is to be emptied.</summary>
-    public void Drain(int number, bool drains) => Say(g => g.Drains.Drain(new ReplicaId((byte)number), drains));
+    public void Drain(int number, bool drains) => Submit(g => g.Drains.Drain(new ReplicaId((byte)number), drains));
 
     /// <summary>It holds nothing, or one line says why.</summary>
     public bool IsEmpty(int number) => Catalog is { } catalog && catalog.Groups.All(g => g.Drained.Contains((byte)number)
@@ -72,35 +72,35 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
         if (Catalog is not { } catalog) return;
         Check(catalog);
         if (world.Schedule.NowMicros < _wishAt || catalog.Groups.Count == 0) return;
-        _wishAt = world.Schedule.NowMicros + (world.Loaded ? _chance.Between(200_000, 1_500_000) : 1_000_000);
+        _wishAt = world.Schedule.NowMicros + (world.Loaded ? _random.Between(200_000, 1_500_000) : 1_000_000);
         var drained = catalog.Groups[0].Drained;
         if (!world.Loaded)
         {
             if (!_isEnding && drained.Count > 0) Drain(drained[0], false);
-            if (!_isEnding && catalog.Groups.FirstOrDefault(IsEnlarged) is { } enlarged) _founder!.SetReplicas(enlarged.Name, 0);
+            if (!_isEnding && catalog.Groups.FirstOrDefault(IsEnlarged) is { } enlarged) _operator!.SetReplicas(enlarged.Name, 0);
         }
-        else if (_founder is not null && _chance.Chance(0.3)) Resize(catalog.Groups[(int)_chance.Below(catalog.Groups.Count)]);
-        else if (_chance.Chance(0.3)) Say(static g => g.Balance());
-        else if (drained.Count < members.Count - Replicas) Drain(1 + (int)_chance.Below(members.Count), true);
-        else Drain(drained[(int)_chance.Below(drained.Count)], false);
+        else if (_operator is not null && _random.Chance(0.3)) Resize(catalog.Groups[(int)_random.Below(catalog.Groups.Count)]);
+        else if (_random.Chance(0.3)) Submit(static g => g.Balance());
+        else if (drained.Count < members.Count - Replicas) Drain(1 + (int)_random.Below(members.Count), true);
+        else Drain(drained[(int)_random.Below(drained.Count)], false);
     }
 
     private static bool IsEnlarged(GroupRow group) => group is { State: GroupState.Listed, Replicas: > Replicas };
 
-    private void Resize(GroupRow group) => _founder!.SetReplicas(group.Name, IsEnlarged(group) ? 0 : Replicas + 1);
+    private void Resize(GroupRow group) => _operator!.SetReplicas(group.Name, IsEnlarged(group) ? 0 : Replicas + 1);
 
     /// <summary>No wish is taken back any more.</summary>
     public void End()
     {
         _isEnding = true;
-        _founder?.Leave();
+        _operator?.Leave();
     }
 
-    private void Say(Action<GroupHost> word)
+    private void Submit(Action<GroupHost> word)
     {
         var there = members.Where(static m => m is { Alive: true, Member.Groups: not null }).ToList();
         if (there.Count == 0) return;
-        var member = there[(int)_chance.Below(there.Count)];
+        var member = there[(int)_random.Below(there.Count)];
         word(member.Member.Groups!);
         member.WakeAfter(1);
     }

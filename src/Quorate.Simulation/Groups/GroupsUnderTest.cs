@@ -19,7 +19,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     /// <summary>The name of the group that the typed clients use.</summary>
     public const string Checked = "checked";
 
-    private const string Beside = "beside", Fleeting = "fleeting";
+    private const string Beside = "beside", Volatile = "fleeting";
     private const long FormMicros = 60_000_000, LeaveMicros = 120_000_000, StandMicros = 9_000_000;
     private static readonly string[] s_protocols = ["raft", "primary-backup", "zab", "multi-paxos"];
 
@@ -27,12 +27,12 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     private readonly SortedDictionary<int, LossyHistory?> _lossy = [];
     private readonly GroupMoves _moves = new(world, members, seed);
     private readonly List<AsyncUser> _users = [];
-    private readonly AsyncStats _sights = new();
-    private GroupFounder? _founder;
-    private FleetingUsers? _fleeting;
+    private readonly AsyncStats _stats = new();
+    private GroupOperator? _operator;
+    private VolatileGroupUsers? _volatile;
     private BankUsers? _bank;
     private BusyUsers? _busy;
-    private PassingGroups? _passing;
+    private GroupChurn? _churn;
 
     /// <summary>All protocols are there at once. The constant leaves the worlds that show most planted bugs as they are.</summary>
     private readonly bool _isMixed = new Prng(seed ^ 0x11E).Chance(0.5);
@@ -99,34 +99,34 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     /// <summary>Creates them, and runs until they serve.</summary>
     public void Form(Func<SimClock> newClock, Func<bool> step)
     {
-        _founder = new GroupFounder(world.Fabric, world.ClientAddresses, newClock());
-        _founder.Create(Checked, Protocol, 1);
-        _founder.Create(Beside, ProtocolBeside, _isMixed ? 2 : 3, isAsynchronous: IsAsynchronous);
+        _operator = new GroupOperator(world.Fabric, world.ClientAddresses, newClock());
+        _operator.Create(Checked, Protocol, 1);
+        _operator.Create(Beside, ProtocolBeside, _isMixed ? 2 : 3, isAsynchronous: IsAsynchronous);
         string[] more = _isMixed ? [.. Others.Skip(1)] : [];
-        foreach (string protocol in more) _founder.Create(protocol, protocol, 2);
+        foreach (string protocol in more) _operator.Create(protocol, protocol, 2);
         Await("GroupsForm", FormMicros, step, () => IsKnown() && more.Append(Checked).Append(Beside).All(name => Find(name) is not null));
         Partition = Find(Checked)!.Partitions[0].Number;
         if (seed % 3 == 0)
         {
-            _founder.Create(Fleeting, s_protocols[seed / 3 % 4], 1, storage: IsMapped ? GroupRow.Mapped : GroupRow.Memory);
-            Await("GroupsForm", FormMicros, step, () => FleetingPartition != 0);
-            _fleeting = new FleetingUsers(world, newClock, () => FleetingPartition, seed);
+            _operator.Create(Volatile, s_protocols[seed / 3 % 4], 1, storage: IsMapped ? GroupRow.Mapped : GroupRow.Memory);
+            Await("GroupsForm", FormMicros, step, () => VolatilePartition != 0);
+            _volatile = new VolatileGroupUsers(world, newClock, () => VolatilePartition, seed);
         }
         _moves.Begin();
         int lossy = Find(Beside)!.Partitions[0].Number;
         if (!IsAsynchronous)
             _bank = new BankUsers(world, newClock, [0, .. Find(Beside)!.Partitions.Take(2).Select(static p => p.Number)], seed);
         for (int i = 1; i <= 2 && IsAsynchronous; i++)
-            _users.Add(new AsyncUser(world, new SimClock(i * 7_000_000, 0, world.WallMillis), i, lossy, _sights));
+            _users.Add(new AsyncUser(world, new SimClock(i * 7_000_000, 0, world.WallMillis), i, lossy, _stats));
         if (!_isMixed) return;
         var kept = more.Append(Checked).Concat(IsAsynchronous ? [] : [Beside]);
         _busy = new BusyUsers(world, newClock, [.. kept.SelectMany(name => Find(name)!.Partitions).Select(static p => p.Number)], seed);
-        _passing = new PassingGroups(world, _founder, seed);
+        _churn = new GroupChurn(world, _operator, seed);
     }
 
     /// <summary>0: it is just beginning anew.</summary>
-    private int FleetingPartition => members.Where(static m => m is { Alive: true, Member.Groups: not null })
-        .Select(static m => m.Member.Groups!.Catalog).MaxBy(static c => c.Version)?.Groups.FirstOrDefault(static g => g.Name == Fleeting)
+    private int VolatilePartition => members.Where(static m => m is { Alive: true, Member.Groups: not null })
+        .Select(static m => m.Member.Groups!.Catalog).MaxBy(static c => c.Version)?.Groups.FirstOrDefault(static g => g.Name == Volatile)
         is { State: GroupState.Listed, Partitions: [{ State: GroupState.Listed } p] } ? p.Number : 0;
 
     /// <summary>Every member that is there serves every partition that it holds, and has what the others have.</summary>
@@ -148,7 +148,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
                 }
             }
             return applied.ContainsKey(Partition) && _moves.AreOver && _users.TrueForAll(static u => u.IsServed)
-                && _bank is not { IsAtRest: false } && _busy is not { AreDone: false } && _passing is not { AreOver: false };
+                && _bank is not { IsAtRest: false } && _busy is not { AreDone: false } && _churn is not { AreOver: false };
         }
     }
 
@@ -170,44 +170,44 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
             _moves.Drain(leaving, true);
             Await("MembersAreEmptied", LeaveMicros, step, () => _moves.IsEmpty(leaving));
         }
-        if (_fleeting is not null) EndFleeting(_fleeting, step, restartAll);
+        if (_volatile is not null) EndVolatile(_volatile, step, restartAll);
         foreach (var group in _moves.Catalog!.Groups)
-            if (group is { Name: not (Checked or Fleeting), State: not GroupState.Leaving }) _founder!.Delete(group.Name);
+            if (group is { Name: not (Checked or Volatile), State: not GroupState.Leaving }) _operator!.Delete(group.Name);
         Await("GroupsLeave", LeaveMicros, step, () => members.All(m => !m.Alive || (m.Member.Groups!.All.All(p => p.Number == Partition)
             && m.Member.Groups.Catalog.Groups.Count == 1)));
-        _founder!.Leave();
+        _operator!.Leave();
     }
 
     /// <summary>
     /// Whoever has the lock stands still, and meanwhile all members forget it at once; then it is given again, and the group is deleted.
     /// At level mapped nothing is forgotten when all processes are killed, but when all machines lose their power.
     /// </summary>
-    private void EndFleeting(FleetingUsers users, Func<bool> step, Action<bool> restartAll)
+    private void EndVolatile(VolatileGroupUsers users, Func<bool> step, Action<bool> restartAll)
     {
         if (members.Any(static m => !m.Alive)) restartAll(false); // one that was left down may have all that the group held
         Await("MemoryServes", LeaveMicros, step, () => users.StopHolder(StandMicros));
-        int before = FleetingPartition;
+        int before = VolatilePartition;
         if (IsMapped)
         {
             restartAll(false);
             AwaitGrants("MappedServesAgain", users, step);
-            if (FleetingPartition != before) throw new BreachException("MappedOutlivesProcesses", $"{before} began anew; {Describe()}");
+            if (VolatilePartition != before) throw new BreachException("MappedOutlivesProcesses", $"{before} began anew; {Describe()}");
             Await("MappedServes", LeaveMicros, step, () => users.StopHolder(StandMicros));
         }
         restartAll(IsMapped);
-        Await("MemoryBeginsAnew", LeaveMicros, step, () => FleetingPartition != 0 && FleetingPartition != before);
+        Await("MemoryBeginsAnew", LeaveMicros, step, () => VolatilePartition != 0 && VolatilePartition != before);
         AwaitGrants("MemoryServesAgain", users, step);
         users.Leave();
-        _founder!.Delete(Fleeting);
+        _operator!.Delete(Volatile);
     }
 
-    private void AwaitGrants(string promise, FleetingUsers users, Func<bool> step)
+    private void AwaitGrants(string promise, VolatileGroupUsers users, Func<bool> step)
     {
         long grants = users.Grants;
         Await(promise, LeaveMicros, step, () => users.Grants >= grants + 3);
     }
 
-    public string Describe() => _busy?.Status + _passing?.Status +
+    public string Describe() => _busy?.Status + _churn?.Status +
         string.Join("; ", members.Where(static m => m is { Alive: true, Member.Groups: not null }).Select(static m =>
         $"n{m.Number} holds {string.Join(", ", m.Member.Groups!.All.Select(Describe))}; catalogue " +
         string.Join(", ", m.Member.Groups.Catalog.Groups.Select(Describe))));
@@ -216,7 +216,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
         $"{g.Name} {g.State} {g.Trouble} drains ({string.Join(' ', g.Drained)}) [{string.Join(' ', g.Partitions.Select(Describe))}]";
 
     private static string Describe(GroupPartition p) =>
-        $"{p.Number}:{string.Concat(p.Present.Members.Select(static m => m.Id.Value))}+{p.Coming?.Id}-{p.Going?.Id}:{p.Reported.Count}";
+        $"{p.Number}:{string.Concat(p.Present.Members.Select(static m => m.Id.Value))}+{p.Incoming?.Id}-{p.Outgoing?.Id}:{p.Reported.Count}";
 
     private static string Describe(Partition p) =>
         $"{p.Number} {p.Status.Role} t{p.Status.Term} applied {p.Sessions.AppliedIndex}{(p.Sessions.Serving ? ", serving" : "")}, "
@@ -231,7 +231,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
         while (!isSo())
         {
             if (world.Schedule.NowMicros > until || !step())
-                throw new BreachException(promise, $"not so after {max} us: {_founder!.Refusal} {_founder.Open} open; {Describe()}");
+                throw new BreachException(promise, $"not so after {max} us: {_operator!.Refusal} {_operator.Open} open; {Describe()}");
         }
     }
 }

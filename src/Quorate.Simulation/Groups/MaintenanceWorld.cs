@@ -38,7 +38,7 @@ internal sealed class MaintenanceWorld
     {
         _random = new Prng(seed);
         int members = Math.Min(_random.Chance(0.7) ? 3 : 5, maxMembers);
-        Cluster = new NeighbourWorld(members, seed, line) { SnapshotBytes = 16 * 1024, TrailingBytes = 4 * 1024 };
+        Cluster = new NeighborWorld(members, seed, line) { SnapshotBytes = 16 * 1024, TrailingBytes = 4 * 1024 };
         _gossip = hasGossip ? new GossipLoad(Cluster, seed) : null;
         foreach (var member in Cluster.Members) _gossip?.Configure(member);
         Cluster.Form((int)_random.Between(1, 4), protocol, storage: storage);
@@ -49,7 +49,7 @@ internal sealed class MaintenanceWorld
         _gossip?.Start();
     }
 
-    public NeighbourWorld Cluster { get; }
+    public NeighborWorld Cluster { get; }
 
     /// <summary>Gets the number of gossip messages with changes that were dropped.</summary>
     public int DroppedChanges => _gossip?.DroppedChanges ?? 0;
@@ -140,11 +140,11 @@ internal sealed class MaintenanceWorld
     }
 
     /// <summary>Checks that every replica has at least as many distinct keys as writes were acknowledged.</summary>
-    private void CheckWrites(Neighbour client, long firstKey)
+    private void CheckWrites(Neighbor client, long firstKey)
     {
         long written = client.Written - firstKey;
         client.AtOnce = 0;
-        byte[] map = Neighbour.NameOf(client.Partition);
+        byte[] map = Neighbor.NameOf(client.Partition);
         Cluster.Run(500_000);
         foreach (var member in Cluster.Members)
         {

@@ -10,7 +10,7 @@ internal sealed class SimNetwork : INetwork
     private readonly Action _wake;
     private readonly List<(string Address, Func<Connection, IConnectionOwner?> Accept)> _listeners = [];
     private readonly List<Wire> _arrived = [];
-    private readonly List<SimConnection> _dialling = [];
+    private readonly List<SimConnection> _dialing = [];
     private List<SimConnection> _marked = [], _spare = [];
     private List<SimConnection> _flushed = [], _spareFlushed = [];
     private long _numbers;
@@ -31,8 +31,8 @@ internal sealed class SimNetwork : INetwork
     public Connection Connect(string address, IConnectionOwner owner)
     {
         var end = new SimConnection(this) { Number = ++_numbers, RemoteAddress = address, Owner = owner };
-        _dialling.RemoveAll(d => d.Over || d.Out is not null);
-        _dialling.Add(end);
+        _dialing.RemoveAll(d => d.Over || d.Out is not null);
+        _dialing.Add(end);
         _fabric.Connect(end, address);
         return end;
     }
@@ -213,8 +213,8 @@ internal sealed class SimNetwork : INetwork
     private void Ends(bool silent)
     {
         _fabric.ProcessEnds(this, silent);
-        foreach (var end in _dialling) end.Over = true;
-        _dialling.Clear();
+        foreach (var end in _dialing) end.Over = true;
+        _dialing.Clear();
         _listeners.Clear();
         foreach (var wire in _arrived) wire.Acceptor.Over = true;
         _arrived.Clear();

@@ -9,7 +9,7 @@ internal sealed class Wire
     public Wire(SimFabric fabric, SimConnection dialler, SimNetwork target, string address)
     {
         _fabric = fabric;
-        Dialler = dialler;
+        Dialer = dialler;
         Target = target;
         Address = address;
         Acceptor = target.NewEnd(dialler.Home);
@@ -21,17 +21,17 @@ internal sealed class Wire
         Acceptor.In = _there;
     }
 
-    public SimConnection Dialler { get; }
+    public SimConnection Dialer { get; }
     public SimConnection Acceptor { get; }
     public SimNetwork Target { get; }
     public string Address { get; }
 
-    public bool Over => Dialler.Over && Acceptor.Over;
+    public bool Over => Dialer.Over && Acceptor.Over;
 
     public bool Joins(int a, int b) =>
-        (Dialler.Home.Number == a && Acceptor.Home.Number == b) || (Dialler.Home.Number == b && Acceptor.Home.Number == a);
+        (Dialer.Home.Number == a && Acceptor.Home.Number == b) || (Dialer.Home.Number == b && Acceptor.Home.Number == a);
 
-    public bool Touches(SimNetwork machine) => Dialler.Home == machine || Acceptor.Home == machine;
+    public bool Touches(SimNetwork machine) => Dialer.Home == machine || Acceptor.Home == machine;
 
     public void Resume()
     {
@@ -44,14 +44,14 @@ internal sealed class Wire
     {
         _there.Lose();
         _back.Lose();
-        Dialler.Home.ClosedLater(Dialler, reason, _fabric.DelayOf(Acceptor.Home.Number, Dialler.Home.Number));
-        Acceptor.Home.ClosedLater(Acceptor, reason, _fabric.DelayOf(Dialler.Home.Number, Acceptor.Home.Number));
+        Dialer.Home.ClosedLater(Dialer, reason, _fabric.DelayOf(Acceptor.Home.Number, Dialer.Home.Number));
+        Acceptor.Home.ClosedLater(Acceptor, reason, _fabric.DelayOf(Dialer.Home.Number, Acceptor.Home.Number));
     }
 
     /// <summary>A process ends. Its kernel tells the other side behind what it had sent (<paramref name="silent"/>: the power went, nobody tells anybody).</summary>
     public void EndDies(SimNetwork machine, bool silent)
     {
-        if (Dialler.Home == machine) Dies(Dialler, _there, silent);
+        if (Dialer.Home == machine) Dies(Dialer, _there, silent);
         if (Acceptor.Home == machine) Dies(Acceptor, _back, silent);
     }
 
@@ -138,14 +138,14 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
     // Its number in the picture, or nothing when there is none.
     private long Draw(in Piece piece)
     {
-        if (fabric.Trace.Story is not { } story || fabric.NameOf?.Invoke(from.Home.Number) is not { } sender || fabric.NameOf(to.Home.Number) is not { } receiver) return -1;
-        return story.Sent(sender, receiver, fabric.Schedule.NowMicros, piece.Reason ?? Picture.FrameNames.Of(piece.Bytes, fabric.Protocol));
+        if (fabric.Trace.Timeline is not { } timeline || fabric.NameOf?.Invoke(from.Home.Number) is not { } sender || fabric.NameOf(to.Home.Number) is not { } receiver) return -1;
+        return timeline.Sent(sender, receiver, fabric.Schedule.NowMicros, piece.Reason ?? Picture.FrameNames.Of(piece.Bytes, fabric.Protocol));
     }
 
     private void Arrive(Piece piece)
     {
         if (_lost) return;
-        if (piece.Drawn >= 0) fabric.Trace.Story?.Arrived(piece.Drawn, fabric.Schedule.NowMicros);
+        if (piece.Drawn >= 0) fabric.Trace.Timeline?.Arrived(piece.Drawn, fabric.Schedule.NowMicros);
         if (to.Over)
         {
             // Nobody is there any more: a reset comes back.

@@ -7,33 +7,33 @@ internal sealed partial class PbftNode
 {
     private void Process()
     {
-        foreach (ref readonly var verb in _outbox.Verbs)
+        foreach (ref readonly var action in _outbox.Actions)
         {
-            switch (verb.Kind)
+            switch (action.Kind)
             {
-                case VerbKind.Persist: Persist(verb); break;
-                case VerbKind.Send when verb.Ticket > _told: _held.Add((verb.To, verb.Message!, verb.Ticket)); break;
-                case VerbKind.Send: _world.Leave(this, verb.To, verb.Message!); break;
-                case VerbKind.Deliver:
-                    if (verb.First != _deliverTo + 1) throw new BreachException("DeliverInOrder", $"n{Number} delivers {verb.First} to {verb.Last} after {_deliverTo}");
-                    _deliverTo = verb.Last;
+                case OutboxActionKind.Persist: Persist(action); break;
+                case OutboxActionKind.Send when action.Ticket > _reported: _held.Add((action.To, action.Message!, action.Ticket)); break;
+                case OutboxActionKind.Send: _world.Leave(this, action.To, action.Message!); break;
+                case OutboxActionKind.Deliver:
+                    if (action.First != _deliverTo + 1) throw new BreachException("DeliverInOrder", $"n{Number} delivers {action.First} to {action.Last} after {_deliverTo}");
+                    _deliverTo = action.Last;
                     break;
-                case VerbKind.Install: Install(verb.Body); break;
-                case VerbKind.Answer: _world.Answered(this, verb); break;
+                case OutboxActionKind.Install: Install(action.Body); break;
+                case OutboxActionKind.Answer: _world.Answered(this, action); break;
                 default:
-                    if (_world.Trace.Verbose || Story is not null) Note(verb.Level, $"{verb.Text} {verb.A} {verb.B} {verb.C}");
+                    if (_world.Trace.Verbose || Timeline is not null) Note(action.Level, $"{action.Text} {action.A} {action.B} {action.C}");
                     break;
             }
         }
         _outbox.Clear();
     }
 
-    private void Persist(in Verb verb)
+    private void Persist(in OutboxAction action)
     {
-        var entries = _outbox.EntriesOf(verb);
-        _log!.Gather(verb, entries);
-        _durable.Persists(verb, entries);
-        if (verb.Persist is not (PersistKind.Append or PersistKind.Put)) return;
+        var entries = _outbox.EntriesOf(action);
+        _log!.Gather(action, entries);
+        _durable.Persists(action, entries);
+        if (action.Persist is not (PersistKind.Append or PersistKind.Put)) return;
         foreach (ref readonly var e in entries) _world.GhostOf(this)?.Decided(Self, Decision.Read(e.Payload.Span.ToArray())!);
     }
 
@@ -63,7 +63,7 @@ internal sealed partial class PbftNode
         if (Machine.Membership != before) Notify(new MembershipChanged(Machine.Membership));
         if (Applied % _world.Options.CheckpointEvery != 0) return;
         var (state, snapshot) = Machine.Checkpoint();
-        if (!Harmed) _world.GhostOf(this)?.Reached(Self, state);
+        if (!Damaged) _world.GhostOf(this)?.Reached(Self, state);
         if (snapshot is not null) _captured[Applied] = snapshot;
         Notify(new CheckpointReached(state, Machine.Membership));
     }

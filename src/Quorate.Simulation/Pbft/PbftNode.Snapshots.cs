@@ -40,7 +40,7 @@ internal sealed partial class PbftNode
         WakeAfter(1);
     }
 
-    private void HearSnapshots()
+    private void ProcessSnapshots()
     {
         while (_store!.Snapshots.TryTakeEvent(out var e))
         {
@@ -91,7 +91,7 @@ internal sealed partial class PbftNode
     private void Install(in BodyHandle body)
     {
         _captured.Clear();
-        Harmed = false;
+        Damaged = false;
         Restore(body);
         Note(1, $"installed the snapshot at {Applied}");
     }

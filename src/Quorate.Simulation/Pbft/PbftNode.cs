@@ -25,10 +25,10 @@ internal sealed partial class PbftNode : SimMachine
     private PartitionLog? _log;
     private PbftCore? _core;
     private PbftMachine? _machine;
-    private DurableWords _durable = null!; // of the directory that it has
+    private PbftDurableState _durable = null!; // of the directory that it has
     private ulong _durableOf;
-    private Ticket _told;
-    private long _deliverTo, _appliedTold, _lastTurn, _gapEnd;
+    private Ticket _reported;
+    private long _deliverTo, _appliedReported, _lastTurn, _gapEnd;
     private bool _alive;
 
     /// <param name="world">Where it stands.</param>
@@ -47,7 +47,7 @@ internal sealed partial class PbftNode : SimMachine
     public Signer Self => new(Id, Directory);
     public override PbftCore Core => _core!;
     public PbftMachine Machine => _machine!;
-    public DurableWords Durable => _durable;
+    public PbftDurableState Durable => _durable;
     public PartitionLog Log => _log!;
     public PayloadChunks Chunks { get; private set; } = new();
     public ulong Run => _store!.Identity.Run;
@@ -62,7 +62,7 @@ internal sealed partial class PbftNode : SimMachine
 
     /// <summary>What a world knows of it: it is lost for good; its state is another one than it should be; which twins it hears.</summary>
     public bool Gone { get; set; }
-    public bool Harmed { get; set; }
+    public bool Damaged { get; set; }
     public int Side { get; set; }
 
     /// <summary>When the newest word of each member left it that came here, in the world's time; and until when it may serve, as far as that was judged.</summary>
@@ -73,11 +73,11 @@ internal sealed partial class PbftNode : SimMachine
     /// <summary>Of one that joins: who votes, as any member's `members` prints it. Its operator hands it over as its first record.</summary>
     public Electorate[]? Invitation { get; set; }
 
-    protected override Picture.Story? Story => _world.Trace.Story;
+    protected override Picture.RunTimeline? Timeline => _world.Trace.Timeline;
 
     public override void Note(int level, string text)
     {
-        Story?.Happens("n" + Number, Picture.Moment.Note, _world.Schedule.NowMicros, text);
+        Timeline?.Happens("n" + Number, Picture.TimelineMarkKind.Note, _world.Schedule.NowMicros, text);
         if (_world.Trace.Verbose) _world.Log(this, text);
     }
 
@@ -93,7 +93,7 @@ internal sealed partial class PbftNode : SimMachine
             MaxEntryBytes = MaxEntryBytes,
             RecentBytes = _world.Plan.RecentBytes,
             Self = Id,
-            MayBeginAnew = static _ => true, // and votes no more: nobody named its new directory (pbft.md §17 H6)
+            MayResetDirectory = static _ => true, // and votes no more: nobody named its new directory (pbft.md §17 H6)
         }, _seed, this);
         SeeDirectory();
     }
@@ -105,13 +105,13 @@ internal sealed partial class PbftNode : SimMachine
         _log.AppendsMayWait = true;
         _delayed = new DelayedSends(_log);
         _applying = new EntryFetch(_log);
-        (_outbox, Chunks, _told, _lastTurn, _gapEnd) = (new Outbox(), new PayloadChunks(), default, Now.Micros, 0);
+        (_outbox, Chunks, _reported, _lastTurn, _gapEnd) = (new Outbox(), new PayloadChunks(), default, Now.Micros, 0);
         var recovered = _log.Recover(Id, _world.NextSeed());
         if (Invitation is { } electorates && recovered is { Records.Count: 0, RecordsLost: false }) recovered = Invite(electorates, recovered);
-        if (_durableOf != Directory) (_durable, _durableOf) = (new DurableWords(HoldsPrepared), Directory);
+        if (_durableOf != Directory) (_durable, _durableOf) = (new PbftDurableState(HoldsPrepared), Directory);
         _core = new PbftCore(_world.Options);
         _machine = new PbftMachine(_world.Founders, _world.Options, _world.Plan.SnapshotBytes);
-        Applied = _deliverTo = _appliedTold = 0;
+        Applied = _deliverTo = _appliedReported = 0;
         if (!recovered.Snapshot.IsNone) Restore(_store.Snapshots.Newest(0));
         _alive = true;
         _core.Start(Now, recovered with { Configurations = [new ConfigurationAt(0, _world.Founders.Latest.Configuration)] }, _outbox);
@@ -124,7 +124,7 @@ internal sealed partial class PbftNode : SimMachine
     private Recovered Invite(Electorate[] electorates, Recovered recovered)
     {
         _outbox.PersistRecord(1, new StableRecord(electorates, null, null, []).ToPayload());
-        foreach (ref readonly var verb in _outbox.Verbs) _log!.Gather(verb, _outbox.EntriesOf(verb));
+        foreach (ref readonly var action in _outbox.Actions) _log!.Gather(action, _outbox.EntriesOf(action));
         _outbox.Clear();
         return _log!.Recover(Id, recovered.Seed);
     }
@@ -148,7 +148,7 @@ internal sealed partial class PbftNode : SimMachine
         _captured.Clear();
         _writing = null;
         _incoming = null;
-        Harmed = false;
+        Damaged = false;
         (Permission, Ruler) = (0, null);
         _core = null;
         _log = null;
@@ -187,7 +187,7 @@ internal sealed partial class PbftNode : SimMachine
     /// <summary>What was sent before a gap's end is handed over as old (DESIGN §3, Time).</summary>
     public bool IsOld(long sentMicros) => sentMicros <= _gapEnd;
 
-    public ProtocolMessage Sign(ProtocolMessage message) => Claims.Sign(message, Oracle.Domain, _world.Oracle.SignerOf(Directory));
+    public ProtocolMessage Sign(ProtocolMessage message) => SignatureClaims.Sign(message, SignatureOracle.Domain, _world.Oracle.SignerOf(Directory));
 
     // ---- A turn
 
@@ -219,11 +219,11 @@ internal sealed partial class PbftNode : SimMachine
             if (_store.Failed is { } failed) throw new BreachException("NoDiskFails", $"n{Number}: {failed.Message}"); // none does in these worlds
             ApplyDelivered();
             SendDelayed();
-            HearSnapshots();
+            ProcessSnapshots();
         }
-        while (HearDurable());
+        while (ProcessDurable());
         StoreSnapshot();
-        if (Applied != _appliedTold) Notify(new Applied(_appliedTold = Applied));
+        if (Applied != _appliedReported) Notify(new Applied(_appliedReported = Applied));
         WakeAtOwn(Math.Min(_core.NextWake, _store.NextWake), minPause: 5);
         WatchDisk();
     }
@@ -235,11 +235,11 @@ internal sealed partial class PbftNode : SimMachine
         _world.Stepped(this);
     }
 
-    private bool HearDurable()
+    private bool ProcessDurable()
     {
         var durable = _log!.Durable;
-        if (durable <= _told) return false;
-        _told = durable;
+        if (durable <= _reported) return false;
+        _reported = durable;
         Release(durable);
         _core!.Durable(Now, durable, _outbox);
         Stepped();

@@ -64,7 +64,7 @@ internal sealed record PbftPlan
     /// core.
     /// </summary>
     public bool Twins { get; init; }
-    public ByzantineBehavior Lies { get; init; } = (ByzantineBehavior)0x3fff;
+    public ByzantineBehavior Behaviors { get; init; } = (ByzantineBehavior)0x3fff;
     public int Clients { get; init; } = 3;
 
     /// <summary>B11: one client sends different requests to different members.</summary>
@@ -131,7 +131,7 @@ internal sealed record PbftPlan
             Members = members,
             ByzantineMembers = chance.Chance(0.15) ? 0 : Math.Max(0, faults - (replaced ? 1 : 0)),
             Twins = chance.Chance(0.25),
-            Lies = (ByzantineBehavior)chance.Below(0x4000) | (ByzantineBehavior)(1 << (int)chance.Below(14)),
+            Behaviors = (ByzantineBehavior)chance.Below(0x4000) | (ByzantineBehavior)(1 << (int)chance.Below(14)),
             Clients = (int)chance.Between(1, 5),
             ByzantineClient = chance.Chance(0.3),
             Loss = chance.Chance(0.5) ? 0 : chance.Below(8) * 0.01,
@@ -162,10 +162,10 @@ internal sealed record PbftPlan
             plan = plan with { RotateEvery = options.Chance(0.6) ? (int)options.Between(1, 40) : 0, FastReads = options.Chance(0.7) };
             // What a read may miss shows where one member is kept in the dark, another one is slow, and the liar says what they say (pbft.md §7.5).
             if (plan.FastReads && options.Chance(0.6))
-                return plan with { Members = 4, ByzantineMembers = 1, Twins = false, Lies = ByzantineBehavior.KeepsInTheDark | ByzantineBehavior.LiesToClients, Clients = 6, Straggle = 0.1, Damage = false, Membership = false, Replaced = false, Cuts = false, FaultMicros = 60_000 };
+                return plan with { Members = 4, ByzantineMembers = 1, Twins = false, Behaviors = ByzantineBehavior.KeepsInTheDark | ByzantineBehavior.LiesToClients, Clients = 6, Straggle = 0.1, Damage = false, Membership = false, Replaced = false, Cuts = false, FaultMicros = 60_000 };
         }
         return special.Chance(0.08)
-            ? plan with { Members = 4, ByzantineMembers = 1, Twins = false, Lies = special.Chance(0.4) ? ByzantineBehavior.Equivocates | ByzantineBehavior.ForgesNewViews : ByzantineBehavior.Equivocates, Abstaining = true, Crashes = true, Cuts = false, Damage = false, Membership = false, Replaced = false, FaultMicros = 30_000 }
+            ? plan with { Members = 4, ByzantineMembers = 1, Twins = false, Behaviors = special.Chance(0.4) ? ByzantineBehavior.Equivocates | ByzantineBehavior.ForgesNewViews : ByzantineBehavior.Equivocates, Abstaining = true, Crashes = true, Cuts = false, Damage = false, Membership = false, Replaced = false, FaultMicros = 30_000 }
             : plan;
     }
 }

@@ -42,12 +42,12 @@ internal sealed partial class PbftWorld
         var client = new WorldClient(key, lies, new PbftClient(key, Founders.Latest, 1, new PbftClientOptions { TimeoutMicros = 80_000, MaxTimeoutMicros = 640_000, FastReads = Plan.FastReads }));
         _clients.Add(client);
         _byOrigin.Add(client.Origin, client);
-        At(_chance.Below(100_000), () => Ask(client));
+        At(_random.Below(100_000), () => Ask(client));
     }
 
     private void Ask(WorldClient client)
     {
-        After(Plan.Busy && !_healed ? _chance.Between(500, 1_500) : _chance.Between(1_000, _healed ? 200_000 : 60_000), () => Ask(client));
+        After(Plan.Busy && !_healed ? _random.Between(500, 1_500) : _random.Between(1_000, _healed ? 200_000 : 60_000), () => Ask(client));
         if (_quiet || !client.Core.IsIdle) return;
         if (client.IsByzantine)
         {
@@ -56,25 +56,25 @@ internal sealed partial class PbftWorld
         }
         client.PlaceBefore = _answeredPlace;
         client.AskedAt = Schedule.NowMicros;
-        if (Plan.FastReads && _chance.Chance(0.6)) AskPastOrder(client);
-        else client.Core.Ask(new Instant(Schedule.NowMicros, 0), ++_nextId, new byte[_chance.Below(60)], client.Outbox);
+        if (Plan.FastReads && _random.Chance(0.6)) SendUnorderedRead(client);
+        else client.Core.Submit(new Instant(Schedule.NowMicros, 0), ++_nextId, new byte[_random.Below(60)], client.Outbox);
         Process(client);
     }
 
     private void Process(WorldClient client)
     {
-        foreach (ref readonly var v in client.Outbox.Verbs)
+        foreach (ref readonly var v in client.Outbox.Actions)
         {
-            if (v.Kind == VerbKind.Answer && client.Core.WasPastOrder) OnRead(client, BitConverter.ToInt64(v.Result.Span));
-            else if (v.Kind == VerbKind.Answer) OnBelieved(client, BitConverter.ToInt64(v.Result.Span));
-            if (v.Kind != VerbKind.Send) continue;
+            if (v.Kind == OutboxActionKind.Answer && client.Core.WasFastRead) OnRead(client, BitConverter.ToInt64(v.Result.Span));
+            else if (v.Kind == OutboxActionKind.Answer) OnAccepted(client, BitConverter.ToInt64(v.Result.Span));
+            if (v.Kind != OutboxActionKind.Send) continue;
             var to = v.To;
             if (v.Message is ClientRead read)
             {
                 ToMember(client, to, read);
                 continue;
             }
-            var request = (ClientRequest)Claims.Sign(v.Message!, Oracle.Domain, Oracle.SignerOf(client.Origin));
+            var request = (ClientRequest)SignatureClaims.Sign(v.Message!, SignatureOracle.Domain, Oracle.SignerOf(client.Origin));
             client.InFull[to] = request.InFull;
             ToMember(client, to, request.Envelope);
         }
@@ -92,11 +92,11 @@ internal sealed partial class PbftWorld
 
     private void ToMember(WorldClient client, ReplicaId to, Envelope envelope)
     {
-        if (!_healed && _chance.Chance(Plan.Loss)) return;
+        if (!_healed && _random.Chance(Plan.Loss)) return;
         foreach (var node in _nodes)
         {
             if (node.Id != to) continue;
-            After(50 + _chance.Below(800), () =>
+            After(50 + _random.Below(800), () =>
             {
                 if (!node.Alive || ClientOperation.Read(envelope.Body) is not { } operation) return;
                 var (last, result) = node.Machine.LastOf(client.Origin);
@@ -129,7 +129,7 @@ internal sealed partial class PbftWorld
     {
         if (_byOrigin.TryGetValue(origin, out var client)) Answer(node, client, sequence, result);
         else if (origin == node.Directory && _streams.TryGetValue(origin, out var stream)) _streams[origin] = (Math.Max(stream.Next, sequence + 1), sequence, Schedule.NowMicros);
-        if (IsByzantine(node) || node.Harmed) return;
+        if (IsByzantine(node) || node.Damaged) return;
         if (Plan.FastReads) PlacesOf(origin).Add(result);
         _slots.TryAdd(result, node.Machine.Slot);
         if (!_executed.TryAdd((origin, sequence), result)) Invariant.That(_executed[(origin, sequence)] == result, "RepliesAgree", $"{node.Id} gives {result} for {origin}/{sequence}, another gave {_executed[(origin, sequence)]}"); // pbft.md §13
@@ -137,24 +137,24 @@ internal sealed partial class PbftWorld
 
     private void Answer(PbftNode node, WorldClient client, long sequence, long result)
     {
-        if (_puppets.TryGetValue(node.Id, out var filter) && filter.Does(ByzantineBehavior.LiesToClients)) result += _chance.Below(3) - 1;
+        if (_filters.TryGetValue(node.Id, out var filter) && filter.Does(ByzantineBehavior.LiesToClients)) result += _random.Below(3) - 1;
         byte[] bytes = BitConverter.GetBytes(result);
-        int place = node.Core.State.Ruler.IndexOf(node.Self);
-        bool inFull = client.InFull.GetValueOrDefault(node.Id) || place < 0 || sequence % node.Core.State.Ruler.Voters.Length == place;
+        int place = node.Core.State.Electorate.IndexOf(node.Self);
+        bool inFull = client.InFull.GetValueOrDefault(node.Id) || place < 0 || sequence % node.Core.State.Electorate.Voters.Length == place;
         if (node.Core.AnswersIn(node.Machine.Membership, node.Machine.Slot) is { } configuration) Send(node, client, new Reply(sequence, Digest.Of(bytes), inFull ? bytes : null, configuration: configuration));
     }
 
     private void Send(PbftNode node, WorldClient client, Reply reply)
     {
-        if (!_healed && _chance.Chance(Plan.Loss)) return;
-        After(50 + _chance.Below(800), () =>
+        if (!_healed && _random.Chance(Plan.Loss)) return;
+        After(50 + _random.Below(800), () =>
         {
             client.Core.Receive(new Instant(Schedule.NowMicros, 0), node.Self, reply, client.Outbox);
             Process(client);
         });
     }
 
-    private void OnBelieved(WorldClient client, long result)
+    private void OnAccepted(WorldClient client, long result)
     {
         Answers++;
         Invariant.That(_executed.TryGetValue((client.Origin, client.Core.Sequence), out long was) && was == result, "ClientsAreToldTheTruth", $"client {client.Origin} believes {result} for {client.Core.Sequence}, it was {was}");
@@ -174,12 +174,12 @@ internal sealed partial class PbftWorld
     /// <summary>B11: one number, and another operation at each member; a signature that holds at some only; a number beyond all.</summary>
     private void TellDifferentThings(WorldClient client)
     {
-        long sequence = _chance.Chance(0.1) ? _chance.Between(1, long.MaxValue) : _chance.Between(1, 30);
+        long sequence = _random.Chance(0.1) ? _random.Between(1, long.MaxValue) : _random.Between(1, 30);
         foreach (var m in Founders.Latest.Voters)
         {
-            byte[] body = new ClientOperation(sequence, new byte[] { (byte)_chance.Below(3) }, client.Key).Encode();
-            var envelope = Claims.Sign(new Envelope(EnvelopeKind.Direct, client.Origin, Digest.Of(body), body), Oracle.Domain, Oracle.SignerOf(client.Origin));
-            if (_chance.Chance(0.8)) ToMember(client, m.Id, envelope);
+            byte[] body = new ClientOperation(sequence, new byte[] { (byte)_random.Below(3) }, client.Key).Encode();
+            var envelope = SignatureClaims.Sign(new Envelope(EnvelopeKind.Direct, client.Origin, Digest.Of(body), body), SignatureOracle.Domain, Oracle.SignerOf(client.Origin));
+            if (_random.Chance(0.8)) ToMember(client, m.Id, envelope);
         }
     }
 
@@ -188,10 +188,10 @@ internal sealed partial class PbftWorld
     private void ProposeSomething()
     {
         if (_quiet) return;
-        After(_chance.Between(500, _healed ? 150_000 : 30_000), ProposeSomething);
-        var node = _nodes[(int)_chance.Below(_nodes.Count)];
+        After(_random.Between(500, _healed ? 150_000 : 30_000), ProposeSomething);
+        var node = _nodes[(int)_random.Below(_nodes.Count)];
         if (!node.Alive) return;
-        if (_chance.Chance(0.2))
+        if (_random.Chance(0.2))
         {
             long id = ++_nextId;
             _reads[(node.Id, id)] = _answeredSlot;
@@ -204,12 +204,12 @@ internal sealed partial class PbftWorld
         if (next > done + 1 && Schedule.NowMicros - since > 500_000) (next, since) = (done + 1, Schedule.NowMicros);
         if (next == done + 1) since = Schedule.NowMicros;
         _streams[node.Directory] = (next + 1, done, since);
-        byte[] body = new ClientOperation(next, BitConverter.GetBytes(_chance.Next())).Encode();
-        var envelope = Claims.Sign(new Envelope(EnvelopeKind.Request, node.Directory, Digest.Of(body), body), Oracle.Domain, Oracle.SignerOf(node.Directory));
+        byte[] body = new ClientOperation(next, BitConverter.GetBytes(_random.Next())).Encode();
+        var envelope = SignatureClaims.Sign(new Envelope(EnvelopeKind.Request, node.Directory, Digest.Of(body), body), SignatureOracle.Domain, Oracle.SignerOf(node.Directory));
         node.Take(() => node.Propose(new Proposal(0, ProposalKind.Command, envelope.ToPayload())));
     }
 
-    public void Answered(PbftNode node, in Verb answer)
+    public void Answered(PbftNode node, in OutboxAction answer)
     {
         if (answer.Answer != AnswerKind.ReadAt || IsByzantine(node) || !_reads.Remove((node.Id, answer.Proposal), out long before)) return;
         Invariant.That(answer.A >= before, "ReadFresh", $"{node.Id} reads at {answer.A}, {before} was answered before it asked");

@@ -11,10 +11,10 @@ internal sealed partial class PbftWorld
     private void Fault()
     {
         if (_healed) return;
-        After(_chance.Between(Plan.FaultMicros / 4, Plan.FaultMicros * 2), Fault);
-        var node = _nodes[(int)_chance.Below(_nodes.Count)];
+        After(_random.Between(Plan.FaultMicros / 4, Plan.FaultMicros * 2), Fault);
+        var node = _nodes[(int)_random.Below(_nodes.Count)];
         if (node.Gone) return;
-        switch (_chance.Below(11))
+        switch (_random.Below(11))
         {
             case 0 or 1 when Plan.Crashes: Crash(node, power: true); break;
             case 2 when Plan.Crashes: Crash(node, power: false); break;
@@ -23,29 +23,29 @@ internal sealed partial class PbftWorld
                 foreach (var n in _nodes.ToArray()) Crash(n, power: true);
                 break;
             case 4 when node.Alive:
-                node.PausedUntil = Schedule.NowMicros + _chance.Between(20_000, 500_000);
+                node.PausedUntil = Schedule.NowMicros + _random.Between(20_000, 500_000);
                 Faults.Struck(FaultKind.Pause, 0);
                 break;
             case 5 when Plan.Cuts: CutOff(node.Id); break;
             case 6 when Plan.Cuts:
-                _cuts.Add((node.Id, new ReplicaId((byte)_chance.Between(1, Plan.Members + 1))));
+                _cuts.Add((node.Id, new ReplicaId((byte)_random.Between(1, Plan.Members + 1))));
                 Faults.Struck(FaultKind.OneWay, 0);
                 break;
             case 7 or 8: _cuts.Clear(); break;
-            case 9 when Plan.Damage && node.Alive && MayHarm(node):
+            case 9 when Plan.Damage && node.Alive && MayDamage(node):
                 node.Machine.Harm();
-                node.Harmed = true;
+                node.Damaged = true;
                 break;
-            case 10 when Plan.DiskStall > 0: node.Disk.Stall(DiskQueue.Journal, Schedule.NowMicros + _chance.Below(300_000)); break;
+            case 10 when Plan.DiskStall > 0: node.Disk.Stall(DiskQueue.Journal, Schedule.NowMicros + _random.Below(300_000)); break;
             default:
-                var peer = new ReplicaId((byte)_chance.Between(1, Plan.Members + 1));
+                var peer = new ReplicaId((byte)_random.Between(1, Plan.Members + 1));
                 node.Take(() => node.Receive(Sender.Host, new LinkDown(peer)));
                 break;
         }
         if (Plan.Twins)
             foreach (var n in _nodes)
-                if (!IsByzantine(n)) n.Side = (int)_chance.Below(2);
-        if (Plan.Membership && _chance.Chance(0.4)) ChangeMembership();
+                if (!IsByzantine(n)) n.Side = (int)_random.Below(2);
+        if (Plan.Membership && _random.Chance(0.4)) ChangeMembership();
     }
 
     private void CutOff(ReplicaId id)
@@ -62,21 +62,21 @@ internal sealed partial class PbftWorld
     public void Crash(PbftNode node, bool power)
     {
         if (!node.Alive) return;
-        bool rots = power && Plan.Damage && !IsByzantine(node) && _chance.Chance(0.3) && MayHarm(node);
+        bool rots = power && Plan.Damage && !IsByzantine(node) && _random.Chance(0.3) && MayDamage(node);
         if (Trace.Verbose) Log(node, power ? "loses its power" : "is killed");
         Faults.Struck(power ? FaultKind.PowerCut : FaultKind.Kill, 0);
         if (power) node.LosePower();
         else node.Kill();
-        if (rots) DiskDamage.Strike(node.Disk, node.Directory, ref _chance);
+        if (rots) DiskDamage.Inject(node.Disk, node.Directory, ref _random);
         int life = node.Incarnation;
-        After(_chance.Below(300_000), () =>
+        After(_random.Below(300_000), () =>
         {
             if (node.Incarnation == life && !node.Gone) Restart(node);
         });
     }
 
     /// <summary>What rots counts against what the group bears: one at a time, and none beside f liars.</summary>
-    private bool MayHarm(PbftNode node) => !Plan.Replaced && _liars.Count < (Plan.Members - 1) / 3 && _nodes.TrueForAll(n => n == node || n is { Gone: false, Harmed: false, Alive: true, Core.State: { Mark.Count: 0, StateLost: false, InactiveReason: null } });
+    private bool MayDamage(PbftNode node) => !Plan.Replaced && _byzantine.Count < (Plan.Members - 1) / 3 && _nodes.TrueForAll(n => n == node || n is { Gone: false, Damaged: false, Alive: true, Core.State: { Mark.Count: 0, StateLost: false, InactiveReason: null } });
 
     private void Restart(PbftNode node)
     {
@@ -135,7 +135,7 @@ internal sealed partial class PbftWorld
         {
             node.PausedUntil = 0;
             node.WakeAfter(1);
-            node.Disk.Mend();
+            node.Disk.Repair();
             if (!node.Alive && !node.Gone && node.Store is null) Restart(node);
         }
     }

@@ -29,9 +29,9 @@ internal sealed partial class PbftWorld
     {
         // Whoever was lost is replaced before anything else: it counts among the f until then.
         if (_joiner is { } joiner && !c.IsVoter(joiner.Id, joiner.Directory)) return c.With(Configured(joiner));
-        var member = c.Members[(int)_chance.Below(c.Members.Length)];
-        if (_liars.Contains(member.Id)) return null;
-        if (Plan.Replaced && _spares == 0 && _chance.Chance(0.5))
+        var member = c.Members[(int)_random.Below(c.Members.Length)];
+        if (_byzantine.Contains(member.Id)) return null;
+        if (Plan.Replaced && _spares == 0 && _random.Chance(0.5))
         {
             var lost = _nodes.First(n => n.Id == member.Id && n.Directory == member.Directory);
             if (lost.Alive) lost.LosePower();
@@ -39,8 +39,8 @@ internal sealed partial class PbftWorld
             Lose(lost);
             return c.With(Join(member.Id));
         }
-        if (c.VoterCount <= Plan.Members && _spares < 3 && _chance.Chance(0.5)) return c.With(Join(new ReplicaId((byte)(Plan.Members + 1 + _spares))));
-        return c.VoterCount > Plan.Members ? c.Without(c.Members.Last(m => !_liars.Contains(m.Id)).Id) : null;
+        if (c.VoterCount <= Plan.Members && _spares < 3 && _random.Chance(0.5)) return c.With(Join(new ReplicaId((byte)(Plan.Members + 1 + _spares))));
+        return c.VoterCount > Plan.Members ? c.Without(c.Members.Last(m => !_byzantine.Contains(m.Id)).Id) : null;
     }
 
     private static ConfiguredMember Configured(PbftNode node) => new(node.Id, node.Directory, true, $"{node.Id}");

@@ -18,19 +18,19 @@ internal sealed partial class PbftWorld
             HandBack(node, signed);
             return;
         }
-        if (!_puppets.TryGetValue(node.Id, out var filter))
+        if (!_filters.TryGetValue(node.Id, out var filter))
         {
             Post(node, to, signed, 0);
             return;
         }
-        foreach (var (bent, delay) in filter.Bend(node, to, signed)) Post(node, to, bent, delay);
+        foreach (var (bent, delay) in filter.Tamper(node, to, signed)) Post(node, to, bent, delay);
     }
 
     /// <summary>What a core says to itself comes back signed; the list of a snapshot's parts is for the host.</summary>
     private void HandBack(PbftNode node, ProtocolMessage message)
     {
         int life = node.Incarnation;
-        After(_chance.Below(200), () =>
+        After(_random.Below(200), () =>
         {
             if (node.Incarnation != life) return;
             if (message is StateList list) node.Take(() => node.LookUp(list));
@@ -52,16 +52,16 @@ internal sealed partial class PbftWorld
         if (!from.TryEncode(to, message, entries, _bytes)) return;
         byte[] bytes = _bytes.Written.ToArray();
         Trace.Add(Schedule.NowMicros, 1, from.Number * 16 + to.Value, Crc32C.Of(bytes));
-        bool rubbish = _puppets.TryGetValue(from.Id, out var filter) && filter.Does(ByzantineBehavior.GivesRubbish) && _chance.Chance(0.6);
+        bool rubbish = _filters.TryGetValue(from.Id, out var filter) && filter.Does(ByzantineBehavior.GivesRubbish) && _random.Chance(0.6);
         if (rubbish && part is { Length: > 0 }) part = [.. part.Skip(1), 7];
-        if (rubbish && message is Decisions) bytes[(int)_chance.Below(bytes.Length)] ^= 1;
+        if (rubbish && message is Decisions) bytes[(int)_random.Below(bytes.Length)] ^= 1;
         foreach (var body in _nodes)
         {
             if (body.Id != to || !Reaches(from, body)) continue;
-            for (int copies = !_healed && _chance.Chance(Plan.Duplicate) ? 2 : 1; copies > 0; copies--)
+            for (int copies = !_healed && _random.Chance(Plan.Duplicate) ? 2 : 1; copies > 0; copies--)
             {
-                if (!_healed && _chance.Chance(Plan.Loss)) continue;
-                long takes = 50 + _chance.Below(800) + (!_healed && _chance.Chance(Plan.Straggle) ? _chance.Below(150_000) : 0);
+                if (!_healed && _random.Chance(Plan.Loss)) continue;
+                long takes = 50 + _random.Below(800) + (!_healed && _random.Chance(Plan.Straggle) ? _random.Below(150_000) : 0);
                 Send(from, body, bytes, part, delay + takes, message);
             }
         }
@@ -75,11 +75,11 @@ internal sealed partial class PbftWorld
         int life = to.Incarnation;
         long sent = Schedule.NowMicros;
         var sender = new Sender(from.Id, from.Directory, (long)from.Run);
-        long drawn = Trace.Story?.Sent("n" + from.Number, "n" + to.Number, sent, PbftWords.Of(message)) ?? 0;
+        long drawn = Trace.Timeline?.Sent("n" + from.Number, "n" + to.Number, sent, PbftMessageFormatter.Of(message)) ?? 0;
         After(takes, () =>
         {
             if (!to.Alive || to.Incarnation != life || _cuts.Contains((from.Id, to.Id))) return;
-            Trace.Story?.Arrived(drawn, Schedule.NowMicros);
+            Trace.Timeline?.Arrived(drawn, Schedule.NowMicros);
             to.Take(() => Arrive(from, to, sender with { Old = to.IsOld(sent) }, sent, bytes, part));
         });
     }
@@ -87,8 +87,8 @@ internal sealed partial class PbftWorld
     private void Arrive(PbftNode from, PbftNode to, Sender sender, long sent, byte[] bytes, byte[]? part)
     {
         if (Codec.Decode(bytes, to.Chunks, default) is not { } message) return;
-        if (Trace.Verbose) Log(to, $"<- n{from.Number} {PbftWords.Of(message)}");
-        if (_puppets.TryGetValue(to.Id, out var filter)) filter.Receive(message);
+        if (Trace.Verbose) Log(to, $"<- n{from.Number} {PbftMessageFormatter.Of(message)}");
+        if (_filters.TryGetValue(to.Id, out var filter)) filter.Receive(message);
         // A host verifies everything; what those say that do not lie always holds.
         if (IsByzantine(from) && !Oracle.Verifies(message)) return;
         if (message is Status) to.Heard[from.Id] = Math.Max(to.Heard.GetValueOrDefault(from.Id, long.MinValue), sent);
@@ -103,12 +103,12 @@ internal sealed partial class PbftWorld
 
     private void RunByzantineFilters()
     {
-        After(_chance.Between(500, 20_000), RunByzantineFilters);
-        foreach (var (id, filter) in _puppets)
+        After(_random.Between(500, 20_000), RunByzantineFilters);
+        foreach (var (id, filter) in _filters)
         {
             var node = _nodes.First(n => n.Id == id);
             for (int i = 0; i < 4 && node.Alive; i++)
-                if (filter.Act(node) is { } message && message is not (Decisions or StatePart)) Post(node, new ReplicaId((byte)_chance.Between(1, Plan.Members + 1)), message, 0);
+                if (filter.Act(node) is { } message && message is not (Decisions or StatePart)) Post(node, new ReplicaId((byte)_random.Between(1, Plan.Members + 1)), message, 0);
         }
     }
 }

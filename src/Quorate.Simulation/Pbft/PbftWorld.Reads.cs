@@ -19,17 +19,17 @@ internal sealed partial class PbftWorld
         return places;
     }
 
-    private void AskPastOrder(WorldClient client)
+    private void SendUnorderedRead(WorldClient client)
     {
-        client.Reads = _clients[(int)_chance.Below(_clients.Count)].Origin;
-        client.Core.Ask(new Instant(Schedule.NowMicros, 0), ++_nextId, BitConverter.GetBytes(client.Reads), client.Outbox, reads: true);
+        client.Reads = _clients[(int)_random.Below(_clients.Count)].Origin;
+        client.Core.Submit(new Instant(Schedule.NowMicros, 0), ++_nextId, BitConverter.GetBytes(client.Reads), client.Outbox, reads: true);
     }
 
     private void ToMember(WorldClient client, ReplicaId to, ClientRead read)
     {
-        if (!_healed && _chance.Chance(Plan.Loss)) return;
+        if (!_healed && _random.Chance(Plan.Loss)) return;
         foreach (var node in _nodes)
-            if (node.Id == to) After(50 + _chance.Below(800), () => Answer(node, client, read));
+            if (node.Id == to) After(50 + _random.Below(800), () => Answer(node, client, read));
     }
 
     private void Answer(PbftNode node, WorldClient client, ClientRead read)
@@ -37,14 +37,14 @@ internal sealed partial class PbftWorld
         if (!node.Alive) return;
         var machine = node.Machine;
         uint? configuration = node.Core.ReadsIn(machine.Membership, machine.Slot);
-        if (_puppets.TryGetValue(node.Id, out var filter) && filter.Does(ByzantineBehavior.LiesToClients))
+        if (_filters.TryGetValue(node.Id, out var filter) && filter.Does(ByzantineBehavior.LiesToClients))
         {
-            var whose = _nodes[(int)_chance.Below(_nodes.Count)];
+            var whose = _nodes[(int)_random.Below(_nodes.Count)];
             if (whose.Alive) machine = whose.Machine;
-            configuration ??= machine.Membership.Ruling(machine.Slot)?.Number;
+            configuration ??= machine.Membership.ElectorateAt(machine.Slot)?.Number;
         }
         byte[] bytes = BitConverter.GetBytes(machine.LastOf(BitConverter.ToUInt64(read.Query.Span)).Result);
-        Send(node, client, configuration is { } number ? new Reply(read.Number, Digest.Of(bytes), bytes, configuration: number) : new Reply(read.Number, default, null, configuration: machine.Membership.Ruling(machine.Slot)?.Number ?? 0));
+        Send(node, client, configuration is { } number ? new Reply(read.Number, Digest.Of(bytes), bytes, configuration: number) : new Reply(read.Number, default, null, configuration: machine.Membership.ElectorateAt(machine.Slot)?.Number ?? 0));
     }
 
     /// <summary>Of everything that had been told before it asked nothing may be missing: not of this register, and not by way of another one.</summary>
@@ -63,7 +63,7 @@ internal sealed partial class PbftWorld
     /// <summary>Its operator gives it the list that the members print by now.</summary>
     private void Follow(WorldClient client)
     {
-        var latest = Honest.Where(n => n.Alive).Select(n => n.Machine.Membership.Ruling(n.Machine.Slot)).MaxBy(e => e?.Number ?? 0);
+        var latest = Honest.Where(n => n.Alive).Select(n => n.Machine.Membership.ElectorateAt(n.Machine.Slot)).MaxBy(e => e?.Number ?? 0);
         if (latest is null) return;
         client.Core.Follow(new Instant(Schedule.NowMicros, 0), latest, client.Outbox);
         Process(client);

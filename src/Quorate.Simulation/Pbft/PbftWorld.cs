@@ -15,19 +15,19 @@ internal sealed partial class PbftWorld : IPbftWitness
 {
     private const int MaxSteps = 5_000_000;
     private readonly List<PbftNode> _nodes = []; // twins stand twice
-    private readonly SortedDictionary<ReplicaId, ByzantineFilter> _puppets = [];
-    private readonly SortedSet<ReplicaId> _liars = [];
-    private Prng _chance, _seeds;
+    private readonly SortedDictionary<ReplicaId, ByzantineFilter> _filters = [];
+    private readonly SortedSet<ReplicaId> _byzantine = [];
+    private Prng _random, _seeds;
     private bool _healed, _quiet;
 
     public PbftWorld(ulong seed, SimOptions options, PbftPlan? plan = null)
     {
         Plan = plan ?? PbftPlan.Of(seed, options);
-        Trace = new Trace(options.Line) { Story = options.Story };
-        _chance = new Prng(seed);
+        Trace = new Trace(options.Line) { Timeline = options.Timeline };
+        _random = new Prng(seed);
         _seeds = new Prng(~seed);
-        Oracle = new Oracle(_chance.Next());
-        Ghost = new PbftGlobalInvariants(this, !Plan.Abstaining);
+        Oracle = new SignatureOracle(_random.Next());
+        DigestOracle = new PbftGlobalInvariants(this, !Plan.Abstaining);
         Options = Plan.Busy ? new PbftOptions { MaxBatchBytes = PbftNode.MaxEntryBytes / 2, MaxEnvelopeBytes = PbftNode.MaxEntryBytes / 2 } : DrawnOptions();
         Found();
         for (int i = 0; i < Plan.Clients; i++) AddClient(i, lies: Plan.ByzantineClient && i == 0);
@@ -37,17 +37,17 @@ internal sealed partial class PbftWorld : IPbftWitness
     private PbftOptions DrawnOptions() => new()
     {
         CheckpointEvery = Plan.CheckpointEvery,
-        Window = (int)_chance.Between(2, 4) * Plan.CheckpointEvery,
+        Window = (int)_random.Between(2, 4) * Plan.CheckpointEvery,
         RotateEvery = Plan.RotateEvery,
         FastReads = Plan.FastReads,
         MaxInFlight = Plan.InFlight,
-        MaxBatchBytes = (int)_chance.Between(100, 600),
+        MaxBatchBytes = (int)_random.Between(100, 600),
         MaxEnvelopeBytes = 1_000,
         MaxOriginBytes = 3_000,
         MaxWaitingBytes = 20_000,
         MaxUndecidedBytes = 20_000,
-        MaxDecisionBytes = (int)_chance.Between(200, 5_000),
-        TrailingBytes = _chance.Below(3_000),
+        MaxDecisionBytes = (int)_random.Between(200, 5_000),
+        TrailingBytes = _random.Below(3_000),
         HeartbeatMicros = 20_000,
         TimeoutMicros = 120_000,
         MaxTimeoutMicros = 480_000,
@@ -58,8 +58,8 @@ internal sealed partial class PbftWorld : IPbftWitness
     public PbftPlan Plan { get; }
     public PbftOptions Options { get; }
     public PbftCodec Codec { get; } = new();
-    public PbftGlobalInvariants Ghost { get; }
-    public Oracle Oracle { get; }
+    public PbftGlobalInvariants DigestOracle { get; }
+    public SignatureOracle Oracle { get; }
     public Schedule Schedule { get; } = new();
     public Trace Trace { get; }
     public FaultTally Faults { get; } = new();
@@ -76,7 +76,7 @@ internal sealed partial class PbftWorld : IPbftWitness
     {
         At(Plan.FaultMicros, Fault);
         At(1_000, ProposeSomething);
-        if (_puppets.Count > 0) At(5_000, RunByzantineFilters);
+        if (_filters.Count > 0) At(5_000, RunByzantineFilters);
         RunUntil(Plan.ChaosMicros);
         Heal();
         RunHealed();
@@ -97,19 +97,19 @@ internal sealed partial class PbftWorld : IPbftWitness
         Founders = Membership.Initial(new ClusterConfiguration(members));
         for (int n = 0; n < Plan.ByzantineMembers; n++)
         {
-            var id = new ReplicaId((byte)(1 + (n == 0 ? 0 : _chance.Below(Plan.Members)))); // the first primary, more often than not
-            if (n == 0 && _chance.Chance(0.3)) id = new ReplicaId((byte)_chance.Between(1, Plan.Members + 1));
-            if (!_liars.Add(id)) continue;
+            var id = new ReplicaId((byte)(1 + (n == 0 ? 0 : _random.Below(Plan.Members)))); // the first primary, more often than not
+            if (n == 0 && _random.Chance(0.3)) id = new ReplicaId((byte)_random.Between(1, Plan.Members + 1));
+            if (!_byzantine.Add(id)) continue;
             if (Plan.Twins) Add(id, _nodes[id.Value - 1].Drawn).Side = 1;
-            else _puppets.Add(id, new ByzantineFilter(Plan.Lies, _chance.Next(), Options, Oracle));
+            else _filters.Add(id, new ByzantineFilter(Plan.Behaviors, _random.Next(), Options, Oracle));
         }
-        foreach (var node in _nodes) At(_chance.Below(20_000), () => Begin(node));
+        foreach (var node in _nodes) At(_random.Below(20_000), () => Begin(node));
     }
 
     /// <summary>A machine with an empty disk; its storage draws directory and key.</summary>
     private PbftNode Add(ReplicaId id, ulong seed)
     {
-        var clock = new SimClock(_chance.Below(1_000_000_000), (int)_chance.Between(-300, 300), 1_000_000 + _chance.Between(-100, 100));
+        var clock = new SimClock(_random.Below(1_000_000_000), (int)_random.Between(-300, 300), 1_000_000 + _random.Between(-100, 100));
         var disk = new SimDisk(NextSeed()) { JournalMicros = (Plan.DiskMicros / 2, Plan.DiskMicros * 3 / 2), Struck = kind => Faults.Struck(kind, 0) };
         var node = new PbftNode(this, _nodes.Count + 1, id, clock, disk, seed);
         _nodes.Add(node);
@@ -118,7 +118,7 @@ internal sealed partial class PbftWorld : IPbftWitness
         return node;
     }
 
-    public bool IsByzantine(PbftNode node) => _liars.Contains(node.Id);
+    public bool IsByzantine(PbftNode node) => _byzantine.Contains(node.Id);
 
     private IEnumerable<PbftNode> Honest => _nodes.Where(n => !IsByzantine(n) && !n.Gone);
 
@@ -134,10 +134,10 @@ internal sealed partial class PbftWorld : IPbftWitness
         }
     }
 
-    public bool IsCorrect(Signer signer) => !_liars.Contains(signer.Id);
+    public bool IsCorrect(Signer signer) => !_byzantine.Contains(signer.Id);
 
     /// <summary>Null for who lies: nothing is promised of it.</summary>
-    public PbftGlobalInvariants? GhostOf(PbftNode node) => IsByzantine(node) ? null : Ghost;
+    public PbftGlobalInvariants? GhostOf(PbftNode node) => IsByzantine(node) ? null : DigestOracle;
 
     Promise IPbftWitness.DurablePromise(Signer signer) => NodeOf(signer).Durable.Promise;
 
@@ -183,7 +183,7 @@ internal sealed partial class PbftWorld : IPbftWitness
     private string Describe() => string.Join("\n", _nodes.Where(n => n.Alive).Select(n =>
     {
         var s = n.Core.State;
-        return $"  n{n.Number} {n.Self}{(IsByzantine(n) ? " liar" : "")}{(n.Gone ? " gone" : "")} view {s.View}{(s.Active ? "" : " pending")}{(s.Complains ? " complains" : "")} stable {s.Low} decided {s.Log.Last} executed {s.Executed} applied {n.Applied} next {s.Next} waits {s.Queues.Count}/{s.Queues.Unassigned} timeout {s.Timeout} place {s.Place} {(s.StateLost ? "state lost " : "")}{(s.Transfer is null ? "" : $"transfer {s.Transfer.Slot} ")}log from {s.Log.First} snapshot {s.Snapshot.Index} offered {s.Offered?.State.SnapshotSlot} mark {s.Mark.Count} {s.InactiveReason}";
+        return $"  n{n.Number} {n.Self}{(IsByzantine(n) ? " liar" : "")}{(n.Gone ? " gone" : "")} view {s.View}{(s.Active ? "" : " pending")}{(s.Complains ? " complains" : "")} stable {s.Low} decided {s.Log.Last} executed {s.Executed} applied {n.Applied} next {s.Next} waits {s.Queues.Count}/{s.Queues.Unassigned} timeout {s.Timeout} place {s.VoterIndex} {(s.StateLost ? "state lost " : "")}{(s.Transfer is null ? "" : $"transfer {s.Transfer.Slot} ")}log from {s.Log.First} snapshot {s.Snapshot.Index} offered {s.Offered?.State.SnapshotSlot} mark {s.Mark.Count} {s.InactiveReason}";
     }));
 
     // ---- What follows from a step
@@ -192,8 +192,8 @@ internal sealed partial class PbftWorld : IPbftWitness
     {
         if (IsByzantine(node)) return;
         var s = node.Core.State;
-        if (s.MayServeUntil > node.Permission) CheckPermission(node, node.Ruler ?? s.Ruler);
-        node.Ruler = s.Ruler; // a step may prove something and then go over to the next electorate
+        if (s.MayServeUntil > node.Permission) CheckPermission(node, node.Ruler ?? s.Electorate);
+        node.Ruler = s.Electorate; // a step may prove something and then go over to the next electorate
     }
 
     /// <summary>H3: whoever would call its clients silent is a quorum, and one of any quorum that does not lie has heard from it since it sent what the proof echoes. Two clocks round: a few microseconds say nothing.</summary>
@@ -205,7 +205,7 @@ internal sealed partial class PbftWorld : IPbftWitness
         int heard = 0, liars = 0;
         foreach (var voter in ruler.Voters)
         {
-            if (_liars.Contains(voter.Id)) liars++;
+            if (_byzantine.Contains(voter.Id)) liars++;
             else if (voter == node.Self || _nodes.Find(n => n.Self == voter) is not { } other || other.Heard.GetValueOrDefault(node.Id, long.MinValue) >= sentAt) heard++; // who lost its disk lost its word on others' silence, too (seed 320795)
         }
         if (heard + liars < Byzantine.Quorum(ruler.Voters.Length)) throw new BreachException("ServeProven", $"n{node.Number} serves for what it sent at {sentAt}, which {heard} heard that do not lie, now {Schedule.NowMicros}\n{Describe()}");

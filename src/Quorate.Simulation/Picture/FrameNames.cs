@@ -38,6 +38,6 @@ internal static class FrameNames
         bool isPaxos = protocol == "multi-paxos";
         IProtocolCodec codec = isPaxos ? new MultiPaxosCodec() : new RaftCodec();
         if (codec.Decode(body, new PayloadChunks(), default) is not { } message) return kind.ToString();
-        return isPaxos ? MultiPaxosMessageBook.Words(message) : RaftUnderTest.Words(message);
+        return isPaxos ? MultiPaxosMessageClassifier.Format(message) : RaftUnderTest.Format(message);
     }
 }

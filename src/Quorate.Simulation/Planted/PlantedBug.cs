@@ -1,7 +1,7 @@
 namespace Quorate.Simulation.Planted;
 
 /// <summary>The simulation or tool that detects a planted bug.</summary>
-internal enum HuntPlace
+internal enum DetectionTool
 {
     /// <summary>Seeds of the core world.</summary>
     Core,
@@ -50,43 +50,43 @@ internal enum HuntPlace
 }
 
 /// <summary>One way to detect a planted bug.</summary>
-/// <param name="Place">In which world.</param>
+/// <param name="Tool">In which world.</param>
 /// <param name="Name">The play or the story; for seeds the protocol, or nothing where it is the usual one.</param>
 /// <param name="Bound">Seeds within which it must be caught; the explorer's number of proposals.</param>
 /// <param name="Seen">A seed that was seen to catch it, or 0: CI begins with it.</param>
-internal sealed record Hunt(HuntPlace Place, string Name, int Bound, int Seen)
+internal sealed record DetectionMethod(DetectionTool Tool, string Name, int Bound, int Seen)
 {
     /// <summary>Whether the method uses seeds, a scenario or the explorer, rather than a separate test.</summary>
-    public bool Simulated => Place != HuntPlace.Story;
+    public bool Simulated => Tool != DetectionTool.Story;
 
-    public override string ToString() => Place switch
+    public override string ToString() => Tool switch
     {
-        HuntPlace.Play => "play " + Name,
-        HuntPlace.Story => Name,
-        HuntPlace.Explorer => "explorer",
-        HuntPlace.Core => $"core, {Bound} seeds",
-        HuntPlace.Typed => $"typed, {Bound} seeds{(Name.Length > 0 ? " of " + Name : "")}",
-        HuntPlace.Queues => $"queues, {Bound} seeds",
-        HuntPlace.Groups => $"groups, {Bound} seeds",
-        HuntPlace.Cas => $"registers, {Bound} seeds",
-        HuntPlace.Pbft => $"liars, {Bound} seeds",
-        HuntPlace.Swim => $"swim, {Bound} seeds",
-        HuntPlace.Commit => $"{Name}, {Bound} seeds",
-        HuntPlace.Convergent => $"gossip, {Bound} seeds",
-        HuntPlace.Tree => $"trees, {Bound} seeds",
-        HuntPlace.Backup => $"backups, {Bound} seeds",
+        DetectionTool.Play => "play " + Name,
+        DetectionTool.Story => Name,
+        DetectionTool.Explorer => "explorer",
+        DetectionTool.Core => $"core, {Bound} seeds",
+        DetectionTool.Typed => $"typed, {Bound} seeds{(Name.Length > 0 ? " of " + Name : "")}",
+        DetectionTool.Queues => $"queues, {Bound} seeds",
+        DetectionTool.Groups => $"groups, {Bound} seeds",
+        DetectionTool.Cas => $"registers, {Bound} seeds",
+        DetectionTool.Pbft => $"liars, {Bound} seeds",
+        DetectionTool.Swim => $"swim, {Bound} seeds",
+        DetectionTool.Commit => $"{Name}, {Bound} seeds",
+        DetectionTool.Convergent => $"gossip, {Bound} seeds",
+        DetectionTool.Tree => $"trees, {Bound} seeds",
+        DetectionTool.Backup => $"backups, {Bound} seeds",
         _ => $"served, {Bound} seeds",
     };
 }
 
 /// <summary>A known bug that is injected deliberately for mutation testing (src/Quorate.Kernel/Mutants.cs).</summary>
 /// <param name="Name">As the enum has it.</param>
-/// <param name="Room">Whose rule it leaves out: a protocol, or a page of rules.</param>
+/// <param name="Section">Whose rule it leaves out: a protocol, or a page of rules.</param>
 /// <param name="Rule">The rule.</param>
-/// <param name="Whose">Whose bug it was; "no report is known" where the rule comes from our own attacks on the design.</param>
+/// <param name="Origin">Whose bug it was; "no report is known" where the rule comes from our own attacks on the design.</param>
 /// <param name="Promise">The promise that is expected to break first.</param>
-/// <param name="Hunts">How it is caught, the ways of the simulator first.</param>
-internal sealed record PlantedBug(string Name, string Room, string Rule, string Whose, string Promise, IReadOnlyList<Hunt> Hunts)
+/// <param name="Methods">How it is caught, the ways of the simulator first.</param>
+internal sealed record PlantedBug(string Name, string Section, string Rule, string Origin, string Promise, IReadOnlyList<DetectionMethod> Methods)
 {
-    public bool Simulated => Hunts.Count > 0 && Hunts[0].Simulated;
+    public bool Simulated => Methods.Count > 0 && Methods[0].Simulated;
 }

@@ -31,32 +31,32 @@ internal static class PlantedBugCatalog
             }
             string[] cells = line.Split(" | ", StringSplitOptions.TrimEntries);
             if (cells.Length != 5) throw new FormatException($"a row of the catalogue has five cells: {line}");
-            bugs.Add(new PlantedBug(cells[0], room, cells[1], cells[2], cells[3], Array.ConvertAll(cells[4].Split(';', StringSplitOptions.TrimEntries), HuntOf)));
+            bugs.Add(new PlantedBug(cells[0], room, cells[1], cells[2], cells[3], Array.ConvertAll(cells[4].Split(';', StringSplitOptions.TrimEntries), ParseMethod)));
         }
         return bugs;
     }
 
-    private static Hunt HuntOf(string text)
+    private static DetectionMethod ParseMethod(string text)
     {
         string[] words = text.Split(' ');
         int Number(int at) => words.Length > at ? int.Parse(words[at], CultureInfo.InvariantCulture) : 0;
         return words[0] switch
         {
-            "core" => new Hunt(HuntPlace.Core, "", Number(1), Number(2)),
-            "served" => new Hunt(HuntPlace.Served, "", Number(1), Number(2)),
-            "typed" => new Hunt(HuntPlace.Typed, words.Length > 3 ? words[3] : "", Number(1), Number(2)),
-            "queues" => new Hunt(HuntPlace.Queues, "", Number(1), Number(2)),
-            "groups" => new Hunt(HuntPlace.Groups, "", Number(1), Number(2)),
-            "cas" => new Hunt(HuntPlace.Cas, "", Number(1), Number(2)),
-            "gossip" => new Hunt(HuntPlace.Convergent, "", Number(1), Number(2)),
-            "tree" => new Hunt(HuntPlace.Tree, "", Number(1), Number(2)),
-            "pbft" => new Hunt(HuntPlace.Pbft, "", Number(1), Number(2)),
-            "swim" => new Hunt(HuntPlace.Swim, "", Number(1), Number(2)),
-            "2pc" or "3pc" => new Hunt(HuntPlace.Commit, words[0], Number(1), Number(2)),
-            "backup" => new Hunt(HuntPlace.Backup, "", Number(1), Number(2)),
-            "play" => new Hunt(HuntPlace.Play, words[1], 0, 0),
-            "explorer" => new Hunt(HuntPlace.Explorer, "", Number(1), Number(2)),
-            _ => new Hunt(HuntPlace.Story, text, 0, 0),
+            "core" => new DetectionMethod(DetectionTool.Core, "", Number(1), Number(2)),
+            "served" => new DetectionMethod(DetectionTool.Served, "", Number(1), Number(2)),
+            "typed" => new DetectionMethod(DetectionTool.Typed, words.Length > 3 ? words[3] : "", Number(1), Number(2)),
+            "queues" => new DetectionMethod(DetectionTool.Queues, "", Number(1), Number(2)),
+            "groups" => new DetectionMethod(DetectionTool.Groups, "", Number(1), Number(2)),
+            "cas" => new DetectionMethod(DetectionTool.Cas, "", Number(1), Number(2)),
+            "gossip" => new DetectionMethod(DetectionTool.Convergent, "", Number(1), Number(2)),
+            "tree" => new DetectionMethod(DetectionTool.Tree, "", Number(1), Number(2)),
+            "pbft" => new DetectionMethod(DetectionTool.Pbft, "", Number(1), Number(2)),
+            "swim" => new DetectionMethod(DetectionTool.Swim, "", Number(1), Number(2)),
+            "2pc" or "3pc" => new DetectionMethod(DetectionTool.Commit, words[0], Number(1), Number(2)),
+            "backup" => new DetectionMethod(DetectionTool.Backup, "", Number(1), Number(2)),
+            "play" => new DetectionMethod(DetectionTool.Play, words[1], 0, 0),
+            "explorer" => new DetectionMethod(DetectionTool.Explorer, "", Number(1), Number(2)),
+            _ => new DetectionMethod(DetectionTool.Story, text, 0, 0),
         };
     }
 
@@ -67,8 +67,8 @@ internal static class PlantedBugCatalog
         string room = "";
         foreach (var bug in All)
         {
-            if (bug.Room != room) page.Append(CultureInfo.InvariantCulture, $"\n### {room = bug.Room}\n\n| planted bug | the rule that it leaves out | whose bug it was | what breaks | caught by |\n|---|---|---|---|---|\n");
-            page.Append(CultureInfo.InvariantCulture, $"| {bug.Name} | {bug.Rule} | {bug.Whose} | {bug.Promise} | {string.Join("; ", bug.Hunts)} |\n");
+            if (bug.Section != room) page.Append(CultureInfo.InvariantCulture, $"\n### {room = bug.Section}\n\n| planted bug | the rule that it leaves out | whose bug it was | what breaks | caught by |\n|---|---|---|---|---|\n");
+            page.Append(CultureInfo.InvariantCulture, $"| {bug.Name} | {bug.Rule} | {bug.Origin} | {bug.Promise} | {string.Join("; ", bug.Methods)} |\n");
         }
         return page.ToString();
     }

@@ -16,7 +16,7 @@ namespace Quorate.Simulation.Recovery;
 /// </summary>
 internal sealed class PartitionRecoverySimulation
 {
-    private readonly NeighbourWorld _cluster;
+    private readonly NeighborWorld _cluster;
     private readonly int _partition;
     private readonly List<SimMember> _lost, _survivors;
     private readonly RecoveryWitness _witness;
@@ -26,7 +26,7 @@ internal sealed class PartitionRecoverySimulation
     {
         _prng = new Prng(seed);
         var (members, replicas, losses) = (seed % 3) switch { 0 => (3, 2, 1), 1 => (5, 3, 2), _ => (5, 4, 2) };
-        _cluster = new NeighbourWorld(members, seed, line) { SnapshotBytes = 8 * 1024, TrailingBytes = 2 * 1024 };
+        _cluster = new NeighborWorld(members, seed, line) { SnapshotBytes = 8 * 1024, TrailingBytes = 2 * 1024 };
         _cluster.Form(1, protocol, replicas);
         _cluster.Clients[0].Close();
         _cluster.Until(() => _cluster.Members.All(MaintenanceWorld.IsHealthy), "the cluster is healthy");

@@ -16,7 +16,7 @@ namespace Quorate.Simulation.Recovery;
 internal sealed class RecoveryWitness
 {
     private static readonly byte[] s_map = "orders"u8.ToArray(), s_lock = "night"u8.ToArray();
-    private readonly NeighbourWorld _cluster;
+    private readonly NeighborWorld _cluster;
     private readonly int _partition;
     private readonly List<long> _acknowledged = [];
     private readonly Dictionary<SimMember, int> _applied = [];
@@ -24,7 +24,7 @@ internal sealed class RecoveryWitness
     private long _lastToken;
     private int _grants, _resumedAtGrants = int.MaxValue, _resumedAtWrites;
 
-    public RecoveryWitness(NeighbourWorld cluster, int partition)
+    public RecoveryWitness(NeighborWorld cluster, int partition)
     {
         (_cluster, _partition) = (cluster, partition);
         var (writer, first, second) = (cluster.NewCaller("writer"), cluster.NewCaller("first"), cluster.NewCaller("second"));
@@ -90,11 +90,11 @@ internal sealed class RecoveryWitness
             yield return grant.IsOver;
             if (grant.IsDone)
             {
-                long session = core.Session;
+                long session = core.SessionId;
                 OnGranted(new ByteReader(grant.Rest).Int64());
-                _isHeld = () => core.Session == session && core.LostAt != Instant.Never && caller.Now.Micros < core.LostAt;
+                _isHeld = () => core.SessionId == session && core.LostAt != Instant.Never && caller.Now.Micros < core.LostAt;
                 yield return caller.Pause(100_000);
-                if (core.Session != session) continue;
+                if (core.SessionId != session) continue;
                 _isHeld = null;
                 yield return caller.Unlock(_partition, s_lock, grant).IsOver;
             }

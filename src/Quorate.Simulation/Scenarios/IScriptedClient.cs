@@ -16,10 +16,10 @@ internal interface IScriptedClient
     /// <summary>Sessions that it had; the last one is the present one.</summary>
     List<long> Sessions { get; }
 
-    void Do(Words words);
+    void Do(CommandTokens tokens);
 
     /// <summary>What can be expected of it: tells what is missing, or null when it is so.</summary>
-    Func<string?> Condition(Words words);
+    Func<string?> Condition(CommandTokens tokens);
 
     /// <summary>SIGSTOP.</summary>
     void PauseFor(long micros);

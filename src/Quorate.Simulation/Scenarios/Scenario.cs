@@ -12,9 +12,9 @@ namespace Quorate.Simulation.Scenarios;
 internal static class Scenario
 {
     /// <summary>The text with its transcript, and why the play ended before its end, or null.</summary>
-    public static (string Text, string? Broken) Play(string script, Action<string>? trace = null)
+    public static (string Text, string? Broken) Run(string script, Action<string>? trace = null)
     {
-        if (WorldPlay.Is(script)) return PlaySeeded(script, trace);
+        if (SeededScenario.Is(script)) return RunSeeded(script, trace);
         var world = new ScriptedWorld(trace);
         var text = new StringBuilder();
         string? broken = null;
@@ -26,7 +26,7 @@ internal static class Scenario
             if (broken is not null || command.Length == 0 || command[0] == '#') continue;
             trace?.Invoke("> " + command);
             broken = Do(world, command);
-            Tell(world.Said, text);
+            Print(world.Said, text);
             world.Said.Clear();
             if (broken is not null) text.Append("  BROKEN: ").Append(broken.ReplaceLineEndings("\n  ")).Append('\n');
         }
@@ -35,12 +35,12 @@ internal static class Scenario
     }
 
     // A seeded world tells nothing but what is wrong: which events lead there moves with every byte of the code.
-    private static (string Text, string? Broken) PlaySeeded(string script, Action<string>? trace)
+    private static (string Text, string? Broken) RunSeeded(string script, Action<string>? trace)
     {
         string? broken;
         try
         {
-            broken = WorldPlay.Read(script).Run(trace, out _);
+            broken = SeededScenario.Read(script).Run(trace, out _);
         }
         catch (ScenarioException e)
         {
@@ -54,7 +54,7 @@ internal static class Scenario
     }
 
     /// <summary>Of many lines that begin with the same two words, but for their numbers, the first two and the last.</summary>
-    private static void Tell(List<string> said, StringBuilder text)
+    private static void Print(List<string> said, StringBuilder text)
     {
         for (int i = 0; i < said.Count;)
         {

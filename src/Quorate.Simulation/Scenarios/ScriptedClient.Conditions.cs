@@ -6,13 +6,13 @@ namespace Quorate.Simulation.Scenarios;
 /// <summary>The client conditions that a script can test.</summary>
 internal sealed partial class ScriptedClient
 {
-    public Func<string?> Condition(Words words)
+    public Func<string?> Condition(CommandTokens tokens)
     {
-        string what = words.Next("what it is");
+        string what = tokens.Next("what it is");
         switch (what)
         {
             case "connected":
-                string? to = words.Take("to") ? words.Next("a member") : null;
+                string? to = tokens.Take("to") ? tokens.Next("a member") : null;
                 return () => Client.State == ClientState.Connected && (to is null || _world.NameAt(Client.Server) == to)
             ? null : $"{Name} is {Client.State} at {_world.NameAt(Client.Server)}";
             case "disconnected":
@@ -23,16 +23,16 @@ internal sealed partial class ScriptedClient
             case "answered":
                 return () => Waits ? $"{Name} waits for an answer" : null;
             case "told":
-                string text = words.Next("an answer");
+                string text = tokens.Next("an answer");
                 return () => LastReply == text ? null : $"{Name} was told: {LastReply}";
             case "sessions":
-                int count = int.Parse(words.Next("a number"), CultureInfo.InvariantCulture);
+                int count = int.Parse(tokens.Next("a number"), CultureInfo.InvariantCulture);
                 return () => Sessions.Count == count ? null : $"{Name} had {Sessions.Count} sessions";
             case "losses":
-                int losses = int.Parse(words.Next("a number"), CultureInfo.InvariantCulture);
+                int losses = int.Parse(tokens.Next("a number"), CultureInfo.InvariantCulture);
                 return () => Client.Losses == losses ? null : $"{Name} lost {Client.Losses} connections";
             case "events":
-                string wanted = string.Join(' ', words.Rest());
+                string wanted = string.Join(' ', tokens.Rest());
                 return () =>
                 {
                     string heard = Events.Count == 0 ? "none" : string.Join(", ", Events);
@@ -43,7 +43,7 @@ internal sealed partial class ScriptedClient
             case "silent":
                 return () => Waits ? null : $"{Name} was told: {LastReply}";
             case "holds":
-                string path = words.Next("a path");
+                string path = tokens.Next("a path");
                 return () => _world.Locks.HolderOf(path) == Name ? null : $"{Name} does not believe that it holds {path}";
             default:
                 throw new ScenarioException($"a client cannot be expected to be: {what}");

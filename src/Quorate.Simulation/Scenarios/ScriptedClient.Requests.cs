@@ -7,32 +7,32 @@ namespace Quorate.Simulation.Scenarios;
 internal sealed partial class ScriptedClient
 {
     /// <summary><c>X create /a</c> waits for its answer; <c>X asks create /a</c> does not.</summary>
-    public void Do(Words words)
+    public void Do(CommandTokens tokens)
     {
-        switch (words.Peek)
+        switch (tokens.Peek)
         {
             case "drop":
-                words.Next();
+                tokens.Next();
                 Client.Drop();
                 _turns.Network.Collect();
                 _turns.WakeAt(Now + 1);
                 _world.Run(1_000);
                 return;
             case "vanish":
-                words.Next();
+                tokens.Next();
                 ForgetsItsLocks();
                 Client.Abandon();
                 _turns.Network.Collect();
                 return;
             case "close":
-                words.Next();
+                tokens.Next();
                 Client.Close();
                 _turns.WakeAt(Now + 1);
                 _world.Run(100_000);
                 return;
             default:
-                bool waits = !words.Take("asks");
-                long tag = Ask(words);
+                bool waits = !tokens.Take("asks");
+                long tag = Ask(tokens);
                 if (waits) Await(tag);
                 return;
         }
@@ -42,29 +42,29 @@ internal sealed partial class ScriptedClient
     {
         long deadline = Now + AnswerTimeout;
         while (_asked.ContainsKey(tag) && Now < deadline) _world.Run(1_000);
-        if (_asked.TryGetValue(tag, out string? asked)) _world.Say($"{Name} {asked}: no answer yet");
+        if (_asked.TryGetValue(tag, out string? asked)) _world.Print($"{Name} {asked}: no answer yet");
         else _world.Settles();
     }
 
-    private long Ask(Words words)
+    private long Ask(CommandTokens tokens)
     {
-        string verb = words.Next(), path = words.Next("a path");
+        string verb = tokens.Next(), path = tokens.Next("a path");
         byte[] name = Encoding.UTF8.GetBytes(path);
         long tag = ++_tag;
         var asked = new List<string> { verb, path };
         Action send = verb switch
         {
-            "create" => Create(words, path, tag, asked),
-            "set" => Set(words, name, tag, asked),
-            "get" => Watching(words, asked, watch => Client.GetData(name, watch, tag)),
-            "exists" => Watching(words, asked, watch => Client.Exists(name, watch, tag)),
-            "children" => Watching(words, asked, watch => Client.GetChildren(name, watch, tag)),
+            "create" => Create(tokens, path, tag, asked),
+            "set" => Set(tokens, name, tag, asked),
+            "get" => Watching(tokens, asked, watch => Client.GetData(name, watch, tag)),
+            "exists" => Watching(tokens, asked, watch => Client.Exists(name, watch, tag)),
+            "children" => Watching(tokens, asked, watch => Client.GetChildren(name, watch, tag)),
             "delete" => () => Client.Delete(name, -1, tag),
             "sync" => () => Client.Sync(name, tag),
-            "watch" => Watch(words, name, tag, asked),
-            _ => throw new ScenarioException($"a client cannot {verb}: {words.Line}"),
+            "watch" => Watch(tokens, name, tag, asked),
+            _ => throw new ScenarioException($"a client cannot {verb}: {tokens.Line}"),
         };
-        if (verb == "delete") _world.Locks.Doubts(path, Name);
+        if (verb == "delete") _world.Locks.StopAssumingHeld(path, Name);
         if (verb == "delete") _owned.Remove(path);
         _asked.Add(tag, string.Join(' ', asked));
         send();
@@ -72,13 +72,13 @@ internal sealed partial class ScriptedClient
         return tag;
     }
 
-    private Action Create(Words words, string path, long tag, List<string> asked)
+    private Action Create(CommandTokens tokens, string path, long tag, List<string> asked)
     {
         int flags = 0;
         byte[] data = [];
-        while (!words.AtEnd)
+        while (!tokens.AtEnd)
         {
-            string word = words.Next();
+            string word = tokens.Next();
             asked.Add(word.Length > 40 ? "…" : word);
             if (word == "ephemeral") flags |= 1;
             else if (word == "sequential") flags |= 2;
@@ -87,25 +87,25 @@ internal sealed partial class ScriptedClient
         return () => Client.Create(path, data, flags, tag);
     }
 
-    private Action Set(Words words, byte[] name, long tag, List<string> asked)
+    private Action Set(CommandTokens tokens, byte[] name, long tag, List<string> asked)
     {
-        string text = words.Next("data");
-        int version = words.Take("version") ? int.Parse(words.Next("a version"), CultureInfo.InvariantCulture) : -1;
+        string text = tokens.Next("data");
+        int version = tokens.Take("version") ? int.Parse(tokens.Next("a version"), CultureInfo.InvariantCulture) : -1;
         asked.Add(text);
         byte[] data = DataOf(text);
         return () => Client.SetData(name, data, version, tag);
     }
 
-    private Action Watch(Words words, byte[] name, long tag, List<string> asked)
+    private Action Watch(CommandTokens tokens, byte[] name, long tag, List<string> asked)
     {
-        bool recursive = words.Take("recursive");
+        bool recursive = tokens.Take("recursive");
         if (recursive) asked.Add("recursive");
         return () => Client.AddWatch(name, recursive ? 1 : 0, tag);
     }
 
-    private static Action Watching(Words words, List<string> asked, Action<bool> send)
+    private static Action Watching(CommandTokens tokens, List<string> asked, Action<bool> send)
     {
-        bool watch = words.Take("watch");
+        bool watch = tokens.Take("watch");
         if (watch) asked.Add("watch");
         return () => send(watch);
     }
@@ -114,7 +114,7 @@ internal sealed partial class ScriptedClient
     private static byte[] DataOf(string word)
     {
         if (word[0] != '*') return Encoding.UTF8.GetBytes(word);
-        var bytes = new byte[Words.BytesOf(word[1..])];
+        var bytes = new byte[CommandTokens.BytesOf(word[1..])];
         for (int i = 0; i < bytes.Length; i++) bytes[i] = (byte)('a' + i % 26);
         return bytes;
     }

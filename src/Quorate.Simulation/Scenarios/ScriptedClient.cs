@@ -61,7 +61,7 @@ internal sealed partial class ScriptedClient : IClientListener, IScriptedClient
     /// <summary>SIGSTOP. Who does not run believes nothing, until it is connected anew.</summary>
     public void PauseFor(long micros)
     {
-        foreach (string path in _owned.Keys) _world.Locks.Doubts(path, Name);
+        foreach (string path in _owned.Keys) _world.Locks.StopAssumingHeld(path, Name);
         _turns.PausedUntil = Now + micros;
     }
 
@@ -79,24 +79,24 @@ internal sealed partial class ScriptedClient : IClientListener, IScriptedClient
         {
             case ClientState.Connected:
                 bool same = client.Session == _session;
-                _world.Say($"{Name} connected to {_world.NameAt(client.Server)}{(_session == 0 ? "" : same ? ", same session" : ", new session")}");
+                _world.Print($"{Name} connected to {_world.NameAt(client.Server)}{(_session == 0 ? "" : same ? ", same session" : ", new session")}");
                 if (!same) Sessions.Add(client.Session);
                 _session = client.Session;
                 _expired = false;
                 RemembersItsLocks();
                 break;
             case ClientState.Expired:
-                _world.Say($"{Name}'s session is over");
+                _world.Print($"{Name}'s session is over");
                 _expired = true;
                 ForgetsItsLocks();
                 break;
             case ClientState.Closed:
-                _world.Say($"{Name} closed");
+                _world.Print($"{Name} closed");
                 ForgetsItsLocks();
                 break;
             default:
-                if (_session != 0 && !_expired) _world.Say($"{Name} lost its connection to {_world.NameAt(client.Server)}");
-                foreach (string path in _owned.Keys) _world.Locks.Doubts(path, Name);
+                if (_session != 0 && !_expired) _world.Print($"{Name} lost its connection to {_world.NameAt(client.Server)}");
+                foreach (string path in _owned.Keys) _world.Locks.StopAssumingHeld(path, Name);
                 break;
         }
     }
@@ -111,19 +111,19 @@ internal sealed partial class ScriptedClient : IClientListener, IScriptedClient
             _ => "children",
         } + " " + Encoding.UTF8.GetString(path);
         Events.Add(what);
-        _world.Say($"{Name} event: {what}");
+        _world.Print($"{Name} event: {what}");
     }
 
     public void OnReply(ZooKeeperClient client, in ClientReply reply)
     {
         if (!_asked.Remove(reply.Tag, out string? asked)) return;
-        LastReply = Tell(reply);
-        _world.Say($"{Name} {asked}: {LastReply}");
+        LastReply = Print(reply);
+        _world.Print($"{Name} {asked}: {LastReply}");
         string[] words = asked.Split(' ');
         if (reply.Ok && words[0] == "create" && words.Contains("ephemeral") && !words.Contains("sequential"))
         {
             _owned[words[1]] = client.Session;
-            _world.Locks.Believes(words[1], Name);
+            _world.Locks.AssumeHeld(words[1], Name);
         }
     }
 
@@ -131,16 +131,16 @@ internal sealed partial class ScriptedClient : IClientListener, IScriptedClient
     private void RemembersItsLocks()
     {
         foreach (var (path, session) in _owned)
-            if (session == Client.Session) _world.Locks.Believes(path, Name);
+            if (session == Client.Session) _world.Locks.AssumeHeld(path, Name);
     }
 
     private void ForgetsItsLocks()
     {
-        foreach (string path in _owned.Keys) _world.Locks.Doubts(path, Name);
+        foreach (string path in _owned.Keys) _world.Locks.StopAssumingHeld(path, Name);
         _owned.Clear();
     }
 
-    private string Tell(in ClientReply reply)
+    private string Print(in ClientReply reply)
     {
         if (!reply.Ok && !(reply.Op == OpCode.Exists && reply.Error == ErrorCode.NoNode)) return ErrorOf(reply.Error);
         return reply.Op switch

@@ -9,13 +9,13 @@ internal sealed class ScriptedLockChecker
 
     public string? HolderOf(string path) => _holders.GetValueOrDefault(path);
 
-    public void Believes(string path, string client)
+    public void AssumeHeld(string path, string client)
     {
         if (_holders.TryGetValue(path, out string? other) && other != client) throw new BreachException("LockExclusion", $"{client} owns {path}, and {other} believes the same of itself");
         _holders[path] = client;
     }
 
-    public void Doubts(string path, string client)
+    public void StopAssumingHeld(string path, string client)
     {
         if (HolderOf(path) == client) _holders.Remove(path);
     }

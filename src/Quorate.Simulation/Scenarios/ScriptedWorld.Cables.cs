@@ -5,30 +5,30 @@ namespace Quorate.Simulation.Scenarios;
 /// <summary>Network commands: cutting, blocking, slowing and partitioning links.</summary>
 internal sealed partial class ScriptedWorld
 {
-    private bool DoWithCables(string verb, Words words)
+    private bool RunNetworkCommand(string verb, CommandTokens tokens)
     {
         switch (verb)
         {
             case "cut":
-                Fabric.Cut(MachineOf(words.Next()), MachineOf(words.Next()));
+                Fabric.Cut(MachineOf(tokens.Next()), MachineOf(tokens.Next()));
                 return true;
             case "block" or "unblock":
-                foreach (var (from, to) in Ways(words.Next("a way")))
+                foreach (var (from, to) in Ways(tokens.Next("a way")))
                 {
                     if (verb == "block") Fabric.Block(from, to);
                     else Fabric.Unblock(from, to);
                 }
                 return true;
             case "slow":
-                var ways = Ways(words.Next("a way"));
-                long micros = words.Micros();
+                var ways = Ways(tokens.Next("a way"));
+                long micros = tokens.Micros();
                 foreach (var (from, to) in ways) Fabric.Slow(from, to, new Delay(micros, 1));
                 return true;
             case "partition":
-                Partition([.. words.Next("sides").Trim('{', '}').Split('|').Select(s => s.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(MachineOf).ToArray())]);
+                Partition([.. tokens.Next("sides").Trim('{', '}').Split('|').Select(s => s.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(MachineOf).ToArray())]);
                 return true;
             case "isolate":
-                var inside = words.Rest().ConvertAll(MachineOf).ToArray();
+                var inside = tokens.Rest().ConvertAll(MachineOf).ToArray();
                 Partition([inside, [.. _members.Values.Select(m => m.Network.Number).Concat(_clients.Values.Select(c => c.Machine)).Except(inside)]]);
                 return true;
             case "heal":

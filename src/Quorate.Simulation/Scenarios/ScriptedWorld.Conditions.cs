@@ -11,41 +11,41 @@ namespace Quorate.Simulation.Scenarios;
 /// </summary>
 internal sealed partial class ScriptedWorld
 {
-    private Func<string?> Condition(Words words)
+    private Func<string?> Condition(CommandTokens tokens)
     {
-        if (words.Take("not"))
+        if (tokens.Take("not"))
         {
-            string line = words.Line;
-            var inner = Condition(words);
+            string line = tokens.Line;
+            var inner = Condition(tokens);
             return () => inner() is null ? $"it is so after all: {line}" : null;
         }
-        string subject = words.Next("a condition");
-        if (_clients.TryGetValue(subject, out var client)) return client.Condition(words);
+        string subject = tokens.Next("a condition");
+        if (_clients.TryGetValue(subject, out var client)) return client.Condition(tokens);
         return subject switch
         {
-            "nobody" => OfNobody(words),
-            "somebody" when words.Take("leads") => () => _members.Values.Any(Leads) ? null : "nobody leads",
-            "everybody" when words.Take("connected") => () => _clients.Values.FirstOrDefault(c => !c.IsConnected) is { } other ? $"{other.Name} is not connected" : null,
-            "voters" => OfConfiguration(string.Join(' ', words.Rest())),
-            "digests" when words.Take("equal") => DigestsDiffer,
-            "owner" => OfOwner(words.Next("a path"), words.Next("an owner"), At(words)),
-            "node" => OfNode(words),
-            "holder" => OfHolder(words.Next("a lock"), words.Next("a holder"), At(words)),
-            "order" => OfOrder(words.Next("what comes first"), words.Next("what comes behind")),
-            _ => OfMember(MemberOf(subject), words),
+            "nobody" => OfNobody(tokens),
+            "somebody" when tokens.Take("leads") => () => _members.Values.Any(Leads) ? null : "nobody leads",
+            "everybody" when tokens.Take("connected") => () => _clients.Values.FirstOrDefault(c => !c.IsConnected) is { } other ? $"{other.Name} is not connected" : null,
+            "voters" => OfConfiguration(string.Join(' ', tokens.Rest())),
+            "digests" when tokens.Take("equal") => DigestsDiffer,
+            "owner" => OfOwner(tokens.Next("a path"), tokens.Next("an owner"), At(tokens)),
+            "node" => OfNode(tokens),
+            "holder" => OfHolder(tokens.Next("a lock"), tokens.Next("a holder"), At(tokens)),
+            "order" => OfOrder(tokens.Next("what comes first"), tokens.Next("what comes behind")),
+            _ => OfMember(MemberOf(subject), tokens),
         };
     }
 
-    private Func<string?> OfNobody(Words words) => words.Next("what nobody does") switch
+    private Func<string?> OfNobody(CommandTokens tokens) => tokens.Next("what nobody does") switch
     {
         "leads" => () => _members.Values.FirstOrDefault(Leads) is { } leader ? $"{NameOf(leader)} leads" : null,
         "serves" => () => _members.Values.FirstOrDefault(Serves) is { } member ? $"{NameOf(member)} serves" : null,
         var other => throw new ScenarioException($"nobody can be expected to {other}"),
     };
 
-    private Func<string?> OfMember(SimMember member, Words words)
+    private Func<string?> OfMember(SimMember member, CommandTokens tokens)
     {
-        string name = NameOf(member), what = words.Next("what it does");
+        string name = NameOf(member), what = tokens.Next("what it does");
         Func<bool> holds = what switch
         {
             "leads" => () => Leads(member),
@@ -55,8 +55,8 @@ internal sealed partial class ScriptedWorld
             "formed" => () => member.Alive && member.Member.Formed,
             "votes" => () => _members.Values.FirstOrDefault(Leads) is { } leader && leader.Member.Sessions.Configuration.Find(new ReplicaId((byte)member.Number)) is { Voter: true } m && member.Alive && m.Directory == member.Member.Store.Identity.Directory,
             "learns" => () => _members.Values.FirstOrDefault(Leads) is { } leader && leader.Member.Sessions.Configuration.Find(new ReplicaId((byte)member.Number)) is { Voter: false },
-            "said" => Told(member, words.Next("a text")),
-            "connections" => Connections(member, int.Parse(words.Next("a number"), CultureInfo.InvariantCulture)),
+            "said" => Told(member, tokens.Next("a text")),
+            "connections" => Connections(member, int.Parse(tokens.Next("a number"), CultureInfo.InvariantCulture)),
             "level" => () => member.Alive && _members.Values.Where(m => m.Alive && m.Member.Host is not null).All(m => m.Member.Sessions.AppliedIndex <= member.Member.Sessions.AppliedIndex),
             _ => throw new ScenarioException($"a member cannot be expected to be: {what}"),
         };
@@ -98,10 +98,10 @@ internal sealed partial class ScriptedWorld
     }
 
     /// <summary>Every member that serves, or the one that the condition names.</summary>
-    private Func<IEnumerable<SimMember>> At(Words words)
+    private Func<IEnumerable<SimMember>> At(CommandTokens tokens)
     {
-        if (!words.Take("at")) return () => _members.Values.Where(Serves);
-        var member = MemberOf(words.Next("a member"));
+        if (!tokens.Take("at")) return () => _members.Values.Where(Serves);
+        var member = MemberOf(tokens.Next("a member"));
         return () => [member];
     }
 
@@ -130,13 +130,13 @@ internal sealed partial class ScriptedWorld
     };
 
     /// <summary><c>node /a everywhere · node /a nowhere · node /q children 60 · node /a data v1 at n2</c>.</summary>
-    private Func<string?> OfNode(Words words)
+    private Func<string?> OfNode(CommandTokens tokens)
     {
-        byte[] path = Encoding.UTF8.GetBytes(words.Next("a path"));
-        string what = words.Next("where or what");
-        int children = what == "children" ? int.Parse(words.Next("a number"), CultureInfo.InvariantCulture) : 0;
-        string? data = what == "data" ? words.Next("data") : null;
-        var at = At(words);
+        byte[] path = Encoding.UTF8.GetBytes(tokens.Next("a path"));
+        string what = tokens.Next("where or what");
+        int children = what == "children" ? int.Parse(tokens.Next("a number"), CultureInfo.InvariantCulture) : 0;
+        string? data = what == "data" ? tokens.Next("data") : null;
+        var at = At(tokens);
         return () =>
         {
             foreach (var member in at())
@@ -151,7 +151,7 @@ internal sealed partial class ScriptedWorld
                     "data" => node != 0 && tree.Data(node).SequenceEqual(Encoding.UTF8.GetBytes(data!)),
                     _ => throw new ScenarioException($"a node cannot be: {what}"),
                 };
-                if (!fits) return $"not so at {NameOf(member)}: {words.Line}";
+                if (!fits) return $"not so at {NameOf(member)}: {tokens.Line}";
             }
             return at().Any() ? null : "nobody serves";
         };

@@ -10,57 +10,57 @@ internal sealed partial class ScriptedWorld
     private (string Path, long Offset, int Bit) _flipped;
 
     /// <summary><c>disk n1 stall 2s · takes 5ms · full [64KiB] · room · eio write|sync|read [PART OF A PATH] · flip|unreadable log|snapshot TEXT · flip any log|snapshot NUMBER · flip back · loses-write|misdirects [PART OF A PATH] · ruin log TEXT · ruin identity first [second]</c>.</summary>
-    private bool DoWithDisks(string verb, Words words)
+    private bool RunDiskCommand(string verb, CommandTokens tokens)
     {
         if (verb != "disk") return false;
-        var member = MemberOf(words.Next("a member"));
+        var member = MemberOf(tokens.Next("a member"));
         var disk = member.Disk;
-        switch (words.Next("what happens to the disk"))
+        switch (tokens.Next("what happens to the disk"))
         {
             case "stall":
-                disk.Stall(DiskQueue.Journal, Schedule.NowMicros + words.Micros());
+                disk.Stall(DiskQueue.Journal, Schedule.NowMicros + tokens.Micros());
                 break;
             case "takes":
-                long micros = words.Micros();
+                long micros = tokens.Micros();
                 disk.JournalMicros = (micros, micros);
                 break;
             case "full":
-                disk.Capacity = disk.UsedBytes + (words.AtEnd ? 0 : Words.BytesOf(words.Next()));
+                disk.Capacity = disk.UsedBytes + (tokens.AtEnd ? 0 : CommandTokens.BytesOf(tokens.Next()));
                 break;
             case "room":
                 disk.Capacity = long.MaxValue;
                 break;
             case "eio":
-                disk.FailOnce(words.Next("an operation") switch { "write" => SimDiskOp.Write, "sync" => SimDiskOp.Sync, "read" => SimDiskOp.Read, var other => throw new ScenarioException($"a disk does not {other}") }, 0, DiskFailure.Broken, words.AtEnd ? "" : words.Next());
+                disk.FailOnce(tokens.Next("an operation") switch { "write" => SimDiskOp.Write, "sync" => SimDiskOp.Sync, "read" => SimDiskOp.Read, var other => throw new ScenarioException($"a disk does not {other}") }, 0, DiskFailure.Broken, tokens.AtEnd ? "" : tokens.Next());
                 break;
             case "loses-write":
-                disk.LoseWriteOnce(0, words.AtEnd ? "" : words.Next());
+                disk.LoseWriteOnce(0, tokens.AtEnd ? "" : tokens.Next());
                 break;
             case "misdirects":
-                disk.LoseWriteOnce(0, words.AtEnd ? "" : words.Next(), 16 * Limits.BlockBytes);
+                disk.LoseWriteOnce(0, tokens.AtEnd ? "" : tokens.Next(), 16 * Limits.BlockBytes);
                 break;
             case "unreadable":
-                var (bad, where) = Find(disk, words.Next("log or snapshot"), words.Next("a text"));
+                var (bad, where) = Find(disk, tokens.Next("log or snapshot"), tokens.Next("a text"));
                 disk.MakeUnreadable(bad, where);
                 break;
-            case "flip" when words.Take("any"):
-                _flipped = DiskDamage.FlipAny(disk, member.Directory, words.Next("log or snapshot") == "snapshot", ulong.Parse(words.Next("a number"), CultureInfo.InvariantCulture));
+            case "flip" when tokens.Take("any"):
+                _flipped = DiskDamage.FlipAny(disk, member.Directory, tokens.Next("log or snapshot") == "snapshot", ulong.Parse(tokens.Next("a number"), CultureInfo.InvariantCulture));
                 break;
-            case "flip" when words.Take("back"):
+            case "flip" when tokens.Take("back"):
                 disk.FlipBit(_flipped.Path, _flipped.Offset, _flipped.Bit);
                 break;
             case "flip":
-                Flip(disk, words.Next("log or snapshot"), words.Next("a text"));
+                Flip(disk, tokens.Next("log or snapshot"), tokens.Next("a text"));
                 break;
-            case "ruin" when words.Take("identity"):
+            case "ruin" when tokens.Take("identity"):
                 string path = disk.Paths.First(p => p.EndsWith("/identity", StringComparison.Ordinal));
-                foreach (string slot in words.Rest()) disk.FlipBit(path, (slot == "first" ? 0 : Limits.BlockBytes) + 30, 2);
+                foreach (string slot in tokens.Rest()) disk.FlipBit(path, (slot == "first" ? 0 : Limits.BlockBytes) + 30, 2);
                 break;
-            case "ruin" when words.Take("log"):
-                Ruin(disk, words.Next("a text"));
+            case "ruin" when tokens.Take("log"):
+                Ruin(disk, tokens.Next("a text"));
                 break;
             default:
-                throw new ScenarioException($"no such fault of a disk: {words.Line}");
+                throw new ScenarioException($"no such fault of a disk: {tokens.Line}");
         }
         return true;
     }

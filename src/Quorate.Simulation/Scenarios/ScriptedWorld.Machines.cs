@@ -15,49 +15,49 @@ internal sealed partial class ScriptedWorld
     private readonly SortedDictionary<int, int> _longest = [];
     private readonly SortedDictionary<string, IScriptedClient> _clients = new(StringComparer.Ordinal);
 
-    private bool DoWithMachines(string verb, Words words)
+    private bool RunMachineCommand(string verb, CommandTokens tokens)
     {
         switch (verb)
         {
             case "cluster":
-                Cluster(words);
+                Cluster(tokens);
                 return true;
             case "join":
-                Join(words.Next("a member"));
+                Join(tokens.Next("a member"));
                 return true;
             case "client":
-                Welcome(words);
+                Welcome(tokens);
                 return true;
             case "typed":
-                WelcomeTyped(words);
+                WelcomeTyped(tokens);
                 return true;
             case "longest":
-                _longest[MemberOf(words.Next("a member")).Number] = (int)(words.Micros() / 1_000);
+                _longest[MemberOf(tokens.Next("a member")).Number] = (int)(tokens.Micros() / 1_000);
                 return true;
             case "start":
-                Starts(MemberOf(words.Next("a member")), words);
+                Starts(MemberOf(tokens.Next("a member")), tokens);
                 return true;
             case "kill" or "power" or "stop":
-                foreach (string name in words.Rest()) Ends(verb, MemberOf(name));
+                foreach (string name in tokens.Rest()) Ends(verb, MemberOf(name));
                 Settles();
                 return true;
             case "copy":
-                foreach (string name in words.Rest()) _copies[name] = MemberOf(name).Disk.Copy(_seeds.Next());
+                foreach (string name in tokens.Rest()) _copies[name] = MemberOf(name).Disk.Copy(_seeds.Next());
                 return true;
             case "restore":
-                Restore(words.Rest());
+                Restore(tokens.Rest());
                 return true;
             case "recover":
-                Recover(MemberOf(words.Next("a member")));
+                Recover(MemberOf(tokens.Next("a member")));
                 return true;
             case "wipe":
-                Wipe(MemberOf(words.Next("a member")));
+                Wipe(MemberOf(tokens.Next("a member")));
                 return true;
             case "pause":
-                Pause(words);
+                Pause(tokens);
                 return true;
             case "sleep":
-                ClientOf(words.Next("a client")).SleepFor(words.Micros());
+                ClientOf(tokens.Next("a client")).SleepFor(tokens.Micros());
                 return true;
             default:
                 return false;
@@ -65,27 +65,27 @@ internal sealed partial class ScriptedWorld
     }
 
     /// <summary><c>cluster 3 leader=n1 protocol=pbft seed=7 snapshot=20KiB trailing=4KiB level=mapped</c>: listed, started, and waited for when all are.</summary>
-    private void Cluster(Words words)
+    private void Cluster(CommandTokens tokens)
     {
-        if (words.Setting("seed") is { } seed) _seeds = new Prng(ulong.Parse(seed, CultureInfo.InvariantCulture));
-        if (words.Setting("snapshot") is { } snapshot) SnapshotBytes = Words.BytesOf(snapshot);
-        if (words.Setting("trailing") is { } trailing) TrailingBytes = Words.BytesOf(trailing);
-        if (words.Setting("level") is { } level) Level = Enum.Parse<StorageLevel>(level, ignoreCase: true);
-        if (words.Setting("protocol") is { } protocol) Protocol = Fabric.Protocol = protocol;
+        if (tokens.Setting("seed") is { } seed) _seeds = new Prng(ulong.Parse(seed, CultureInfo.InvariantCulture));
+        if (tokens.Setting("snapshot") is { } snapshot) SnapshotBytes = CommandTokens.BytesOf(snapshot);
+        if (tokens.Setting("trailing") is { } trailing) TrailingBytes = CommandTokens.BytesOf(trailing);
+        if (tokens.Setting("level") is { } level) Level = Enum.Parse<StorageLevel>(level, ignoreCase: true);
+        if (tokens.Setting("protocol") is { } protocol) Protocol = Fabric.Protocol = protocol;
         if (Protocol == "pbft") Keys = new ServedKeys(_seeds.Next(), Schedule);
-        int members = int.Parse(words.Next("a number"), CultureInfo.InvariantCulture);
+        int members = int.Parse(tokens.Next("a number"), CultureInfo.InvariantCulture);
         for (int i = 1; i <= members; i++) Make(i);
         IReadOnlyList<(ReplicaId Id, string Address)> listed = [.. _members.Values.Select(m => (new ReplicaId((byte)m.Number), m.PeerAddress))];
         for (int i = 1; i <= members; i++) _listed[i] = listed;
         Keys?.Give([.. _members.Values]);
-        if (words.Take("down")) return;
+        if (tokens.Take("down")) return;
         int before = Said.Count;
         foreach (var member in _members.Values) Starts(member);
-        Until(words, () => Unsettled([]));
-        if (words.Setting("leader") is { } leader) Transfer(leader);
-        Until(words, () => Unsettled([]));
+        Until(tokens, () => Unsettled([]));
+        if (tokens.Setting("leader") is { } leader) Transfer(leader);
+        Until(tokens, () => Unsettled([]));
         Said.RemoveRange(before, Said.Count - before);
-        Say(_members.Values.Any(Leads) ? $"{NameOf(Leader())} leads" : $"{members} members serve");
+        Print(_members.Values.Any(Leads) ? $"{NameOf(Leader())} leads" : $"{members} members serve");
     }
 
     private SimMember Make(int number)
@@ -109,60 +109,60 @@ internal sealed partial class ScriptedWorld
     }
 
     /// <summary><c>client X n1 n2 timeout=4s session=Y</c>: tries the members in this order; waits until it is connected unless it says <c>later</c>.</summary>
-    private void Welcome(Words words)
+    private void Welcome(CommandTokens tokens)
     {
-        string name = NewName(words);
-        var servers = words.Rest();
+        string name = NewName(tokens);
+        var servers = tokens.Rest();
         bool later = servers.Remove("later");
         long begin = _seeds.Below(1L << 40);
-        int timeout = (int)(words.Setting("timeout") is { } text ? Words.MicrosOf(text) / 1_000 : 4_000);
+        int timeout = (int)(tokens.Setting("timeout") is { } text ? CommandTokens.MicrosOf(text) / 1_000 : 4_000);
         var client = new ScriptedClient(this, name, begin, servers.ConvertAll(s => MemberOf(s).ClientAddress), timeout);
         _clients.Add(name, client);
-        client.Begin(words.Setting("session") is { } other ? ClientOf(other) as ScriptedClient : null);
-        if (!later) Until(words, () => client.Client.State == ZooKeeperClients.ClientState.Connected ? null : $"{name} is {client.Client.State}");
+        client.Begin(tokens.Setting("session") is { } other ? ClientOf(other) as ScriptedClient : null);
+        if (!later) Until(tokens, () => client.Client.State == ZooKeeperClients.ClientState.Connected ? null : $"{name} is {client.Client.State}");
     }
 
     /// <summary><c>typed X n1 n2 timeout=4s</c>: the same with the core of Quorate.Client.</summary>
-    private void WelcomeTyped(Words words)
+    private void WelcomeTyped(CommandTokens tokens)
     {
-        string name = NewName(words);
-        var servers = words.Rest();
+        string name = NewName(tokens);
+        var servers = tokens.Rest();
         bool later = servers.Remove("later");
-        int timeout = (int)(words.Setting("timeout") is { } text ? Words.MicrosOf(text) / 1_000 : 4_000);
+        int timeout = (int)(tokens.Setting("timeout") is { } text ? CommandTokens.MicrosOf(text) / 1_000 : 4_000);
         var clock = new SimClock(_seeds.Below(1L << 40), 0, 1_700_000_000_000);
         var client = new ScriptedTypedClient(this, name, clock, servers.ConvertAll(s => MemberOf(s).ClientAddress), timeout);
         _clients.Add(name, client);
-        if (!later) Until(words, () => client.IsConnected ? null : $"{name} is not connected");
+        if (!later) Until(tokens, () => client.IsConnected ? null : $"{name} is not connected");
     }
 
-    private string NewName(Words words)
+    private string NewName(CommandTokens tokens)
     {
-        string name = words.Next("a name");
+        string name = tokens.Next("a name");
         bool free = !_clients.ContainsKey(name) && name.Length <= 3 && char.IsAsciiLetterUpper(name[0]);
         return free ? name : throw new ScenarioException($"'{name}' cannot be a new client's name");
     }
 
     /// <summary>Starts the process. <c>cut=40</c>: the power goes at the 40th disk operation from now, in the middle of its recovery.</summary>
-    private void Starts(SimMember member, Words? words = null)
+    private void Starts(SimMember member, CommandTokens? tokens = null)
     {
         if (member.Alive) throw new ScenarioException($"{NameOf(member)} is up");
-        if (words?.Take("unlisted") == true) _listed[member.Number] = [(new ReplicaId((byte)member.Number), "")];
+        if (tokens?.Take("unlisted") == true) _listed[member.Number] = [(new ReplicaId((byte)member.Number), "")];
         member.Clock.Restart(_seeds.Below(1L << 40));
-        if (words?.Setting("cut") is { } cut) member.Disk.CrashAfter(long.Parse(cut, CultureInfo.InvariantCulture));
+        if (tokens?.Setting("cut") is { } cut) member.Disk.CrashAfter(long.Parse(cut, CultureInfo.InvariantCulture));
         try
         {
             member.Start();
             member.Disk.CrashAfter(long.MaxValue);
-            if (words is not null) Settles();
+            if (tokens is not null) Settles();
         }
         catch (SimCrash)
         {
-            Say($"{NameOf(member)} loses power in the middle of its start");
+            Print($"{NameOf(member)} loses power in the middle of its start");
             member.LosePower();
         }
         catch (Exception refused) when (refused is StorageRefusal or DiskException)
         {
-            Say($"{NameOf(member)} does not start: {Spoken.Plain(refused.Message)}");
+            Print($"{NameOf(member)} does not start: {TranscriptFormatter.Plain(refused.Message)}");
             _told[member.Number].Add("does not start: " + refused.Message);
             member.Kill();
         }
@@ -187,7 +187,7 @@ internal sealed partial class ScriptedWorld
         member.WakeAt(Schedule.NowMicros + 1);
         deadline = Schedule.NowMicros + 1_000_000;
         while (!member.Member.Closed && Schedule.NowMicros < deadline) Run(1_000);
-        Say($"{NameOf(member)} {(member.Member.Closed ? "stops" : "is stopped in the middle")}");
+        Print($"{NameOf(member)} {(member.Member.Closed ? "stops" : "is stopped in the middle")}");
         member.Kill();
     }
 
@@ -197,10 +197,10 @@ internal sealed partial class ScriptedWorld
         member.Disk = NewDisk();
     }
 
-    private void Pause(Words words)
+    private void Pause(CommandTokens tokens)
     {
-        var names = words.Rest();
-        long micros = Words.MicrosOf(names[^1]);
+        var names = tokens.Rest();
+        long micros = CommandTokens.MicrosOf(names[^1]);
         foreach (string name in names[..^1])
         {
             if (_clients.TryGetValue(name, out var client)) client.PauseFor(micros);

@@ -6,26 +6,26 @@ namespace Quorate.Simulation.Scenarios;
 /// <summary>Operator commands for a running cluster.</summary>
 internal sealed partial class ScriptedWorld
 {
-    private bool DoAsOperator(string verb, Words words)
+    private bool RunOperatorCommand(string verb, CommandTokens tokens)
     {
         switch (verb)
         {
             case "transfer":
-                string target = words.Next("a member");
-                if (words.Take("later")) AskTransfer(MemberOf(target));
+                string target = tokens.Next("a member");
+                if (tokens.Take("later")) AskTransfer(MemberOf(target));
                 else Transfer(target);
                 return true;
             case "snapshot":
-                string at = words.Next("a member");
+                string at = tokens.Next("a member");
                 string? stored = null;
                 MemberOf(at).Member.Host!.AskSnapshot(answer => stored = answer);
                 MemberOf(at).WakeAt(Schedule.NowMicros + 1);
-                if (words.Take("later")) return true;
-                Until(words, () => stored is null ? "no snapshot was made" : null);
-                Say($"{at}: {Spoken.Plain(stored!)}");
+                if (tokens.Take("later")) return true;
+                Until(tokens, () => stored is null ? "no snapshot was made" : null);
+                Print($"{at}: {TranscriptFormatter.Plain(stored!)}");
                 return true;
             case "members":
-                Change(words);
+                Change(tokens);
                 return true;
             default:
                 return false;
@@ -53,21 +53,21 @@ internal sealed partial class ScriptedWorld
     }
 
     /// <summary><c>members add|promote|remove n4 [at n2]</c>: asked of the leader, or of the member named; the answer is told.</summary>
-    private void Change(Words words)
+    private void Change(CommandTokens tokens)
     {
-        string verb = words.Next("a change"), name = words.Next("a member");
+        string verb = tokens.Next("a change"), name = tokens.Next("a member");
         var change = verb switch { "add" => MembershipChange.Add, "promote" => MembershipChange.Promote, "remove" => MembershipChange.Remove, _ => throw new ScenarioException($"members cannot be told to {verb}") };
-        var asked = words.Take("at") ? MemberOf(words.Next("a member")) : Leader();
+        var asked = tokens.Take("at") ? MemberOf(tokens.Next("a member")) : Leader();
         bool answered = false;
         var member = MemberOf(name);
         asked.Member.Membership.Change(change, new ReplicaId((byte)member.Number), member.PeerAddress, wrong =>
         {
             answered = true;
-            Say($"members {verb} {name}: {wrong ?? "done"}");
+            Print($"members {verb} {name}: {wrong ?? "done"}");
         });
         asked.WakeAt(Schedule.NowMicros + 1);
-        if (words.Take("later")) return;
-        Until(words, () => answered ? null : "the change was not answered");
+        if (tokens.Take("later")) return;
+        Until(tokens, () => answered ? null : "the change was not answered");
         Settles();
     }
 

@@ -16,7 +16,7 @@ internal sealed partial class ScriptedWorld
     private void Restore(List<string> names)
     {
         foreach (string name in names) Restore(name);
-        if (names.Count == _members.Count) _checker.BeginAnew();
+        if (names.Count == _members.Count) _checker.Reset();
     }
 
     private void Restore(string name)
@@ -43,12 +43,12 @@ internal sealed partial class ScriptedWorld
                 Run(1_000);
                 member.Disk.RunDue(Schedule.NowMicros);
             }
-            Say($"{NameOf(member)} has a new cluster: {cluster.Configuration}");
-            _checker.BeginAnew();
+            Print($"{NameOf(member)} has a new cluster: {cluster.Configuration}");
+            _checker.Reset();
         }
         catch (Exception refused) when (refused is StorageRefusal or DiskException)
         {
-            Say($"{NameOf(member)} cannot be recovered: {Spoken.Plain(refused.Message)}");
+            Print($"{NameOf(member)} cannot be recovered: {TranscriptFormatter.Plain(refused.Message)}");
             _told[member.Number].Add("cannot be recovered: " + refused.Message);
         }
     }

@@ -52,41 +52,41 @@ internal sealed partial class ScriptedWorld : IMemberWorld
 
     public void Do(string line)
     {
-        var words = new Words(line);
-        string verb = words.Next();
-        if (_clients.TryGetValue(verb, out var client)) client.Do(words);
-        else if (!DoWithTime(verb, words) && !DoWithMachines(verb, words) && !DoWithDisks(verb, words) && !DoWithCables(verb, words) && !DoAsOperator(verb, words)) throw new ScenarioException($"no such command: {line}");
-        words.End();
+        var tokens = new CommandTokens(line);
+        string verb = tokens.Next();
+        if (_clients.TryGetValue(verb, out var client)) client.Do(tokens);
+        else if (!RunTimeCommand(verb, tokens) && !RunMachineCommand(verb, tokens) && !RunDiskCommand(verb, tokens) && !RunNetworkCommand(verb, tokens) && !RunOperatorCommand(verb, tokens)) throw new ScenarioException($"no such command: {line}");
+        tokens.End();
     }
 
-    private bool DoWithTime(string verb, Words words)
+    private bool RunTimeCommand(string verb, CommandTokens tokens)
     {
         switch (verb)
         {
             case "run":
-                Run(words.Micros());
+                Run(tokens.Micros());
                 return true;
             case "until":
-                Until(words, Condition(words));
+                Until(tokens, Condition(tokens));
                 return true;
             case "expect":
                 Judged = true;
-                Expect(words);
+                Expect(tokens);
                 return true;
             case "settle":
-                Settle(words);
+                Settle(tokens);
                 return true;
             case "repeat":
-                Repeat(int.Parse(words.Next("a number"), CultureInfo.InvariantCulture), words);
+                Repeat(int.Parse(tokens.Next("a number"), CultureInfo.InvariantCulture), tokens);
                 return true;
             default:
                 return false;
         }
     }
 
-    private void Repeat(int times, Words words)
+    private void Repeat(int times, CommandTokens tokens)
     {
-        string command = string.Join(' ', words.Rest().Select(w => w.Contains(' ', StringComparison.Ordinal) ? $"\"{w}\"" : w));
+        string command = string.Join(' ', tokens.Rest().Select(w => w.Contains(' ', StringComparison.Ordinal) ? $"\"{w}\"" : w));
         for (int i = 1; i <= times; i++) Do(command.Replace("$i", i.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal));
     }
 
@@ -99,9 +99,9 @@ internal sealed partial class ScriptedWorld : IMemberWorld
     }
 
     /// <summary>Runs until it is so; the play ends when it does not become so in time.</summary>
-    private void Until(Words words, Func<string?> wanting)
+    private void Until(CommandTokens tokens, Func<string?> wanting)
     {
-        long deadline = Schedule.NowMicros + (words.Setting("within") is { } within ? Words.MicrosOf(within) : Timeout);
+        long deadline = Schedule.NowMicros + (tokens.Setting("within") is { } within ? CommandTokens.MicrosOf(within) : Timeout);
         while (wanting() is { } missing)
         {
             if (Schedule.NowMicros >= deadline) throw new ScenarioException($"it never came to that: {missing}");
@@ -109,16 +109,16 @@ internal sealed partial class ScriptedWorld : IMemberWorld
         }
     }
 
-    private void Expect(Words words)
+    private void Expect(CommandTokens tokens)
     {
-        if (Condition(words)() is { } missing) throw new ScenarioException(missing);
+        if (Condition(tokens)() is { } missing) throw new ScenarioException(missing);
     }
 
     /// <summary>Until every member that is up serves and has applied the same, and no client waits for anything.</summary>
-    private void Settle(Words words)
+    private void Settle(CommandTokens tokens)
     {
-        var only = words.Rest();
-        Until(words, () => Unsettled(only));
+        var only = tokens.Rest();
+        Until(tokens, () => Unsettled(only));
         Run(100_000);
     }
 
@@ -144,7 +144,7 @@ internal sealed partial class ScriptedWorld : IMemberWorld
         return _waitQueueNames.IndexOf(name);
     }
 
-    public void Say(string line)
+    public void Print(string line)
     {
         Said.Add(line);
         _all.Add(line);
@@ -161,7 +161,7 @@ internal sealed partial class ScriptedWorld : IMemberWorld
     {
         if (_trace.Verbose) _trace.Line(Schedule.NowMicros, NameOf(member), text);
         _told[member.Number].Add(text);
-        if (Spoken.Of(this, member, level, text) is { } line) Say($"{NameOf(member)} {line}");
+        if (TranscriptFormatter.Of(this, member, level, text) is { } line) Print($"{NameOf(member)} {line}");
     }
 
     public void OnApplied(SimMember member, long index)

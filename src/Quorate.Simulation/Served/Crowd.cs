@@ -48,7 +48,7 @@ internal sealed class Crowd
         foreach (var client in _clients) client.Check();
     }
 
-    public void SayGoodbye()
+    public void CloseSession()
     {
         foreach (var client in _clients) client.Client.Close();
         WakeAt(_world.Schedule.NowMicros + 1);

@@ -29,7 +29,7 @@ internal interface IServedClient
     bool Sleep(long micros);
 
     /// <summary>At the very end, connected and quiet.</summary>
-    void Judge();
+    void Verify();
 
-    void SayGoodbye();
+    void CloseSession();
 }

@@ -9,20 +9,20 @@ internal sealed class MemberChecker(Trace trace, DigestChecker digests)
     private readonly SortedDictionary<ulong, int> _leaders = [];
 
     /// <summary>Everybody forgot: what was led before is nothing to those that are there now.</summary>
-    public void BeginAnew()
+    public void Reset()
     {
         _leaders.Clear();
-        digests.BeginAnew();
+        digests.Reset();
     }
 
     public void After(SimMember member, long micros)
     {
         if (member.Member.Host is null) return;
         var status = member.Member.Status;
-        if (trace.Story is { } story && member.ShownRole != (status.Role, status.Term))
+        if (trace.Timeline is { } timeline && member.ShownRole != (status.Role, status.Term))
         {
             member.ShownRole = (status.Role, status.Term);
-            story.Begins("n" + member.Number, Picture.Stretch.Role, micros, $"{status.Role} of term {status.Term}");
+            timeline.Begins("n" + member.Number, Picture.TimelineSpanKind.Role, micros, $"{status.Role} of term {status.Term}");
         }
         if (status.Role == Role.Leader && status.Term != member.LedTerm)
         {

@@ -55,11 +55,11 @@ internal sealed partial class ServedFaults
     // A member is stopped, its directory copied, and the copy put back when the member has run again since, for longer or shorter.
     private void CopyDirectory(SimMember member)
     {
-        EndFor(member, power: false, 50_000 + Chance.Below(200_000));
-        var copy = member.Disk.Copy(Chance.Next());
+        EndFor(member, power: false, 50_000 + Random.Below(200_000));
+        var copy = member.Disk.Copy(Random.Next());
         ulong directory = member.Directory;
         int life = member.Incarnation;
-        Later(500_000 + Chance.Below(2_000_000), () => PutBack(member, copy, directory, life, tries: 40));
+        Later(500_000 + Random.Below(2_000_000), () => PutBack(member, copy, directory, life, tries: 40));
     }
 
     // Only when all the others have written down that it was started since: while nobody who knows is there, an older copy is believed
@@ -68,12 +68,12 @@ internal sealed partial class ServedFaults
     {
         if (Healed || tries == 0 || member.Directory != directory) return;
         if (member.Alive && member.Incarnation > life && Settled
-            && Machines.TrueForAll(m => m.Harm == Harm.None && (m == member || Knows(m, member))))
+            && Machines.TrueForAll(m => m.DamageLevel == Harm.None && (m == member || Knows(m, member))))
         {
-            EndFor(member, power: Chance.Chance(0.5), 50_000 + Chance.Below(300_000));
+            EndFor(member, power: Random.Chance(0.5), 50_000 + Random.Below(300_000));
             Count(FaultKind.OlderCopy);
             ReplaceDisk(member, copy);
-            MarkAsHarmed(member, Harm.Disk);
+            MarkAsDamaged(member, Harm.Disk);
         }
         else Later(50_000, () => PutBack(member, copy, directory, life, tries - 1));
     }
@@ -92,14 +92,14 @@ internal sealed partial class ServedFaults
         var id = new ReplicaId((byte)member.Number);
         if (present.Find(id) is { Voter: true })
         {
-            if (present.VoterCount < 3 || !Settled || !Machines.TrueForAll(m => m.Harm == Harm.None)) return false;
+            if (present.VoterCount < 3 || !Settled || !Machines.TrueForAll(m => m.DamageLevel == Harm.None)) return false;
             Ask(leader, MembershipChange.Remove, member);
         }
-        else Mend(leader, present, member);
+        else Repair(leader, present, member);
         return true;
     }
 
-    private void Mend(SimMember leader, ClusterConfiguration present, SimMember member)
+    private void Repair(SimMember leader, ClusterConfiguration present, SimMember member)
     {
         switch (present.Find(new ReplicaId((byte)member.Number)))
         {
@@ -121,11 +121,11 @@ internal sealed partial class ServedFaults
     }
 
     /// <summary>From now on nothing is taken, and everybody gets its vote back.</summary>
-    private void MendMembers()
+    private void RepairMembers()
     {
         if (world.Leader() is { } leader)
             foreach (var member in Machines)
-                if (member.Alive) Mend(leader, leader.Member.Sessions.Configuration, member);
-        Schedule.After(200_000, MendMembers);
+                if (member.Alive) Repair(leader, leader.Member.Sessions.Configuration, member);
+        Schedule.After(200_000, RepairMembers);
     }
 }

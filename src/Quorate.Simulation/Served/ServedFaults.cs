@@ -18,8 +18,8 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
 
     private readonly int _strayClock = 1 + (int)(seed % (ulong)Math.Max(1, world.Plan.Members));
 
-    protected override int Places => Machines.Count + clients.Count;
-    protected override int FirstPlace => 0;
+    protected override int Endpoints => Machines.Count + clients.Count;
+    protected override int FirstEndpoint => 0;
 
     /// <summary>
     /// Typed clients are let in when all members have told that they know their requests, or when one was applied (primitives.md §1).
@@ -49,7 +49,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
             world.AddClient(setsUp: false);
             return true;
         });
-        Every(plan.ExpiryRace, FaultKind.ExpiryRace, () => AnyClient().Sleep(world.Plan.SessionMillis * (700 + Chance.Below(600))));
+        Every(plan.ExpiryRace, FaultKind.ExpiryRace, () => AnyClient().Sleep(world.Plan.SessionMillis * (700 + Random.Below(600))));
         Every(plan.ClientAlone, FaultKind.Partition, CutOffClient, "client alone");
         Every(plan.ClientWall, FaultKind.ClockJump, StepClientsWall, "client wall");
         AtOnce(plan.Isolate, FaultKind.Isolation, Isolate);
@@ -57,7 +57,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
         AtOnce(plan.Rolling, FaultKind.RollingRestart, () => Roll(0));
         Every(plan.Membership, FaultKind.MembershipChange, ChangeMembership);
         Every(plan.Lag, FaultKind.Lag, Lag);
-        Every(plan.OlderCopy, FaultKind.OlderCopy, () => WhenOthersAreWell(AnyMachine(), CopyDirectory));
+        Every(plan.OlderCopy, FaultKind.OlderCopy, () => WhenOthersAreHealthy(AnyMachine(), CopyDirectory));
         Every(plan.Borrow, FaultKind.SessionBorrowed, () => world.Borrow(AnyClient()));
     }
 
@@ -68,13 +68,13 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
         return true;
     }
 
-    protected override string PlaceName(int place) =>
-        place < Machines.Count ? base.PlaceName(place + 1) : clients.Find(c => c.Network.Number == place) is { } client ? "c" + client.Number : "place" + place;
+    protected override string EndpointName(int place) =>
+        place < Machines.Count ? base.EndpointName(place + 1) : clients.Find(c => c.Network.Number == place) is { } client ? "c" + client.Number : "place" + place;
 
-    protected override int PlaceOf(SimMember machine) => machine.Network.Number;
+    protected override int EndpointOf(SimMember machine) => machine.Network.Number;
 
     // Members' links suffer more often than clients'.
-    protected override int AnyPlace() => Chance.Chance(0.7) ? AnyMachine().Network.Number : AnyClient().Network.Number;
+    protected override int AnyEndpoint() => Random.Chance(0.7) ? AnyMachine().Network.Number : AnyClient().Network.Number;
 
     // Where members may lie the clock of one may stand anywhere while things go wrong; the others keep within the bound that the protocol
     // names (pbft.md §17 H10): beyond it a member counts among the liars, and two of four stop the group.
@@ -83,38 +83,38 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
         if (world.Keys is null) return base.JumpWall();
         var member = AnyMachine();
         long reach = member.Number == _strayClock && !Healed ? 10_000_000 : 1_000;
-        member.Clock.WallOffsetMillis = world.WallMillis + Chance.Between(-reach, reach);
+        member.Clock.WallOffsetMillis = world.WallMillis + Random.Between(-reach, reach);
         return true;
     }
 
     protected override bool JumpAllWalls()
     {
         if (world.Keys is null) return base.JumpAllWalls();
-        SetWalls(Chance.Between(-100_000_000, 100_000_000));
+        SetWalls(Random.Between(-100_000_000, 100_000_000));
         return true;
     }
 
     private void SetWalls(long leap)
     {
         world.WallMillis += leap;
-        foreach (var member in Machines) member.Clock.WallOffsetMillis = world.WallMillis + Chance.Between(-1_000, 1_000);
+        foreach (var member in Machines) member.Clock.WallOffsetMillis = world.WallMillis + Random.Between(-1_000, 1_000);
     }
 
     protected override void Block(int from, int to) => world.Fabric.Block(from, to);
 
     protected override void Unblock(int from, int to) => world.Fabric.Unblock(from, to);
 
-    protected override void MendNetwork()
+    protected override void RepairNetwork()
     {
         world.Fabric.Heal();
         if (world.Keys is not null) SetWalls(0);
-        if (world.Plan.Membership > 0) MendMembers();
+        if (world.Plan.Membership > 0) RepairMembers();
     }
 
     // What breaks no quorum goes on until the world is to become quiet.
     protected override void LingerMore() => WhileLingering(world.Plan.Slow, FaultKind.SlowLink, SlowLink);
 
-    protected override void Quieten() => world.Fabric.Heal();
+    protected override void Quiesce() => world.Fabric.Heal();
 
     protected override bool Transfer()
     {
@@ -122,7 +122,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
         foreach (var member in Machines)
             if (member is { Alive: true, Member: { Host: { } host, Status.Role: Role.Leader } })
             {
-                host.Ask(ProposalKind.Transfer, null, Chance.Chance(0.5) ? ReplicaId.None : new ReplicaId((byte)AnyMachine().Number), (_, _) => { });
+                host.Ask(ProposalKind.Transfer, null, Random.Chance(0.5) ? ReplicaId.None : new ReplicaId((byte)AnyMachine().Number), (_, _) => { });
                 any = true;
             }
         return any;
@@ -139,7 +139,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     /// <summary>Whoever lost his disk is a learner in each partition for a while: a second loss meanwhile may be that of the last copy.</summary>
     private static bool TakesPartInGroups(SimMember member) => member is not { Alive: true, Member.Groups: { } groups }
         || groups.Catalog.Groups.All(g =>
-        g.State != GroupState.Listed || g.IsForgetful || g.Partitions.All(p =>
+        g.State != GroupState.Listed || g.IsVolatile || g.Partitions.All(p =>
             p.Present.Find(new ReplicaId((byte)member.Number)) is null || groups.Find(p.Number) is { Status.Role: not Role.Learner }));
 
     protected override SimDisk NewDisk() => world.Plan.NewDisk(world.NextSeed());
@@ -152,7 +152,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     /// </summary>
     protected override void Ended(SimMember member, bool power)
     {
-        if (power || Healed || !member.Disk.HasFolder(MappedFolder) || !Chance.Chance(0.3)) return;
+        if (power || Healed || !member.Disk.HasFolder(MappedFolder) || !Random.Chance(0.3)) return;
         member.Note(1, $"loses {MappedFolder}");
         member.Disk.RemoveFolder(MappedFolder);
         Count(FaultKind.DiskLost);
@@ -160,7 +160,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
 
     private IServedClient AnyClient()
     {
-        int number = Aimed('c', clients[(int)Chance.Below(clients.Count)].Number, n => clients.Exists(c => c.Number == n));
+        int number = Aimed('c', clients[(int)Random.Below(clients.Count)].Number, n => clients.Exists(c => c.Number == n));
         return clients.Find(c => c.Number == number)!;
     }
 
@@ -168,7 +168,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     private bool CutOffClient()
     {
         int client = AnyClient().Network.Number;
-        long micros = world.Plan.SessionMillis * (300 + Chance.Below(1_500));
+        long micros = world.Plan.SessionMillis * (300 + Random.Below(1_500));
         foreach (var member in Machines)
         {
             int other = member.Network.Number;
@@ -186,9 +186,9 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     private bool StepClientsWall()
     {
         var clock = AnyClient().Clock;
-        long step = Chance.Chance(0.5) ? 3_600_000 : -3_600_000;
+        long step = Random.Chance(0.5) ? 3_600_000 : -3_600_000;
         clock.WallOffsetMillis += step;
-        Later(Chance.Below(2_000_000), () => clock.WallOffsetMillis -= step);
+        Later(Random.Below(2_000_000), () => clock.WallOffsetMillis -= step);
         return true;
     }
 
@@ -199,7 +199,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
         var inside = new List<int> { member.Network.Number };
         foreach (var client in clients)
             if (client.Server == member.ClientAddress) inside.Add(client.Network.Number);
-        for (int other = FirstPlace; other < FirstPlace + Places; other++)
+        for (int other = FirstEndpoint; other < FirstEndpoint + Endpoints; other++)
             foreach (int machine in inside)
             {
                 if (inside.Contains(other)) continue;
@@ -227,10 +227,10 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
 
     private bool SlowLink()
     {
-        int from = AnyPlace(), to = AnyPlace();
+        int from = AnyEndpoint(), to = AnyEndpoint();
         if (from == to) return false;
-        world.Fabric.Slow(from, to, new Delay(1_000, 1 + Chance.Below(60_000)));
-        Schedule.After(50_000 + Chance.Below(1_000_000), () => world.Fabric.Slow(from, to, world.Fabric.Usual));
+        world.Fabric.Slow(from, to, new Delay(1_000, 1 + Random.Below(60_000)));
+        Schedule.After(50_000 + Random.Below(1_000_000), () => world.Fabric.Slow(from, to, world.Fabric.Usual));
         return true;
     }
 }

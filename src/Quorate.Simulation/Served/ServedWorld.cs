@@ -32,10 +32,10 @@ internal sealed class ServedWorld : IMemberWorld
     private readonly int[] _finalVersions = new int[ServedPlan.Registers];
     private Prng _prng, _seeds;
     private readonly GroupsUnderTest? _groups;
-    private readonly PeerLies? _lies;
+    private readonly FalsePresenceInjector? _falsePresence;
     private LimitUser? _limitUser;
     private Crowd? _crowd;
-    private Borrower? _borrower;
+    private SessionBorrower? _borrower;
     private readonly long[] _busyAt = new long[ServedPlan.Locks]; // versions
     private long _order, _nextValue;
     private int _clientsSoFar;
@@ -43,7 +43,7 @@ internal sealed class ServedWorld : IMemberWorld
     public ServedWorld(ulong seed, SimOptions options)
     {
         _options = options;
-        Trace = new Trace(options.Line) { Story = options.Story };
+        Trace = new Trace(options.Line) { Timeline = options.Timeline };
         _prng = new Prng(seed ^ 0x5E12_7ED0);
         _seeds = new Prng(seed ^ 0x5EED);
         Plan = new ServedPlan(ref _prng);
@@ -56,7 +56,7 @@ internal sealed class ServedWorld : IMemberWorld
         Plan.Choose(options.Protocol, seed);
         if (IsTyped) Plan.BeTyped(seed);
         if (options.World == WorldKind.Groups) _groups = new GroupsUnderTest(this, _members, seed);
-        if (options.World == WorldKind.Rumours) _lies = new PeerLies(_members, seed);
+        if (options.World == WorldKind.Rumours) _falsePresence = new FalsePresenceInjector(_members, seed);
         if (options.Protocol != "pbft") return;
         Keys = new ServedKeys(seed, Schedule);
         Plan.TolerateByzantine();
@@ -83,7 +83,7 @@ internal sealed class ServedWorld : IMemberWorld
     private bool HasLocks => _options.World is WorldKind.Typed or WorldKind.Groups or WorldKind.Rumours;
 
     /// <summary>Its members know who is there, and pass messages on.</summary>
-    public bool WatchesPeers => _lies is not null;
+    public bool WatchesPeers => _falsePresence is not null;
 
     public MessageChecker Messages { get; } = new();
 
@@ -152,20 +152,20 @@ internal sealed class ServedWorld : IMemberWorld
         long deadline = Schedule.NowMicros + _options.HealMicros;
         while (!AllDone())
         {
-            if (Schedule.NowMicros >= deadline + (IsTyped ? MayBeHeldBack() : 0)) throw new BreachException("Progress", $"healed, and {Schedule.NowMicros - deadline + _options.HealMicros} us later not everything is done: {Standings()}; {_groups?.Describe()}");
+            if (Schedule.NowMicros >= deadline + (IsTyped ? MayBeHeldBack() : 0)) throw new BreachException("Progress", $"healed, and {Schedule.NowMicros - deadline + _options.HealMicros} us later not everything is done: {DescribeMembers()}; {_groups?.Describe()}");
             RunUntil(Schedule.NowMicros + 50_000);
 
             // The lock of a client that vanished is free one time-out after the last change of leaders, and pauses bring one each second.
             if (IsTyped && deadline - Schedule.NowMicros < _options.HealMicros / 2) _faults.Calm();
         }
         RunUntil(Schedule.NowMicros + 200_000);
-        foreach (var client in _clients) client.Judge();
+        foreach (var client in _clients) client.Verify();
         _crowd?.Check();
-        foreach (var client in _clients) client.SayGoodbye();
-        _crowd?.SayGoodbye();
+        foreach (var client in _clients) client.CloseSession();
+        _crowd?.CloseSession();
         _limitUser?.Close();
         _groups?.Leave(Step, _faults.RestartAll);
-        BecomeQuiet();
+        AwaitQuiescence();
         CheckHistory();
         if (IsTyped) CheckLocks();
     }
@@ -174,7 +174,7 @@ internal sealed class ServedWorld : IMemberWorld
 
     public void OnLogged(SimMember member, int level, string text)
     {
-        Trace.Story?.Happens("n" + member.Number, Picture.Moment.Note, Schedule.NowMicros, text);
+        Trace.Timeline?.Happens("n" + member.Number, Picture.TimelineMarkKind.Note, Schedule.NowMicros, text);
         if (Trace.Verbose) Trace.Line(Schedule.NowMicros, "n" + member.Number, text);
     }
 
@@ -199,14 +199,14 @@ internal sealed class ServedWorld : IMemberWorld
             WaitQueues.Busy(line, Schedule.NowMicros);
         }
         int row = DataRows.Find(change.Kind, change.Name, change.Key);
-        if (row >= 0) Data.Applied(row, change.Version, change.IsThere ? DataRows.Number(change.Value) : 0, Schedule.NowMicros);
+        if (row >= 0) Data.Applied(row, change.Version, change.Exists ? DataRows.Number(change.Value) : 0, Schedule.NowMicros);
     }
 
     public void OnTurn(SimMember member)
     {
         _checker.After(member, Schedule.NowMicros);
         _limitUser?.Observe(member);
-        _lies?.Tell(member, Schedule.NowMicros);
+        _falsePresence?.Inject(member, Schedule.NowMicros);
     }
 
     private void Form()
@@ -230,7 +230,7 @@ internal sealed class ServedWorld : IMemberWorld
         while (_clients is not [SimClient { IsSetUp: true }, ..])
         {
             _faults.Held = Schedule.NowMicros > FaultsFormMicros; // formation needs all listed members once (storage.md §6.2)
-            if (Schedule.NowMicros > FormMicros) throw new BreachException("Forms", $"not formed and set up after {FormMicros} us: {Standings()}");
+            if (Schedule.NowMicros > FormMicros) throw new BreachException("Forms", $"not formed and set up after {FormMicros} us: {DescribeMembers()}");
             RunUntil(Schedule.NowMicros + 20_000);
         }
         if (_groups is null) return;
@@ -298,7 +298,7 @@ internal sealed class ServedWorld : IMemberWorld
     public bool Borrow(IServedClient from)
     {
         if (from is not SimClient owner) return false;
-        _borrower ??= new Borrower(this, NewClock(), NextSeed());
+        _borrower ??= new SessionBorrower(this, NewClock(), NextSeed());
         return _borrower.Borrow(owner);
     }
 
@@ -320,7 +320,7 @@ internal sealed class ServedWorld : IMemberWorld
     }
 
     // DESIGN §3: an idle group costs beats and nothing else. The sessions of clients that vanished die first.
-    private void BecomeQuiet()
+    private void AwaitQuiescence()
     {
         RunUntil(Schedule.NowMicros + Plan.SessionMillis * (Plan.Crowd > 0 ? 2_000L : 1_000L) + 4_000_000 + MayBeHeldBack());
         var before = _members.ConvertAll(Ends);
@@ -328,7 +328,7 @@ internal sealed class ServedWorld : IMemberWorld
         for (int i = 0; i < _members.Count; i++)
             if (Ends(_members[i]) != before[i] && _groups is not { KeepsTime: true })
                 throw new BreachException("IdleIsQuiet",
-                $"n{i + 1}: {before[i]} became {Ends(_members[i])} in an idle second; {Standings()}");
+                $"n{i + 1}: {before[i]} became {Ends(_members[i])} in an idle second; {DescribeMembers()}");
         foreach (var member in _members)
             if (member.Alive && member.Member.Sessions.SessionCount > 0) throw new BreachException("SessionsEnd", $"n{member.Number} still knows {member.Member.Sessions.SessionCount} sessions");
     }
@@ -341,14 +341,14 @@ internal sealed class ServedWorld : IMemberWorld
     private void CheckHistory()
     {
         Ephemerals.Check();
-        if (VersionedRegisters.Check(_history, out var broken, refusalsShowVersion: false) == Verdict.Broken)
+        if (VersionedRegisters.Check(_history, out var broken, refusalsShowVersion: false) == LinearizabilityResult.Broken)
             throw new BreachException("Linearizable", string.Join("\n  ", broken.Prepend((object)$"no order explains register {broken[0].Key}:")));
     }
 
     // Each caller had each lock once after healing: whoever saw less did not run.
     private void CheckLocks()
     {
-        _lies?.Check();
+        _falsePresence?.Check();
         if (WatchesPeers) Messages.Check();
         WaitQueues.CheckEmpty();
         Shared.CheckEmpty();
@@ -369,7 +369,7 @@ internal sealed class ServedWorld : IMemberWorld
         }
     }
 
-    private string Standings() =>
+    private string DescribeMembers() =>
         string.Join("; ", _members.Select(m => !m.Alive ? $"n{m.Number} down" : m.Member.Host is null ? $"n{m.Number} not formed"
             : $"n{m.Number} {m.Member.Status.Role} t{m.Member.Status.Term} applied {m.Member.Sessions.AppliedIndex} {(m.Member.Sessions.Serving ? "serving" : "not serving")} of [{m.Core!.Configuration}]"))
         + "; " + string.Join("; ", _clients.Select(c => $"c{c.Number} {c.Status}"))

@@ -7,7 +7,7 @@ using Quorate.ZooKeeper;
 namespace Quorate.Simulation.Served;
 
 /// <summary>How a common ZooKeeper client library handles a lost connection.</summary>
-internal enum ClientHabit
+internal enum ClientLibraryBehavior
 {
     /// <summary>Java's own client: watches come along with setWatches; what was lost is lost.</summary>
     Plain,
@@ -33,13 +33,13 @@ internal sealed partial class SimClient
 
     private void WatchAgain()
     {
-        if (_habit != ClientHabit.Kazoo || _finalNode >= 0) return;
+        if (_behavior != ClientLibraryBehavior.Kazoo || _finalNode >= 0) return;
         for (int node = 0; node < ServedPlan.Registers; node++)
         {
             if (!_watched[node] || _arming[node] || _checker.IsArmed(node)) continue;
             int register = node;
             _arming[node] = true;
-            Ask(Doing.Read, node, NewOperation(node, VersionedModel.Read, 1, 0), tag => _client.GetData(Path(register), true, tag));
+            Ask(RequestPurpose.Read, node, NewOperation(node, VersionedModel.Read, 1, 0), tag => _client.GetData(Path(register), true, tag));
         }
     }
 
@@ -47,8 +47,8 @@ internal sealed partial class SimClient
     private void Find()
     {
         _finding = true;
-        Ask(Doing.Sync, 0, null, tag => _client.Sync("/seq"u8, tag));
-        Ask(Doing.Find, 0, null, tag => _client.GetChildren("/seq"u8, false, tag));
+        Ask(RequestPurpose.Sync, 0, null, tag => _client.Sync("/seq"u8, tag));
+        Ask(RequestPurpose.Find, 0, null, tag => _client.GetChildren("/seq"u8, false, tag));
     }
 
     private void TakeFound(in ClientReply reply)
@@ -67,7 +67,7 @@ internal sealed partial class SimClient
                 _world.Once.AskedAgain(number);
                 if (_world.Trace.Verbose) Log($"asks for number {number} again");
                 string name = NameOf(number);
-                Ask(Doing.Number, 0, new Operation { Client = Number, Key = number, Kind = 0, Called = 0 }, tag => _client.Create(name, default, 2, tag));
+                Ask(RequestPurpose.Number, 0, new Operation { Client = Number, Key = number, Kind = 0, Called = 0 }, tag => _client.Create(name, default, 2, tag));
             }
         }
     }
@@ -78,8 +78,8 @@ internal sealed partial class SimClient
         bool watch = !_lockArming[number] && !_watches.Watches(LockPath(number));
         _lockArming[number] |= watch;
         var operation = NewOperation(number, 0, watch ? 1 : 0, 0);
-        Ask(Doing.Sync, number, null, tag => _client.Sync(name, tag));
-        Ask(Doing.LookAtLock, number, operation, tag => _client.Exists(name, watch, tag));
+        Ask(RequestPurpose.Sync, number, null, tag => _client.Sync(name, tag));
+        Ask(RequestPurpose.LookAtLock, number, operation, tag => _client.Exists(name, watch, tag));
     }
 
     private void TakeLookAtLock(int number, Operation operation, in ClientReply reply, bool unknown)

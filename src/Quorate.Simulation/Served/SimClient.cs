@@ -16,15 +16,15 @@ namespace Quorate.Simulation.Served;
 internal sealed partial class SimClient : IClientListener, IServedClient
 {
     /// <summary>The purpose of a pending request.</summary>
-    private enum Doing { Nothing, Setup, Write, SyncedRead, Read, Sync, Number, Lock, Unlock, Own, LookAtLock, Find, Count, FinalRead }
+    private enum RequestPurpose { Nothing, Setup, Write, SyncedRead, Read, Sync, Number, Lock, Unlock, Own, LookAtLock, Find, Count, FinalRead }
 
     private readonly ServedWorld _world;
     private readonly ZooKeeperTurns _turns;
     private readonly ZooKeeperClient _client;
     private readonly SessionChecker _checker;
     private readonly WatchChecker _watches;
-    private readonly ClientHabit _habit;
-    private readonly SortedDictionary<long, (Doing What, int Node, Operation? Operation, long Session, long Called)> _asked = [];
+    private readonly ClientLibraryBehavior _behavior;
+    private readonly SortedDictionary<long, (RequestPurpose What, int Node, Operation? Operation, long Session, long Called)> _asked = [];
     private readonly SortedDictionary<long, long> _calledAt = []; // for the picture
     private readonly bool[] _arming = new bool[ServedPlan.Registers];
     private readonly int[] _lastVersion = new int[ServedPlan.Registers];
@@ -46,11 +46,11 @@ internal sealed partial class SimClient : IClientListener, IServedClient
         Number = number;
         _draws = new Prng(seed);
         _prng = new Prng(_draws.Next());
-        _habit = (ClientHabit)(number % 3);
+        _behavior = (ClientLibraryBehavior)(number % 3);
         _checker = new SessionChecker(number, ServedPlan.Registers);
         _watches = new WatchChecker(number);
         _turns = new ZooKeeperTurns(world.Fabric, clock);
-        _client = new ZooKeeperClient(Network, new ClientOptions { Servers = world.ClientAddresses, SessionTimeoutMillis = world.Plan.SessionMillis, Seed = seed, LongestPauseMillis = _habit == ClientHabit.Kazoo ? 1_600 : 200, ConnectMillis = 700, KeepWatches = _habit != ClientHabit.Kazoo }, this);
+        _client = new ZooKeeperClient(Network, new ClientOptions { Servers = world.ClientAddresses, SessionTimeoutMillis = world.Plan.SessionMillis, Seed = seed, LongestPauseMillis = _behavior == ClientLibraryBehavior.Kazoo ? 1_600 : 200, ConnectMillis = 700, KeepWatches = _behavior != ClientLibraryBehavior.Kazoo }, this);
         _turns.Client = _client;
     }
 
@@ -84,7 +84,7 @@ internal sealed partial class SimClient : IClientListener, IServedClient
     /// <summary>Walks away; its session dies of its time-out.</summary>
     public void Vanish()
     {
-        for (int i = 0; i < ServedPlan.Locks; i++) Doubt(i);
+        for (int i = 0; i < ServedPlan.Locks; i++) StopAssumingHeld(i);
         _gone = true;
         _client.Abandon();
         Network.Collect();
@@ -95,20 +95,20 @@ internal sealed partial class SimClient : IClientListener, IServedClient
     public bool Sleep(long micros)
     {
         if (_gone || Done || _client.State != ClientState.Connected) return false;
-        for (int i = 0; i < ServedPlan.Locks; i++) Doubt(i);
+        for (int i = 0; i < ServedPlan.Locks; i++) StopAssumingHeld(i);
         _turns.PausedUntil = _world.Schedule.NowMicros + micros;
         return true;
     }
 
     /// <summary>At the very end, connected and quiet.</summary>
-    public void Judge()
+    public void Verify()
     {
         if (_gone) return;
         if (_client.ProtocolErrors > 0) throw new BreachException("RepliesFit", $"client {Number}: {_client.ProtocolErrors} replies fit no request");
         for (int i = 0; i < ServedPlan.Registers; i++) _checker.Check(i, _world.FinalVersion(i));
     }
 
-    public void SayGoodbye()
+    public void CloseSession()
     {
         if (!_gone) _client.Close();
         WakeAt(_world.Schedule.NowMicros + 1);
@@ -126,12 +126,12 @@ internal sealed partial class SimClient : IClientListener, IServedClient
         for (int i = 0; i < ServedPlan.Locks; i++)
         {
             if (_holds[i] == 0) continue;
-            if (state == ClientState.Connected && _holds[i] == client.Session) _world.Locks.Believes(i, Number, client.Session, _tokens[i]);
-            else if (state == ClientState.Connected || state == ClientState.Expired || state == ClientState.Closed) Doubt(i);
-            else _world.Locks.Doubts(i, Number);
+            if (state == ClientState.Connected && _holds[i] == client.Session) _world.Locks.AssumeHeld(i, Number, client.Session, _tokens[i]);
+            else if (state == ClientState.Connected || state == ClientState.Expired || state == ClientState.Closed) StopAssumingHeld(i);
+            else _world.Locks.StopAssumingHeld(i, Number);
         }
         if (state == ClientState.Expired && _session != 0) _world.Ephemerals.Ended(_session, _world.NextOrder());
-        if (state == ClientState.Expired || (state == ClientState.Disconnected && _habit == ClientHabit.Kazoo)) ForgetWatches(expired: state == ClientState.Expired);
+        if (state == ClientState.Expired || (state == ClientState.Disconnected && _behavior == ClientLibraryBehavior.Kazoo)) ForgetWatches(expired: state == ClientState.Expired);
         if (state != ClientState.Connected) return;
         _session = client.Session;
         WatchAgain();
@@ -153,8 +153,8 @@ internal sealed partial class SimClient : IClientListener, IServedClient
         if (_world.Trace.Verbose) Log($"reply to {asked.What} {asked.Node}: error {reply.Error}, zxid 0x{reply.Zxid:x}");
         _world.Trace.Add(_world.Schedule.NowMicros, 7, Number, reply.Error * 256 + (int)asked.What);
         _outstanding--;
-        if (_world.Trace.Story is { } story && _calledAt.Remove(reply.Tag, out long called))
-            story.Lasts("c" + Number, Picture.Stretch.Operation, called, _world.Schedule.NowMicros, $"{asked.What} {asked.Node}: {(reply.Ok ? "done" : $"error {reply.Error}")}, zxid 0x{reply.Zxid:x}");
+        if (_world.Trace.Timeline is { } timeline && _calledAt.Remove(reply.Tag, out long called))
+            timeline.Lasts("c" + Number, Picture.TimelineSpanKind.Operation, called, _world.Schedule.NowMicros, $"{asked.What} {asked.Node}: {(reply.Ok ? "done" : $"error {reply.Error}")}, zxid 0x{reply.Zxid:x}");
         bool unknown = reply.Error is ErrorCode.ConnectionLoss or ErrorCode.SessionExpired;
         if (!unknown)
         {
@@ -167,48 +167,48 @@ internal sealed partial class SimClient : IClientListener, IServedClient
         Think();
     }
 
-    private void Take(Doing what, int node, Operation? operation, long session, in ClientReply reply, bool unknown)
+    private void Take(RequestPurpose what, int node, Operation? operation, long session, in ClientReply reply, bool unknown)
     {
         switch (what)
         {
-            case Doing.Setup:
+            case RequestPurpose.Setup:
                 if (reply.Ok || reply.Error == ErrorCode.NodeExists) _setup++;
                 break;
-            case Doing.Write:
+            case RequestPurpose.Write:
                 TakeWrite(node, operation!, reply, unknown);
                 break;
-            case Doing.Read or Doing.SyncedRead or Doing.FinalRead:
+            case RequestPurpose.Read or RequestPurpose.SyncedRead or RequestPurpose.FinalRead:
                 TakeRead(what, node, operation, reply, unknown);
                 break;
-            case Doing.Number:
+            case RequestPurpose.Number:
                 if (reply.Ok) _world.Once.Acknowledged(operation!.Key, _world.NextOrder());
                 else if (!unknown) _world.Once.Refused(operation!.Key);
-                else if (_habit == ClientHabit.Curator) _lost.Add(operation!.Key);
+                else if (_behavior == ClientLibraryBehavior.Curator) _lost.Add(operation!.Key);
                 break;
-            case Doing.Find:
+            case RequestPurpose.Find:
                 TakeFound(reply);
                 break;
-            case Doing.LookAtLock:
+            case RequestPurpose.LookAtLock:
                 TakeLookAtLock(node, operation!, reply, unknown);
                 break;
-            case Doing.Lock:
+            case RequestPurpose.Lock:
                 _lockAsked[node] = false;
                 if (!reply.Ok) break;
                 _holds[node] = _client.Session;
                 _tokens[node] = reply.Zxid;
                 _world.Ephemerals.Made(LockPath(node), _client.Session, _world.NextOrder());
-                _world.Locks.Believes(node, Number, _client.Session, reply.Zxid);
+                _world.Locks.AssumeHeld(node, Number, _client.Session, reply.Zxid);
                 // An owner that rests: only its pings say that it lives, and nothing unanswered makes it doubt its member.
                 if (_prng.Chance(0.3)) _restUntil = _world.Schedule.NowMicros + _prng.Between(500_000, _world.Plan.LongestRest);
                 break;
-            case Doing.Unlock:
+            case RequestPurpose.Unlock:
                 _lockAsked[node] = false;
                 break;
-            case Doing.Own:
+            case RequestPurpose.Own:
                 // Asked while it was ours, answered in the same session: an ephemeral node lives as long as its session.
                 if (reply.Error == ErrorCode.NoNode && session == _client.Session && _holds[node] == session) throw new BreachException("EphemeralLives", $"client {Number} owns lock {node} in session 0x{session:x}, and its node is gone");
                 break;
-            case Doing.Count:
+            case RequestPurpose.Count:
                 if (!reply.Ok) break;
                 var found = new List<(long, long)>();
                 foreach (string name in reply.Names())
@@ -242,7 +242,7 @@ internal sealed partial class SimClient : IClientListener, IServedClient
         _checker.Saw(node, reply.Stat.Version, own: true);
     }
 
-    private void TakeRead(Doing what, int node, Operation? operation, in ClientReply reply, bool unknown)
+    private void TakeRead(RequestPurpose what, int node, Operation? operation, in ClientReply reply, bool unknown)
     {
         bool watched = _arming[node] && operation is { Input: 1 };
         if (watched) _arming[node] = false;
@@ -257,12 +257,12 @@ internal sealed partial class SimClient : IClientListener, IServedClient
             _checker.Armed(node, version);
             _watched[node] = true;
         }
-        if (what == Doing.Read) return;
+        if (what == RequestPurpose.Read) return;
         operation!.Output = reply.Data.Length == 8 ? BinaryPrimitives.ReadInt64LittleEndian(reply.Data) : 0;
         operation.Output2 = version;
         operation.Returned = _world.NextOrder();
         _world.Record(operation);
-        if (what != Doing.FinalRead) return;
+        if (what != RequestPurpose.FinalRead) return;
         _world.SawFinal(node, version);
         _finalNode++;
     }
@@ -302,12 +302,12 @@ internal sealed partial class SimClient : IClientListener, IServedClient
         {
             if (_outstanding > 0) return;
             if (_lost.Count > 0) Find();
-            else if (_finalNode < ServedPlan.Registers) LookAt(_finalNode, Doing.FinalRead);
+            else if (_finalNode < ServedPlan.Registers) LookAt(_finalNode, RequestPurpose.FinalRead);
             else
             {
                 var look = NewOperation(0, VersionedModel.Read, 0, 0);
-                Ask(Doing.Sync, 0, null, tag => _client.Sync("/seq"u8, tag));
-                Ask(Doing.Count, 0, look, tag => _client.GetChildren("/seq"u8, false, tag));
+                Ask(RequestPurpose.Sync, 0, null, tag => _client.Sync("/seq"u8, tag));
+                Ask(RequestPurpose.Count, 0, look, tag => _client.GetChildren("/seq"u8, false, tag));
             }
             return;
         }
@@ -320,7 +320,7 @@ internal sealed partial class SimClient : IClientListener, IServedClient
         if (!_world.Loaded || _outstanding >= _world.Plan.Pipelined * 2) return;
         _prng = new Prng(_draws.Next());
         if (_world.Asks(Number, ++_turn))
-            for (int n = 1 + (int)_prng.Below(_world.Plan.Pipelined); n > 0; n--) AskSomething();
+            for (int n = 1 + (int)_prng.Below(_world.Plan.Pipelined); n > 0; n--) SendRandomRequest();
         Think();
     }
 
@@ -334,10 +334,10 @@ internal sealed partial class SimClient : IClientListener, IServedClient
             return;
         }
         string path = paths[_setup];
-        Ask(Doing.Setup, 0, null, tag => _client.Create(path, new byte[8], 0, tag));
+        Ask(RequestPurpose.Setup, 0, null, tag => _client.Create(path, new byte[8], 0, tag));
     }
 
-    private void AskSomething()
+    private void SendRandomRequest()
     {
         int node = (int)_prng.Below(ServedPlan.Registers);
         switch (_prng.Below(20))
@@ -346,22 +346,22 @@ internal sealed partial class SimClient : IClientListener, IServedClient
                 long expected = _prng.Chance(0.3) ? _lastVersion[node] : -1, value = _world.NextValue();
                 var bytes = new byte[8];
                 BinaryPrimitives.WriteInt64LittleEndian(bytes, value);
-                Ask(Doing.Write, node, NewOperation(node, VersionedModel.Write, value, expected), tag => _client.SetData(Path(node), bytes, (int)expected, tag));
+                Ask(RequestPurpose.Write, node, NewOperation(node, VersionedModel.Write, value, expected), tag => _client.SetData(Path(node), bytes, (int)expected, tag));
                 break;
             case < 9:
-                LookAt(node, Doing.SyncedRead);
+                LookAt(node, RequestPurpose.SyncedRead);
                 break;
             case < 13:
                 bool watch = !_arming[node] && !_checker.IsArmed(node);
                 _arming[node] |= watch;
-                Ask(Doing.Read, node, NewOperation(node, VersionedModel.Read, watch ? 1 : 0, 0), tag => _client.GetData(Path(node), watch, tag));
+                Ask(RequestPurpose.Read, node, NewOperation(node, VersionedModel.Read, watch ? 1 : 0, 0), tag => _client.GetData(Path(node), watch, tag));
                 break;
             case < 16:
                 long number = _world.NextValue();
                 _world.Once.Asked(number, Number);
                 string name = NameOf(number);
                 if (_world.Trace.Verbose) Log($"asks for number {number}");
-                Ask(Doing.Number, 0, new Operation { Client = Number, Key = number, Kind = 0, Called = 0 }, tag => _client.Create(name, default, 2, tag));
+                Ask(RequestPurpose.Number, 0, new Operation { Client = Number, Key = number, Kind = 0, Called = 0 }, tag => _client.Create(name, default, 2, tag));
                 break;
             default:
                 Lock((int)_prng.Below(ServedPlan.Locks));
@@ -378,23 +378,23 @@ internal sealed partial class SimClient : IClientListener, IServedClient
         else if (_holds[number] == 0)
         {
             _lockAsked[number] = true;
-            Ask(Doing.Lock, number, null, tag => _client.Create(path, default, 1, tag));
+            Ask(RequestPurpose.Lock, number, null, tag => _client.Create(path, default, 1, tag));
         }
-        else if (_prng.Chance(0.5)) Ask(Doing.Own, number, null, tag => _client.Exists(name, false, tag));
+        else if (_prng.Chance(0.5)) Ask(RequestPurpose.Own, number, null, tag => _client.Exists(name, false, tag));
         else
         {
             _world.Ephemerals.Leaving(path, _holds[number], _world.NextOrder());
-            Doubt(number);
+            StopAssumingHeld(number);
             _lockAsked[number] = true;
-            Ask(Doing.Unlock, number, null, tag => _client.Delete(name, -1, tag));
+            Ask(RequestPurpose.Unlock, number, null, tag => _client.Delete(name, -1, tag));
         }
     }
 
     // A read behind a sync of the same connection sees all that was decided before the sync was sent.
-    private void LookAt(int node, Doing what)
+    private void LookAt(int node, RequestPurpose what)
     {
         var operation = NewOperation(node, VersionedModel.Read, 0, 0);
-        Ask(Doing.Sync, node, null, tag => _client.Sync(Path(node), tag));
+        Ask(RequestPurpose.Sync, node, null, tag => _client.Sync(Path(node), tag));
         Ask(what, node, operation, tag => _client.GetData(Path(node), false, tag));
     }
 
@@ -404,19 +404,19 @@ internal sealed partial class SimClient : IClientListener, IServedClient
     private Operation NewOperation(int node, int kind, long input, long input2) =>
         new() { Client = Number, Key = node, Kind = kind, Input = input, Input2 = input2, Called = _world.NextOrder() };
 
-    private void Ask(Doing what, int node, Operation? operation, Action<long> send)
+    private void Ask(RequestPurpose what, int node, Operation? operation, Action<long> send)
     {
         long tag = ++_tag;
-        if (_world.Trace.Story is not null) _calledAt[tag] = _world.Schedule.NowMicros;
+        if (_world.Trace.Timeline is not null) _calledAt[tag] = _world.Schedule.NowMicros;
         _outstanding++;
         _asked.Add(tag, (what, node, operation, _client.Session, _world.NextOrder()));
         send(tag);
     }
 
-    private void Doubt(int number)
+    private void StopAssumingHeld(int number)
     {
         _holds[number] = 0;
-        _world.Locks.Doubts(number, Number);
+        _world.Locks.StopAssumingHeld(number, Number);
     }
 
     private void WakeAt(long micros) => _turns.WakeAt(micros);

@@ -35,7 +35,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     private readonly IMemberWorld _world;
     private readonly SimSeed _seed;
     private Member? _member;
-    private ClientShares? _shares;
+    private ClientResources? _shares;
     private readonly HashSet<Partition> _watched = []; // of this life and earlier ones
     private readonly List<(int Partition, Exception Thrown)> _broken = []; // in this turn
     private bool _observed;
@@ -86,7 +86,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     public string ClientAddress => SimFabric.AddressOf(Network.Number, ClientPort);
     public string PeerAddress => SimFabric.AddressOf(Network.Number, PeerPort);
 
-    protected override Picture.Story? Story => _world.Fabric.Trace.Story;
+    protected override Picture.RunTimeline? Timeline => _world.Fabric.Trace.Timeline;
 
     public override void Note(int level, string text) => _world.OnLogged(this, level, text);
 
@@ -258,8 +258,8 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         SnapshotDueBytes = _world.SnapshotBytes,
         RecentBytes = _world.RecentBytes,
         Prepared = _world.Keys is not null,
-        MayBeginAnew = Runtime.Membership.Membership.OthersAreAQuorum,
-        IsAlone = Runtime.Membership.Membership.IsAlone,
+        MayResetDirectory = Runtime.Membership.Membership.OthersAreAQuorum,
+        IsSoleVoter = Runtime.Membership.Membership.IsAlone,
     };
 
     private AgreementOptions Agreement => new()
@@ -271,7 +271,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     private MemberOptions Options() => new()
     {
         Self = new ReplicaId((byte)Number),
-        Group = _world.Keys?.Group, Signatures = _world.Keys?.DoorOf(this),
+        Group = _world.Keys?.Group, Signatures = _world.Keys?.SignaturesOf(this),
         Members = _world.ListedFor(this),
         PeerAddress = _world.ListedFor(this) is [{ Address.Length: 0 }] ? null : PeerAddress,
         ClientAddress = ClientAddress,

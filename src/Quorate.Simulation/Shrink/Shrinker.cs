@@ -1,17 +1,17 @@
 namespace Quorate.Simulation.Shrink;
 
 /// <summary>The result of shrinking a failing run.</summary>
-/// <param name="Play">What it is now; it breaks the same promise.</param>
+/// <param name="Scenario">What it is now; it breaks the same promise.</param>
 /// <param name="Outcome">What comes of it.</param>
 /// <param name="Before">What there was to read.</param>
 /// <param name="After">What there is left.</param>
 /// <param name="Tries">Worlds that were run for it.</param>
 /// <param name="Whole">False: it was ended before nothing more could go.</param>
-internal sealed record Shrunk(WorldPlay Play, SimOutcome Outcome, WorldSize Before, WorldSize After, int Tries, bool Whole);
+internal sealed record ShrinkResult(SeededScenario Scenario, SimOutcome Outcome, WorldSize Before, WorldSize After, int Tries, bool Whole);
 
 /// <summary>
 /// Shrinks a failing run while the same invariant still fails. It records the faults and client turns explicitly
-/// (<see cref="WorldRecord"/>) and then removes parts of them (<see cref="Reduce"/>). A removal shifts the network's later random choices
+/// (<see cref="WorldRecord"/>) and then removes parts of them (<see cref="DeltaDebugger"/>). A removal shifts the network's later random choices
 /// and often hides the failure, so each candidate is tried with several salts.
 /// </summary>
 internal sealed class Shrinker
@@ -29,7 +29,7 @@ internal sealed class Shrinker
     private Shrinker(SimOutcome broken, SimOptions options, int tries, Func<bool> enough, Action<WorldSize, int>? progress)
     {
         _seed = broken.Seed;
-        _options = options with { Line = null, Story = null, Record = null };
+        _options = options with { Line = null, Timeline = null, Record = null };
         _outcome = broken;
         _promise = broken.Broken ?? throw new ArgumentException("nothing broke", nameof(broken));
         _kind = KindOf(broken);
@@ -44,15 +44,15 @@ internal sealed class Shrinker
     /// <param name="tries">Worlds that may be run.</param>
     /// <param name="enough">True to end it with the smallest so far (its time is over, somebody lost patience).</param>
     /// <param name="progress">Told whenever it became smaller, with the number of worlds so far.</param>
-    public static Shrunk? Shrink(SimOutcome broken, SimOptions options, int tries, Func<bool> enough, Action<WorldSize, int>? progress = null)
+    public static ShrinkResult? Shrink(SimOutcome broken, SimOptions options, int tries, Func<bool> enough, Action<WorldSize, int>? progress = null)
     {
         var shrinker = new Shrinker(broken, options, tries, enough, progress);
-        return shrinker.SayOutright() ? shrinker.Run() : null;
+        return shrinker.MakeExplicit() ? shrinker.Run() : null;
     }
 
     private WorldSize Size => WorldSize.Of(_script, _outcome.SimulatedMicros);
 
-    private bool SayOutright()
+    private bool MakeExplicit()
     {
         var record = new WorldRecord();
         _ = SimRun.Run(_seed, _options with { Record = record });
@@ -60,7 +60,7 @@ internal sealed class Shrinker
         return Shows(_script, _faultMicros);
     }
 
-    private Shrunk Run()
+    private ShrinkResult Run()
     {
         var before = Size;
         WorldSize size;
@@ -76,16 +76,16 @@ internal sealed class Shrinker
         }
         while (!_enough() && (Size != size || _tries < 60));
         bool whole = !_enough();
-        return new Shrunk(Play(), _outcome, before, Size, _tries, whole);
+        return new ShrinkResult(ToScenario(), _outcome, before, Size, _tries, whole);
     }
 
-    private WorldPlay Play() => new(_seed, _options with { FaultMicros = _faultMicros, Script = _script }, _promise);
+    private SeededScenario ToScenario() => new(_seed, _options with { FaultMicros = _faultMicros, Script = _script }, _promise);
 
     private void LeaveOutFaults() =>
-        Reduce.Min([.. _script.Faults], rest => Shows(_script with { Faults = rest }, _faultMicros), _enough);
+        DeltaDebugger.Min([.. _script.Faults], rest => Shows(_script with { Faults = rest }, _faultMicros), _enough);
 
     private void LeaveOutClients() =>
-        Reduce.Min([.. _script.Clients!.Keys], rest => rest.Count > 0 && Shows(_script with { Clients = Only(rest) }, _faultMicros), _enough);
+        DeltaDebugger.Min([.. _script.Clients!.Keys], rest => rest.Count > 0 && Shows(_script with { Clients = Only(rest) }, _faultMicros), _enough);
 
     private void LeaveOutTurns()
     {
@@ -93,7 +93,7 @@ internal sealed class Shrinker
         foreach (var (client, turns) in _script.Clients!)
             foreach (int turn in turns) all.Add((client, turn));
         all.Sort((a, b) => a.Turn != b.Turn ? a.Turn.CompareTo(b.Turn) : a.Client.CompareTo(b.Client));
-        Reduce.Min(all, rest => Shows(_script with { Clients = Of(rest) }, _faultMicros), _enough);
+        DeltaDebugger.Min(all, rest => Shows(_script with { Clients = Of(rest) }, _faultMicros), _enough);
     }
 
     private void CalmTheNetwork()

@@ -4,8 +4,8 @@ namespace Quorate.Simulation.Shrink;
 /// <param name="Micros">World time at which it strikes.</param>
 /// <param name="Name">Which fault; one word.</param>
 /// <param name="On">Whom it hits, in the order in which the fault asks for somebody: members <c>n2</c>, clients <c>c1</c>.</param>
-/// <param name="Chance">The seed of everything else that this fault draws (how long, which bit).</param>
-internal sealed record ScriptedFault(long Micros, string Name, IReadOnlyList<string> On, ulong Chance);
+/// <param name="Random">The seed of everything else that this fault draws (how long, which bit).</param>
+internal sealed record ScriptedFault(long Micros, string Name, IReadOnlyList<string> On, ulong Random);
 
 /// <summary>
 /// Overrides a seed's choice of faults, clients and active client turns. The complete script from <see cref="WorldRecord"/> reproduces the

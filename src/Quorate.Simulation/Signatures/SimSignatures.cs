@@ -10,13 +10,13 @@ namespace Quorate.Simulation.Signatures;
 /// </summary>
 internal sealed class SimSignatures : ISignatures, IKeys
 {
-    private readonly KeyMint _mint;
+    private readonly SimKeyIssuer _issuer;
     private readonly PublicKey _own;
     private readonly Schedule _schedule;
     private readonly Alarm _wakeup;
     private readonly SortedDictionary<ulong, (ReplicaId Id, PublicKey Key)> _known = [];
     private readonly Queue<(SignatureWork Work, long Due)> _works = [];
-    private Prng _chance;
+    private Prng _random;
     private long _lastDue;
 
     /// <param name="mint">The world's.</param>
@@ -25,12 +25,12 @@ internal sealed class SimSignatures : ISignatures, IKeys
     /// <param name="schedule">The world's.</param>
     /// <param name="wakeup">Wakes the member's process, if it still lives.</param>
     /// <param name="seed">Of how long works take.</param>
-    public SimSignatures(KeyMint mint, PublicKey own, Signer self, Schedule schedule, Action wakeup, ulong seed)
+    public SimSignatures(SimKeyIssuer mint, PublicKey own, Signer self, Schedule schedule, Action wakeup, ulong seed)
     {
-        (_mint, _own, Own, _schedule) = (mint, own, self, schedule);
+        (_issuer, _own, Own, _schedule) = (mint, own, self, schedule);
         _wakeup = new Alarm(schedule, wakeup);
-        _chance = new Prng(seed);
-        Know(self, own);
+        _random = new Prng(seed);
+        AddKey(self, own);
     }
 
     public Signer Own { get; }
@@ -38,7 +38,7 @@ internal sealed class SimSignatures : ISignatures, IKeys
     /// <summary>Microseconds that a work takes, at least and at most.</summary>
     public (long Least, long Most) WorkMicros { get; set; } = (20, 300);
 
-    public void Know(Signer signer, PublicKey key) => _known.TryAdd(signer.Directory, (signer.Id, key));
+    public void AddKey(Signer signer, PublicKey key) => _known.TryAdd(signer.Directory, (signer.Id, key));
 
     public void Forget(Signer signer)
     {
@@ -47,7 +47,7 @@ internal sealed class SimSignatures : ISignatures, IKeys
 
     public void Submit(SignatureWork work)
     {
-        _lastDue = Math.Max(_lastDue, _schedule.NowMicros + _chance.Between(WorkMicros.Least, WorkMicros.Most + 1));
+        _lastDue = Math.Max(_lastDue, _schedule.NowMicros + _random.Between(WorkMicros.Least, WorkMicros.Most + 1));
         _works.Enqueue((work, _lastDue));
         _wakeup.SetEarlier(_lastDue);
     }
@@ -66,9 +66,9 @@ internal sealed class SimSignatures : ISignatures, IKeys
         return true;
     }
 
-    ReadOnlyMemory<byte> IKeys.Sign(in Digest signed) => _mint.Sign(_own, signed);
+    ReadOnlyMemory<byte> IKeys.Sign(in Digest signed) => _issuer.Sign(_own, signed);
 
-    bool IKeys.Verify(in Claim claim) => _known.TryGetValue(claim.By.Directory, out var known) && (claim.By.Id.IsNone || claim.By.Id == known.Id) && _mint.Holds(known.Key, claim);
+    bool IKeys.Verify(in SignatureClaim claim) => _known.TryGetValue(claim.By.Directory, out var known) && (claim.By.Id.IsNone || claim.By.Id == known.Id) && _issuer.Holds(known.Key, claim);
 
-    bool IKeys.Verify(in Claim claim, in PublicKey key) => _mint.Holds(key, claim);
+    bool IKeys.Verify(in SignatureClaim claim, in PublicKey key) => _issuer.Holds(key, claim);
 }

@@ -37,7 +37,7 @@ internal sealed class DrawnLimits
             FinishBytes = (int)prng.Between(1, 200),
             PageBytes = 32 << (int)prng.Below(5),
         };
-        Frames = new SessionOptions { StreamFrameBytes = 64 << (int)prng.Below(5), ReportFrameTouches = 1 + (int)prng.Below(2) };
+        Frames = new SessionOptions { StreamFrameBytes = 64 << (int)prng.Below(5), KeepAlivesPerFrame = 1 + (int)prng.Below(2) };
 
         // The data of all other clients must fit, and the partitions of groups have many more of them.
         long min = (world == WorldKind.Groups ? 1024 : 256) * Kibibyte;

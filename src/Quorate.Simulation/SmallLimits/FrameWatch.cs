@@ -31,7 +31,7 @@ internal sealed class FrameWatch(DrawnLimits limits)
     private void SeeReport(string from, ref ByteReader r)
     {
         if (KeepAliveReport.Read(ref r).Part > 0) limits.Reach(LimitKinds.ReportFrameTouches);
-        if (r.Int32() is var count && count > limits.Frames.ReportFrameTouches)
+        if (r.Int32() is var count && count > limits.Frames.KeepAlivesPerFrame)
             throw new BreachException("FrameSizes", $"{from} sent a report with {count} keep-alives in one frame");
     }
 

@@ -142,7 +142,7 @@ internal sealed class LimitUser
     {
         foreach (var id in decided)
         {
-            long session = _caller.CoreOf(_partition).Session;
+            long session = _caller.CoreOf(_partition).SessionId;
             var finished = _caller.Do(_partition, TransactionOperation.Finish, w =>
             {
                 id.Write(w);
@@ -151,7 +151,7 @@ internal sealed class LimitUser
             yield return finished.IsOver;
             if (finished.Code is AnswerCode.NoRoom or AnswerCode.Invalid)
                 throw new BreachException("AcceptedWorkFinishes", $"finishing transaction {id} is answered {finished}");
-            if (finished.Code == AnswerCode.No && session == _caller.CoreOf(_partition).Session) _limits.Reach(LimitKinds.FinishBytes);
+            if (finished.Code == AnswerCode.No && session == _caller.CoreOf(_partition).SessionId) _limits.Reach(LimitKinds.FinishBytes);
         }
         var grant = _caller.TryLock(_partition, s_lock);
         yield return grant.IsOver;

@@ -49,7 +49,7 @@ internal sealed class LimitedOutcomes(ScriptedCaller caller, DrawnLimits limits)
         var begun = Begin();
         yield return begun.IsOver;
         if (!begun.IsDone) yield break;
-        long session = caller.CoreOf(0).Session;
+        long session = caller.CoreOf(0).SessionId;
         var ids = Enumerable.Range(0, limits.Space.AbortsPerSession + 1).Select(_ => NewId(begun)).ToList();
         var aborts = ids.ConvertAll(Ask);
         yield return ScriptedCaller.All(aborts);
@@ -57,7 +57,7 @@ internal sealed class LimitedOutcomes(ScriptedCaller caller, DrawnLimits limits)
         yield return ScriptedCaller.All([aborted, unused]);
         if (aborted.IsDone && aborts[0].Code == AnswerCode.No)
             throw new BreachException("OneOutcome", $"{ids[0]} is decided after its abort");
-        if (unused.Code == AnswerCode.No && session == caller.CoreOf(0).Session) limits.Reach(LimitKinds.AbortsPerSession);
+        if (unused.Code == AnswerCode.No && session == caller.CoreOf(0).SessionId) limits.Reach(LimitKinds.AbortsPerSession);
     }
 
     private CallResult Ask(TransactionId id) => caller.Do(0, TransactionOperation.Ask, w =>

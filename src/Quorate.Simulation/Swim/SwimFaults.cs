@@ -14,7 +14,7 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
 
     public void Arrange()
     {
-        if (world.Plan.Weather == SwimWeather.Starved)
+        if (world.Plan.FaultProfile == SwimFaultProfile.Starved)
         {
             Starve();
             return;
@@ -22,7 +22,7 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
         Every(8, FaultKind.Kill, Crash);
         Every(8, FaultKind.MembershipChange, Leave);
         Every(3, FaultKind.ClientVanishes, Change);
-        if (world.Plan.Weather == SwimWeather.Calm) return;
+        if (world.Plan.FaultProfile == SwimFaultProfile.Calm) return;
         network.Loss = world.Plan.Loss;
         network.Refuses = _prng.Chance(0.4);
         Every(6, FaultKind.Pause, Pause);
@@ -72,7 +72,7 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
         var node = Any();
         if (!node.IsUp || world.CountUp() < 2) return false;
         node.End();
-        if (world.Plan.Weather == SwimWeather.Calm) world.ExpectEndKnown(node);
+        if (world.Plan.FaultProfile == SwimFaultProfile.Calm) world.ExpectEndKnown(node);
         if (_prng.Chance(0.5)) ComeBack(node);
         return true;
     }
@@ -193,8 +193,8 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
         if (!accused.IsUp || !hears.IsUp || hears == accused) return false;
         var incarnation = new Incarnation(accused.Core.Incarnation.Start, uint.MaxValue);
         var bytes = new ByteWriter();
-        var rumour = new Rumour(accused.Id, PeerState.Suspect, incarnation, hears.Id);
-        SwimCodec.Encode(new GossipMessage(accused.Id, hears.Id) { Rumours = [rumour] }, bytes);
+        var rumor = new Rumor(accused.Id, PeerState.Suspect, incarnation, hears.Id);
+        SwimCodec.Encode(new GossipMessage(accused.Id, hears.Id) { Rumors = [rumor] }, bytes);
         hears.Arrive(bytes.Written.ToArray());
         return true;
     }

@@ -4,7 +4,7 @@ using Quorate.Simulation.Time;
 namespace Quorate.Simulation.Swim;
 
 /// <summary>The network between SWIM peers. Every message is encoded and decoded, and may be lost, delayed or misdelivered.</summary>
-internal sealed class SwimNetwork(Schedule schedule, ulong seed, long delayMicros, Picture.Story? story)
+internal sealed class SwimNetwork(Schedule schedule, ulong seed, long delayMicros, Picture.RunTimeline? timeline)
 {
     /// <summary>What a message costs beside its own bytes: IP, TCP, TLS and the frame.</summary>
     public const int FrameBytes = 66;
@@ -55,7 +55,7 @@ internal sealed class SwimNetwork(Schedule schedule, ulong seed, long delayMicro
         _bytes.Clear();
         SwimCodec.Encode(message, _bytes);
         Bytes += _bytes.Length + FrameBytes;
-        long drawn = story?.Sent(message.From.ToString(), message.To.ToString(), schedule.NowMicros, message.GetType().Name) ?? 0;
+        long drawn = timeline?.Sent(message.From.ToString(), message.To.ToString(), schedule.NowMicros, message.GetType().Name) ?? 0;
         if (!IsOpen(from.Number, to)) return !Refuses;
         if (_prng.Chance(Loss)) return true;
         byte[] copy = _bytes.Written.ToArray();
@@ -63,7 +63,7 @@ internal sealed class SwimNetwork(Schedule schedule, ulong seed, long delayMicro
         if (Refuses && !target.IsUp) return false; // nobody listens there
         schedule.After(_prng.Between(100, 100 + delayMicros), () =>
         {
-            story?.Arrived(drawn, schedule.NowMicros);
+            timeline?.Arrived(drawn, schedule.NowMicros);
             target.Arrive(copy);
         });
         return true;

@@ -43,12 +43,12 @@ internal sealed class SwimNode
         _ended = IsAsleep = false;
         _incarnation++;
         _world.TakeAddress(this);
-        _world.Trace.Story?.Ends(Id.ToString(), Picture.Stretch.Down, _world.Schedule.NowMicros);
+        _world.Trace.Timeline?.Ends(Id.ToString(), Picture.TimelineSpanKind.Down, _world.Schedule.NowMicros);
         Core = new SwimCore(_world.Plan.Options);
         _clock.Restart(_prng.Below(1L << 40));
         var kind = Number <= _world.SeedCount ? PeerKind.Member : PeerKind.Client;
         var properties = new PeerProperties(kind, $"10.0.0.{Number}:7420", $"1.{_incarnation}", "zone=" + Number % 3);
-        Core.Start(Now, new SwimBirth(Id, ++_starts, properties, _world.Seeds, _prng.Next()), _out);
+        Core.Start(Now, new SwimStartOptions(Id, ++_starts, properties, _world.Seeds, _prng.Next()), _out);
         Settle();
     }
 
@@ -67,7 +67,7 @@ internal sealed class SwimNode
         _alarm.Clear();
         _waiting.Clear();
         _world.Log(this, "ends");
-        _world.Trace.Story?.Begins(Id.ToString(), Picture.Stretch.Down, EndedAt, "down");
+        _world.Trace.Timeline?.Begins(Id.ToString(), Picture.TimelineSpanKind.Down, EndedAt, "down");
     }
 
     public void Sleep() => IsAsleep = IsUp;

@@ -22,7 +22,7 @@ internal sealed class SwimOracle(SwimWorld world)
         foreach (var e in step.Events)
         {
             Events++;
-            if (world.IsTold) world.Log(node, $"{e.Id} is {e.State} at {e.Incarnation}");
+            if (world.IsVerbose) world.Log(node, $"{e.Id} is {e.State} at {e.Incarnation}");
             world.Trace.Add(world.Schedule.NowMicros, (byte)e.State, node.Number, (long)e.Id.Value);
             var about = world.NodeOf(e.Id);
             if (!_highest.TryGetValue(e.Id, out var highest) || e.Incarnation > highest)
@@ -33,7 +33,7 @@ internal sealed class SwimOracle(SwimWorld world)
                 throw new BreachException("EndsAreRemembered", $"{node.Id} believes that {e.Id} came back, which is gone");
             if (e.State == PeerState.Dead && about.IsUp && !about.IsAsleep) CheckDeath(node, about, e);
         }
-        if (!world.IsTold) return;
+        if (!world.IsVerbose) return;
         foreach (var note in step.Diagnostics) world.Log(node, $"{note.Kind}: {note.About} {note.Incarnation}");
     }
 
@@ -44,7 +44,7 @@ internal sealed class SwimOracle(SwimWorld world)
         foreach (var e in step.Events)
         {
             bool rumour = false;
-            foreach (var r in message.Rumours) rumour |= r.Id == e.Id && r.State == PeerState.Dead;
+            foreach (var r in message.Rumors) rumour |= r.Id == e.Id && r.State == PeerState.Dead;
             if (e.State == PeerState.Dead && !rumour)
                 throw new BreachException("HearsayKillsNobody", $"{node.Id} buried {e.Id} over a table");
         }
@@ -52,13 +52,13 @@ internal sealed class SwimOracle(SwimWorld world)
 
     /// <summary>Where nothing else is wrong, no word of a life is left so long after its end.</summary>
     private bool IsForgotten(SwimNode gone) =>
-        world.Plan.Weather == SwimWeather.Calm && world.Schedule.NowMicros - gone.EndedAt > 10_000_000;
+        world.Plan.FaultProfile == SwimFaultProfile.Calm && world.Schedule.NowMicros - gone.EndedAt > 10_000_000;
 
     private void CheckDeath(SwimNode node, SwimNode about, in PeerEvent e)
     {
         if (e.Incarnation.Start < about.Core.Incarnation.Start) return; // an earlier life of it
         if (about.LateMicros == 0) FalseDeaths++;
-        if (world.Plan.Weather == SwimWeather.Calm)
+        if (world.Plan.FaultProfile == SwimFaultProfile.Calm)
             throw new BreachException("RefutedInTime", $"{node.Id} buried {e.Id} at {e.Incarnation}, and nothing was wrong"); // M4
     }
 
@@ -80,7 +80,7 @@ internal sealed class SwimOracle(SwimWorld world)
             foreach (var other in world.Nodes)
             {
                 var row = node.Core.State.Find(other.Id);
-                if (!other.IsUp && row is { IsHere: true }) return $"{node.Id} takes {other.Id} for {row.State}, which is gone";
+                if (!other.IsUp && row is { IsLive: true }) return $"{node.Id} takes {other.Id} for {row.State}, which is gone";
                 if (!other.IsUp) continue;
                 if (row is not { State: PeerState.Alive })
                     return $"{node.Id} takes {other.Id} for {row?.State.ToString() ?? "nobody"}, which lives";
@@ -95,7 +95,7 @@ internal sealed class SwimOracle(SwimWorld world)
     public bool AllKnowEndOf(SwimNode gone)
     {
         foreach (var node in world.Nodes)
-            if (node.IsUp && node.Core.State.Find(gone.Id) is { IsHere: true }) return false;
+            if (node.IsUp && node.Core.State.Find(gone.Id) is { IsLive: true }) return false;
         return true;
     }
 }

@@ -3,7 +3,7 @@ using Quorate.Protocols.Gossip;
 namespace Quorate.Simulation.Swim;
 
 /// <summary>The fault profile of a SWIM simulation.</summary>
-internal enum SwimWeather
+internal enum SwimFaultProfile
 {
     /// <summary>Peers come, leave and crash; nothing else is wrong. No one that lives may be declared dead.</summary>
     Calm,
@@ -20,7 +20,7 @@ internal sealed class SwimPlan
 {
     public SwimPlan(ref Prng prng)
     {
-        Weather = prng.Below(8) switch { < 3 => SwimWeather.Calm, 3 => SwimWeather.Starved, _ => SwimWeather.Storm };
+        FaultProfile = prng.Below(8) switch { < 3 => SwimFaultProfile.Calm, 3 => SwimFaultProfile.Starved, _ => SwimFaultProfile.Storm };
         Peers = (int)(prng.Below(64) switch
         {
             < 20 => prng.Between(2, 5),
@@ -28,12 +28,12 @@ internal sealed class SwimPlan
             < 63 => prng.Between(16, 50),
             _ => prng.Between(50, 201),
         });
-        if (Weather == SwimWeather.Starved) Peers = (int)prng.Between(12, 25);
-        Loss = Weather == SwimWeather.Storm && prng.Chance(0.6) ? prng.Below(30) / 100.0 : 0;
+        if (FaultProfile == SwimFaultProfile.Starved) Peers = (int)prng.Between(12, 25);
+        Loss = FaultProfile == SwimFaultProfile.Storm && prng.Chance(0.6) ? prng.Below(30) / 100.0 : 0;
         DelayMicros = prng.Between(200, 10_000);
     }
 
-    public SwimWeather Weather { get; init; }
+    public SwimFaultProfile FaultProfile { get; init; }
     public int Peers { get; init; }
 
     /// <summary>Of single messages, while there are faults.</summary>

@@ -24,10 +24,10 @@ internal sealed class SwimWorld
     public SwimWorld(ulong seed, SimOptions options, SwimPlan? plan = null)
     {
         _options = options;
-        Trace = new Trace(options.Line) { Story = options.Story };
+        Trace = new Trace(options.Line) { Timeline = options.Timeline };
         var prng = new Prng(seed);
         Plan = plan ?? new SwimPlan(ref prng);
-        _network = new SwimNetwork(Schedule, prng.Next(), Plan.DelayMicros, options.Story);
+        _network = new SwimNetwork(Schedule, prng.Next(), Plan.DelayMicros, options.Timeline);
         _faults = new SwimFaults(this, _network, prng.Next());
         Oracle = new SwimOracle(this);
         SeedCount = Math.Min(3, Plan.Peers);
@@ -59,12 +59,12 @@ internal sealed class SwimWorld
     public int CountUp() => Nodes.Count(n => n.IsUp);
 
     /// <summary>Somebody reads the lines.</summary>
-    public bool IsTold => Trace.Verbose || Trace.Story is not null;
+    public bool IsVerbose => Trace.Verbose || Trace.Timeline is not null;
 
     public void Log(SwimNode node, string what)
     {
         Trace.Line(Schedule.NowMicros, node.Id.ToString(), what);
-        Trace.Story?.Happens(node.Id.ToString(), Picture.Moment.Note, Schedule.NowMicros, what);
+        Trace.Timeline?.Happens(node.Id.ToString(), Picture.TimelineMarkKind.Note, Schedule.NowMicros, what);
     }
 
     /// <summary>Whoever starts is reached at its address again.</summary>
@@ -78,7 +78,7 @@ internal sealed class SwimWorld
         Form();
         _faults.Arrange();
         RunFor(_options.FaultMicros * Slower);
-        if (Plan.Weather == SwimWeather.Starved) CheckStarved();
+        if (Plan.FaultProfile == SwimFaultProfile.Starved) CheckStarved();
         _faults.Heal();
         Agree("AllKnowWhoIsThere", 45 * Second);
     }

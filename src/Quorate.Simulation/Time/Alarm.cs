@@ -4,7 +4,7 @@ namespace Quorate.Simulation.Time;
 /// A timer that fires once, at the time last set. Postponing or clearing it leaves its event in the schedule, and that event reschedules
 /// itself if necessary. Timers are reset far more often than they fire, so this keeps the queue proportional to the number of machines.
 /// </summary>
-internal sealed class Alarm(Schedule schedule, Action ring) : Timed
+internal sealed class Alarm(Schedule schedule, Action ring) : ScheduledEvent
 {
     private long[] _asked = new long[4]; // times of its events in the schedule, the earliest last
     private int _count;

@@ -3,7 +3,7 @@ using System.Numerics;
 namespace Quorate.Simulation.Time;
 
 /// <summary>An event that can be scheduled. Recurring events reuse one instance to avoid allocations.</summary>
-internal abstract class Timed
+internal abstract class ScheduledEvent
 {
     /// <summary>The time has come; <paramref name="detail"/> is what was given when it was arranged.</summary>
     public abstract void Due(long detail);
@@ -36,10 +36,10 @@ internal sealed class Schedule
 
     public void After(long micros, Action what) => At(NowMicros + micros, new Once(what), 0);
 
-    public void After(long micros, Timed what, long detail) => At(NowMicros + micros, what, detail);
+    public void After(long micros, ScheduledEvent what, long detail) => At(NowMicros + micros, what, detail);
 
     /// <summary>The same without an object of its own.</summary>
-    public void At(long micros, Timed what, long detail)
+    public void At(long micros, ScheduledEvent what, long detail)
     {
         int number = _free;
         if (number != 0) _free = _events[number].Next;
@@ -152,7 +152,7 @@ internal sealed class Schedule
     /// <summary>An entry in the queue.</summary>
     private struct Event
     {
-        public Timed? What;
+        public ScheduledEvent? What;
         public long Detail;
         public int Next; // of the same microsecond, in the order of asking
     }
@@ -164,7 +164,7 @@ internal sealed class Schedule
     }
 
     /// <summary>An event that runs an action once.</summary>
-    private sealed class Once(Action what) : Timed
+    private sealed class Once(Action what) : ScheduledEvent
     {
         public override void Due(long detail) => what();
     }

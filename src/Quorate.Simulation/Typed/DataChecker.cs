@@ -10,17 +10,17 @@ namespace Quorate.Simulation.Typed;
 /// </summary>
 internal sealed class DataChecker
 {
-    private readonly List<AskedData> _asked = [];
-    private readonly SortedDictionary<long, AskedData> _writes = [];
+    private readonly List<SimDataOperation> _asked = [];
+    private readonly SortedDictionary<long, SimDataOperation> _writes = [];
     private readonly long[] _removals = new long[DataRows.Entries];
-    private readonly List<AskedData>[] _removing = [.. Enumerable.Range(0, DataRows.Plain).Select(static _ => new List<AskedData>())];
+    private readonly List<SimDataOperation>[] _removing = [.. Enumerable.Range(0, DataRows.Plain).Select(static _ => new List<SimDataOperation>())];
     private readonly long[] _marked = new long[DataRows.Guarded], _newestMark = new long[DataRows.Guarded];
 
     public RowHistory Rows { get; } = new();
     public DataStats Stats { get; } = new();
     public int Operations => _asked.Count;
 
-    public void Asked(AskedData asked)
+    public void Asked(SimDataOperation asked)
     {
         _asked.Add(asked);
         if (asked is { IsRead: false, Value: 0 } && DataRows.IsPlain(asked.Row)) _removing[asked.Row].Add(asked);
@@ -45,7 +45,7 @@ internal sealed class DataChecker
     public long MarkOf(int line) => _marked[line];
 
     /// <summary>A client was told that a later holder was there.</summary>
-    public void ToldFenced(int line, long token)
+    public void OnFenced(int line, long token)
     {
         Stats.Fenced++;
         if (_newestMark[line] <= token)
@@ -53,7 +53,7 @@ internal sealed class DataChecker
     }
 
     /// <summary>Something was done under a grant, and a mark stood when it was asked.</summary>
-    public void ToldDone(int line, long token, long mark, bool writes)
+    public void OnDone(int line, long token, long mark, bool writes)
     {
         if (writes) Stats.FencedWrites++;
         if (token < mark)
@@ -61,7 +61,7 @@ internal sealed class DataChecker
     }
 
     /// <summary>A write was answered; its client may know the version only roughly, as <c>Command.Version</c> says.</summary>
-    public void ToldWritten(AskedData asked, long version)
+    public void OnWritten(SimDataOperation asked, long version)
     {
         Stats.Writes++;
         if (DataRows.IsCounter(asked.Row)) Stats.Additions++;
@@ -73,7 +73,7 @@ internal sealed class DataChecker
     }
 
     /// <summary>A client that has now seen this version was shown a row.</summary>
-    public void ToldRead(AskedData asked, long zxid, long version)
+    public void OnRead(SimDataOperation asked, long zxid, long version)
     {
         var stood = Rows.At(asked.Row, zxid);
         if (stood.Value != asked.Seen || (stood.Value != 0 && stood.Version != version))
@@ -85,9 +85,9 @@ internal sealed class DataChecker
     {
         for (int row = 0; row < DataRows.All; row++)
         {
-            var history = _asked.FindAll(a => a.Row == row && a.Fate != DataFate.Never);
+            var history = _asked.FindAll(a => a.Row == row && a.Outcome != DataOutcome.Never);
             if (DataRows.IsCounter(row)) CheckCounter(row, history);
-            else if (!DataRows.IsMortal(row)) CheckEntry(row, history);
+            else if (!DataRows.IsExpiring(row)) CheckEntry(row, history);
         }
     }
 
@@ -95,7 +95,7 @@ internal sealed class DataChecker
     public void CheckOver()
     {
         for (int row = 0; row < DataRows.Entries; row++)
-            if (Rows.Last(row).Value is not 0 and var value && _writes[value] is { IsOwned: true } or { LifeMillis: > 0 })
+            if (Rows.Last(row).Value is not 0 and var value && _writes[value] is { IsOwned: true } or { TtlMillis: > 0 })
                 throw new BreachException("SessionsEnd", $"{_writes[value]} is there, and its owner or its time is over");
     }
 
@@ -105,7 +105,7 @@ internal sealed class DataChecker
             throw new BreachException("ExactlyOnce", $"row {row} is {value} at 0x{version:x}, which nobody wrote there");
         if (write.Version != 0)
             throw new BreachException("ExactlyOnce", $"{write} took effect at 0x{write.Version:x} and at 0x{version:x}");
-        if (write.Fate is DataFate.Never or DataFate.No) throw new BreachException("ExactlyOnce", $"{write} was refused, and took effect");
+        if (write.Outcome is DataOutcome.Never or DataOutcome.No) throw new BreachException("ExactlyOnce", $"{write} was refused, and took effect");
         write.Version = version;
         int line = DataRows.LockOf(row);
         if (line >= 0 && write.Token < _marked[line])
@@ -117,24 +117,24 @@ internal sealed class DataChecker
         var write = _writes[before.Value];
         if (DataRows.IsPlain(row))
         {
-            long asked = _removing[row].Count(static a => a.Fate is DataFate.Open or DataFate.Done);
+            long asked = _removing[row].Count(static a => a.Outcome is DataOutcome.Open or DataOutcome.Done);
             if (++_removals[row] > asked) throw new BreachException("NothingAcknowledgedLost", $"{write} is gone, and nobody removed it");
             return;
         }
         Stats.Ends++;
-        bool hasLived = write.LifeMillis > 0 && micros - write.Micros >= (write.LifeMillis - 1) * 999; // clocks drift, and count whole ones
+        bool hasLived = write.TtlMillis > 0 && micros - write.Micros >= (write.TtlMillis - 1) * 999; // clocks drift, and count whole ones
         if (!hasLived && !(write.IsOwned && !write.IsSessionAlive()))
             throw new BreachException("NothingAcknowledgedLost", $"{write} is gone at {micros}: " +
-                $"its time to live is {write.LifeMillis} ms, and its session is {(write.IsOwned ? "alive" : "not its owner")}");
+                $"its time to live is {write.TtlMillis} ms, and its session is {(write.IsOwned ? "alive" : "not its owner")}");
     }
 
-    private void CheckCounter(int row, List<AskedData> history)
+    private void CheckCounter(int row, List<SimDataOperation> history)
     {
-        long done = history.Count(static a => a is { IsRead: false, Fate: DataFate.Done }), end = Rows.Last(row).Value;
-        long open = history.Count(static a => a is { IsRead: false, Fate: DataFate.Open });
+        long done = history.Count(static a => a is { IsRead: false, Outcome: DataOutcome.Done }), end = Rows.Last(row).Value;
+        long open = history.Count(static a => a is { IsRead: false, Outcome: DataOutcome.Open });
         if (end < done || end > done + open)
             throw new BreachException("ExactlyOnce", $"counter {row} is {end}: {done} additions were acknowledged, of {open} nobody knows");
-        var operations = history.FindAll(static a => !a.IsRead || a.Fate == DataFate.Done).ConvertAll(static a => new Operation
+        var operations = history.FindAll(static a => !a.IsRead || a.Outcome == DataOutcome.Done).ConvertAll(static a => new Operation
         {
             Client = a.Client, Key = a.Row, Kind = a.IsRead ? VersionedModel.Read : VersionedModel.Write, Input2 = -1,
             Called = a.Called, Returned = a.Returned, Output = a.IsRead ? 0 : 1, Output2 = a.Seen,
@@ -142,13 +142,13 @@ internal sealed class DataChecker
         if (!VersionedRegisters.IsLinearizableCounter(operations)) Break(row, operations);
     }
 
-    private void CheckEntry(int row, List<AskedData> history)
+    private void CheckEntry(int row, List<SimDataOperation> history)
     {
         var operations = history.ConvertAll(static a => a.ToOperation());
         var result = Linearizability.Check(new EntryModel(), operations, out _);
-        if (result == Verdict.Undecided) Stats.Undecided++;
-        if (result == Verdict.Broken) Break(row, operations);
-        long removed = history.Count(static a => a is { IsRead: false, Value: 0, Fate: DataFate.Done });
+        if (result == LinearizabilityResult.Undecided) Stats.Undecided++;
+        if (result == LinearizabilityResult.Broken) Break(row, operations);
+        long removed = history.Count(static a => a is { IsRead: false, Value: 0, Outcome: DataOutcome.Done });
         if (_removals[row] < removed)
             throw new BreachException("ExactlyOnce", $"row {row} was removed {_removals[row]} times, and {removed} were acknowledged");
     }

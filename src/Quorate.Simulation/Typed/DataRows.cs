@@ -11,11 +11,11 @@ internal static class DataRows
     public const int Plain = 3;
 
     /// <summary>Entries that may have an owner or a time to live, and that nobody removes.</summary>
-    public const int Mortal = 8;
+    public const int Expiring = 8;
 
     /// <summary>Entries that are written under a lock: the first of them under the first one.</summary>
     public const int Guarded = ServedPlan.Locks;
-    public const int Entries = Plain + Mortal + Guarded;
+    public const int Entries = Plain + Expiring + Guarded;
     public const int Counters = 2;
     public const int All = Entries + Counters;
 
@@ -26,12 +26,12 @@ internal static class DataRows
 
     public static bool IsPlain(int row) => row < Plain;
 
-    public static bool IsMortal(int row) => row is >= Plain and < Plain + Mortal;
+    public static bool IsExpiring(int row) => row is >= Plain and < Plain + Expiring;
 
     public static bool IsCounter(int row) => row >= Entries;
 
     /// <summary>The lock under which an entry is written; below 0 for all others.</summary>
-    public static int LockOf(int row) => row < Entries ? row - Plain - Mortal : -1;
+    public static int LockOf(int row) => row < Entries ? row - Plain - Expiring : -1;
 
     public static PrimitiveKind KindOf(int row) => IsCounter(row) ? PrimitiveKind.Counter : PrimitiveKind.Map;
 

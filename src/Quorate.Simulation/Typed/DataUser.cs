@@ -35,10 +35,10 @@ internal sealed class DataUser : ITypedUser
     public override string ToString() => Done ? "done" : _waits ? "waits for data" : "thinks of data";
 
     /// <summary>Under which grant this is asked.</summary>
-    public static FenceMark MarkFor(IMemberWorld world, AskedData asked)
+    public static FenceMark MarkFor(IMemberWorld world, SimDataOperation asked)
     {
         if (asked.Token == 0) return default;
-        byte[] name = WantedLock.BytesOf(DataRows.LockOf(asked.Row));
+        byte[] name = SimLockRequest.BytesOf(DataRows.LockOf(asked.Row));
         if (world.Partition != 0) name = [.. Encoding.UTF8.GetBytes(Groups.GroupsUnderTest.Checked), FenceName.Separator, .. name];
         return new() { Kind = PrimitiveKind.Lock, Name = name, Token = asked.Token };
     }
@@ -48,8 +48,8 @@ internal sealed class DataUser : ITypedUser
         if (now.Micros < ActsAt) return;
         ActsAt = Instant.Never;
         if (_waits || Done) return;
-        if (_finishing) AskFinal();
-        else if (_world.Loaded) AskAny();
+        if (_finishing) SendFinalRequest();
+        else if (_world.Loaded) SendRandomRequest();
         else Think();
     }
 
@@ -64,13 +64,13 @@ internal sealed class DataUser : ITypedUser
         // What it had asked for stays without an answer.
     }
 
-    public void Judge()
+    public void Verify()
     {
         if (!Done) throw new BreachException("SeesEnough", $"a user of client {_client.Number} has not seen all rows at the end: {this}");
     }
 
     /// <summary>What it asked for was answered, or came to nothing.</summary>
-    public void Over(bool done, AskedData asked, long version)
+    public void Over(bool done, SimDataOperation asked, long version)
     {
         _waits = false;
         if (done && !DataRows.IsCounter(asked.Row) && version > 0) _known[asked.Row] = (asked.IsRead ? asked.Seen : asked.Value, version);
@@ -79,7 +79,7 @@ internal sealed class DataUser : ITypedUser
     }
 
     /// <summary>The members know the grant, or refuse it.</summary>
-    public void Marked(AskedData under, bool stands)
+    public void Marked(SimDataOperation under, bool stands)
     {
         _waits = false;
         if (stands)
@@ -93,14 +93,14 @@ internal sealed class DataUser : ITypedUser
     private void Think() =>
         ActsAt = Done ? Instant.Never : _client.Now.Micros + 1 + _prng.Below(_finishing ? 2_000 : _world.Plan.ThinkMicros);
 
-    private void AskFinal()
+    private void SendFinalRequest()
     {
         if (_nextFinal < FinalAdditions) Do(New(DataRows.Entries + _nextFinal, 1));
         else if (_nextFinal < FinalWrites) Do(New(_nextFinal - FinalAdditions, _world.NextValue()));
         else Look(_nextFinal - FinalWrites, isLinearizable: true);
     }
 
-    private void AskAny()
+    private void SendRandomRequest()
     {
         Think();
         if (_client.Draw() is not { } own) return;
@@ -121,7 +121,7 @@ internal sealed class DataUser : ITypedUser
                 Do(New(0, _world.NextValue()), New(1 + (int)_prng.Below(DataRows.Entries - DataRows.Guarded - 1), _world.NextValue()));
                 break;
             case < 11:
-                Do(NewMortal());
+                Do(NewExpiring());
                 break;
             case < 13:
                 Do(New(DataRows.Entries + (int)_prng.Below(DataRows.Counters), 1));
@@ -142,9 +142,9 @@ internal sealed class DataUser : ITypedUser
         Do(New(row, _world.NextValue(), value, version));
     }
 
-    private AskedData NewMortal()
+    private SimDataOperation NewExpiring()
     {
-        int row = DataRows.Plain + (int)_prng.Below(DataRows.Mortal);
+        int row = DataRows.Plain + (int)_prng.Below(DataRows.Expiring);
         long life = _prng.Chance(0.5) ? _prng.Between(50, 2_000) : 0;
         return New(row, _world.NextValue(), isOwned: _prng.Chance(0.5), lifeMillis: life);
     }
@@ -155,50 +155,50 @@ internal sealed class DataUser : ITypedUser
         var tokens = _world.Holders.TokensOf(line);
         if (tokens.Count == 0) return;
         long token = tokens[^(1 + (int)_prng.Below(Math.Min(tokens.Count, _prng.Chance(0.6) ? 1 : 4)))];
-        int row = DataRows.Plain + DataRows.Mortal + line;
+        int row = DataRows.Plain + DataRows.Expiring + line;
         bool reads = _prng.Chance(0.25);
         var asked = New(row, reads ? 0 : _world.NextValue(), token: token, isRead: reads);
         if (_stands[line] == token) DoGuarded(asked);
-        else Send(new WantedMark(_world, this, asked));
+        else Send(new SimFenceRequest(_world, this, asked));
     }
 
-    private void DoGuarded(AskedData asked)
+    private void DoGuarded(SimDataOperation asked)
     {
         if (asked.IsRead) Ask(asked, isLinearizable: true);
         else Do(asked);
     }
 
-    private void Do(params AskedData[] asked)
+    private void Do(params SimDataOperation[] asked)
     {
         foreach (var one in asked) _world.Data.Asked(one);
-        Send(new WantedChange(_world, _client, this, asked));
+        Send(new SimChangeRequest(_world, _client, this, asked));
     }
 
     private void Look(int row, bool isLinearizable) => Ask(New(row, 0, isRead: true), isLinearizable);
 
-    private void Ask(AskedData asked, bool isLinearizable)
+    private void Ask(SimDataOperation asked, bool isLinearizable)
     {
         if (isLinearizable) _world.Data.Asked(asked);
         _waits = true;
         ActsAt = Instant.Never;
-        _client.Core.Queries.Submit(new WantedLook(_world, _client, this, asked, isLinearizable) { WaitsIndefinitely = IsPatient });
+        _client.Core.Queries.Submit(new SimReadRequest(_world, _client, this, asked, isLinearizable) { WaitsIndefinitely = WaitsIndefinitely });
     }
 
     private void Send(Command command)
     {
         _waits = true;
         ActsAt = Instant.Never;
-        command.WaitsIndefinitely = IsPatient;
+        command.WaitsIndefinitely = WaitsIndefinitely;
         _client.Core.Commands.Submit(command);
     }
 
-    private bool IsPatient => _finishing || _prng.Chance(0.5);
+    private bool WaitsIndefinitely => _finishing || _prng.Chance(0.5);
 
-    private AskedData New(int row, long value, long expected = EntryModel.Whatever, long expectedVersion = 0, bool isOwned = false,
+    private SimDataOperation New(int row, long value, long expected = EntryModel.Whatever, long expectedVersion = 0, bool isOwned = false,
         long lifeMillis = 0, long token = 0, bool isRead = false) => new()
     {
         Client = _client.Number, Row = row, Value = value, Expected = expected, ExpectedVersion = expectedVersion, IsOwned = isOwned,
-        LifeMillis = lifeMillis, Token = token, IsRead = isRead, IsFinal = _finishing, Called = _world.NextOrder(),
+        TtlMillis = lifeMillis, Token = token, IsRead = isRead, IsFinal = _finishing, Called = _world.NextOrder(),
         Micros = _world.Schedule.NowMicros,
     };
 }

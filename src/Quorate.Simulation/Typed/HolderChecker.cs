@@ -37,7 +37,7 @@ internal sealed class HolderChecker
     public void Over(int line, Holding holding) => HoldingsOf(line).Remove(holding);
 
     /// <summary>The replicated state grants the lock to this entry, for the first time at any member.</summary>
-    public void LetIn(int line, SimWaiterId entry) => ThrowIfHeldByAnother(line, entry, $"the entry of {entry} is granted");
+    public void Admit(int line, SimWaiterId entry) => ThrowIfHeldByAnother(line, entry, $"the entry of {entry} is granted");
 
     private void ThrowIfHeldByAnother(int line, SimWaiterId entry, string what)
     {

@@ -19,5 +19,5 @@ internal interface ITypedUser
     void Vanish();
 
     /// <summary>At the very end, connected and quiet.</summary>
-    void Judge();
+    void Verify();
 }

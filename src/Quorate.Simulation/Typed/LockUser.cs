@@ -11,7 +11,7 @@ internal sealed class LockUser : ITypedUser
     private readonly ServedWorld _world;
     private readonly TypedClient _client;
     private Prng _prng;
-    private WantedLock? _wanted;
+    private SimLockRequest? _wanted;
     private int _nextFinal = -1;
 
     public LockUser(ServedWorld world, TypedClient client, ulong seed)
@@ -34,7 +34,7 @@ internal sealed class LockUser : ITypedUser
     {
         if (now.Micros < ActsAt) return;
         ActsAt = Instant.Never;
-        if (_wanted is not null) GiveBack();
+        if (_wanted is not null) Release();
         else if (_nextFinal >= 0 && !Done)
         {
             Want(_nextFinal, Instant.Never, _prng.Below(2_000));
@@ -54,13 +54,13 @@ internal sealed class LockUser : ITypedUser
     /// <summary>Its process is gone.</summary>
     public void Vanish() => _wanted?.Vanish();
 
-    public void Judge()
+    public void Verify()
     {
         // The world counts what everybody was given.
     }
 
     /// <summary>It was given what it wanted.</summary>
-    public void Granted(WantedLock wanted)
+    public void Granted(SimLockRequest wanted)
     {
         if (wanted != _wanted) return;
         ActsAt = _client.Now.Micros + (_nextFinal < 0 ? wanted.HoldMicros : Math.Min(wanted.HoldMicros, 10_000)); // many wait at the end
@@ -68,19 +68,19 @@ internal sealed class LockUser : ITypedUser
     }
 
     /// <summary>It came to nothing, or is lost: the next thing after a thought.</summary>
-    public void Over(WantedLock wanted)
+    public void Over(SimLockRequest wanted)
     {
         if (wanted != _wanted) return;
         _wanted = null;
         Think();
     }
 
-    private void GiveBack()
+    private void Release()
     {
         var wanted = _wanted!;
         _wanted = null;
         Think();
-        wanted.GiveBack();
+        wanted.Release();
     }
 
     private void Think() =>
@@ -118,7 +118,7 @@ internal sealed class LockUser : ITypedUser
     private void Want(int line, long until, long hold)
     {
         ActsAt = Instant.Never;
-        _wanted = new WantedLock(_world, _client, this, line)
+        _wanted = new SimLockRequest(_world, _client, this, line)
         {
             WaitDeadline = until, HoldMicros = hold, WaitsIndefinitely = _nextFinal >= 0 || _prng.Chance(0.5),
         };

@@ -45,7 +45,7 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
         // It looks at nothing any more.
     }
 
-    public void Judge()
+    public void Verify()
     {
         if (_follow!.Difference(long.MaxValue) is { } difference)
             throw new BreachException("FollowersSeeStates", $"client {client.Number} sees another map at the end: {difference}");
@@ -54,7 +54,7 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
     /// <summary>Its client was shown this row by a reply.</summary>
     public void Saw(int row, long version)
     {
-        if (_follow is { IsConfirmed: true, Listed: null, HasBegun: true } follow && !_isPaused && follow.VersionOf(row) < version)
+        if (_follow is { IsConfirmed: true, NextKeyToList: null, HasBegun: true } follow && !_isPaused && follow.VersionOf(row) < version)
             throw new BreachException("FollowersSeeStates",
                 $"client {client.Number} is shown row {row} at 0x{version:x}, " +
                 $"and its follower was told of 0x{follow.VersionOf(row):x} only");
@@ -109,7 +109,7 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
             _last = Math.Max(_last, version);
         }
 
-        protected internal override void OnWhole(long version)
+        protected internal override void OnConsistent(long version)
         {
             _world.Data.Stats.Wholes++;
             IsWhole = true;

@@ -12,7 +12,7 @@ internal sealed class ScriptedLock(ScriptedTypedClient client, string name)
     public string WaitQueue => name;
     public bool IsHeld => State == WaiterState.Held && client.OwnMicros < client.Core.LostAt;
 
-    public void GiveBack()
+    public void Release()
     {
         Forget();
         client.Core.Waiters.Leave(this);
@@ -26,24 +26,24 @@ internal sealed class ScriptedLock(ScriptedTypedClient client, string name)
 
     protected internal override void OnGranted()
     {
-        _holding = new Holding(client.Machine, new SimWaiterId(client.Core.Session, JoinNumber), Token, () => IsHeld);
-        client.Tell($"holds {name}");
+        _holding = new Holding(client.Machine, new SimWaiterId(client.Core.SessionId, JoinNumber), Token, () => IsHeld);
+        client.Print($"holds {name}");
         client.World.Holders.Granted(client.World.WaitQueueNumber(name), _holding);
     }
 
     protected internal override void OnEnded(WaitFailure end, string reason) =>
-        client.Tell($"lock {name}: {end.ToString().ToLowerInvariant()}{(reason.Length > 0 ? ", " + reason : "")}");
+        client.Print($"lock {name}: {end.ToString().ToLowerInvariant()}{(reason.Length > 0 ? ", " + reason : "")}");
 
     protected internal override void OnLost()
     {
         Forget();
-        client.Tell($"lost {name}");
+        client.Print($"lost {name}");
     }
 
-    protected internal override void OnLeft() => client.Tell($"left {name}");
+    protected internal override void OnLeft() => client.Print($"left {name}");
 
     protected internal override void OnUnavailable(string reason) =>
-        client.Tell($"lock {name}: nobody answers");
+        client.Print($"lock {name}: nobody answers");
 }
 
 /// <summary>A script's query for the holder of a lock.</summary>

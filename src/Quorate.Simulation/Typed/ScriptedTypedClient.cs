@@ -52,27 +52,27 @@ internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
     /// <summary>
     /// <c>X lock build</c> waits until it is held, <c>X asks lock build</c> does not; <c>within 500ms</c>; <c>X try build</c>.
     /// </summary>
-    public void Do(Words words)
+    public void Do(CommandTokens tokens)
     {
-        bool waits = !words.Take("asks");
-        string verb = words.Next();
+        bool waits = !tokens.Take("asks");
+        string verb = tokens.Next();
         switch (verb)
         {
             case "lock" or "try":
-                string name = words.Next("a lock");
-                long until = verb == "try" ? 0 : words.Take("within") ? OwnMicros + words.Micros() : Instant.Never;
+                string name = tokens.Next("a lock");
+                long until = verb == "try" ? 0 : tokens.Take("within") ? OwnMicros + tokens.Micros() : Instant.Never;
                 Enter(name, until);
                 if (waits) Await(() => _locks[name].State is WaiterState.Joining or WaiterState.Waiting, $"waits for {name}");
                 break;
             case "unlock":
-                var held = LockOf(words.Next("a lock"));
-                held.GiveBack();
+                var held = LockOf(tokens.Next("a lock"));
+                held.Release();
                 _turns.WakeAt(Now + 1);
                 if (waits) Await(() => held.State == WaiterState.Leaving, $"waits for an answer: unlock {held.WaitQueue}");
                 break;
             case "who":
                 _asking++;
-                Core.Queries.Submit(new ScriptedQuery(this, words.Next("a lock")));
+                Core.Queries.Submit(new ScriptedQuery(this, tokens.Next("a lock")));
                 _turns.WakeAt(Now + 1);
                 if (waits) Await(() => _asking > 0, "waits for an answer");
                 break;
@@ -88,62 +88,62 @@ internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
                 _gone = true;
                 break;
             default:
-                throw new ScenarioException($"a typed client cannot {verb}: {words.Line}");
+                throw new ScenarioException($"a typed client cannot {verb}: {tokens.Line}");
         }
     }
 
-    public Func<string?> Condition(Words words)
+    public Func<string?> Condition(CommandTokens tokens)
     {
-        string what = words.Next("what it is");
+        string what = tokens.Next("what it is");
         switch (what)
         {
             case "connected":
-                string? to = words.Take("to") ? words.Next("a member") : null;
+                string? to = tokens.Take("to") ? tokens.Next("a member") : null;
                 return () => IsConnected && (to is null || _world.NameAt(Core.Server) == to)
             ? null : $"{Name} is {(IsConnected ? "" : "not ")}served by {_world.NameAt(Core.Server)}";
             case "holds":
-                string held = words.Next("a lock");
+                string held = tokens.Next("a lock");
                 return () => _locks.TryGetValue(held, out var l) && l.IsHeld ? null : $"{Name} does not hold {held}";
             case "waits":
-                string wanted = words.Next("a lock");
+                string wanted = tokens.Next("a lock");
                 return () => _locks.TryGetValue(wanted, out var l) && l.State == WaiterState.Waiting
             ? null : $"{Name} does not wait for {wanted}";
             case "answered":
                 return () => Waits ? $"{Name} waits for an answer" : null;
             case "told":
-                string text = words.Next("an answer");
+                string text = tokens.Next("an answer");
                 return () => LastAnswer == text ? null : $"{Name} was told: {LastAnswer}";
             case "sessions":
-                int count = int.Parse(words.Next("a number"), CultureInfo.InvariantCulture);
+                int count = int.Parse(tokens.Next("a number"), CultureInfo.InvariantCulture);
                 return () => Sessions.Count == count ? null : $"{Name} had {Sessions.Count} sessions";
             default:
                 throw new ScenarioException($"a typed client cannot be expected to be: {what}");
         }
     }
 
-    public void Tell(string what)
+    public void Print(string what)
     {
         LastAnswer = what;
-        _world.Say($"{Name} {what}");
+        _world.Print($"{Name} {what}");
     }
 
     public void Answered(string what)
     {
         _asking--;
-        Tell(what);
+        Print(what);
     }
 
     void IEventLog.Log(LogEvent kind, int level, string text)
     {
         if (kind == LogEvent.ClientConnected)
         {
-            bool same = Sessions.Count > 0 && Sessions[^1] == Core.Session;
+            bool same = Sessions.Count > 0 && Sessions[^1] == Core.SessionId;
             string session = Sessions.Count == 0 ? "" : same ? ", same session" : ", new session";
-        _world.Say($"{Name} connected to {_world.NameAt(Core.Server)}{session}");
-            if (!same) Sessions.Add(Core.Session);
+        _world.Print($"{Name} connected to {_world.NameAt(Core.Server)}{session}");
+            if (!same) Sessions.Add(Core.SessionId);
         }
-        else if (kind == LogEvent.ClientDisconnected) _world.Say($"{Name} lost its connection to {_world.NameAt(Core.Server)}");
-        else if (kind == LogEvent.ClientLost) _world.Say($"{Name}'s session is lost");
+        else if (kind == LogEvent.ClientDisconnected) _world.Print($"{Name} lost its connection to {_world.NameAt(Core.Server)}");
+        else if (kind == LogEvent.ClientLost) _world.Print($"{Name}'s session is lost");
     }
 
     private void Enter(string name, long until)
@@ -163,7 +163,7 @@ internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
     {
         long deadline = Now + AnswerTimeout;
         while (waits() && Now < deadline) _world.Run(1_000);
-        if (waits()) _world.Say($"{Name} {what}");
+        if (waits()) _world.Print($"{Name} {what}");
         else _world.Settles();
     }
 

@@ -11,9 +11,9 @@ internal static class SimWaitQueueRows
     /// <summary>The line that counts somebody by this change; -1: none does.</summary>
     public static int FindBusy(in RowChange change)
     {
-        if (change is not { Kind: PrimitiveKind.Lock, IsThere: true, Key.Length: 0 }) return -1;
+        if (change is not { Kind: PrimitiveKind.Lock, Exists: true, Key.Length: 0 }) return -1;
         for (int line = 0; line < ServedPlan.Locks; line++)
-            if (change.Name.SequenceEqual(WantedLock.BytesOf(line))) return line;
+            if (change.Name.SequenceEqual(SimLockRequest.BytesOf(line))) return line;
         return -1;
     }
 

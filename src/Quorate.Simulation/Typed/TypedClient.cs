@@ -88,14 +88,14 @@ internal sealed class TypedClient : IServedClient, IEventLog
         return true;
     }
 
-    public void Judge()
+    public void Verify()
     {
         if (_gone) return;
-        _world.WaitQueues.CheckLeft(Number, Core.Session);
-        foreach (var user in _users) user.Judge();
+        _world.WaitQueues.CheckLeft(Number, Core.SessionId);
+        foreach (var user in _users) user.Verify();
     }
 
-    public void SayGoodbye()
+    public void CloseSession()
     {
         if (_gone) return;
         _closed = true;
@@ -106,7 +106,7 @@ internal sealed class TypedClient : IServedClient, IEventLog
     /// <summary>After a time in which everybody could say good-bye. Returns how many grants it saw at least.</summary>
     public int CheckOver()
     {
-        if (_closed && !Core.IsOver) throw new BreachException("Progress", $"client {Number} was closed, and is not over");
+        if (_closed && !Core.IsStopped) throw new BreachException("Progress", $"client {Number} was closed, and is not over");
         return _gone ? 0 : _users.Count(static u => u is LockUser) * ServedPlan.Locks;
     }
 
@@ -116,8 +116,8 @@ internal sealed class TypedClient : IServedClient, IEventLog
     /// <summary>Says later whether the session of this moment still lives by its own clock.</summary>
     public Func<bool> SessionNow()
     {
-        long session = Core.Session;
-        return () => !_gone && !_closed && Core.Session == session && Core.LostAt != Instant.Never && Now.Micros < Core.LostAt;
+        long session = Core.SessionId;
+        return () => !_gone && !_closed && Core.SessionId == session && Core.LostAt != Instant.Never && Now.Micros < Core.LostAt;
     }
 
     public void Enter(Waiter wanted)

@@ -10,11 +10,11 @@ internal readonly record struct SimWaiterRow(int WaitQueue, SimWaiterId Entry, l
 /// </summary>
 internal sealed class WaitQueueChecker(HolderChecker holders)
 {
-    private readonly SortedDictionary<int, Line> _waitQueues = [];
+    private readonly SortedDictionary<int, QueueHistory> _waitQueues = [];
     private readonly HashSet<SimWaiterId> _refused = [];
 
     /// <summary>The history of one wait queue.</summary>
-    private sealed class Line
+    private sealed class QueueHistory
     {
         public readonly SortedDictionary<SimWaiterId, long> Present = [];
         public readonly HashSet<SimWaiterId> Left = [];
@@ -43,8 +43,8 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
             entries.Add(row);
             _ = WaitQueueOf(row.WaitQueue);
         }
-        foreach (var (number, line) in _waitQueues)
-            Compare(number, line, micros, seen.GetValueOrDefault(number) ?? [], !busy.Contains(number));
+        foreach (var (number, history) in _waitQueues)
+            Compare(number, history, micros, seen.GetValueOrDefault(number) ?? [], !busy.Contains(number));
     }
 
     /// <summary>
@@ -63,20 +63,20 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
     public void Refused(SimWaiterId entry)
     {
         _refused.Add(entry);
-        foreach (var (number, line) in _waitQueues)
-            if (line.Present.ContainsKey(entry) || line.Left.Contains(entry))
+        foreach (var (number, history) in _waitQueues)
+            if (history.Present.ContainsKey(entry) || history.Left.Contains(entry))
                 throw new BreachException("ExactlyOnce", $"the join of {entry} is refused, and it was in line {number}");
     }
 
     /// <summary>A client was told that this entry has left its line.</summary>
-    public void ToldLeft(int line, SimWaiterId entry)
+    public void OnLeft(int line, SimWaiterId entry)
     {
         if (WaitQueueOf(line).Present.ContainsKey(entry))
             throw new BreachException("AnswersFit", $"the entry of {entry} has left line {line} by the answer, and is there");
     }
 
     /// <summary>A client was told that somebody else has the lock; it had asked at <paramref name="asked"/>.</summary>
-    public void ToldTaken(int line, long asked, long answered)
+    public void OnTaken(int line, long asked, long answered)
     {
         if (Between(line, asked, answered).TrueForAll(static s => s.IsEmpty))
             throw new BreachException("AnswersFit", $"lock {line} was free all the time from {asked} to {answered}, " +
@@ -84,7 +84,7 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
     }
 
     /// <summary>A client was told that this entry holds the lock, or that nobody does.</summary>
-    public void ToldHolder(int line, SimWaiterId? entry, long asked, long answered)
+    public void OnHolder(int line, SimWaiterId? entry, long asked, long answered)
     {
         if (!Between(line, asked, answered).Exists(s => s.Holder == (entry ?? default)))
             throw new BreachException("AnswersFit", $"a client that asked at {asked} is told at {answered} that " +
@@ -94,8 +94,8 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
     /// <summary>At the end: a client that has left every line has no entry in any.</summary>
     public void CheckLeft(int client, long session)
     {
-        foreach (var (number, line) in _waitQueues)
-            foreach (var entry in line.Present.Keys)
+        foreach (var (number, history) in _waitQueues)
+            foreach (var entry in history.Present.Keys)
                 if (entry.Session == session)
                     throw new BreachException("ExactlyOnce", $"client {client} has left line {number}, and the entry of {entry} is there");
     }
@@ -103,48 +103,48 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
     /// <summary>When no session lives any more.</summary>
     public void CheckEmpty()
     {
-        foreach (var (number, line) in _waitQueues)
-            foreach (var entry in line.Present.Keys)
+        foreach (var (number, history) in _waitQueues)
+            foreach (var entry in history.Present.Keys)
                 throw new BreachException("SessionsEnd", $"the entry of {entry} is in line {number}, and no session lives");
     }
 
-    private void Compare(int number, Line line, long micros, List<SimWaiterRow> rows, bool isEmpty)
+    private void Compare(int number, QueueHistory history, long micros, List<SimWaiterRow> rows, bool isEmpty)
     {
         SimWaiterId holder = default;
         foreach (var row in rows)
         {
-            if (line.Left.Contains(row.Entry))
+            if (history.Left.Contains(row.Entry))
                 throw new BreachException("ExactlyOnce", $"the entry of {row.Entry} had left line {number}, and is there again");
             if (_refused.Contains(row.Entry))
                 throw new BreachException("ExactlyOnce", $"the join of {row.Entry} was refused, and it is in line {number}");
-            long before = line.Present.GetValueOrDefault(row.Entry);
+            long before = history.Present.GetValueOrDefault(row.Entry);
             if (before != 0 && row.Token != before)
                 throw new BreachException("FencingGrows",
                     $"the token of {row.Entry} in line {number} was 0x{before:x} and is 0x{row.Token:x}");
             if (row.Token == 0) continue;
             if (holder != default) throw new BreachException("OneHolder", $"lock {number} is granted to {holder} and to {row.Entry}");
             holder = row.Entry;
-            if (before == 0) LetIn(number, line, row);
+            if (before == 0) Admit(number, history, row);
         }
-        foreach (var entry in line.Present.Keys)
-            if (!rows.Exists(r => r.Entry == entry)) line.Left.Add(entry);
-        line.Present.Clear();
-        foreach (var row in rows) line.Present.Add(row.Entry, row.Token);
+        foreach (var entry in history.Present.Keys)
+            if (!rows.Exists(r => r.Entry == entry)) history.Left.Add(entry);
+        history.Present.Clear();
+        foreach (var row in rows) history.Present.Add(row.Entry, row.Token);
         var span = new Span(micros, holder, isEmpty);
-        if (line.Spans[^1] with { Micros = micros } != span) line.Spans.Add(span);
+        if (history.Spans[^1] with { Micros = micros } != span) history.Spans.Add(span);
     }
 
-    private void LetIn(int number, Line line, in SimWaiterRow row)
+    private void Admit(int number, QueueHistory history, in SimWaiterRow row)
     {
         if (row.Token != row.Version)
             throw new BreachException("FencingGrows",
                 $"{row.Entry} is granted lock {number} at 0x{row.Version:x} with token 0x{row.Token:x}");
-        if (row.Token <= line.HighestToken)
+        if (row.Token <= history.HighestToken)
             throw new BreachException("FencingGrows", $"{row.Entry} is granted lock {number} with token 0x{row.Token:x}, " +
-                $"and 0x{line.HighestToken:x} was given before");
-        line.HighestToken = row.Token;
+                $"and 0x{history.HighestToken:x} was given before");
+        history.HighestToken = row.Token;
         Grants++;
-        holders.LetIn(number, row.Entry);
+        holders.Admit(number, row.Entry);
     }
 
     /// <summary>Every state that the line had in this span of time, both ends included.</summary>
@@ -157,9 +157,9 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
         return found;
     }
 
-    private Line WaitQueueOf(int number)
+    private QueueHistory WaitQueueOf(int number)
     {
-        if (!_waitQueues.TryGetValue(number, out var line)) _waitQueues.Add(number, line = new Line());
-        return line;
+        if (!_waitQueues.TryGetValue(number, out var history)) _waitQueues.Add(number, history = new QueueHistory());
+        return history;
     }
 }

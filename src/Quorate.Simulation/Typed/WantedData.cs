@@ -6,7 +6,7 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Typed;
 
 /// <summary>A pending atomic change of one or more rows. It reports its result to the checker.</summary>
-internal sealed class WantedChange(ServedWorld world, TypedClient client, DataUser user, params AskedData[] asked)
+internal sealed class SimChangeRequest(ServedWorld world, TypedClient client, DataUser user, params SimDataOperation[] asked)
     : Command(DataRows.KindOf(asked[0].Row), DataRows.NameOf(asked[0].Row), (byte)DataOperation.Change)
 {
     private readonly long _mark = DataRows.LockOf(asked[0].Row) is >= 0 and var line ? world.Data.MarkOf(line) : 0;
@@ -34,10 +34,10 @@ internal sealed class WantedChange(ServedWorld world, TypedClient client, DataUs
                 foreach (var one in asked)
                 {
                     one.Seen = rest.Int64();
-                    End(one, DataFate.Done);
-                    world.Data.ToldWritten(one, Version);
+                    End(one, DataOutcome.Done);
+                    world.Data.OnWritten(one, Version);
                 }
-                if (asked[0].Token != 0) world.Data.ToldDone(DataRows.LockOf(asked[0].Row), asked[0].Token, _mark, writes: true);
+                if (asked[0].Token != 0) world.Data.OnDone(DataRows.LockOf(asked[0].Row), asked[0].Token, _mark, writes: true);
                 break;
             case AnswerCode.No:
                 rest.Int32();
@@ -45,15 +45,15 @@ internal sealed class WantedChange(ServedWorld world, TypedClient client, DataUs
                 rest.Int64();
                 var value = rest.Sized();
                 asked[0].Seen = isThere ? DataRows.Number(value) : 0;
-                End(asked[0], DataFate.No);
+                End(asked[0], DataOutcome.No);
                 world.Data.Stats.Refusals++;
                 break;
             case AnswerCode.Fenced:
-                EndAll(DataFate.Never);
-                world.Data.ToldFenced(DataRows.LockOf(asked[0].Row), asked[0].Token);
+                EndAll(DataOutcome.Never);
+                world.Data.OnFenced(DataRows.LockOf(asked[0].Row), asked[0].Token);
                 break;
             case AnswerCode.NoRoom:
-                EndAll(DataFate.Never);
+                EndAll(DataOutcome.Never);
                 break;
             default: throw new BreachException("AnswersFit", $"{asked[0]} is answered {code}: {rest.Text()}");
         }
@@ -62,7 +62,7 @@ internal sealed class WantedChange(ServedWorld world, TypedClient client, DataUs
 
     protected internal override void OnUnavailable(string reason)
     {
-        EndAll(DataFate.Never);
+        EndAll(DataOutcome.Never);
         world.Stats.Unavailable++;
         Over(false);
     }
@@ -73,23 +73,23 @@ internal sealed class WantedChange(ServedWorld world, TypedClient client, DataUs
         Over(false);
     }
 
-    private static DataChange ChangeOf(AskedData one) => new()
+    private static DataChange ChangeOf(SimDataOperation one) => new()
     {
         Action = DataRows.IsCounter(one.Row) ? DataAction.Add : one.Value == 0 ? DataAction.Remove : DataAction.Set,
         Condition = one.Expected switch
         {
             EntryModel.Whatever => DataCondition.Always,
-            EntryModel.Something => DataCondition.IsThere,
+            EntryModel.Something => DataCondition.Exists,
             0 => DataCondition.IsAbsent,
             _ => DataCondition.HasVersion,
         },
         Version = one.ExpectedVersion, Key = DataRows.KeyOf(one.Row), Value = one.Value == 0 ? [] : DataRows.Bytes(one.Value),
-        TtlMillis = one.LifeMillis, IsOwned = one.IsOwned,
+        TtlMillis = one.TtlMillis, IsOwned = one.IsOwned,
     };
 
-    private void End(AskedData one, DataFate fate) => (one.Fate, one.Returned) = (fate, world.NextOrder());
+    private void End(SimDataOperation one, DataOutcome fate) => (one.Outcome, one.Returned) = (fate, world.NextOrder());
 
-    private void EndAll(DataFate fate)
+    private void EndAll(DataOutcome fate)
     {
         foreach (var one in asked)
         {
@@ -101,13 +101,13 @@ internal sealed class WantedChange(ServedWorld world, TypedClient client, DataUs
     private void Over(bool done)
     {
         _isOver = true;
-        client.TraceLine($"{asked[0]}: {(asked[0].Fate == DataFate.Open ? "nobody knows" : asked[0].Fate)} {asked[0].Seen}");
+        client.TraceLine($"{asked[0]}: {(asked[0].Outcome == DataOutcome.Open ? "nobody knows" : asked[0].Outcome)} {asked[0].Seen}");
         user.Over(done, asked[^1], Version);
     }
 }
 
 /// <summary>A pending fence mark. After it is acknowledged, members refuse all older grants of the lock (primitives.md §4).</summary>
-internal sealed class WantedMark(ServedWorld world, DataUser user, AskedData under)
+internal sealed class SimFenceRequest(ServedWorld world, DataUser user, SimDataOperation under)
     : Command(PrimitiveKind.Map, DataRows.Map, (byte)DataOperation.Mark)
 {
     private readonly int _waitQueue = DataRows.LockOf(under.Row);
@@ -125,7 +125,7 @@ internal sealed class WantedMark(ServedWorld world, DataUser user, AskedData und
     {
         if (_isOver) return;
         if (code == AnswerCode.Done) world.Data.Marked(_waitQueue, under.Token);
-        else if (code == AnswerCode.Fenced) world.Data.ToldFenced(_waitQueue, under.Token);
+        else if (code == AnswerCode.Fenced) world.Data.OnFenced(_waitQueue, under.Token);
         else if (code != AnswerCode.NoRoom && (code != AnswerCode.Locked || world.Partition == 0)) // Locked: the catalog is not known yet
             throw new BreachException("AnswersFit", $"a mark of {under} is answered {code}: {rest.Text()}");
         Over(code == AnswerCode.Done);
@@ -143,15 +143,15 @@ internal sealed class WantedMark(ServedWorld world, DataUser user, AskedData und
 }
 
 /// <summary>A read of one row.</summary>
-internal sealed class WantedLook : Query
+internal sealed class SimReadRequest : Query
 {
     private readonly ServedWorld _world;
     private readonly TypedClient _client;
     private readonly DataUser _user;
-    private readonly AskedData _asked;
+    private readonly SimDataOperation _asked;
     private readonly long _mark;
 
-    public WantedLook(ServedWorld world, TypedClient client, DataUser user, AskedData asked, bool isLinearizable)
+    public SimReadRequest(ServedWorld world, TypedClient client, DataUser user, SimDataOperation asked, bool isLinearizable)
         : base(DataRows.KindOf(asked.Row), DataRows.NameOf(asked.Row), (byte)DataOperation.Get)
     {
         (_world, _client, _user, _asked, IsLinearizable) = (world, client, user, asked, isLinearizable);
@@ -170,8 +170,8 @@ internal sealed class WantedLook : Query
         int line = DataRows.LockOf(_asked.Row);
         if (code == AnswerCode.Fenced)
         {
-            _asked.Fate = DataFate.Never;
-            _world.Data.ToldFenced(line, _asked.Token);
+            _asked.Outcome = DataOutcome.Never;
+            _world.Data.OnFenced(line, _asked.Token);
             _user.Over(false, _asked, 0);
             return;
         }
@@ -179,10 +179,10 @@ internal sealed class WantedLook : Query
             throw new BreachException("AnswersFit", $"{_asked} is answered {code}: {rest.Text()}");
         long version = 0;
         if (code == AnswerCode.Done) (version, _asked.Seen) = (rest.Int64(), DataRows.Number(rest.Sized()));
-        _asked.Fate = DataFate.Done;
-        _world.Data.ToldRead(_asked, _client.Core.Zxid, version);
+        _asked.Outcome = DataOutcome.Done;
+        _world.Data.OnRead(_asked, _client.Core.Zxid, version);
         if (code == AnswerCode.Done && !DataRows.IsCounter(_asked.Row)) _client.Saw(_asked.Row, version);
-        if (_asked.Token != 0) _world.Data.ToldDone(line, _asked.Token, _mark, writes: false);
+        if (_asked.Token != 0) _world.Data.OnDone(line, _asked.Token, _mark, writes: false);
         if (IsLinearizable) _world.Data.Stats.Reads++;
         else _world.Data.Stats.SessionReads++;
         _client.TraceLine($"{_asked} shows {_asked.Seen} of 0x{version:x}");
@@ -191,7 +191,7 @@ internal sealed class WantedLook : Query
 
     protected internal override void OnUnavailable(string reason)
     {
-        _asked.Fate = DataFate.Never;
+        _asked.Outcome = DataOutcome.Never;
         _world.Stats.Unavailable++;
         _user.Over(false, _asked, 0);
     }

@@ -104,7 +104,7 @@ internal sealed partial class ZooKeeperClient
     public void AddAuth(string scheme, ReadOnlySpan<byte> proof)
     {
         _auths.Add((scheme, proof.ToArray()));
-        if (_shaken) SendAuth(scheme, proof);
+        if (_handshakeDone) SendAuth(scheme, proof);
     }
 
     private int Read(int op, ReadOnlySpan<byte> path, bool watch, Watched kind, long tag)
@@ -128,7 +128,7 @@ internal sealed partial class ZooKeeperClient
             _listener.OnReply(this, new ClientReply { Xid = _xid, Op = op, Tag = tag, Error = ErrorCode.SessionExpired, Since = _now.Micros });
             return _xid;
         }
-        bool sent = _shaken;
+        bool sent = _handshakeDone;
         _pending.Enqueue(new Waiting { Xid = _xid, Op = op, Sent = sent, Tag = tag, Since = _now.Micros, Kind = kind, Path = path });
         var w = sent ? _connection!.Output : _held;
         Frame(w, _xid, op, body);
@@ -149,7 +149,7 @@ internal sealed partial class ZooKeeperClient
     /// <summary>What was asked while there was no connection goes out now.</summary>
     private void SendHeld()
     {
-        if (!_shaken || _held.Length == 0) return;
+        if (!_handshakeDone || _held.Length == 0) return;
         _connection!.Output.Bytes(_held.Written);
         _held.Release();
         for (int left = _pending.Count; left > 0; left--)

@@ -55,7 +55,7 @@ internal sealed partial class ZooKeeperClient
     }
 
     /// <summary>Auths, then every watch with the last zxid seen, in pieces; setWatches2 only when there are persistent ones, so that old servers are spared it.</summary>
-    private void BringBack()
+    private void RestoreWatches()
     {
         foreach (var (scheme, proof) in _auths) SendAuth(scheme, proof);
         if (WatchCount == 0) return;

@@ -18,7 +18,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
     private Prng _prng;
     private int _next, _failures;
     private Connection? _connection;
-    private bool _shaken, _closing;
+    private bool _handshakeDone, _closing;
     private long _giveUpAt = Instant.Never, _dialAt = Instant.Never;
     private long _lastSent, _lastReceived;
     private byte[] _password = new byte[16];
@@ -81,7 +81,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
     {
         if (State is ClientState.Closed or ClientState.New || _closing) return;
         _closing = true;
-        if (_shaken) Send(OpCode.CloseSession, 0, default);
+        if (_handshakeDone) Send(OpCode.CloseSession, 0, default);
         else Shut();
     }
 
@@ -100,10 +100,10 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
     {
         _now = now;
         if (_dialAt <= now.Micros && _connection is null && State is not (ClientState.Closed or ClientState.New)) Dial();
-        if (_connection is not null && !_shaken && _giveUpAt <= now.Micros) Drop();
-        if (_shaken && Silence * 3 >= TimeoutMicros * 2) Drop();
-        else if (_shaken && now.Micros - _lastSent >= TimeoutMicros / 3) Ping();
-        NextWake = _shaken ? Math.Min(_lastSent + TimeoutMicros / 3, _lastReceived + TimeoutMicros * 2 / 3) : _connection is not null ? _giveUpAt : _dialAt;
+        if (_connection is not null && !_handshakeDone && _giveUpAt <= now.Micros) Drop();
+        if (_handshakeDone && Silence * 3 >= TimeoutMicros * 2) Drop();
+        else if (_handshakeDone && now.Micros - _lastSent >= TimeoutMicros / 3) Ping();
+        NextWake = _handshakeDone ? Math.Min(_lastSent + TimeoutMicros / 3, _lastReceived + TimeoutMicros * 2 / 3) : _connection is not null ? _giveUpAt : _dialAt;
     }
 
     public void OnConnected(Connection connection)
@@ -138,8 +138,8 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
             if (bytes.Length - used - 4 < length) break;
             var frame = bytes.Slice(used + 4, length);
             used += 4 + length;
-            if (_shaken) Receive(frame);
-            else ShakeHands(frame);
+            if (_handshakeDone) Receive(frame);
+            else SendHandshake(frame);
         }
         return ReferenceEquals(connection, _connection) ? used : bytes.Length;
     }
@@ -156,7 +156,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
     private void Dial()
     {
         _dialAt = Instant.Never;
-        _shaken = false;
+        _handshakeDone = false;
         Server = _servers[_next];
         _next = (_next + 1) % _servers.Length;
         int timeout = _options.ConnectMillis > 0 ? _options.ConnectMillis : Math.Max(50, _options.SessionTimeoutMillis / _servers.Length);
@@ -165,7 +165,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         _connection ??= _dialAt == Instant.Never ? connection : null;
     }
 
-    private void ShakeHands(ReadOnlySpan<byte> frame)
+    private void SendHandshake(ReadOnlySpan<byte> frame)
     {
         var r = new JuteReader(frame);
         r.Int();
@@ -185,11 +185,11 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         NegotiatedTimeoutMillis = timeout;
         Session = session;
         password.CopyTo(_password);
-        _shaken = true;
+        _handshakeDone = true;
         _failures = 0;
         _giveUpAt = Instant.Never;
         _lastReceived = _lastSent = _now.Micros;
-        BringBack();
+        RestoreWatches();
         SendHeld(); // before anybody hears of it and asks more
         Become(ClientState.Connected);
     }
@@ -218,9 +218,9 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
 
     private void Lost()
     {
-        bool stood = _shaken;
+        bool stood = _handshakeDone;
         _connection = null;
-        _shaken = false;
+        _handshakeDone = false;
         _giveUpAt = Instant.Never;
         if (State is ClientState.Closed or ClientState.New) return;
         if (stood) Losses++;
@@ -248,7 +248,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
     {
         _connection?.Abort();
         _connection = null;
-        _shaken = false;
+        _handshakeDone = false;
         _dialAt = _giveUpAt = NextWake = Instant.Never;
         Become(ClientState.Closed);
         FailAll(ErrorCode.ConnectionLoss);

@@ -6,7 +6,7 @@ namespace Quorate.Storage.FileSystem;
 internal static class Niceness
 {
     /// <summary>Gives the calling thread about a quarter of a contended processor. It has no effect on other systems than Linux.</summary>
-    public static void StepBack()
+    public static void LowerPriority()
     {
         // Lowering the priority needs no privilege.
         if (OperatingSystem.IsLinux()) _ = Libc.setpriority(0, 0, 5);

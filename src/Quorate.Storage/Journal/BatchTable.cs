@@ -10,7 +10,7 @@ internal sealed class Chunk(int size)
 }
 
 /// <summary>The location of a live batch, on disk and in memory.</summary>
-internal struct BatchPlace
+internal struct BatchLocation
 {
     public Segment? Segment;      // null while it gathers or waits
     public long RegionAt;         // of its region in the segment's file
@@ -27,7 +27,7 @@ internal struct BatchPlace
 /// </summary>
 internal sealed class BatchTable
 {
-    private BatchPlace[] _places = new BatchPlace[256];
+    private BatchLocation[] _locations = new BatchLocation[256];
     private int _head, _count;
 
     public ulong First { get; private set; } = 1;
@@ -37,25 +37,25 @@ internal sealed class BatchTable
 
     public void Reset(ulong first)
     {
-        Array.Clear(_places);
+        Array.Clear(_locations);
         _head = _count = 0;
         First = first;
     }
 
     public bool Has(ulong number) => number >= First && number < End;
 
-    public ref BatchPlace this[ulong number] => ref _places[(_head + (int)(number - First)) & (_places.Length - 1)];
+    public ref BatchLocation this[ulong number] => ref _locations[(_head + (int)(number - First)) & (_locations.Length - 1)];
 
     /// <summary>The number of a batch from the low half that a position keeps: fewer than 2^32 batches are live at once.</summary>
     public ulong NumberOf(uint low) => First + (uint)(low - (uint)First);
 
     /// <summary>Adds numbers up to and including this one.</summary>
-    public ref BatchPlace Add(ulong number)
+    public ref BatchLocation Add(ulong number)
     {
         while (End <= number)
         {
-            if (_count == _places.Length) Grow();
-            _places[(_head + _count) & (_places.Length - 1)] = default;
+            if (_count == _locations.Length) Grow();
+            _locations[(_head + _count) & (_locations.Length - 1)] = default;
             _count++;
         }
         return ref this[number];
@@ -64,10 +64,10 @@ internal sealed class BatchTable
     /// <summary>Forgets batches without live entries below <paramref name="limit"/> and returns the oldest number that stays (at most the limit).</summary>
     public ulong Trim(ulong limit)
     {
-        while (_count > 0 && First < limit && _places[_head].Live == 0)
+        while (_count > 0 && First < limit && _locations[_head].Live == 0)
         {
-            _places[_head] = default;
-            _head = (_head + 1) & (_places.Length - 1);
+            _locations[_head] = default;
+            _head = (_head + 1) & (_locations.Length - 1);
             _count--;
             First++;
         }
@@ -77,9 +77,9 @@ internal sealed class BatchTable
 
     private void Grow()
     {
-        var grown = new BatchPlace[_places.Length * 2];
-        for (int i = 0; i < _count; i++) grown[i] = _places[(_head + i) & (_places.Length - 1)];
-        _places = grown;
+        var grown = new BatchLocation[_locations.Length * 2];
+        for (int i = 0; i < _count; i++) grown[i] = _locations[(_head + i) & (_locations.Length - 1)];
+        _locations = grown;
         _head = 0;
     }
 }

@@ -83,7 +83,7 @@ internal sealed class EntryFetch : IEntrySource
     {
         if (!_log.TryLocate(index, _staged, out var position, out _) || position.IsDamaged) return (Position.Damaged, -1);
         int bytes = EntryRecord.BytesOf(_log.PayloadBytesOf(index, _staged));
-        ref var place = ref _log.PlaceOf(position);
+        ref var place = ref _log.LocationOf(position);
         if (place.Chunk is { } chunk)
         {
             int at = _work.Take(bytes);

@@ -111,7 +111,7 @@ internal sealed partial class Journal
             op.Write(records);
             count++;
         }
-        if (recovery.Top is { } top && !recovery.TopIsTorn && top.Header.Is(BatchFlags.Recovery) && SaysTheSame(top.Header, records))
+        if (recovery.Top is { } top && !recovery.TopIsTorn && top.Header.Is(BatchFlags.Recovery) && HasSameRecords(top.Header, records))
         {
             foreach (var p in _partitions) p.Written.CopyFrom(p.Facts);
             Rules.Reached(Rule.OpeningStood);
@@ -164,9 +164,9 @@ internal sealed partial class Journal
         if (_ring.Count > 0 && _ring[^1].Used + length <= _ring[^1].Length) return _ring[^1];
         if (_spares.Count == 0)
         {
-            var make = new MakeSegment(_folder, _nextSegment++, _options.SegmentBytes, _options.Level);
+            var make = new CreateSegmentWork(_folder, _nextSegment++, _options.SegmentBytes, _options.Level);
             make.Run(_disk);
-            _spares.Add(make.Made!);
+            _spares.Add(make.Created!);
         }
         var segment = _spares[0];
         _spares.RemoveAt(0);
@@ -176,7 +176,7 @@ internal sealed partial class Journal
         return segment;
     }
 
-    private static bool SaysTheSame(BatchHeader header, ByteWriter records)
+    private static bool HasSameRecords(BatchHeader header, ByteWriter records)
     {
         var own = new ByteWriter(records.Length);
         foreach (ref readonly var op in header.Ops.AsSpan()) op.Write(own);

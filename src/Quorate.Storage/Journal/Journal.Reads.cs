@@ -27,14 +27,14 @@ internal sealed partial class Journal
 
     internal void LogDamage(string text) => _eventLog.Log(LogEvent.Damage, 3, text);
 
-    private void TakeRead(ReadEntriesWork work)
+    private void CompleteRead(ReadEntriesWork work)
     {
         _readsUnderWay--;
         BytesUnderRead -= work.Length;
         foreach (ref readonly var piece in work.Pieces)
         {
             if (--piece.Segment.Reads > 0 || !_leaving.Remove(piece.Segment)) continue;
-            _disk.Submit(DiskQueue.Background, new RemoveFile(piece.Segment.Path, piece.Segment.File));
+            _disk.Submit(DiskQueue.Background, new RemoveFileWork(piece.Segment.Path, piece.Segment.File));
         }
         if (work.Failure is { } failure) LogDamage($"old entries could not be read: {failure.Message}");
         work.Owner.Arrived();
@@ -43,6 +43,6 @@ internal sealed partial class Journal
     private void PollMoves()
     {
         for (int i = _movers.Count - 1; i >= 0; i--)
-            if (_movers[i].GoOnMoving()) _movers.RemoveAt(i);
+            if (_movers[i].ContinueMove()) _movers.RemoveAt(i);
     }
 }

@@ -8,20 +8,20 @@ internal sealed partial class Journal
 {
     private const int MinSpares = 2, MaxSpares = 4;
     private const long RetryMicros = 1_000_000;
-    private MakeSegment? _making;
+    private CreateSegmentWork? _creating;
     private ulong _nextSegment = 1;
     private long _retryAt;
-    private bool _cannotMake;
+    private bool _cannotCreate;
 
     /// <summary>
     /// Gets whether new writes must be refused, because a segment cannot be created or the reserve cannot grow (§3.1, §3.3).
     /// </summary>
-    public bool LowSpace => (_cannotMake && _spares.Count < MinSpares) || ReserveShort;
+    public bool LowSpace => (_cannotCreate && _spares.Count < MinSpares) || ReserveShort;
 
     /// <summary>
     /// Gets whether no segment can be created and the first spare is used up. A leader then prepares nothing (sessions.md §2.4).
     /// </summary>
-    public bool FirstSpareUsedUp => _cannotMake && (_spares.Count == 0 || (_spares.Count == 1 && _ring[^1].Used + (_options.SegmentBytes / 4) > _ring[^1].Length));
+    public bool FirstSpareUsedUp => _cannotCreate && (_spares.Count == 0 || (_spares.Count == 1 && _ring[^1].Used + (_options.SegmentBytes / 4) > _ring[^1].Length));
 
     /// <summary>Gets or sets whether the snapshot reserve is too small. It must grow before new writes are admitted (§3.3).</summary>
     internal bool ReserveShort { get; set; }
@@ -29,46 +29,46 @@ internal sealed partial class Journal
     /// <summary>Segments that hold log, and spare ones: for metrics.</summary>
     public (int Ring, int Spare) Segments => (_ring.Count, _spares.Count);
 
-    private long SpareRetryAt => _making is null && _spares.Count < MinSpares && _cannotMake ? _retryAt : Instant.Never;
+    private long SpareRetryAt => _creating is null && _spares.Count < MinSpares && _cannotCreate ? _retryAt : Instant.Never;
 
     private void PollSpares(Instant now)
     {
-        if (ReserveShort && _spares.Count > MinSpares && _spares[^1].Reads == 0) LetSpareGo();
-        if (_making is not null || _spares.Count >= MinSpares) return;
-        if (_cannotMake && _retryAt == 0) _retryAt = now.Micros + RetryMicros;
-        if (_cannotMake && now.Micros < _retryAt) return;
+        if (ReserveShort && _spares.Count > MinSpares && _spares[^1].Reads == 0) ReleaseSpare();
+        if (_creating is not null || _spares.Count >= MinSpares) return;
+        if (_cannotCreate && _retryAt == 0) _retryAt = now.Micros + RetryMicros;
+        if (_cannotCreate && now.Micros < _retryAt) return;
         _retryAt = 0;
-        _making = new MakeSegment(_folder, _nextSegment++, _options.SegmentBytes, _options.Level);
-        _disk.Submit(DiskQueue.Background, _making);
+        _creating = new CreateSegmentWork(_folder, _nextSegment++, _options.SegmentBytes, _options.Level);
+        _disk.Submit(DiskQueue.Background, _creating);
     }
 
     /// <summary>Deletes a surplus spare segment, because the snapshot reserve needs the space more.</summary>
-    private void LetSpareGo()
+    private void ReleaseSpare()
     {
-        _disk.Submit(DiskQueue.Background, new RemoveFile(_spares[^1].Path, _spares[^1].File));
+        _disk.Submit(DiskQueue.Background, new RemoveFileWork(_spares[^1].Path, _spares[^1].File));
         _spares.RemoveAt(_spares.Count - 1);
     }
 
     /// <summary>Completes segment work, or returns false if the work is of another kind.</summary>
     private bool CompleteSegmentWork(DiskWork work)
     {
-        if (work is RemoveFile) return true; // a file that could not be removed is removed at the next start
-        if (work != _making) return false;
-        if (_making.Made is { } segment)
+        if (work is RemoveFileWork) return true; // a file that could not be removed is removed at the next start
+        if (work != _creating) return false;
+        if (_creating.Created is { } segment)
         {
             _spares.Add(segment);
-            _cannotMake = false;
+            _cannotCreate = false;
         }
         else
         {
             Rules.Reached(Rule.NoRoomForASegment);
-            if (!_cannotMake) _eventLog.Log(LogEvent.NoRoom, 2, $"the next journal segment cannot be created: {work.Failure?.Message}");
-            _cannotMake = true;
+            if (!_cannotCreate) _eventLog.Log(LogEvent.NoRoom, 2, $"the next journal segment cannot be created: {work.Failure?.Message}");
+            _cannotCreate = true;
 #if MUTANTS
             if (Mutants.On(Mutant.FullDiskStops)) Failed = work.Failure;
 #endif
         }
-        _making = null;
+        _creating = null;
         return true;
     }
 
@@ -92,7 +92,7 @@ internal sealed partial class Journal
         if (segment.Used + length <= segment.Length)
         {
             if (_spares.Count > 0) return true;
-            return (urgent || !_cannotMake) && segment.Used + length <= LastSegmentLimit(batch, segment); // whether the next can be made is not known before it is
+            return (urgent || !_cannotCreate) && segment.Used + length <= LastSegmentLimit(batch, segment); // whether the next can be made is not known before it is
         }
         if (_spares.Count == 0 || (_spares.Count == 1 && !urgent)) return false;
         if (_spares.Count == 1 && length > LastSegmentLimit(batch, _spares[0])) return false;
@@ -132,7 +132,7 @@ internal sealed partial class Journal
                 _spares.Insert(at, freed);
             }
             else if (freed.Reads > 0) _leaving.Add(freed);
-            else _disk.Submit(DiskQueue.Background, new RemoveFile(freed.Path, freed.File));
+            else _disk.Submit(DiskQueue.Background, new RemoveFileWork(freed.Path, freed.File));
         }
     }
 

@@ -200,12 +200,12 @@ internal sealed partial class Journal
     internal bool IsClosed => (Failed is not null || (_closing && IsQuiet && _lastIsEmpty)) && _readsUnderWay == 0;
 
     /// <summary>Completes finished disk work, or returns false if it is not the journal's.</summary>
-    internal bool Take(DiskWork work)
+    internal bool Complete(DiskWork work)
     {
         if (CompleteSegmentWork(work)) return true;
         if (work is ReadEntriesWork read)
         {
-            TakeRead(read);
+            CompleteRead(read);
             return true;
         }
         if (work != _write) return false;
@@ -231,7 +231,7 @@ internal sealed partial class Journal
 #endif
         Report(batch);
         FreeSegments();
-        LetOldBytesGo();
+        EvictOldChunks();
         _freeBatches.Push(batch);
         return true;
     }
@@ -318,26 +318,26 @@ internal sealed partial class Journal
     /// Evicts durable batches until at most <paramref name="max"/> bytes stay cached, for a caller that is about to copy the member's
     /// memory.
     /// </summary>
-    public void Lighten(long max)
+    public void TrimCache(long max)
     {
         while (!IsInMemory && _recent.TakeOld(_durableNumber, max) is { } chunk)
         {
-            Unplace(chunk);
+            DetachChunk(chunk);
             _recent.ReuseEmptied(chunk);
         }
     }
 
-    private void LetOldBytesGo()
+    private void EvictOldChunks()
     {
         ulong dispensable = IsInMemory ? _table.Trim(_durableNumber + 1) - 1 : _durableNumber;
         while (_recent.TakeOld(dispensable, IsInMemory ? 0 : _recent.Limit) is { } chunk)
         {
-            Unplace(chunk);
+            DetachChunk(chunk);
             _recent.Reuse(chunk);
         }
     }
 
-    private void Unplace(Chunk chunk)
+    private void DetachChunk(Chunk chunk)
     {
         for (ulong n = Math.Max(chunk.FirstBatch, _table.First); n <= chunk.LastBatch && n < _table.End; n++)
         {

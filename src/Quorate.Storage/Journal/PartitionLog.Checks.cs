@@ -6,7 +6,7 @@ namespace Quorate.Storage;
 /// </summary>
 internal sealed partial class PartitionLog
 {
-    private void Check(in Verb persist, ReadOnlySpan<Entry> entries)
+    private void Check(in OutboxAction persist, ReadOnlySpan<Entry> entries)
     {
         long first = persist.First;
         switch (persist.Persist)

@@ -20,7 +20,7 @@ internal sealed partial class PartitionLog
     public bool AppendsMayWait { get; set; }
 
     /// <summary>Takes one Persist, in the order of tickets.</summary>
-    public void Gather(in Verb persist, ReadOnlySpan<Entry> entries)
+    public void Gather(in OutboxAction persist, ReadOnlySpan<Entry> entries)
     {
         Check(persist, entries);
         _journal.IsHalfGathered = true;
@@ -59,7 +59,7 @@ internal sealed partial class PartitionLog
                 _journal.Partition(Number | RecordsBit).GatherRecord(persist.First, entries);
                 break;
             case PersistKind.RecordsFrom:
-                _journal.Partition(Number | RecordsBit).LetRecordsGo(persist.First);
+                _journal.Partition(Number | RecordsBit).ReleaseRecords(persist.First);
                 break;
         }
         (_journal.Current ?? _journal.Gathering(0, 0)).Touch(this, persist.Ticket);
@@ -77,7 +77,7 @@ internal sealed partial class PartitionLog
         if (op.Kind != OpKind.Promise && op.Kind != OpKind.Configuration) _runBatch = 0;
     }
 
-    private void GatherSwitch(in Verb persist)
+    private void GatherSwitch(in OutboxAction persist)
     {
         var snapshot = persist.Snapshot;
         if (snapshot.IsNone)
@@ -93,7 +93,7 @@ internal sealed partial class PartitionLog
         if (keepTail) BeginAt(snapshot.Index, snapshot.Term);
         else EmptyAt(snapshot.Index, snapshot.Term);
         BaseLost = false;
-        SnapshotIs(snapshot, WrittenMark);
+        SetNewestSnapshot(snapshot, WrittenMark);
         _journal.Switched(Number, persist.Body);
     }
 

@@ -24,13 +24,13 @@ internal sealed partial class PartitionLog
     {
         if (upTo != _movesUpTo) _movesFrom = Map.First;
         (_movesUpTo, _movesSlowly) = (upTo, slowly);
-        if (!GoOnMoving()) _journal.MoveLater(this);
+        if (!ContinueMove()) _journal.MoveLater(this);
     }
 
     internal bool IsMoving => _movesUpTo != 0;
 
     /// <summary>Continues a move. Returns false while it waits for a disk read or for its share of writes.</summary>
-    internal bool GoOnMoving()
+    internal bool ContinueMove()
     {
         bool done = MoveLog() && MoveStaged();
         _runBatch = 0; // nothing else grows out of a moved run

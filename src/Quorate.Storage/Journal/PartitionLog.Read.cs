@@ -22,7 +22,7 @@ internal sealed partial class PartitionLog
         for (long i = first; i <= last; i++)
         {
             if (!TryLocate(i, staged: false, out var position, out _) || position.IsDamaged) continue;
-            if (PlaceOf(position) is { Chunk: null, Segment: not null }) return false;
+            if (LocationOf(position) is { Chunk: null, Segment: not null }) return false;
         }
         return true;
     }
@@ -41,12 +41,12 @@ internal sealed partial class PartitionLog
         if (!TryLocate(index, staged, out var position, out ulong term)) return false;
         var read = Read(position, index, term, out entry);
         if (read != EntryRead.Later) return read == EntryRead.Here;
-        ref var place = ref PlaceOf(position);
+        ref var place = ref LocationOf(position);
         var record = new byte[EntryRecord.BytesOf(PayloadBytesOf(index, staged))];
         return position.Offset + record.Length <= place.RegionLength && JournalScan.TryRead(place.Segment!.File, place.RegionAt + position.Offset, record) && TryView(record, Number, index, term, out entry);
     }
 
-    internal ref BatchPlace PlaceOf(Position position) => ref _journal.Table[_journal.Table.NumberOf(position.Batch)];
+    internal ref BatchLocation LocationOf(Position position) => ref _journal.Table[_journal.Table.NumberOf(position.Batch)];
 
     internal void Submit(ReadEntriesWork work) => _journal.Submit(work);
 
@@ -92,7 +92,7 @@ internal sealed partial class PartitionLog
         if (_loggedDamage.Contains(position)) return;
         if (_loggedDamage.Count == MaxLoggedDamage) _loggedDamage.RemoveAt(0);
         _loggedDamage.Add(position);
-        ref var place = ref PlaceOf(position);
+        ref var place = ref LocationOf(position);
         _journal.LogDamage(string.Create(CultureInfo.InvariantCulture,
             $"{NameOf(Number)}: entry {index} was damaged after it was written: "
             + $"file {place.Segment?.Path}, offset {place.RegionAt + position.Offset}, batch {_journal.Table.NumberOf(position.Batch)}"));
@@ -102,7 +102,7 @@ internal sealed partial class PartitionLog
     {
         entry = default;
         if (position.IsDamaged) return EntryRead.Gone;
-        ref var place = ref PlaceOf(position);
+        ref var place = ref LocationOf(position);
         if (place.Chunk is not { } chunk) return place.Segment is null ? EntryRead.Gone : EntryRead.Later;
         var record = chunk.Bytes.AsSpan(place.ChunkAt + (int)position.Offset);
         if (!EntryRecord.TryReadHead(record, Number, index, out int length, out uint checksum, out var kind)) return EntryRead.Gone;

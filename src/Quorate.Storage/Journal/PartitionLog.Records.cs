@@ -22,7 +22,7 @@ internal sealed partial class PartitionLog
 
     private void GatherRecord(long number, ReadOnlySpan<Entry> record) => GatherRun(OpKind.Append, number, RecordTerm, record);
 
-    private void LetRecordsGo(long first)
+    private void ReleaseRecords(long first)
     {
         GatherFact(new BatchOp { Kind = OpKind.LogBegin, First = first - 1, Term = RecordTerm }, urgent: true);
         BeginAt(first - 1, RecordTerm);

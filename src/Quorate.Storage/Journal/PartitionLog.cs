@@ -87,7 +87,7 @@ internal sealed partial class PartitionLog : IEntrySource
     /// <summary>Determines whether a snapshot is due for a state of the specified encoded size (§3.2).</summary>
     public bool SnapshotDue(long stateBytes)
     {
-        _journal.Snapshots?.StateIs(Number, stateBytes);
+        _journal.Snapshots?.SetStateBytes(Number, stateBytes);
         long since = _writtenBytes - _writtenAtSnapshot;
         if (Map.Last <= NewestSnapshot.Index) return false;
         if (since > Math.Max(_journal.Options.SnapshotDueBytes, stateBytes)) return true;
@@ -100,7 +100,7 @@ internal sealed partial class PartitionLog : IEntrySource
     /// Gets or sets whether the log has pinned the oldest segment for so long that the core must drop all entries covered by its newest
     /// snapshot, even if followers lag.
     /// </summary>
-    public bool LetsTrailingGo { get; set; }
+    public bool ShouldDropTrailing { get; set; }
 
     /// <summary>Gets or sets the index at which the log should begin to save memory (§3.4). The host resets it to 0.</summary>
     public long WantedFirst { get; set; }
@@ -122,7 +122,7 @@ internal sealed partial class PartitionLog : IEntrySource
     {
         if (_beganThen == Map.BeginIndex) return _journal.WrittenUpTo - _askedAt > _journal.Options.SnapshotDueBytes;
         (_askedAt, _beganThen) = (_journal.WrittenUpTo, Map.BeginIndex);
-        LetsTrailingGo = _snapshotAsked = true;
+        ShouldDropTrailing = _snapshotAsked = true;
         return false;
     }
 
@@ -144,7 +144,7 @@ internal sealed partial class PartitionLog : IEntrySource
     /// <summary>A snapshot began: what is written from here on is "since the last one" when it is stored.</summary>
     internal long WrittenMark => _writtenBytes;
 
-    internal void SnapshotIs(in SnapshotIdentity snapshot, long writtenMark)
+    internal void SetNewestSnapshot(in SnapshotIdentity snapshot, long writtenMark)
     {
         if (snapshot.Index < NewestSnapshot.Index) return;
         NewestSnapshot = snapshot;

@@ -62,12 +62,12 @@ internal sealed class JournalWrite(bool sync) : DiskWork
 /// <summary>
 /// Creates a segment: fills it with zeros and syncs it under a temporary name, renames it, and syncs the directory (storage.md §6.1).
 /// </summary>
-internal sealed class MakeSegment(string folder, ulong number, int length, StorageLevel level) : DiskWork
+internal sealed class CreateSegmentWork(string folder, ulong number, int length, StorageLevel level) : DiskWork
 {
     private const int PieceBytes = 1024 * 1024;
 
     public ulong Number { get; } = number;
-    public Segment? Made { get; private set; }
+    public Segment? Created { get; private set; }
 
     public override void Run(IDisk disk)
     {
@@ -94,7 +94,7 @@ internal sealed class MakeSegment(string folder, ulong number, int length, Stora
             Remove(disk, part); // what was allocated for it is given back
             throw;
         }
-        Made = new Segment(Number, path, file, length);
+        Created = new Segment(Number, path, file, length);
     }
 
     private static void Remove(IDisk disk, string part)
@@ -111,7 +111,7 @@ internal sealed class MakeSegment(string folder, ulong number, int length, Stora
 }
 
 /// <summary>Removes a file that the ring does not need any more.</summary>
-internal sealed class RemoveFile(string path, IDiskFile? file) : DiskWork
+internal sealed class RemoveFileWork(string path, IDiskFile? file) : DiskWork
 {
     public override void Run(IDisk disk)
     {

@@ -6,15 +6,15 @@ namespace Quorate.Storage;
 internal sealed class UnsyncedDisk(IDisk disk) : IDisk
 {
     private readonly Stack<Unsynced> _free = new();
-    private readonly Queue<DiskWork> _given = new();
+    private readonly Queue<DiskWork> _completions = new();
 
     /// <summary>Gets whether another store polls the underlying disk, and forwards this disk's completions.</summary>
-    public bool IsGiven { get; init; }
+    public bool IsShared { get; init; }
 
     /// <summary>Determines whether work was submitted through an unsynced disk.</summary>
-    public static bool IsOne(DiskWork work) => work is Unsynced;
+    public static bool Owns(DiskWork work) => work is Unsynced;
 
-    public void Give(DiskWork work) => _given.Enqueue(work);
+    public void PostCompletion(DiskWork work) => _completions.Enqueue(work);
 
     public string BootId => disk.BootId;
 
@@ -45,12 +45,12 @@ internal sealed class UnsyncedDisk(IDisk disk) : IDisk
         wrapped.Work = work;
         wrapped.Disk = this;
         wrapped.Failure = null;
-        disk.Submit(IsGiven && queue == DiskQueue.Journal ? DiskQueue.Unsynced : queue, wrapped);
+        disk.Submit(IsShared && queue == DiskQueue.Journal ? DiskQueue.Unsynced : queue, wrapped);
     }
 
     public bool TryComplete(out DiskWork work)
     {
-        if (IsGiven ? !_given.TryDequeue(out var done) : !disk.TryComplete(out done))
+        if (IsShared ? !_completions.TryDequeue(out var done) : !disk.TryComplete(out done))
         {
             work = null!;
             return false;

@@ -24,7 +24,7 @@ internal sealed partial class JournalRecovery
     private static void WriteAgain(FoundBatch batch)
     {
         if (!batch.IsVerified) JournalScan.Verify(batch);
-        if (!batch.RegionWhole) return; // damage stays as it is: it is the evidence
+        if (!batch.RegionIntact) return; // damage stays as it is: it is the evidence
         var h = batch.Header;
         var bytes = new byte[h.Length];
         if (!JournalScan.TryRead(batch.Segment.File, h.Offset, bytes))
@@ -33,8 +33,8 @@ internal sealed partial class JournalRecovery
             bytes.AsSpan().Clear();
             if (!JournalScan.TryRead(batch.Segment.File, h.Offset + h.RegionOffset, bytes.AsSpan(h.RegionOffset, h.RegionLength))) return;
         }
-        int from = batch.FrontWhole ? 0 : h.BackOffset, to = batch.FrontWhole ? h.BackOffset : 0;
-        if (!batch.FrontWhole || !batch.BackWhole)
+        int from = batch.FrontIntact ? 0 : h.BackOffset, to = batch.FrontIntact ? h.BackOffset : 0;
+        if (!batch.FrontIntact || !batch.BackIntact)
         {
             var good = new byte[h.HeaderLength];
             if (!JournalScan.TryRead(batch.Segment.File, h.Offset + from, good)) return;

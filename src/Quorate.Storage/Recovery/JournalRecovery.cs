@@ -94,7 +94,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
     {
         JournalScan.Verify(_top!);
         var h = _top!.Header;
-        TopIsTorn = !_top.RegionWhole;
+        TopIsTorn = !_top.RegionIntact;
 #if MUTANTS
         if (TopIsTorn && Mutants.On(Mutant.TornTakenForDamage))
         {
@@ -138,7 +138,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
                 continue;
             }
             Rules.Reached(Rule.BatchWithoutHeader);
-            var (file, offset) = PlaceOf(number);
+            var (file, offset) = LocationOf(number);
             _unknown.Add(new StorageDamage(file, offset, -1, 0, 0,
                 Format($"batch {number} of the journal cannot be read: both copies of its header are damaged")));
             checksumKnown = false;
@@ -155,7 +155,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         {
             if (f.Header.Number < Needed || f == _top) continue;
             JournalScan.Verify(f);
-            if (f.RegionWhole) continue;
+            if (f.RegionIntact) continue;
             (TopIsTorn, Named, NamedChecksum) = (true, f.Header.Previous, f.Header.PreviousChecksum);
             return;
         }
@@ -176,7 +176,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
 #endif
 
     /// <summary>Estimates the location of a missing batch from its neighbors.</summary>
-    private (string File, long Offset) PlaceOf(ulong number)
+    private (string File, long Offset) LocationOf(ulong number)
     {
         FoundBatch? before = null;
         foreach (var f in _scan.Found.Values)
@@ -206,8 +206,8 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
             p.Log.Apply(op, h.Number, op.HasBytes ? batch.Runs[i] : null);
         }
         if (unloads) batch.Unload();
-        if (!batch.FrontWhole || !batch.BackWhole)
-            _warnings.Add(Format($"{batch.Segment.Path}: the header {(batch.FrontWhole ? "after" : "before")} batch {h.Number} ")
+        if (!batch.FrontIntact || !batch.BackIntact)
+            _warnings.Add(Format($"{batch.Segment.Path}: the header {(batch.FrontIntact ? "after" : "before")} batch {h.Number} ")
                 + Format($"at offset {h.Offset} is damaged; the other copy was used"));
     }
 
@@ -239,7 +239,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         _warned = true;
         int bad = 0;
         foreach (var b in _live)
-            if (!b.RegionWhole) bad++;
+            if (!b.RegionIntact) bad++;
         if (bad > 0) _warnings.Add(Format($"{folder}: {bad} batches hold damaged entries; those still needed are reported separately"));
     }
 

@@ -5,12 +5,12 @@ internal sealed class FoundBatch(BatchHeader header, Segment segment)
 {
     public BatchHeader Header { get; } = header;
     public Segment Segment { get; } = segment;
-    public bool FrontWhole { get; set; }
-    public bool BackWhole { get; set; }
+    public bool FrontIntact { get; set; }
+    public bool BackIntact { get; set; }
 
     /// <summary>Gets or sets the entry offsets of each run in the header, or null for a damaged run.</summary>
     public RunBytes?[] Runs { get; set; } = [];
-    public bool RegionWhole { get; set; }
+    public bool RegionIntact { get; set; }
     public bool IsVerified { get; set; }
 
     /// <summary>Gets or sets a value indicating whether the header's records were dropped to save memory, and must be read again.</summary>
@@ -84,7 +84,7 @@ internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
         var h = batch.Header;
         batch.IsVerified = true;
         batch.Runs = new RunBytes?[h.Ops.Length];
-        batch.RegionWhole = true;
+        batch.RegionIntact = true;
         if (h.RegionLength == 0) return;
         var region = new byte[h.RegionLength];
         bool readable = TryRead(batch.Segment.File, h.Offset + h.RegionOffset, region);
@@ -93,7 +93,7 @@ internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
             ref readonly var op = ref h.Ops[i];
             if (!op.HasBytes) continue;
             batch.Runs[i] = ReadRun(op, readable ? region : ReadBlocks(batch, op, region));
-            if (batch.Runs[i] is null) batch.RegionWhole = false;
+            if (batch.Runs[i] is null) batch.RegionIntact = false;
         }
     }
 
@@ -188,7 +188,7 @@ internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
             if ((_records += header.Ops.Length) > maxRecords) found.Unload();
         }
         else if (found.Segment != segment || found.Header.Offset != header.Offset || found.Header.Checksum != header.Checksum) return;
-        if (pieceAt + block == header.Offset) found.FrontWhole = true;
-        else found.BackWhole = true;
+        if (pieceAt + block == header.Offset) found.FrontIntact = true;
+        else found.BackIntact = true;
     }
 }

@@ -14,7 +14,7 @@ internal sealed class BodyStream
 
     private readonly SnapshotStore _store;
     private readonly SnapshotFile _file;
-    private ReadBlockWork? _here, _coming;
+    private ReadBlockWork? _current, _next;
     private bool _ended;
 
     internal BodyStream(SnapshotStore store, SnapshotFile file)
@@ -22,7 +22,7 @@ internal sealed class BodyStream
         _store = store;
         _file = file;
         _file.Pins++;
-        _coming = _store.BeginRead(this, _file, 0, 0);
+        _next = _store.BeginRead(this, _file, 0, 0);
     }
 
     public BodyHandle Body => _file.Handle;
@@ -31,13 +31,13 @@ internal sealed class BodyStream
     public int Read(long offset, Span<byte> into)
     {
         if (_ended) return Gone;
-        if (_here is not { } block || offset >= block.At + block.Length)
+        if (_current is not { } block || offset >= block.At + block.Length)
         {
-            if (_coming is not { Done: true } next) return _coming is null ? Gone : Later;
+            if (_next is not { Done: true } next) return _next is null ? Gone : Later;
             if (next.Length == 0 || offset != next.At) return Gone; // named by the store
-            if (_here is not null) _store.EndRead(_here);
-            (_here, _coming) = (block = next, null);
-            if (block.At + block.Length < _file.Bytes) _coming = _store.BeginRead(this, _file, block.At + block.Length, block.Number + 1);
+            if (_current is not null) _store.EndRead(_current);
+            (_current, _next) = (block = next, null);
+            if (block.At + block.Length < _file.Bytes) _next = _store.BeginRead(this, _file, block.At + block.Length, block.Number + 1);
         }
         int count = (int)Math.Min(into.Length, block.At + block.Length - offset);
         block.Bytes.AsSpan((int)(offset - block.At), count).CopyTo(into);
@@ -49,10 +49,10 @@ internal sealed class BodyStream
     {
         if (_ended) return;
         _ended = true;
-        if (_here is not null) _store.EndRead(_here);
-        if (_coming is { Done: true }) _store.EndRead(_coming);
-        bool reading = _coming is { Done: false };
-        _here = null;
+        if (_current is not null) _store.EndRead(_current);
+        if (_next is { Done: true }) _store.EndRead(_next);
+        bool reading = _next is { Done: false };
+        _current = null;
         if (!reading) _store.Unpin(_file.Handle);
     }
 

@@ -27,7 +27,7 @@ internal sealed class SnapshotFile(long token, int partition, SnapshotIdentity i
 }
 
 /// <summary>The result of verifying a snapshot file with reads that bypass the page cache.</summary>
-internal readonly record struct SnapshotCheck(bool Whole, long BadOffset, long Bytes, long Rows, ConfigurationAt? Configuration)
+internal readonly record struct SnapshotCheck(bool IsIntact, long BadOffset, long Bytes, long Rows, ConfigurationAt? Configuration)
 {
     /// <summary>Reads every block past the page cache, in order, up to the last one (storage.md §4.3, §4.5).</summary>
     public static SnapshotCheck Of(IDiskFile file, int partition, in SnapshotIdentity identity)

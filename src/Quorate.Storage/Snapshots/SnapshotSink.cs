@@ -44,7 +44,7 @@ internal abstract class SnapshotSink
     internal long WrittenMark { get; init; }
 
     /// <summary>Gets an existing file that already covers this snapshot. If set, nothing is written and that file is reported.</summary>
-    internal SnapshotFile? Already { get; init; }
+    internal SnapshotFile? Existing { get; init; }
 
     /// <summary>Abandons the snapshot. Its file is deleted, and no event is raised.</summary>
     public void Abandon()
@@ -92,7 +92,7 @@ internal sealed class SnapshotWriter : SnapshotSink
     public void Append(ReadOnlySpan<byte> slice)
     {
         Position += 4 + slice.Length;
-        if (Already is not null || Abandoned) return;
+        if (Existing is not null || Abandoned) return;
         Span<byte> length = stackalloc byte[4];
         System.Buffers.Binary.BinaryPrimitives.WriteInt32LittleEndian(length, slice.Length);
         Put(length);
@@ -103,7 +103,7 @@ internal sealed class SnapshotWriter : SnapshotSink
     /// <summary>Ends the snapshot. The store later raises Stored or Failed.</summary>
     public void Finish(long rows)
     {
-        if (Already is null && !Abandoned)
+        if (Existing is null && !Abandoned)
         {
             if (_content > 0) Flush(last: false);
             SnapshotFormat.WriteCounts(_block.AsSpan(SnapshotFormat.HeadBytes), _blocks, rows, _appends, Identity.Digest);
@@ -156,7 +156,7 @@ internal sealed class SnapshotReceiver : SnapshotSink
     /// <summary>Takes the next bytes; copies them.</summary>
     public void Append(ReadOnlySpan<byte> raw)
     {
-        if (Already is not null || Abandoned) return;
+        if (Existing is not null || Abandoned) return;
         if (Total + _used + raw.Length > _expected)
             Broken = $"{PartPath}: received more bytes than announced"; // it fails at Finish, and nothing more is kept
         while (raw.Length > 0 && Broken is null)
@@ -174,7 +174,7 @@ internal sealed class SnapshotReceiver : SnapshotSink
     public void Finish()
     {
         if (_used > 0) Flush();
-        if (Already is null && Total != _expected)
+        if (Existing is null && Total != _expected)
             Broken ??= FormattableString.Invariant($"{PartPath}: received {Total} of {_expected} bytes");
         Finished = true;
     }

@@ -83,7 +83,7 @@ internal sealed partial class SnapshotStore
         if (c.Installed && (log.Facts.Installed.Index != c.Index || log.Facts.Installed.Term != c.Term)) return null; // no durable switch names it
         var check = readable ? SnapshotCheck.Of(c.File, c.Partition, identity) : default;
         Mutants.Swap(Mutant.SnapshotUsedUnread, ref check, new SnapshotCheck(true, 0, c.File.Length, 0, null));
-        if (!check.Whole)
+        if (!check.IsIntact)
         {
             Rules.Reached(Rule.DamagedSnapshotPassed);
             bad ??= new StorageDamage(c.Path, check.BadOffset, c.Partition, 0, c.Index, Format($"partition {c.Partition}: the snapshot at {c.Index} is damaged"));
@@ -101,7 +101,7 @@ internal sealed partial class SnapshotStore
         // snapshot covers the entries below it, and those above it come from no valid leader.
         if (!log.Map.Matches(at.Index, at.Term)) _journal.SwitchAtOpening(log.Number, at, file.Configuration);
         else if (log.Facts.Mark.Count > 0 && log.Facts.Mark[0].Index <= at.Index) _journal.BeginAtOpening(log.Number, at); // what is damaged below stands whole in the snapshot
-        log.SnapshotIs(at, log.Map.IsEmpty ? log.WrittenMark : 0);
+        log.SetNewestSnapshot(at, log.Map.IsEmpty ? log.WrittenMark : 0);
     }
 
     private void Remove(Candidate c)

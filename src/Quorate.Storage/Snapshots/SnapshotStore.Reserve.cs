@@ -22,7 +22,7 @@ internal sealed partial class SnapshotStore
     internal long StateBytes { get; private set; }
 
     /// <summary>Records the encoded size of a partition's state, which hosts pass to <see cref="PartitionLog.SnapshotDue"/>.</summary>
-    internal void StateIs(int partition, long bytes)
+    internal void SetStateBytes(int partition, long bytes)
     {
         if (_stateBytes.TryGetValue(partition, out long before) && before == bytes) return;
         _stateBytes[partition] = bytes;

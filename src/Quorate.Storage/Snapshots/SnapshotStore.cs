@@ -57,7 +57,7 @@ internal sealed partial class SnapshotStore
         {
             PartPath = StorePaths.Snapshot(_folder, partition, identity, installed: false) + StorePaths.Part,
             WrittenMark = log.WrittenMark,
-            Already = Find(f => f.Partition == partition && !f.Retired && f.Identity.Index >= identity.Index && (!f.Installed || f.Identity == log.Facts.Installed)),
+            Existing = Find(f => f.Partition == partition && !f.Retired && f.Identity.Index >= identity.Index && (!f.Installed || f.Identity == log.Facts.Installed)),
         };
         Begin(writer);
         return writer;
@@ -69,7 +69,7 @@ internal sealed partial class SnapshotStore
         var receiver = new SnapshotReceiver(this, partition, identity, bytes)
         {
             PartPath = StorePaths.Snapshot(_folder, partition, identity, installed: true) + StorePaths.Part,
-            Already = Find(f => f.Partition == partition && !f.Retired && f.Installed && f.Identity == identity),
+            Existing = Find(f => f.Partition == partition && !f.Retired && f.Installed && f.Identity == identity),
         };
         Begin(receiver);
         return receiver;
@@ -97,12 +97,12 @@ internal sealed partial class SnapshotStore
     internal void Forget(int partition)
     {
         Abandon(partition);
-        StateIs(partition, 0);
+        SetStateBytes(partition, 0);
         foreach (var file in _files.ToArray())
         {
             if (file.Partition != partition || file.Retired) continue;
             file.Retired = true;
-            if (file.Pins <= 0) LetGo(file);
+            if (file.Pins <= 0) Release(file);
         }
     }
 
@@ -180,7 +180,7 @@ internal sealed partial class SnapshotStore
     {
         if (FileOf(body) is not { } file) return;
         file.Pins--;
-        if (file.Retired && file.Pins <= 0) LetGo(file);
+        if (file.Retired && file.Pins <= 0) Release(file);
     }
 
     /// <summary>Opens a snapshot for restoring, or returns null if it no longer exists.</summary>
@@ -229,7 +229,7 @@ internal sealed partial class SnapshotStore
     }
 
     /// <summary>Completes finished disk work, or returns false if it is not this store's.</summary>
-    internal bool Take(DiskWork work)
+    internal bool Complete(DiskWork work)
     {
         switch (work)
         {
@@ -283,7 +283,7 @@ internal sealed partial class SnapshotStore
     private void Begin(SnapshotSink sink)
     {
         _sinks.Add(sink);
-        if (sink.Already is not null) return;
+        if (sink.Existing is not null) return;
         sink.FromReserve = TakeReserve(sink is SnapshotWriter);
         _disk.Submit(DiskQueue.Background, new OpenSnapshotWork(sink, sink.PartPath, sink.FromReserve ? Path.Join(_folder, StorePaths.ReserveName) : null));
     }
@@ -300,7 +300,7 @@ internal sealed partial class SnapshotStore
         if (sink.Publishing) return;
         if (sink.Abandoned)
         {
-            if (sink.Already is null) GiveUp(sink); // behind what it still writes
+            if (sink.Existing is null) GiveUp(sink); // behind what it still writes
             sink.Over = true;
             return;
         }
@@ -311,7 +311,7 @@ internal sealed partial class SnapshotStore
         }
         if (!sink.Finished || sink.HasWaiting) return;
         sink.Publishing = true;
-        if (sink.Already is { } already)
+        if (sink.Existing is { } already)
         {
             sink.Over = true;
             Report(sink, already);
@@ -343,7 +343,7 @@ internal sealed partial class SnapshotStore
         _files.Add(file);
         if (own)
         {
-            _journal.Partition(sink.Partition).SnapshotIs(sink.Identity, sink.WrittenMark);
+            _journal.Partition(sink.Partition).SetNewestSnapshot(sink.Identity, sink.WrittenMark);
             Replace(file);
         }
         Report(sink, file);
@@ -351,7 +351,7 @@ internal sealed partial class SnapshotStore
 
     private void Report(SnapshotSink sink, SnapshotFile file) =>
         _events.Add(new SnapshotEvent(sink is SnapshotWriter ? SnapshotEventKind.Stored : SnapshotEventKind.Received, sink.Partition,
-            sink is SnapshotWriter && sink.Already is not null ? file.Identity : sink.Identity, file.Handle, ""));
+            sink is SnapshotWriter && sink.Existing is not null ? file.Identity : sink.Identity, file.Handle, ""));
 
     /// <summary>
     /// Retires the partition's older files, once the new one is verified and, if it came from a leader, its switch is durable.
@@ -363,13 +363,13 @@ internal sealed partial class SnapshotStore
             if (f.Partition != by.Partition || f == by || f.Retired) continue;
             if (f.Identity.Index > by.Identity.Index || IsSwitching(f)) continue;
             f.Retired = true;
-            if (f.Pins <= 0) LetGo(f);
+            if (f.Pins <= 0) Release(f);
         }
     }
 
     private bool IsSwitching(SnapshotFile file) => _switching.Exists(s => s.Token == file.Token);
 
-    private void LetGo(SnapshotFile file)
+    private void Release(SnapshotFile file)
     {
         _files.Remove(file);
         if (IsNamed(file.Path))

@@ -77,7 +77,7 @@ internal sealed class PublishSnapshotWork(SnapshotSink sink, string folder, stri
         {
             throw new DiskException(DiskFailure.Broken, $"{Path}: {newer.Message}", newer); // a leader of a newer version sent it: this one file is of no use
         }
-        if (!Check.Whole)
+        if (!Check.IsIntact)
             throw new DiskException(DiskFailure.Broken,
                 FormattableString.Invariant($"{Path}: the snapshot failed verification at offset {Check.BadOffset}"));
     }

@@ -94,10 +94,10 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
             var drop = _network.ReadBuffer;
             for (int i = 0; i < 16 && Receive(drop) > 0; i++) { }
         }
-        LetGo();
+        ReleaseDescriptor();
     }
 
-    private void LetGo()
+    private void ReleaseDescriptor()
     {
         if (Slot != 0) _network.Unwatch(this);
         Descriptor!.Dispose();
@@ -150,7 +150,7 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
             return;
         }
         _error = error;
-        LetGo();
+        ReleaseDescriptor();
         Next();
     }
 }

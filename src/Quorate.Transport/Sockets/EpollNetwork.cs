@@ -10,11 +10,11 @@ namespace Quorate.Transport.Sockets;
 /// </summary>
 internal sealed unsafe class EpollNetwork : SocketNetwork
 {
-    private const int EventsATurn = 512, WakeupSlot = 0;
+    private const int EventsPerTurn = 512, WakeupSlot = 0;
     private static readonly int s_stride = RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.X86 ? 12 : 16;
 
     private readonly Descriptor _epoll;
-    private readonly byte[] _events = GC.AllocateArray<byte>(EventsATurn * 16, pinned: true);
+    private readonly byte[] _events = GC.AllocateArray<byte>(EventsPerTurn * 16, pinned: true);
     private readonly List<object?> _slots = [null];
     private readonly Stack<int> _free = new();
     private readonly List<int> _freed = [];
@@ -60,7 +60,7 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
     {
         foreach (int slot in _freed) _free.Push(slot);
         _freed.Clear();
-        fixed (byte* events = _events) _ready = Libc.epoll_wait(_epoll.Number, events, EventsATurn, timeoutMillis);
+        fixed (byte* events = _events) _ready = Libc.epoll_wait(_epoll.Number, events, EventsPerTurn, timeoutMillis);
         if (_ready >= 0) return;
         int error = Marshal.GetLastPInvokeError();
         _ready = 0;
@@ -156,7 +156,7 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
 
     private void AcceptAll(EpollListener listener)
     {
-        for (int i = 0; i < AcceptsATurn && listener.ResumeAt == Instant.Never; i++)
+        for (int i = 0; i < AcceptsPerTurn && listener.ResumeAt == Instant.Never; i++)
         {
             var from = listener.From;
             int length = from.Size, accepted;

@@ -102,8 +102,8 @@ internal sealed class ManagedNetwork : SocketNetwork
         // The last one takes the place, so that leaving costs the same however many there are.
         var gone = (ManagedConnection)connection;
         var last = _connections[^1];
-        _connections[gone.Place] = last;
-        last.Place = gone.Place;
+        _connections[gone.ListIndex] = last;
+        last.ListIndex = gone.ListIndex;
         _connections.RemoveAt(_connections.Count - 1);
     }
 
@@ -112,13 +112,13 @@ internal sealed class ManagedNetwork : SocketNetwork
 
     private void Remember(ManagedConnection connection)
     {
-        connection.Place = _connections.Count;
+        connection.ListIndex = _connections.Count;
         _connections.Add(connection);
     }
 
     private void AcceptAll(ManagedListener listener)
     {
-        for (int i = 0; i < AcceptsATurn && (i == 0 || listener.Socket.Poll(0, SelectMode.SelectRead)); i++)
+        for (int i = 0; i < AcceptsPerTurn && (i == 0 || listener.Socket.Poll(0, SelectMode.SelectRead)); i++)
         {
             Socket socket;
             try
@@ -160,7 +160,7 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
     private int _candidate;
     private string _failure = "";
 
-    public int Place;
+    public int ListIndex;
 
     public Socket? Socket { get; private set; } = socket;
 

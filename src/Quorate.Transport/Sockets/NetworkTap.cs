@@ -12,7 +12,7 @@ internal abstract class NetworkTap
     /// <summary>Called for an accepted connection, before it has an owner.</summary>
     public abstract void Accepted(Connection connection, Func<Connection, IConnectionOwner?> accept);
 
-    public abstract void Dialled(Connection connection);
+    public abstract void Dialed(Connection connection);
 
     public abstract void Connected(Connection connection);
 

@@ -17,7 +17,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     internal const int Backlog = 4096;
 
     /// <summary>Connections accepted from one listener in one turn.</summary>
-    internal const int AcceptsATurn = 256;
+    internal const int AcceptsPerTurn = 256;
 
     /// <summary>Micros without accepting after the process ran out of descriptors.</summary>
     internal const long AcceptPauseMicros = 100_000;
@@ -84,18 +84,18 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     {
         var (host, port) = Endpoints.Split(address);
         var connection = NewDial();
-        Dialling(connection, owner);
+        BeginDial(connection, owner);
         if (IPAddress.TryParse(host, out var number)) ((IDial)connection).Dial([new IPEndPoint(number, port)]);
         else _ = Task.Run(() => ResolveAsync(host, port, connection));
         return connection;
     }
 
-    internal void Dialling(SocketConnection connection, IConnectionOwner owner)
+    internal void BeginDial(SocketConnection connection, IConnectionOwner owner)
     {
         connection.Connecting = true;
         connection.Owner = owner;
         Count++;
-        Tap?.Dialled(connection);
+        Tap?.Dialed(connection);
     }
 
     /// <summary>

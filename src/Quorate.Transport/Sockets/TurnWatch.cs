@@ -23,7 +23,7 @@ internal sealed class TurnWatch : ITurnWatch
         "proposing and deciding", "writing the journal", "applying entries", "a snapshot", "sending",
     ];
 
-    private static readonly double s_ticksAMicro = Stopwatch.Frequency / 1e6;
+    private static readonly double s_ticksPerMicro = Stopwatch.Frequency / 1e6;
 
     private readonly long[] _ticks = new long[s_names.Length];
     private TurnPart _part;
@@ -76,12 +76,12 @@ internal sealed class TurnWatch : ITurnWatch
         string between = ": ";
         foreach (int part in Enumerable.Range(0, _ticks.Length).OrderByDescending(i => _ticks[i]).Take(3))
         {
-            long micros = (long)(_ticks[part] / s_ticksAMicro);
+            long micros = (long)(_ticks[part] / s_ticksPerMicro);
             if (micros < took / 10) break;
             text.Append(between).Append(CultureInfo.InvariantCulture, $"{s_names[part]} {micros / 1000} ms");
             between = ", ";
         }
-        long waited = ran < 0 ? 0 : now - _sampledAt - ran - paused, journal = (long)(_ticks[(int)TurnPart.Journal] / s_ticksAMicro);
+        long waited = ran < 0 ? 0 : now - _sampledAt - ran - paused, journal = (long)(_ticks[(int)TurnPart.Journal] / s_ticksPerMicro);
         if (paused >= 1000) text.Append(CultureInfo.InvariantCulture, $"; garbage collection paused it for {paused / 1000} ms");
         if (waited < took / 2) return text.ToString();
         if (journal >= took / 2) return text.Append("; its disk is slow").ToString();

@@ -11,13 +11,13 @@ internal sealed class SecureConnection(SocketNetwork network, TlsPollSet side, H
     private int _marked;
 
     /// <summary>The index in the list of open connections, and whether it is in the list of ready ones.</summary>
-    public int Place;
+    public int ListIndex;
     public bool IsListed;
 
     protected override string FailureText => _stream!.FailureText;
 
     /// <summary>Something can be done now without waiting for an event.</summary>
-    private bool IsReady => _stream is { } stream && !Closed && ((Reading && !Closing && !stream.IsDry) || stream.IsBroken);
+    private bool IsReady => _stream is { } stream && !Closed && ((Reading && !Closing && !stream.IsDrained) || stream.IsBroken);
 
     /// <summary>Attaches the stream after the handshake.</summary>
     public void Opened(SslStream stream)
@@ -62,7 +62,7 @@ internal sealed class SecureConnection(SocketNetwork network, TlsPollSet side, H
         // A peer that rejects the local certificate reports it only after the local handshake has completed, or simply disconnects.
         if (!_hasReceived && count == Failed) notes.Log(RemoteAddress, FailureText, TlsErrors.IsRefusal(FailureText) ? 2 : 1);
         // members that dial each other at once do that
-        else if (!_hasReceived && count == 0) notes.Log(RemoteAddress, TlsErrors.Gone, notes.AreMembers ? 0 : 1);
+        else if (!_hasReceived && count == 0) notes.Log(RemoteAddress, TlsErrors.ClosedAfterHandshake, notes.AreMembers ? 0 : 1);
         _hasReceived = true;
         return count;
     }

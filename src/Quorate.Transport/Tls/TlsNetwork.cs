@@ -14,7 +14,7 @@ namespace Quorate.Transport.Sockets;
 /// <param name="certificates">The local TLS identity.</param>
 /// <param name="asked">Whether connecting peers must present a certificate.</param>
 /// <param name="notes">The log of failed handshakes.</param>
-internal sealed class TlsNetwork(SocketNetwork network, Certificates certificates, AskedCertificate asked, HandshakeFailureLog notes) : INetwork
+internal sealed class TlsNetwork(SocketNetwork network, Certificates certificates, ClientCertificatePolicy asked, HandshakeFailureLog notes) : INetwork
 {
     /// <summary>Handshakes at a time: each takes a few milliseconds of a processor.</summary>
     private const int MaxPendingHandshakes = 256;
@@ -34,7 +34,7 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
     {
         var (host, port) = Endpoints.Split(address);
         var connection = network.Secure.NewConnection(notes, "");
-        network.Dialling(connection, owner);
+        network.BeginDial(connection, owner);
         _ = Task.Run(() => DialAsync(host, port, connection));
         return connection;
     }
@@ -88,7 +88,7 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
         catch (TlsException refused)
         {
             // Port probes connect and disconnect without sending anything, so they are logged only at debug level.
-            if (!side.End.IsCancellationRequested) notes.Log(from, refused.Message, refused.Message == TlsErrors.Silent ? 0 : 2);
+            if (!side.End.IsCancellationRequested) notes.Log(from, refused.Message, refused.Message == TlsErrors.ClosedBeforeHandshake ? 0 : 2);
         }
         catch (SocketException gone)
         {
@@ -132,7 +132,7 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
         try
         {
             await socket.ConnectAsync(endPoint, timeout).ConfigureAwait(false);
-            return (await TlsHandshake.ConnectAsync(socket, host, certificates.Present, timeout).ConfigureAwait(false), "");
+            return (await TlsHandshake.ConnectAsync(socket, host, certificates.Current, timeout).ConfigureAwait(false), "");
         }
         catch (TlsException refused)
         {

@@ -62,7 +62,7 @@ internal sealed class TlsPollSet : IDisposable
     {
         var connection = new SecureConnection(_network, this, notes)
         {
-            Number = _network.NextNumber(), RemoteAddress = remote, Certificate = certificate, Place = _open.Count,
+            Number = _network.NextNumber(), RemoteAddress = remote, Certificate = certificate, ListIndex = _open.Count,
         };
         _open.Add(connection);
         return connection;
@@ -72,8 +72,8 @@ internal sealed class TlsPollSet : IDisposable
     {
         // The last one takes the place, so that leaving costs the same however many there are.
         var last = _open[^1];
-        _open[connection.Place] = last;
-        last.Place = connection.Place;
+        _open[connection.ListIndex] = last;
+        last.ListIndex = connection.ListIndex;
         _open.RemoveAt(_open.Count - 1);
     }
 

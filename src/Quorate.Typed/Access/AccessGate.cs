@@ -32,7 +32,7 @@ internal sealed class AccessGate
 
     /// <summary>Counts a new connection against maxClientCnxns and starts its handshake deadline.</summary>
     /// <returns>The connection's access, or <see langword="null"/> if its address has too many connections.</returns>
-    public ClientAccess? Admit(IGatedClient client, Connection connection, ClientShares shares)
+    public ClientAccess? Admit(IGatedClient client, Connection connection, ClientResources shares)
     {
         if (!shares.Admit(client)) return null;
         var access = new ClientAccess(this, client, connection);
@@ -45,7 +45,7 @@ internal sealed class AccessGate
     public static Refusal? Authorize(User user, in ClientRequest request)
     {
         if (request.Operation is not { } operation)
-            return new(AnswerCode.Invalid, $"this member's release does not know the operation \"{request.What}\": upgrade the member");
+            return new(AnswerCode.Invalid, $"this member's release does not know the operation \"{request.OperationName}\": upgrade the member");
         if (operation.Permission == Permission.MemberOnly)
             return new(AnswerCode.NotAllowed, $"only members may send the operation \"{operation.Name}\"");
         Mutants.Swap(Mutant.GossipSkipsGate, ref user, request.Path == RequestPath.Gossip ? User.Unrestricted : user);

@@ -15,7 +15,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     private PasswordCheck? _check;
 
     /// <summary>The name in the audit log. The client's address is used if it is empty.</summary>
-    private string _who = IAudit.NameOf(connection.Certificate);
+    private string _auditName = IAudit.NameOf(connection.Certificate);
 
     /// <summary>Whether a password is being verified. The connection decodes nothing more until that is done.</summary>
     public bool IsLoggingIn => _check is not null;
@@ -42,7 +42,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
             _check = null;
             var user = Find(name, Proof.Password);
             if (user?.Secret != claimed?.Secret) result = LoginResult.Busy; // the users changed while the password was verified
-            if (result == LoginResult.Accepted) (_user, _who) = (user, name);
+            if (result == LoginResult.Accepted) (_user, _auditName) = (user, name);
             completed(result);
         });
         users.Verify(_check);
@@ -63,7 +63,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
         string certificate = connection.Certificate;
         _user = WithoutPassword();
         Mutants.Swap(Mutant.CertificateIsAnyUser, ref _user, users.Find(certificate) ?? _user);
-        if (_user?.Proof != Proof.Certificate && users.Find(certificate) is not null) _who = "CN=" + certificate; // it is not that user
+        if (_user?.Proof != Proof.Certificate && users.Find(certificate) is not null) _auditName = "CN=" + certificate; // it is not that user
         if (_user is not null) return null;
         return certificate.Length > 0 ? $": its certificate names {certificate}, which is not a user added with --certificate" : "";
     }
@@ -86,7 +86,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
 
     /// <summary>Records an accepted write. Its line is written by the matching <see cref="AuditOutcome"/>, in the same order.</summary>
     public void AuditAccepted(in ClientRequest request) => _audited?.Begin(
-        _who, AccessGate.IsAudited(request, isRefused: false) ? request.What : "", request.AuditedName(), request.AuditedTransaction());
+        _auditName, AccessGate.IsAudited(request, isRefused: false) ? request.OperationName : "", request.AuditedName(), request.AuditedTransaction());
 
     /// <summary>Names the group that the following requests apply to.</summary>
     public void AuditIn(string? group) => _audited?.Group = group;
@@ -110,7 +110,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     public void AuditRefused(in ClientRequest request, Refusal refusal)
     {
         if (refusal.Code != AnswerCode.Busy && refusal != Refusal.SendAgain && AccessGate.IsAudited(request, isRefused: true))
-            _audited?.Refuse(_who, request.What, request.AuditedName(), IAudit.Refused + refusal.Reason, request.AuditedTransaction());
+            _audited?.Refuse(_auditName, request.OperationName, request.AuditedName(), IAudit.Refused + refusal.Reason, request.AuditedTransaction());
     }
 
     /// <summary>Records a gossip write, which is answered at once: with a code, and with a reason unless the code is Done.</summary>

@@ -41,7 +41,7 @@ internal readonly ref struct ClientRequest
     public ReadOnlySpan<byte> Arguments { get; }
 
     /// <summary>The operation's name in the audit log and in messages.</summary>
-    public string What => Operation?.Name ?? $"{(Path == RequestPath.Gossip ? "gossip" : OperationTable.NameOf(Kind))} {_code}";
+    public string OperationName => Operation?.Name ?? $"{(Path == RequestPath.Gossip ? "gossip" : OperationTable.NameOf(Kind))} {_code}";
 
     /// <summary>The fence that the request carries; the default if it has none.</summary>
     public FenceMark Fence
@@ -89,7 +89,7 @@ internal readonly ref struct ClientRequest
     }
 
     /// <summary>Decodes a name for a message or the audit log. An invalid name can be as long as a frame, so it is cut.</summary>
-    public static string Shown(ReadOnlySpan<byte> name) =>
+    public static string DisplayName(ReadOnlySpan<byte> name) =>
         Encoding.UTF8.GetString(name[..Math.Min(name.Length, PrimitiveRequest.MaxNameBytes)]);
 
     /// <summary>Gets the audit log's <c>transaction</c>: the first two parts of the id that GetIdAsync returns.</summary>
@@ -106,13 +106,13 @@ internal readonly ref struct ClientRequest
     /// <summary>Gets the audit log's <c>name</c>. A transaction is listed under the names of all its parts.</summary>
     public string AuditedName()
     {
-        if (Path != RequestPath.Command || Kind != PrimitiveKind.Transaction) return Shown(Name);
+        if (Path != RequestPath.Command || Kind != PrimitiveKind.Transaction) return DisplayName(Name);
         var names = new List<string>();
         var seen = new HashSet<string>();
         var parts = Parts();
         for (int left = parts.Int32(); left > 0 && parts.Ok; left--)
         {
-            string name = Shown(ReadPart(ref parts).Name);
+            string name = DisplayName(ReadPart(ref parts).Name);
             if (seen.Add(name)) names.Add(name);
         }
         return string.Join(", ", names);

@@ -13,7 +13,7 @@ internal static class PermissionRules
         {
             var part = ClientRequest.ReadPart(ref parts);
             if (parts.Failed) break;
-            if (part.Operation?.Has(OperationTraits.InTransaction) != true) return $"use {part.What} in a transaction";
+            if (part.Operation?.Has(OperationTraits.InTransaction) != true) return $"use {part.OperationName} in a transaction";
             var needed = request.Operation!.Has(OperationTraits.PartsOnlyName) ? Permission.ReadOrWrite : NeededFor(part);
             if (Missing(rights, part, needed) is { } missing) return missing;
         }
@@ -97,5 +97,5 @@ internal static class PermissionRules
     private static string KindOf(in ClientRequest request) =>
         request is { Path: RequestPath.Gossip, Kind: PrimitiveKind.Barrier } ? "flag" : OperationTable.NameOf(request.Kind);
 
-    private static string Describe(string verb, string kind, ReadOnlySpan<byte> name) => $"{verb} {kind} \"{ClientRequest.Shown(name)}\"";
+    private static string Describe(string verb, string kind, ReadOnlySpan<byte> name) => $"{verb} {kind} \"{ClientRequest.DisplayName(name)}\"";
 }

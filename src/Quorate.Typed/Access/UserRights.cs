@@ -18,15 +18,15 @@ internal enum Right : byte
 /// <summary>The permissions of one user, by UTF-8 prefix. Permissions of several matching prefixes add up.</summary>
 internal sealed class UserRights
 {
-    private readonly (byte[] Prefix, Right Right)[] _given;
+    private readonly (byte[] Prefix, Right Right)[] _granted;
 
     /// <summary>Creates the set. Write permission on every name includes managing every group.</summary>
     public UserRights(IEnumerable<(byte[] Prefix, Right Right)> given)
     {
-        _given = [.. given.Select(static g => g.Prefix.Length == 0 && Has(g.Right, Right.Write) ? (g.Prefix, g.Right | Right.Manage) : g)];
-        WritesSomething = Array.Exists(_given, static g => Has(g.Right, Right.Write));
-        UsesSomeData = Array.Exists(_given, static g => Has(g.Right, Right.Read | Right.Write));
-        WritesUnreadNames = Array.Exists(_given, g => Has(g.Right, Right.Write) && !Allows(Right.Read, g.Prefix));
+        _granted = [.. given.Select(static g => g.Prefix.Length == 0 && Has(g.Right, Right.Write) ? (g.Prefix, g.Right | Right.Manage) : g)];
+        WritesSomething = Array.Exists(_granted, static g => Has(g.Right, Right.Write));
+        UsesSomeData = Array.Exists(_granted, static g => Has(g.Right, Right.Read | Right.Write));
+        WritesUnreadNames = Array.Exists(_granted, g => Has(g.Right, Right.Write) && !Allows(Right.Read, g.Prefix));
     }
 
     public static UserRights None { get; } = new([]);
@@ -45,14 +45,14 @@ internal sealed class UserRights
     public bool Allows(Right anyOf, ReadOnlySpan<byte> name) => Has(Of(name), anyOf);
 
     /// <summary>Checks whether these permissions allow everything that <paramref name="other"/> allows.</summary>
-    public bool Includes(UserRights other) => Array.TrueForAll(other._given, g => (Of(g.Prefix) & g.Right) == g.Right);
+    public bool Includes(UserRights other) => Array.TrueForAll(other._granted, g => (Of(g.Prefix) & g.Right) == g.Right);
 
     private static bool Has(Right rights, Right anyOf) => (rights & anyOf) != 0;
 
     private Right Of(ReadOnlySpan<byte> name)
     {
         var all = Right.None;
-        foreach (var (prefix, right) in _given)
+        foreach (var (prefix, right) in _granted)
             if (name.StartsWith(prefix)) all |= right;
         return all;
     }

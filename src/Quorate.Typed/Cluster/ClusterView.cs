@@ -24,7 +24,7 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
     public string ClientAddresses(bool secure)
     {
         var all = member.Sessions.Configuration.Members.Select(m =>
-            ClientPlaces.Reachable(secure ? SecureOf(m.Id) : ClientOf(m.Id), m.Address,
+            ClientEndpoints.Reachable(secure ? SecureOf(m.Id) : ClientOf(m.Id), m.Address,
             IsSelf(m.Id)));
         return string.Join(',', all.Where(a => a.Length > 0));
     }
@@ -47,7 +47,7 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
         }
     }
 
-    public RulesWatch Rules => member.Rules;
+    public RulesMonitor Rules => member.Rules;
 
     public FenceLookups? Fences => member.Fences;
 
@@ -65,7 +65,7 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
 
     public string? LabelsUnsupportedReason => member.Groups?.Planner.ValidateLabelSupport();
 
-    public PeerWatch? Peers => member.Peers;
+    public FailureDetectorHost? Peers => member.Peers;
 
     public Messenger? Messages => member.Messages;
 

@@ -24,7 +24,7 @@ internal interface ICluster
     string? TypedUnsupportedReason { get; }
 
     /// <summary>Gets the level of replicated rules that this member may use.</summary>
-    RulesWatch Rules { get; }
+    RulesMonitor Rules { get; }
 
     /// <summary>Gets the lookups of locks in other partitions, or <see langword="null"/> where groups cannot exist.</summary>
     FenceLookups? Fences { get; }
@@ -53,7 +53,7 @@ internal interface ICluster
     /// <summary>
     /// Gets the presence of members and clients, or <see langword="null"/> if it is not tracked. It is only reported to clients.
     /// </summary>
-    PeerWatch? Peers => null;
+    FailureDetectorHost? Peers => null;
 
     /// <summary>Gets the relay for messages between clients, or <see langword="null"/> if this member has none.</summary>
     Messenger? Messages => null;

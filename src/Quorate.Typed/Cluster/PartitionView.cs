@@ -12,7 +12,7 @@ internal sealed class PartitionView(Member member, ISessions sessions, Func<Clus
 
     public string? TypedUnsupportedReason => null;
 
-    public RulesWatch Rules => member.Rules;
+    public RulesMonitor Rules => member.Rules;
 
     public FenceLookups? Fences => member.Fences;
 
@@ -26,7 +26,7 @@ internal sealed class PartitionView(Member member, ISessions sessions, Func<Clus
             bool isSelf = m.Id == sessions.Self;
             string address = isSelf ? (secure ? member.SecureClientAddress : member.ClientAddress)
                 : member.Facts.Of(m.Id) is { } fact ? (secure ? fact.Secure : fact.Client) : "";
-            if (ClientPlaces.Reachable(address, m.Address, isSelf) is { Length: > 0 } reachable) all.Add(reachable);
+            if (ClientEndpoints.Reachable(address, m.Address, isSelf) is { Length: > 0 } reachable) all.Add(reachable);
         }
         return string.Join(',', all);
     }

@@ -62,7 +62,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
         var asked = ClientRequest.Of(command);
         int cost = UnconfirmedResponses.CostOf(asked);
         var denial = client.Access.Authorize(asked);
-        bool releases = denial is not null && OwnEntries.IsRemoval(asked, client.Frontend.Store, client.SessionId);
+        bool releases = denial is not null && OwnedEntries.IsRemoval(asked, client.Frontend.Store, client.SessionId);
         if (((releases ? null : denial) ?? CheckLimits(command, asked, request.Length, cost)) is { } refusal)
         {
             client.Access.AuditRefused(asked, refusal);

@@ -52,7 +52,7 @@ internal sealed class ConnectionFollows(FramedConnection client)
             bool continues = version >= _feed.Recent.Since && version <= applied;
             WriteFollowing(id, continues ? version : applied, continues);
             if (!continues) return true;
-            long next = _feed.Recent.FirstBehind(version, follow.Range);
+            long next = _feed.Recent.FirstAfter(version, follow.Range);
             if (next < _feed.Recent.End) MarkLate(follow, next);
             SendLate();
         }
@@ -122,9 +122,9 @@ internal sealed class ConnectionFollows(FramedConnection client)
     {
         while (client.IsOpen && _late.TryPeek(out var follow))
         {
-            if (!follow.IsOver && !SendLate(follow)) return false;
+            if (!follow.IsRemoved && !SendLate(follow)) return false;
             _late.Dequeue();
-            if (!follow.IsOver) _feed.Follows.Resume(follow);
+            if (!follow.IsRemoved) _feed.Follows.Resume(follow);
         }
         return true;
     }

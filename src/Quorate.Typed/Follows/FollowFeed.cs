@@ -7,7 +7,7 @@ namespace Quorate.Typed;
 /// Records the changes of one partition and delivers them to its follows in log order. The last change of each version in a range is
 /// marked, so that a client can tell when the version is complete (primitives.md §6).
 /// </summary>
-internal sealed class FollowFeed(ClientShares shares)
+internal sealed class FollowFeed(ClientResources shares)
 {
     private readonly List<FollowedRange> _found = [], _held = [];
     private long _version;
@@ -18,7 +18,7 @@ internal sealed class FollowFeed(ClientShares shares)
 
     public void Add(in RowChange change)
     {
-        if (!Recent.IsOn) return;
+        if (!Recent.IsEnabled) return;
         if (change.Version != _version) CompleteVersion();
         _version = change.Version;
         long position = Recent.Add(change);
@@ -41,7 +41,7 @@ internal sealed class FollowFeed(ClientShares shares)
             range.Held = -1;
         }
         _held.Clear();
-        ShareMemory(Recent.IsOn && !_isDisconnected);
+        ShareMemory(Recent.IsEnabled && !_isDisconnected);
     }
 
     private void Deliver(FollowedRange range, bool isLast)
@@ -52,7 +52,7 @@ internal sealed class FollowFeed(ClientShares shares)
         {
             var follow = range.Follows[i];
             follow.Client.Notify(follow, range.Held, frame, isLast);
-            if (follow.Place == i) i++; // otherwise it became late, and another follow has moved to this index
+            if (follow.ListIndex == i) i++; // otherwise it became late, and another follow has moved to this index
         }
     }
 
@@ -62,7 +62,7 @@ internal sealed class FollowFeed(ClientShares shares)
     /// </summary>
     public void OnAllDisconnected()
     {
-        if (_isDisconnected) Recent.Forget();
+        if (_isDisconnected) Recent.Clear();
         _isDisconnected = true;
         ShareMemory(false);
     }
@@ -72,7 +72,7 @@ internal sealed class FollowFeed(ClientShares shares)
     /// <summary>Keeps changes from the specified version on, unless it does so already.</summary>
     public void KeepChanges(long version)
     {
-        if (!Recent.IsOn) ShareMemory(true);
+        if (!Recent.IsEnabled) ShareMemory(true);
         Recent.Begin(version);
     }
 

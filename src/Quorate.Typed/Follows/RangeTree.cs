@@ -18,7 +18,7 @@ internal sealed class RangeTree
 
     public int Count { get; private set; }
 
-    /// <summary>Gets the number of nodes that <see cref="FindHolding(ReadOnlySpan{byte}, List{FollowedRange})"/> has visited.</summary>
+    /// <summary>Gets the number of nodes that <see cref="FindContaining(ReadOnlySpan{byte}, List{FollowedRange})"/> has visited.</summary>
     public long Visited { get; private set; }
 
     /// <summary>Returns the range that has the same start and end, or <see langword="null"/>.</summary>
@@ -35,16 +35,16 @@ internal sealed class RangeTree
     /// <summary>Removes a range that was added.</summary>
     public void Remove(FollowedRange range) => (_root, Count) = (Remove(_root!, range), Count - 1);
 
-    public void FindHolding(ReadOnlySpan<byte> key, List<FollowedRange> into) => FindHolding(_root, key, into);
+    public void FindContaining(ReadOnlySpan<byte> key, List<FollowedRange> into) => FindContaining(_root, key, into);
 
-    private void FindHolding(Node? node, ReadOnlySpan<byte> key, List<FollowedRange> into)
+    private void FindContaining(Node? node, ReadOnlySpan<byte> key, List<FollowedRange> into)
     {
         for (; node is not null && (node.HighestEnd.Length == 0 || key.SequenceCompareTo(node.HighestEnd) < 0); node = node.Right)
         {
             Visited++;
-            FindHolding(node.Left, key, into);
+            FindContaining(node.Left, key, into);
             if (key.SequenceCompareTo(node.Range.From) < 0) return;
-            if (node.Range.Holds(key)) into.Add(node.Range);
+            if (node.Range.Contains(key)) into.Add(node.Range);
         }
     }
 
@@ -75,17 +75,17 @@ internal sealed class RangeTree
         return Balance(node);
     }
 
-    private static int Tilt(Node node) => (node.Left?.Height ?? 0) - (node.Right?.Height ?? 0);
+    private static int BalanceFactor(Node node) => (node.Left?.Height ?? 0) - (node.Right?.Height ?? 0);
 
     private static Node Balance(Node node)
     {
-        if (Tilt(node) > 1)
+        if (BalanceFactor(node) > 1)
         {
-            if (Tilt(node.Left!) < 0) node.Left = RotateLeft(node.Left!);
+            if (BalanceFactor(node.Left!) < 0) node.Left = RotateLeft(node.Left!);
             return RotateRight(node);
         }
-        if (Tilt(node) >= -1) return Update(node);
-        if (Tilt(node.Right!) > 0) node.Right = RotateRight(node.Right!);
+        if (BalanceFactor(node) >= -1) return Update(node);
+        if (BalanceFactor(node.Right!) > 0) node.Right = RotateRight(node.Right!);
         return RotateLeft(node);
     }
 

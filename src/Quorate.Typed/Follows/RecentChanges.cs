@@ -42,7 +42,7 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     }
 
     /// <summary>Gets a value indicating whether changes are kept. That begins with the first follow.</summary>
-    public bool IsOn { get; private set; }
+    public bool IsEnabled { get; private set; }
 
     /// <summary>Gets the version after which every change is available.</summary>
     public long Since { get; private set; }
@@ -60,8 +60,8 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     /// <summary>Starts keeping the changes after the specified version.</summary>
     public void Begin(long version)
     {
-        if (IsOn) return;
-        (IsOn, Since) = (true, version);
+        if (IsEnabled) return;
+        (IsEnabled, Since) = (true, version);
         if (_segments.Length > 0) return;
         _segments = new Segment[(int)BitOperations.RoundUpToPowerOf2((uint)(maxBytes / segmentBytes) + 1)];
         ResizeTable();
@@ -77,10 +77,10 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     }
 
     /// <summary>Discards all changes, because the state is about to be replaced.</summary>
-    public void Forget()
+    public void Clear()
     {
         while (_first < _next) Drop();
-        IsOn = false;
+        IsEnabled = false;
     }
 
     /// <summary>Keeps at most the specified number of bytes from now on, but always one segment of the usual size.</summary>
@@ -116,7 +116,7 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
         w.Int64(change.Version);
         w.Bool(false);
         w.Sized(change.Key);
-        w.Bool(change.IsThere);
+        w.Bool(change.Exists);
         w.Sized(change.Value);
         TypedFrames.End(w, frame);
         LastOf(hash) = LastOf(Hash64.Of(change.Key, hash)) = _newestPosition = position;
@@ -159,7 +159,7 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     /// <summary>
     /// Returns the position of the first change after a version, or <see cref="End"/> if the range has not changed since.
     /// </summary>
-    public long FirstBehind(long version, FollowedRange range)
+    public long FirstAfter(long version, FollowedRange range)
     {
         long last = LastOf(range.Hash);
         if (last < 0 || !Has(last) || VersionOf(FrameAt(last)) <= version) return End;
@@ -202,7 +202,7 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
         int scope = ScopeLength(entry);
         if (!entry.Slice(HeaderBytes, scope).SequenceEqual(range.Scope)) return false;
         var key = entry[(HeaderBytes + scope + KeyAt)..];
-        return range.Holds(key.Slice(4, BinaryPrimitives.ReadInt32LittleEndian(key)));
+        return range.Contains(key.Slice(4, BinaryPrimitives.ReadInt32LittleEndian(key)));
     }
 
     public long After(long position) => Normalize(position + BinaryPrimitives.ReadInt32LittleEndian(EntryAt(position)));

@@ -12,12 +12,12 @@ internal sealed class RowFollow(ConnectionFollows client, long id, FollowedRange
     public FollowedRange Range = range;
 
     /// <summary>The index in <see cref="FollowedRange.Follows"/>, or -1 while the follow is suspended.</summary>
-    public int Place = -1;
+    public int ListIndex = -1;
 
     /// <summary>While the follow is late, the position of its first unsent change in <see cref="RecentChanges"/>.</summary>
     public long Next;
 
-    public bool IsOver;
+    public bool IsRemoved;
 }
 
 /// <summary>A range of keys in one primitive, with the follows on exactly that range.</summary>
@@ -41,13 +41,13 @@ internal sealed class FollowedRange(byte[] scope, byte[] from, byte[] to)
     /// <summary>Gets the hash under which <see cref="RecentChanges"/> records the last change of the row or primitive.</summary>
     public ulong Hash => IsKey ? Hash64.Of(From, Hash64.Of(Scope, 0)) : Hash64.Of(Scope, 0);
 
-    public bool Holds(ReadOnlySpan<byte> key) => key.SequenceCompareTo(From) >= 0 && (To.Length == 0 || key.SequenceCompareTo(To) < 0);
+    public bool Contains(ReadOnlySpan<byte> key) => key.SequenceCompareTo(From) >= 0 && (To.Length == 0 || key.SequenceCompareTo(To) < 0);
 }
 
 /// <summary>Indexes the follows of one partition by range. Follows on equal ranges share one <see cref="FollowedRange"/>.</summary>
 internal sealed class RowFollows
 {
-    private readonly Dictionary<byte[], Primitive> _primitives = new(KeyBytes.Instance);
+    private readonly Dictionary<byte[], Primitive> _primitives = new(ByteKeyComparer.Instance);
     private readonly Dictionary<byte[], Primitive>.AlternateLookup<ReadOnlySpan<byte>> _find;
     private readonly ByteWriter _scope = new(256);
 
@@ -56,7 +56,7 @@ internal sealed class RowFollows
     /// <summary>The followed keys and ranges of one primitive.</summary>
     private sealed class Primitive
     {
-        public readonly Dictionary<byte[], FollowedRange> Keys = new(KeyBytes.Instance);
+        public readonly Dictionary<byte[], FollowedRange> Keys = new(ByteKeyComparer.Instance);
         public readonly RangeTree Ranges = new();
     }
 
@@ -72,8 +72,8 @@ internal sealed class RowFollows
 
     public void Remove(RowFollow follow)
     {
-        if (follow.IsOver) return;
-        follow.IsOver = true;
+        if (follow.IsRemoved) return;
+        follow.IsRemoved = true;
         Count--;
         Suspend(follow);
     }
@@ -90,19 +90,19 @@ internal sealed class RowFollows
             if (range.IsKey) primitive.Keys.Add(range.From, range);
             else primitive.Ranges.Add(range);
         }
-        (follow.Range, follow.Place) = (range, range.Follows.Count);
+        (follow.Range, follow.ListIndex) = (range, range.Follows.Count);
         range.Follows.Add(follow);
     }
 
     /// <summary>Hides a follow from changes. A late follow reads the recent changes instead, so it costs a change nothing.</summary>
     public void Suspend(RowFollow follow)
     {
-        if (follow.Place < 0) return;
+        if (follow.ListIndex < 0) return;
         var range = follow.Range;
         var last = range.Follows[^1];
-        range.Follows[follow.Place] = last;
-        last.Place = follow.Place;
-        follow.Place = -1;
+        range.Follows[follow.ListIndex] = last;
+        last.ListIndex = follow.ListIndex;
+        follow.ListIndex = -1;
         range.Follows.RemoveAt(range.Follows.Count - 1);
         if (range.Follows.Count > 0) return;
         var primitive = _primitives[range.Scope];
@@ -117,7 +117,7 @@ internal sealed class RowFollows
         if (Count == 0 || !_find.TryGetValue(Scope(change.Kind, change.Name), out var primitive)) return;
         if (primitive.Keys.Count > 0
             && primitive.Keys.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(change.Key, out var row)) into.Add(row);
-        primitive.Ranges.FindHolding(change.Key, into);
+        primitive.Ranges.FindContaining(change.Key, into);
     }
 
     private ReadOnlySpan<byte> Scope(PrimitiveKind kind, ReadOnlySpan<byte> name)

@@ -12,13 +12,13 @@ internal abstract class FramedConnection : PacedConnection
     private protected FramedConnection(TypedFrontend frontend, Connection connection, ISessions sessions) : base(frontend.Shares, connection, sessions)
     {
         (Frontend, Charges) = (frontend, new ConnectionMemory(this));
-        Address = ClientAddress.Whole(ClientAddress.HostOf(connection.RemoteAddress));
+        Address = ClientAddress.Expand(ClientAddress.HostOf(connection.RemoteAddress));
     }
 
     internal TypedFrontend Frontend { get; }
     internal ConnectionMemory Charges { get; }
     internal ISessions Sessions => _sessions;
-    internal ClientShares Shares => _shares;
+    internal ClientResources Shares => _shares;
     internal ByteWriter Out => _connection.Output;
     internal int SessionTimeoutMillis => _timeout;
     internal bool IsOpen => _stage == Stage.Open;
@@ -36,7 +36,7 @@ internal abstract class FramedConnection : PacedConnection
     internal void FlushOutput() => Flush();
 
     /// <summary>Checks whether this turn's budget allows more work. If not, the connection is called again when it can continue.</summary>
-    internal bool MayWriteFrames() => MayGoOn();
+    internal bool MayWriteFrames() => MayContinue();
 
     internal void CountRequest() => _turnRequests++;
 
@@ -85,12 +85,12 @@ internal abstract class FramedConnection : PacedConnection
     }
 
     /// <summary>Closes the connection. A client that reads its output receives the reason, so that it can log it too.</summary>
-    internal override void HangUp(int level, string reason, string detail = "")
+    internal override void Disconnect(int level, string reason, string detail = "")
     {
         if (_stage == Stage.Gone) return;
         if (_connection.Unsent > 0 || _stage == Stage.Fresh)
         {
-            base.HangUp(level, reason, detail);
+            base.Disconnect(level, reason, detail);
             return;
         }
         WriteClosing(reason);

@@ -41,7 +41,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
 
     /// <summary>Registers the connection with the access gate.</summary>
     /// <returns><see langword="false"/> if the gate does not admit the connection.</returns>
-    internal bool Enter()
+    internal bool TryAdmit()
     {
         if (Frontend.Gate.Admit(this, _connection, _shares) is not { } access) return false;
         (Access, _commands, _reads) = (access, new(this), new(this));
@@ -51,7 +51,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     public void Revoke()
     {
         BeginTurn();
-        HangUp(2, ClosingReasons.Revoked);
+        Disconnect(2, ClosingReasons.Revoked);
     }
 
     public override void OnClosed(Connection connection, string reason)
@@ -90,10 +90,10 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         _reads.AnswerWaiting();
         int used = 0;
         while (_stage < Stage.Ending && HandleNextFrame(bytes[used..], out int consumed)) used += consumed;
-        if (_stage == Stage.Handshaking && used < bytes.Length) Holding(Hold.Handshake);
-        if (Access.MustPause(bytes.Length - used)) Holding(Hold.Handshake);
+        if (_stage == Stage.Handshaking && used < bytes.Length) Pause(Hold.Handshake);
+        if (Access.MustPause(bytes.Length - used)) Pause(Hold.Handshake);
         HoldInput(bytes.Length - used);
-        _called = false;
+        _turnGranted = false;
         Flush();
         return _stage >= Stage.Ending ? bytes.Length : used;
     }
@@ -105,8 +105,8 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         if (_stage == Stage.Handshaking || Access.IsLoggingIn) return false;
         var frame = TypedFrames.Next(bytes, out bool broken);
         if (_stage == Stage.Fresh && bytes.Length >= 4 && BinaryPrimitives.ReadInt32LittleEndian(bytes) > MaxHelloBytes) broken = true;
-        if (broken) Reject(ClosingReasons.NotQuorate, ": it sent " + ClientAddress.Shown(bytes));
-        if (broken || frame.IsEmpty || (_stage == Stage.Open && !MayGoOn())) return false;
+        if (broken) Reject(ClosingReasons.NotQuorate, ": it sent " + ClientAddress.DescribeBytes(bytes));
+        if (broken || frame.IsEmpty || (_stage == Stage.Open && !MayContinue())) return false;
         bool isFirst = _stage == Stage.Fresh, isHandshake = (ClientFrame)frame[0] is ClientFrame.Hello or ClientFrame.Login;
         if (isHandshake != isFirst || !Dispatch(frame, out bool waits))
         {
@@ -335,7 +335,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         _messages?.Close();
         _lockWaits?.Clear();
         Charges.ReleaseAll();
-        Frontend.Forget(this);
+        Frontend.Remove(this);
         _reads.Close();
     }
 }

@@ -14,14 +14,14 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
 
     private readonly ISessions _sessions;
     private readonly List<TypedConnection> _clients = [];
-    private readonly Queue<RowWatch> _leaving = new();
+    private readonly Queue<RowWatch> _watchesToRemove = new();
     private long _addressesVersion;
 
     /// <param name="space">The rows that clients read and watch.</param>
     /// <param name="sessions">The sessions of the same partition.</param>
     /// <param name="shares">The budgets that are shared with the ZooKeeper frontend, which polls them.</param>
     /// <param name="cluster">What this member knows of the others.</param>
-    public TypedFrontend(RowStore space, ISessions sessions, ClientShares shares, ICluster cluster)
+    public TypedFrontend(RowStore space, ISessions sessions, ClientResources shares, ICluster cluster)
     {
         Store = space;
         _sessions = sessions;
@@ -43,7 +43,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     public TypedMetrics Metrics { get; init; } = new();
 
     internal RowStore Store { get; }
-    internal ClientShares Shares { get; }
+    internal ClientResources Shares { get; }
     internal ICluster Cluster { get; }
 
     /// <summary>Gets the gate that all frontends of a member share. The default has no users and no audit log.</summary>
@@ -62,7 +62,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     public IConnectionOwner? Accept(Connection connection)
     {
         var client = new TypedConnection(this, connection, _sessions) { ListIndex = _clients.Count };
-        if (!client.Enter()) return null;
+        if (!client.TryAdmit()) return null;
         _clients.Add(client);
         Metrics.Connections++;
         return client;
@@ -84,9 +84,9 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     {
     }
 
-    public void HangUpAll(string reason)
+    public void DisconnectAll(string reason)
     {
-        while (_clients.Count > 0) _clients[^1].HangUp(reason);
+        while (_clients.Count > 0) _clients[^1].Disconnect(reason);
         Feed.OnAllDisconnected();
         Shares.Disconnects.Poll(_sessions.Now); // a member that stops does not poll its frontends again
     }
@@ -95,7 +95,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     {
         if (!_sessions.IsApplying) Feed.CompleteVersion();
         if (_sessions.Serving) Feed.OnServing();
-        for (int left = RemovalsPerTurn; left > 0 && _leaving.TryDequeue(out var watch); left--) Watches.Remove(watch);
+        for (int left = RemovalsPerTurn; left > 0 && _watchesToRemove.TryDequeue(out var watch); left--) Watches.Remove(watch);
         if (LockWaits.Count > 0 && _sessions.Serving)
             foreach (var waits in LockWaits.ToArray()) waits.Resume(now.Micros);
         if (Store.WasUsed) Cluster.LogOutdatedMembers(now);
@@ -108,7 +108,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         PeerWatchers.Notify(now);
     }
 
-    public long NextWake => _leaving.Count > 0 ? 0 : Math.Min(PeerWatchers.NextWake,
+    public long NextWake => _watchesToRemove.Count > 0 ? 0 : Math.Min(PeerWatchers.NextWake,
         LockWaits.Count > 0 ? LockWaits.Min(static waits => waits.Deadline) : Instant.Never);
 
     public void WindowOpened()
@@ -116,7 +116,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         Shares.WindowOpened(); // needed in a group's partition; at the root the ZooKeeper frontend has already called it
     }
 
-    internal void Forget(TypedConnection client)
+    internal void Remove(TypedConnection client)
     {
         var last = _clients[^1];
         _clients[client.ListIndex] = last;
@@ -128,6 +128,6 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     /// <summary>Queues the watches of a closed connection for removal, which is spread over several turns.</summary>
     internal void RemoveLater(IEnumerable<RowWatch> watches)
     {
-        foreach (var watch in watches) _leaving.Enqueue(watch);
+        foreach (var watch in watches) _watchesToRemove.Enqueue(watch);
     }
 }

@@ -10,7 +10,7 @@ namespace Quorate.Typed.Gossip;
 /// <summary>
 /// A client's connection to a gossip group. Every request except a watch is answered immediately from this member's replica.
 /// </summary>
-internal sealed class GossipConnection(Member member, ClientShares shares, GossipFrontend port, Connection own) : IConnectionOwner, IGatedClient
+internal sealed class GossipConnection(Member member, ClientResources shares, GossipFrontend port, Connection own) : IConnectionOwner, IGatedClient
 {
     private const int MaxUnsent = 1 << 20, MaxFramesPerTurn = 256;
 
@@ -22,21 +22,21 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     private readonly ByteWriter _key = new(256);
     private ClientAccess _access = null!;
     private string _group = "";
-    private bool _isHandshakeDone, _isGone;
+    private bool _isHandshakeDone, _isClosed;
     private int _watches, _buffered, _unhandled;
     private bool _isMetered;
 
     /// <summary>Bytes of the entries that this turn has changed. A small request can rewrite a large entry.</summary>
     private int _rewritten;
 
-    public string Address { get; } = ClientAddress.Whole(ClientAddress.HostOf(own.RemoteAddress));
+    public string Address { get; } = ClientAddress.Expand(ClientAddress.HostOf(own.RemoteAddress));
 
     public bool IsSecure => own.IsSecure;
 
-    public bool IsFresh => !_isHandshakeDone && !_isGone;
+    public bool IsFresh => !_isHandshakeDone && !_isClosed;
 
     /// <returns><see langword="false"/> if the gate does not admit the connection.</returns>
-    public bool Enter(AccessGate gate)
+    public bool TryAdmit(AccessGate gate)
     {
         if (gate.Admit(this, own, shares) is not { } access) return false;
         _access = access;
@@ -57,7 +57,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
         int used = _rewritten = 0;
-        for (int left = MaxFramesPerTurn; !_isGone && !_access.IsLoggingIn; left--)
+        for (int left = MaxFramesPerTurn; !_isClosed && !_access.IsLoggingIn; left--)
         {
             if (left == 0 || _rewritten > Limits.TurnBytes || connection.Unsent > MaxUnsent)
             {
@@ -72,7 +72,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         }
         _unhandled = bytes.Length - used;
         if (ChargeBuffers()) Meter();
-        if (_isGone) return bytes.Length;
+        if (_isClosed) return bytes.Length;
         if (_access.MustPause(bytes.Length - used)) connection.Reading = false;
         connection.Flush();
         return used;
@@ -85,7 +85,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     /// <returns><see langword="true"/> if anything is charged.</returns>
     private bool ChargeBuffers()
     {
-        if (_isGone || shares.Memory.HoldInput(ref _buffered, _unhandled + own.Unsent)) return _buffered > 0;
+        if (_isClosed || shares.Memory.HoldInput(ref _buffered, _unhandled + own.Unsent)) return _buffered > 0;
         Close(2, ClientMemory.InputFull);
         own.Abort();
         return false;
@@ -121,7 +121,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
             answer.Byte((byte)refused.Code);
             answer.Text(refused.Reason);
         }
-        else if (!Groups!.Execute(_group, new GossipRequest { Kind = kind, Key = _key.Written, ScopeBytes = Scope }, ref r, answer))
+        else if (!Groups!.Execute(_group, new GossipRequest { Kind = kind, Key = _key.Written, ScopeBytes = ScopeBytes }, ref r, answer))
         {
             answer.Length = start;
             return false;
@@ -137,7 +137,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         int millis = r.Int32();
         if (r.Failed) return false;
         CountWatches(1);
-        port.Begin(new GossipWatch(this, id, _key.Written[..Scope].ToArray(), position,
+        port.Begin(new GossipWatch(this, id, _key.Written[..ScopeBytes].ToArray(), position,
             Groups!.Now.Micros + Math.Clamp(millis, 0, MaxWaitMillis) * 1_000L));
         return true;
     }
@@ -200,7 +200,7 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         if (result == LoginResult.Busy) RefuseHello(id, AnswerCode.Busy, ClosingReasons.LoginsBusy, "");
         else if (result == LoginResult.Rejected) RefuseHello(id, AnswerCode.NotAllowed, ClosingReasons.WrongUser, ": " + user);
         else Welcome(id);
-        if (_isGone) return;
+        if (_isClosed) return;
         own.Reading = true;
         own.Again();
     }
@@ -241,21 +241,21 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
     /// <summary>Closes the connection, and logs why.</summary>
     private void Close(int level, string reason, string detail = "")
     {
-        if (!_isGone) shares.Disconnects.Add(level, reason, ClientAddress.Written(Address, own.RemoteAddress), 0, detail);
+        if (!_isClosed) shares.Disconnects.Add(level, reason, ClientAddress.WithPort(Address, own.RemoteAddress), 0, detail);
         Close();
     }
 
     private void Close()
     {
-        if (_isGone) return;
+        if (_isClosed) return;
         Leave();
         own.Close();
     }
 
     private void Leave()
     {
-        if (_isGone) return;
-        _isGone = true;
+        if (_isClosed) return;
+        _isClosed = true;
         port.Forget(this);
         CountWatches(-_watches);
         shares.Memory.HoldInput(ref _buffered, 0);
@@ -274,11 +274,11 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
             return new(AnswerCode.Invalid, $"a name has 1 to {PrimitiveRequest.MaxNameBytes} bytes, and no zero among them");
         _key.Clear();
         RowKeys.WriteScope(_key, request.Kind, request.Name);
-        Scope = _key.Length;
+        ScopeBytes = _key.Length;
         _key.Bytes(r.Sized());
         int cursorBytes = frame == GossipFrame.List ? 1 : 0; // a page begins at the previous page's last key plus a zero byte
         if (_key.Length > ConvergentState.MaxKeyBytes + cursorBytes || r.Remaining > MaxValueBytes)
-            return new(AnswerCode.Invalid, $"a key has at most {ConvergentState.MaxKeyBytes - Scope} bytes, and a value less than 1 MiB");
+            return new(AnswerCode.Invalid, $"a key has at most {ConvergentState.MaxKeyBytes - ScopeBytes} bytes, and a value less than 1 MiB");
         if (Groups?.UnavailableReasonOf(_group) is { } unavailable) return new(AnswerCode.Busy, unavailable);
         if (Core is null) return new(AnswerCode.No, Deleted);
         if (frame == GossipFrame.Watch && _watches >= MaxWatches)
@@ -289,5 +289,5 @@ internal sealed class GossipConnection(Member member, ClientShares shares, Gossi
         return null;
     }
 
-    private int Scope { get; set; }
+    private int ScopeBytes { get; set; }
 }

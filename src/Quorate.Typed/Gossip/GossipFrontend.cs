@@ -4,7 +4,7 @@ using Quorate.Runtime.Frontends;
 namespace Quorate.Typed.Gossip;
 
 /// <summary>The frontend for clients of gossip groups. It also serves them while the member has no quorum.</summary>
-internal sealed class GossipFrontend(Member member, AccessGate gate, ClientShares shares) : IFrontend
+internal sealed class GossipFrontend(Member member, AccessGate gate, ClientResources shares) : IFrontend
 {
     private readonly List<GossipWatch> _watches = [];
     private readonly List<GossipConnection> _metered = [];
@@ -13,7 +13,7 @@ internal sealed class GossipFrontend(Member member, AccessGate gate, ClientShare
     public IConnectionOwner? Accept(Connection connection)
     {
         var client = new GossipConnection(member, shares, this, connection);
-        return client.Enter(gate) ? client : null;
+        return client.TryAdmit(gate) ? client : null;
     }
 
     public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
@@ -21,7 +21,7 @@ internal sealed class GossipFrontend(Member member, AccessGate gate, ClientShare
         // Gossip clients do not receive events of the ZooKeeper tree.
     }
 
-    public void HangUpAll(string reason)
+    public void DisconnectAll(string reason)
     {
         // Gossip clients need neither a leader nor a session, so they stay connected.
     }

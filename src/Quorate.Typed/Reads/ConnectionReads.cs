@@ -41,7 +41,7 @@ internal sealed class ConnectionReads(TypedConnection client)
             _waiting.Add(RequestReadIndex(), frame);
             client.Charges.ReadBytes = _waiting.Capacity;
         }
-        else if (kind == ClientFrame.Unwatch) client.HangUp(2, ClientMemory.InputFull); // an Unwatch cannot be refused
+        else if (kind == ClientFrame.Unwatch) client.Disconnect(2, ClientMemory.InputFull); // an Unwatch cannot be refused
         else client.RefuseFrame(kind, id, AnswerCode.Busy, ClientMemory.InputFull);
         return true;
     }
@@ -139,7 +139,7 @@ internal sealed class ConnectionReads(TypedConnection client)
         r.Bool();
         var query = r;
         var asked = (PrimitiveKind)query.Byte();
-        if (asked == PeerLine.Kind) return client.Presence.Handle(id, ref query);
+        if (asked == PeerRecord.Kind) return client.Presence.Handle(id, ref query);
         if (asked == MessageLimits.Kind) return client.Messages.Handle(id, ref query);
         int start = client.BeginFrame(MemberFrame.Reply, id, client.Sessions.LastZxid);
         int code = client.Out.Length;

@@ -59,7 +59,7 @@ internal sealed class ConnectionWatches(FramedConnection client)
         client.BeginOutput();
         if (client.AcceptsFrames)
         {
-            Write(watch.Id, change.Version, change.IsThere, change.Version, change.Value);
+            Write(watch.Id, change.Version, change.Exists, change.Version, change.Value);
             client.FlushOutput();
             return;
         }
@@ -77,7 +77,7 @@ internal sealed class ConnectionWatches(FramedConnection client)
         while (client.IsOpen && _late.Count > 0 && client.MayWriteFrames())
         {
             var watch = _late.Dequeue();
-            if (watch.IsOver) continue;
+            if (watch.IsRemoved) continue;
             watch.IsLate = false;
             client.CountRequest();
             WriteCurrent(watch);

@@ -71,7 +71,7 @@ internal static class Labels
     }
 
     /// <summary>Determines whether the member has one of the wanted values for each wanted key.</summary>
-    public static bool Suit(IReadOnlyList<Label> wanted, IReadOnlyList<Label> member)
+    public static bool Matches(IReadOnlyList<Label> wanted, IReadOnlyList<Label> member)
     {
         for (int i = 0; i < wanted.Count;)
         {

@@ -96,7 +96,7 @@ internal enum DataCondition : byte
 {
     Always = 0,
     IsAbsent = 1,
-    IsThere = 2,
+    Exists = 2,
 
     /// <summary>The row has <see cref="DataChange.Version"/>.</summary>
     HasVersion = 3,

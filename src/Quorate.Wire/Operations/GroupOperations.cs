@@ -174,12 +174,12 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     public int Moves { get; init; }
 
     /// <summary>Gets the member that is receiving a replica. It does not vote until the partition's leader promotes it.</summary>
-    public ConfiguredMember? Coming { get; init; }
+    public ConfiguredMember? Incoming { get; init; }
 
     /// <summary>
     /// Gets the member that gives up its replica once the incoming one votes. It is set alone if a move was canceled or the group shrinks.
     /// </summary>
-    public ConfiguredMember? Going { get; init; }
+    public ConfiguredMember? Outgoing { get; init; }
 
     /// <summary>
     /// Gets the directory ids that have given the partition up. An id never returns, because its votes are forgotten: a member takes
@@ -205,15 +205,15 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
 
     public GroupState StateIn(GroupRow group) => group.State == GroupState.Listed ? State : group.State;
 
-    public bool IsMoving => Coming is not null || Going is not null;
+    public bool IsMoving => Incoming is not null || Outgoing is not null;
 
     /// <summary>Gets the configuration after the current move.</summary>
     public ClusterConfiguration Wanted
     {
         get
         {
-            var wanted = Going is null ? Present : Present.Without(Going.Id);
-            return Coming is null ? wanted : wanted.With(Coming);
+            var wanted = Outgoing is null ? Present : Present.Without(Outgoing.Id);
+            return Incoming is null ? wanted : wanted.With(Incoming);
         }
     }
 
@@ -227,11 +227,11 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         if (configuration.Members.Length != wanted.Members.Length) return false;
         foreach (var m in configuration.Members)
             if (wanted.Find(m.Id) is null || m is { Voter: false, Returning: false }) return false;
-        return Coming is null || configuration.IsVoter(Coming.Id, Coming.Directory);
+        return Incoming is null || configuration.IsVoter(Incoming.Id, Incoming.Directory);
     }
 
     /// <summary>Determines whether a configuration ends a move, or changes a member's vote or directory id.</summary>
-    public bool IsNews(ClusterConfiguration configuration)
+    public bool IsChangedBy(ClusterConfiguration configuration)
     {
         if (IsMoving) return true;
         foreach (var m in configuration.Members)
@@ -240,12 +240,12 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     }
 
     /// <summary>Determines whether a member holds the partition, or is about to.</summary>
-    public bool Names(ReplicaId id) => Present.Find(id) is not null || Coming?.Id == id || Going?.Id == id;
+    public bool Names(ReplicaId id) => Present.Find(id) is not null || Incoming?.Id == id || Outgoing?.Id == id;
 
     /// <summary>Determines whether a member holds the partition under this directory id, or is about to.</summary>
     public bool Names(ReplicaId id, ulong directory) => Present.Names(id, directory)
-        || (Coming is { } coming && (coming.Id, coming.Directory) == (id, directory))
-        || (Going is { } going && (going.Id, going.Directory) == (id, directory));
+        || (Incoming is { } coming && (coming.Id, coming.Directory) == (id, directory))
+        || (Outgoing is { } going && (going.Id, going.Directory) == (id, directory));
 
     /// <summary>Gets whether a majority has reported in every configuration that the log may have during the current move.</summary>
     public bool HasMajorityReport
@@ -254,8 +254,8 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         {
             if (!MajorityReported(Present)) return false;
             if (!IsMoving) return true;
-            var all = Going is null ? Present : Present.With(Going);
-            return MajorityReported(Wanted) && MajorityReported(Coming is null ? all : all.With(Coming));
+            var all = Outgoing is null ? Present : Present.With(Outgoing);
+            return MajorityReported(Wanted) && MajorityReported(Incoming is null ? all : all.With(Incoming));
         }
     }
 
@@ -263,14 +263,14 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     /// Gets whether the partition can no longer commit. If members returned without their data, a majority of the recorded configuration is
     /// not enough, because the last member may have become the only voter. All must then have reported.
     /// </summary>
-    public bool IsLeft
+    public bool HasEnded
     {
         get
         {
             if (HasMajorityReport) return true;
             foreach (var m in Present.Members)
                 if (!HasReportedOver(m.Id)) return false;
-            return (Coming is null || HasReportedOver(Coming.Id)) && (Going is null || HasReportedOver(Going.Id));
+            return (Incoming is null || HasReportedOver(Incoming.Id)) && (Outgoing is null || HasReportedOver(Outgoing.Id));
         }
     }
 
@@ -303,8 +303,8 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         w.Int32(Moves);
         w.Int64(PresentAt);
         w.Sized(PresentAt == 0 ? [] : Present.Encode());
-        w.Sized(Coming is null ? [] : new ClusterConfiguration([Coming]).Encode());
-        w.Sized(Going is null ? [] : new ClusterConfiguration([Going]).Encode());
+        w.Sized(Incoming is null ? [] : new ClusterConfiguration([Incoming]).Encode());
+        w.Sized(Outgoing is null ? [] : new ClusterConfiguration([Outgoing]).Encode());
         w.Int32(Left.Count);
         foreach (var (id, directory) in Left)
         {
@@ -320,7 +320,7 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     public GroupPartition Abandoned => this with
     {
         State = GroupState.Leaving, Reported = [],
-        Emptied = [.. Present.Members.Append(Coming).Append(Going).OfType<ConfiguredMember>().Select(static m => m.Id.Value).Distinct()],
+        Emptied = [.. Present.Members.Append(Incoming).Append(Outgoing).OfType<ConfiguredMember>().Select(static m => m.Id.Value).Distinct()],
     };
 
     internal void WriteLifecycle(ByteWriter w)
@@ -349,7 +349,7 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         if (r.Failed || formed is null || (at == 0 ? formed : ClusterConfiguration.Decode(present)) is not { } now) return null;
         return new GroupPartition(number, formed, said)
         {
-            Present = now, PresentAt = at, Moves = moves, Coming = One(coming), Going = One(going), Left = left,
+            Present = now, PresentAt = at, Moves = moves, Incoming = One(coming), Outgoing = One(going), Left = left,
         };
     }
 
@@ -388,8 +388,8 @@ internal sealed record GroupRow
     public const int MaxNameBytes = 64;
 
     /// <summary>The number of partitions of a group that does not specify one.</summary>
-    public const int UsualPartitions = 8;
-    public const string UsualProtocol = "raft";
+    public const int DefaultPartitions = 8;
+    public const string DefaultProtocol = "raft";
 
     /// <summary>The maximum number of groups, including wanted and leaving ones. It exceeds what a cluster can serve.</summary>
     public const int MaxGroups = 1024;
@@ -425,7 +425,7 @@ internal sealed record GroupRow
     public string Storage { get; init; } = Disk;
 
     /// <summary>Gets whether members can lose the data on restart. The group restarts empty if too many do (partitions.md §4.6).</summary>
-    public bool IsForgetful => Storage != Disk;
+    public bool IsVolatile => Storage != Disk;
 
     /// <summary>
     /// Gets whether a primary acknowledges writes without waiting for its backups. Unreplicated writes are lost if it fails.

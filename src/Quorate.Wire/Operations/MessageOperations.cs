@@ -3,7 +3,7 @@ namespace Quorate.Wire;
 /// <summary>
 /// Operations for messages between clients. They are sent as <see cref="ClientFrame.Ask"/> with zxid 0 and the topic as the name. Members
 /// forward them without logging, so answers have zxid 0, and older releases answer <see cref="AnswerCode.Invalid"/>. A recipient of 0 means
-/// any subscriber, one below 256 any subscriber at that member, and any other value one client (<see cref="PeerLine.Id"/>).
+/// any subscriber, one below 256 any subscriber at that member, and any other value one client (<see cref="PeerRecord.Id"/>).
 /// </summary>
 internal enum MessageOperation : byte
 {

@@ -26,7 +26,7 @@ internal static class OperationTable
 
     /// <summary>Gets the name of a kind of primitive in audit lines and refusals.</summary>
     public static string NameOf(PrimitiveKind kind) =>
-        kind == MessageLimits.Kind ? "topic" : kind == PeerLine.Kind ? "peers" : kind.ToString().ToLowerInvariant();
+        kind == MessageLimits.Kind ? "topic" : kind == PeerRecord.Kind ? "peers" : kind.ToString().ToLowerInvariant();
 
     private static int SlotOf(RequestPath path, PrimitiveKind kind) => (int)path * Codes + (path == RequestPath.Gossip ? 0 : (int)kind);
 
@@ -60,7 +60,7 @@ internal static class OperationTable
             Of(Transactions, PrimitiveKind.Transaction);
             Of(Custom, PrimitiveKind.Own);
             Of(Groups, PrimitiveKind.Groups);
-            Of(Peers, PeerLine.Kind);
+            Of(Peers, PeerRecord.Kind);
             Of(Messages, MessageLimits.Kind);
             Gossip();
             HttpMonitoring();

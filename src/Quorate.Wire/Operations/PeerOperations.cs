@@ -14,7 +14,7 @@ internal enum PeerOperation : byte
 
     /// <summary>
     /// Waits for a newer list. UInt64 table and Int64 version of the last answer, or zeros. Answer: Done, UInt64 table, Int64 version, Bool
-    /// whether the list is complete or contains only changes, Int32 count; each <see cref="PeerLine"/>.
+    /// whether the list is complete or contains only changes, Int32 count; each <see cref="PeerRecord"/>.
     /// </summary>
     Watch = 2,
 
@@ -30,25 +30,25 @@ internal enum PeerOperation : byte
 /// <param name="State">1 for alive, 2 for suspected, 3 for dead, 4 for left.</param>
 /// <param name="IsMember">Whether it is a member rather than a client.</param>
 /// <param name="Load">Its reported load, from 0 to 255.</param>
-/// <param name="Speaker">The member itself, or the member to which the client is connected.</param>
+/// <param name="ViaMember">The member itself, or the member to which the client is connected.</param>
 /// <param name="Name">Its display name.</param>
 /// <param name="Address">Its network address.</param>
 /// <param name="Version">Its software version.</param>
 /// <param name="Labels">Its labels, such as zone=a.</param>
-internal sealed record PeerLine(
-    ulong Id, byte State, bool IsMember, byte Load, ulong Speaker, string Name, string Address, string Version, string Labels)
+internal sealed record PeerRecord(
+    ulong Id, byte State, bool IsMember, byte Load, ulong ViaMember, string Name, string Address, string Version, string Labels)
 {
     /// <summary>The pseudo-kind of membership requests. It never appears in a log.</summary>
     public const PrimitiveKind Kind = (PrimitiveKind)250;
 
-    public const byte Here = 1, Suspected = 2, Dead = 3, Left = 4;
+    public const byte Alive = 1, Suspected = 2, Dead = 3, Left = 4;
 
     private const int MinBytes = 2 * 8 + 3 + 4 * 4;
 
-    public bool IsThere => State <= Suspected;
+    public bool IsAlive => State <= Suspected;
 
     /// <summary>Gets the primitive name that membership requests carry.</summary>
-    public static ReadOnlySpan<byte> AskedAs => "peers"u8;
+    public static ReadOnlySpan<byte> RequestName => "peers"u8;
 
     public void Write(ByteWriter into)
     {
@@ -56,7 +56,7 @@ internal sealed record PeerLine(
         into.Byte(State);
         into.Bool(IsMember);
         into.Byte(Load);
-        into.UInt64(Speaker);
+        into.UInt64(ViaMember);
         into.Text(Name);
         into.Text(Address);
         into.Text(Version);
@@ -64,11 +64,11 @@ internal sealed record PeerLine(
     }
 
     /// <summary>Reads a list of peers, or returns null if it is malformed.</summary>
-    public static PeerLine[]? ReadAll(ref ByteReader r)
+    public static PeerRecord[]? ReadAll(ref ByteReader r)
     {
-        var lines = new PeerLine[r.Count(MinBytes)];
+        var lines = new PeerRecord[r.Count(MinBytes)];
         for (int i = 0; i < lines.Length && r.Ok; i++)
-            lines[i] = new PeerLine(r.UInt64(), r.Byte(), r.Bool(), r.Byte(), r.UInt64(), r.Text(), r.Text(), r.Text(), r.Text());
+            lines[i] = new PeerRecord(r.UInt64(), r.Byte(), r.Bool(), r.Byte(), r.UInt64(), r.Text(), r.Text(), r.Text(), r.Text());
         return r.Ok ? lines : null;
     }
 }

@@ -122,10 +122,10 @@ internal readonly ref struct TakenItem
         Terms.Write(into);
     }
 
-    public static TakenItem Read(scoped ref ByteReader r) => ReadBehind(r.Int64(), ref r);
+    public static TakenItem Read(scoped ref ByteReader r) => ReadAfterToken(r.Int64(), ref r);
 
     /// <summary>Reads the fields that follow the token.</summary>
-    public static TakenItem ReadBehind(long token, scoped ref ByteReader r) => new()
+    public static TakenItem ReadAfterToken(long token, scoped ref ByteReader r) => new()
     {
         Token = token, Id = r.Int64(), Attempt = r.Int32(), HasValue = r.Bool(), Value = r.Sized(), Terms = TakeTerms.Read(ref r),
     };

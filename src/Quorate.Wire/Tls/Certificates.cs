@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Quorate.Wire.Tls;
 
 /// <summary>
-/// Holds the current TLS identity, and reloads it when its files change. Handshakes use <see cref="Present"/>. If the new files cannot be
+/// Holds the current TLS identity, and reloads it when its files change. Handshakes use <see cref="Current"/>. If the new files cannot be
 /// used, the previous identity stays in use.
 /// </summary>
 internal sealed class Certificates
@@ -12,7 +12,7 @@ internal sealed class Certificates
     private readonly Action<int, string> _log;
     private readonly Lock _reading = new();
     private string _read, _seen, _reported = "";
-    private volatile TlsIdentity _present;
+    private volatile TlsIdentity _current;
 
     /// <summary>Loads the files.</summary>
     /// <param name="files">The certificate, key and CA files.</param>
@@ -22,17 +22,17 @@ internal sealed class Certificates
     {
         (_files, _log) = (files, note);
         _read = _seen = Stamps();
-        _present = TlsIdentity.Read(files);
-        if (Expired(_present) is { } late) note(2, $"{files.Certificate}: {late}: peers and clients will reject it");
+        _current = TlsIdentity.Read(files);
+        if (Expired(_current) is { } late) note(2, $"{files.Certificate}: {late}: peers and clients will reject it");
     }
 
-    public TlsIdentity Present => _present;
+    public TlsIdentity Current => _current;
 
     /// <summary>
     /// Reloads changed files once they have been stable since the previous call, because certificate and key are rarely written at the same
     /// instant. Call it periodically, outside the event loop.
     /// </summary>
-    public void Look()
+    public void CheckForChanges()
     {
         lock (_reading)
         {
@@ -47,7 +47,7 @@ internal sealed class Certificates
     public TlsIdentity Refresh()
     {
         lock (_reading) ReadIfChanged(Stamps());
-        return _present;
+        return _current;
     }
 
     /// <summary>Files that failed are read again each time, because a repaired permission does not change their stamps.</summary>
@@ -58,8 +58,8 @@ internal sealed class Certificates
         {
             var next = TlsIdentity.Read(_files);
             if (Expired(next) is { } late) throw new TlsException($"{_files.Certificate}: {late}");
-            (_present, _read) = (next, stamps);
-            _log(1, "the certificates were reloaded" + (next.Own is { } own
+            (_current, _read) = (next, stamps);
+            _log(1, "the certificates were reloaded" + (next.Certificate is { } own
                 ? string.Create(CultureInfo.InvariantCulture, $": {own.Subject}, valid until {own.NotAfter.ToUniversalTime():yyyy-MM-dd}")
                     : ""));
         }
@@ -70,7 +70,7 @@ internal sealed class Certificates
         }
     }
 
-    private static string? Expired(TlsIdentity identity) => identity.Own is { } own && own.NotAfter < DateTime.Now
+    private static string? Expired(TlsIdentity identity) => identity.Certificate is { } own && own.NotAfter < DateTime.Now
         ? string.Create(CultureInfo.InvariantCulture, $"this certificate expired on {own.NotAfter.ToUniversalTime():yyyy-MM-dd}") : null;
 
     /// <summary>

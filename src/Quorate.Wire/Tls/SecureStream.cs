@@ -31,7 +31,7 @@ internal sealed class SecureStream
     public SecureStream(SslStream stream, Action ready) => (_stream, _ready) = (stream, ready);
 
     /// <summary>Gets whether the last read took all available data. The ready callback is called when more arrives.</summary>
-    public bool IsDry { get; private set; }
+    public bool IsDrained { get; private set; }
 
     /// <summary>Gets whether the connection has failed, even if unread data remains.</summary>
     public bool IsBroken => _failure is not null;
@@ -49,19 +49,19 @@ internal sealed class SecureStream
     /// <summary>A count, 0 at the end of the stream, WouldBlock or Failed.</summary>
     public int Read(Span<byte> into)
     {
-        IsDry = !_in.Reader.TryRead(out var got);
-        if (IsDry) return WouldBlock;
+        IsDrained = !_in.Reader.TryRead(out var got);
+        if (IsDrained) return WouldBlock;
         int count = (int)Math.Min(into.Length, got.Buffer.Length);
         var taken = got.Buffer.Slice(0, count);
         taken.CopyTo(into);
         _in.Reader.AdvanceTo(taken.End);
         if (count > 0)
         {
-            IsDry = count == got.Buffer.Length && !got.IsCompleted;
+            IsDrained = count == got.Buffer.Length && !got.IsCompleted;
             return count;
         }
-        IsDry = !got.IsCompleted;
-        return IsDry ? WouldBlock : _failure is null ? 0 : Failed;
+        IsDrained = !got.IsCompleted;
+        return IsDrained ? WouldBlock : _failure is null ? 0 : Failed;
     }
 
     /// <summary>
@@ -110,7 +110,7 @@ internal sealed class SecureStream
                 break;
             }
         }
-        catch (Exception broken) when (IsOfTheWire(broken))
+        catch (Exception broken) when (IsTransportError(broken))
         {
             _failure ??= TlsErrors.Of(broken);
         }
@@ -145,7 +145,7 @@ internal sealed class SecureStream
             }
             await _stream.ShutdownAsync().ConfigureAwait(false);
         }
-        catch (Exception broken) when (IsOfTheWire(broken))
+        catch (Exception broken) when (IsTransportError(broken))
         {
             _failure ??= TlsErrors.Of(broken);
             _ready();
@@ -175,6 +175,6 @@ internal sealed class SecureStream
         await _stream.DisposeAsync().ConfigureAwait(false);
     }
 
-    private static bool IsOfTheWire(Exception broken) =>
+    private static bool IsTransportError(Exception broken) =>
         broken is IOException or AuthenticationException or ObjectDisposedException or InvalidOperationException or SocketException;
 }

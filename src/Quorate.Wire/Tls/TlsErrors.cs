@@ -7,11 +7,11 @@ namespace Quorate.Wire.Tls;
 /// <summary>Describes TLS failures for operators. In these messages, "it" is the remote end.</summary>
 internal static class TlsErrors
 {
-    public const string Plain = "it connected without TLS, but this port requires TLS", Silent = "it disconnected before the handshake",
-        Gone = "it disconnected right after the handshake: it may not trust the local certificate",
-        Late = "it did not finish the handshake in time";
+    public const string Plaintext = "it connected without TLS, but this port requires TLS", ClosedBeforeHandshake = "it disconnected before the handshake",
+        ClosedAfterHandshake = "it disconnected right after the handshake: it may not trust the local certificate",
+        HandshakeTimeout = "it did not finish the handshake in time";
 
-    private const string NotBelieved = "it refuses the local certificate: it may not trust the issuing CA";
+    private const string NotTrusted = "it refuses the local certificate: it may not trust the issuing CA";
 
     /// <summary>Maps fragments of the TLS libraries' messages, which are never localized, to explanations.</summary>
     private static readonly (string Said, string Means)[] s_alerts =
@@ -19,8 +19,8 @@ internal static class TlsErrors
         ("unknown ca", "it does not trust the CA of the local certificate: add the CA file to its configuration"),
         ("certificate expired", "it reports that the local certificate has expired"),
         ("certificate required", "it requires a client certificate, but none was presented"),
-        ("certificate unknown", NotBelieved),
-        ("certificate_unknown", NotBelieved),
+        ("certificate unknown", NotTrusted),
+        ("certificate_unknown", NotTrusted),
         ("bad certificate", "it refuses the local certificate"),
         ("peer did not return a certificate", "it presented no certificate"),
         ("unsupported protocol", "it offers no supported TLS version: use TLS 1.2 or 1.3"),

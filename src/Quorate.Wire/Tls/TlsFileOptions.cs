@@ -10,7 +10,7 @@ internal sealed class TlsFileOptions : SslClientAuthenticationOptions
 {
     public TlsFileOptions(Certificates certificates)
     {
-        var first = certificates.Present;
+        var first = certificates.Current;
         (Certificates, ClientCertificateContext, CertificateChainPolicy) = (certificates, first.Context, first.Policy());
         RemoteCertificateValidationCallback = (stream, shown, chain, errors) =>
             (LastRefusal = TlsTrust.Validate(errors, shown, chain, ((SslStream)stream).TargetHostName, first.Authorities)) is null;

@@ -6,7 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Quorate.Wire.Tls;
 
 /// <summary>Specifies whether a connecting client must present a certificate.</summary>
-internal enum AskedCertificate : byte
+internal enum ClientCertificatePolicy : byte
 {
     None,
 
@@ -25,40 +25,40 @@ internal static class TlsHandshake
     private const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
 
     /// <summary>Performs the server handshake. The socket is closed on failure.</summary>
-    public static async Task<SslStream> AcceptAsync(Socket socket, Certificates certificates, AskedCertificate asked,
+    public static async Task<SslStream> AcceptAsync(Socket socket, Certificates certificates, ClientCertificatePolicy asked,
         CancellationToken timeout)
     {
         try
         {
             byte[] first = new byte[1];
             int count = await socket.ReceiveAsync(first, SocketFlags.Peek, timeout).ConfigureAwait(false);
-            if (count == 0) throw new TlsException(TlsErrors.Silent);
-            if (first[0] != HandshakeRecordType) throw new TlsException(TlsErrors.Plain);
+            if (count == 0) throw new TlsException(TlsErrors.ClosedBeforeHandshake);
+            if (first[0] != HandshakeRecordType) throw new TlsException(TlsErrors.Plaintext);
         }
         catch (Exception failed)
         {
             socket.Dispose();
-            throw Told(failed, null);
+            throw ToTlsException(failed, null);
         }
         return await AcceptAsync(new NetworkStream(socket, ownsSocket: true), certificates, asked, timeout).ConfigureAwait(false);
     }
 
     /// <summary>Performs the server handshake over any stream. The stream is closed on failure.</summary>
-    public static async Task<SslStream> AcceptAsync(Stream wire, Certificates certificates, AskedCertificate asked,
+    public static async Task<SslStream> AcceptAsync(Stream wire, Certificates certificates, ClientCertificatePolicy asked,
         CancellationToken timeout)
     {
         var stream = new SslStream(wire);
         string? refused = null;
         try
         {
-            var identity = certificates.Present;
+            var identity = certificates.Current;
             await stream.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
             {
                 ServerCertificateContext = identity.Context, EnabledSslProtocols = Versions, CertificateChainPolicy = identity.Policy(),
-                ClientCertificateRequired = asked != AskedCertificate.None, CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+                ClientCertificateRequired = asked != ClientCertificatePolicy.None, CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
                 RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
                 {
-                    if (shown is null && asked != AskedCertificate.Need) return true;
+                    if (shown is null && asked != ClientCertificatePolicy.Need) return true;
                     return (refused = TlsTrust.Validate(errors, shown, chain, "", identity.Authorities)) is null;
                 },
             }, timeout).ConfigureAwait(false);
@@ -67,7 +67,7 @@ internal static class TlsHandshake
         catch (Exception failed)
         {
             await stream.DisposeAsync().ConfigureAwait(false);
-            throw Told(failed, refused);
+            throw ToTlsException(failed, refused);
         }
     }
 
@@ -125,15 +125,15 @@ internal static class TlsHandshake
         catch (Exception failed)
         {
             await stream.DisposeAsync().ConfigureAwait(false);
-            throw Told(failed, refused);
+            throw ToTlsException(failed, refused);
         }
     }
 
-    private static TlsException Told(Exception failed, string? refused) => failed switch
+    private static TlsException ToTlsException(Exception failed, string? refused) => failed switch
     {
         TlsException told => told,
         _ when refused is not null => new TlsException(refused, failed),
-        OperationCanceledException => new TlsException(TlsErrors.Late, failed),
+        OperationCanceledException => new TlsException(TlsErrors.HandshakeTimeout, failed),
         _ => new TlsException(TlsErrors.Of(failed), failed),
     };
 }

@@ -11,12 +11,12 @@ internal sealed class TlsIdentity
 
     private TlsIdentity(X509Certificate2? own, X509Certificate2Collection between, X509Certificate2Collection? authorities)
     {
-        (Own, Authorities) = (own, authorities);
+        (Certificate, Authorities) = (own, authorities);
         Context = own is null ? null : SslStreamCertificateContext.Create(own, between, offline: true);
     }
 
     /// <summary>Gets the local certificate, or null if none is configured.</summary>
-    public X509Certificate2? Own { get; }
+    public X509Certificate2? Certificate { get; }
 
     /// <summary>Gets the local certificate with its intermediates.</summary>
     public SslStreamCertificateContext? Context { get; }
@@ -25,7 +25,7 @@ internal sealed class TlsIdentity
     public X509Certificate2Collection? Authorities { get; }
 
     /// <summary>Whether the extended key usage of the own certificate, if it has one, allows both ends of a connection.</summary>
-    public bool IsForServersAndClients => Own?.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault() is not { } usage
+    public bool IsForServersAndClients => Certificate?.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault() is not { } usage
         || usage.EnhancedKeyUsages.Cast<Oid>().Count(static oid => oid.Value is ServerAuth or ClientAuth) == 2;
 
     /// <summary>Whether the authorities include both an intermediate and the authority that issued it.</summary>
@@ -48,7 +48,7 @@ internal sealed class TlsIdentity
         var between = new X509Certificate2Collection();
         try
         {
-            var own = files.Certificate.Length == 0 ? null : ReadOwn(files, between);
+            var own = files.Certificate.Length == 0 ? null : ReadCertificate(files, between);
             return new TlsIdentity(own, between, files.Authority.Length == 0 ? null : ReadAuthorities(files));
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException or CryptographicException)
@@ -58,7 +58,7 @@ internal sealed class TlsIdentity
         }
     }
 
-    private static X509Certificate2 ReadOwn(TlsFiles files, X509Certificate2Collection between)
+    private static X509Certificate2 ReadCertificate(TlsFiles files, X509Certificate2Collection between)
     {
         byte[] bytes = Bytes(files.Certificate);
         try
@@ -102,7 +102,7 @@ internal sealed class TlsIdentity
         try
         {
             if (IsPem(bytes)) found.ImportFromPemFile(files.Authority);
-            else if (IsJavas(bytes)) throw new TlsException($"{files.Authority}: {JavaOnly}");
+            else if (IsJks(bytes)) throw new TlsException($"{files.Authority}: {JksUnsupported}");
             else found = X509CertificateLoader.LoadPkcs12Collection(bytes, files.AuthorityPassword);
         }
         catch (CryptographicException no)
@@ -112,12 +112,12 @@ internal sealed class TlsIdentity
         return found.Count > 0 ? found : throw new TlsException($"{files.Authority} contains no CA certificate");
     }
 
-    private const string JavaOnly = "Java keystores (JKS) are not supported; convert the file with: "
+    private const string JksUnsupported = "Java keystores (JKS) are not supported; convert the file with: "
         + "keytool -importkeystore -srckeystore OLD -destkeystore NEW -deststoretype PKCS12";
 
     private static string DescribeFailure(TlsFiles files, byte[] bytes, Exception no)
     {
-        if (IsJavas(bytes)) return JavaOnly;
+        if (IsJks(bytes)) return JksUnsupported;
         if (no is CryptographicException && !IsPem(bytes))
             return files.Password.Length == 0 ? "it is not a PEM file; a PKCS12 file needs its password"
                 : "it is not a PKCS12 file, or the password is wrong";
@@ -130,7 +130,7 @@ internal sealed class TlsIdentity
 
     private static bool IsPem(ReadOnlySpan<byte> bytes) => bytes.IndexOf("-----BEGIN"u8) >= 0;
 
-    private static bool IsJavas(ReadOnlySpan<byte> bytes) => bytes.StartsWith((ReadOnlySpan<byte>)[0xfe, 0xed, 0xfe, 0xed]);
+    private static bool IsJks(ReadOnlySpan<byte> bytes) => bytes.StartsWith((ReadOnlySpan<byte>)[0xfe, 0xed, 0xfe, 0xed]);
 
     private static string Text(string path) => System.Text.Encoding.Latin1.GetString(Bytes(path));
 

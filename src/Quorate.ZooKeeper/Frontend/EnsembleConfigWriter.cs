@@ -41,7 +41,7 @@ internal static class EnsembleConfigWriter
             if (m.Address.Length == 0) continue; // a member that started alone and was never given an address
             string role = m.Votes ? "participant" : "observer";
             text.Append(CultureInfo.InvariantCulture, $"server.{m.Id}={m.Address}:{NoElectionPort}:{role}");
-            if (ClientPlaces.Reachable(m.Client, m.Address, m.IsSelf) is { Length: > 0 } client) text.Append(';').Append(client);
+            if (ClientEndpoints.Reachable(m.Client, m.Address, m.IsSelf) is { Length: > 0 } client) text.Append(';').Append(client);
             text.Append('\n');
         }
         return Encoding.UTF8.GetBytes(text.Append(CultureInfo.InvariantCulture, $"version={version:x}").ToString());

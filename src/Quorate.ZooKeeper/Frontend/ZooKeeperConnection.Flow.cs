@@ -35,9 +35,9 @@ internal sealed partial class ZooKeeperConnection
         }
     }
 
-    private protected override void CatchUp() => CallLong();
+    private protected override void CatchUp() => ScheduleLongResponse();
 
-    private protected override int GoOnLong()
+    private protected override int ContinueLongResponse()
     {
         if (_long is null) return 0;
         BeginTurn();
@@ -57,10 +57,10 @@ internal sealed partial class ZooKeeperConnection
         return _turnBytes - before;
     }
 
-    private protected override bool MayGoOn()
+    private protected override bool MayContinue()
     {
-        if (_long is null) return base.MayGoOn();
-        Holding(Hold.Answer);
+        if (_long is null) return base.MayContinue();
+        Pause(Hold.Answer);
         return false;
     }
 
@@ -84,7 +84,7 @@ internal sealed partial class ZooKeeperConnection
             long max = Math.Min(_frontend.Options.TurnReplyBytes - _turnBytes, room), left = max;
             if (max <= 0)
             {
-                if (room > 0) CallLong();
+                if (room > 0) ScheduleLongResponse();
                 else _shares.Backlog.Add(this);
                 return false;
             }
@@ -92,7 +92,7 @@ internal sealed partial class ZooKeeperConnection
             _turnBytes += (int)(max - left);
             if (answer.IsTooLong)
             {
-                HangUp(2, ClosingReasons.ResponseTooLarge);
+                Disconnect(2, ClosingReasons.ResponseTooLarge);
                 return false;
             }
             if (!whole) continue;

@@ -22,7 +22,7 @@ internal sealed partial class ZooKeeperConnection
         BeginTurn();
         while (_queue is { Count: > 0 } queue && queue.Head.Kind != ParkedKind.Write && _stage == Stage.Open)
         {
-            if (_shares.Backlog.IsOverrun) HangUp(2, Runtime.Memory.ClientMemory.OutputFull);
+            if (_shares.Backlog.IsOverrun) Disconnect(2, Runtime.Memory.ClientMemory.OutputFull);
             else AnswerHead(queue);
         }
         Flush();
@@ -160,7 +160,7 @@ internal sealed partial class ZooKeeperConnection
         if (_queue is not { } queue) return false;
         var options = _frontend.Options;
         if (queue.Waiting < options.MaxParkedRequests && (queue.Waiting == 0 || queue.WaitingBytes + bytes <= options.MaxParkedBytes)) return false;
-        Holding(Hold.Parked);
+        Pause(Hold.Parked);
         return true;
     }
 
@@ -169,7 +169,7 @@ internal sealed partial class ZooKeeperConnection
     {
         while (_stage == Stage.Open && _queue is { Count: > 0 } queue && queue.Head.Kind is not (ParkedKind.Write or ParkedKind.Sync))
         {
-            if (!MayGoOn()) return;
+            if (!MayContinue()) return;
             _turnRequests++;
             AnswerHead(queue);
         }

@@ -278,7 +278,7 @@ internal sealed partial class ZooKeeperConnection
         var tree = _frontend.Tree;
         int count = 0, at = node;
         if (tree.ParentOf(node) == 0) count = tree.NodeCount - (isEmptyPath ? 0 : 1);
-        else while (count <= ManyRows && (at = tree.Below(at, node)) != 0) count++;
+        else while (count <= ManyRows && (at = tree.NextInSubtree(at, node)) != 0) count++;
         if (count > ManyRows && tree.ParentOf(node) != 0)
         {
             var answer = new LongCount(node);

@@ -54,12 +54,12 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
             if (took == 0) break;
             used += took;
         }
-        if (_stage == Stage.Handshaking && used < bytes.Length) Holding(Hold.Handshake);
+        if (_stage == Stage.Handshaking && used < bytes.Length) Pause(Hold.Handshake);
 #if MUTANTS
         if (Mutants.On(Mutant.TouchBehindHandshake) && _stage == Stage.Handshaking && used < bytes.Length) _sessions.Touch(this);
 #endif
         HoldInput(bytes.Length - used);
-        _called = false;
+        _turnGranted = false;
         Flush();
         return _stage >= Stage.Ending || _inputEnded ? bytes.Length : used;
     }
@@ -70,7 +70,7 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
         if (bytes.Length < 4) return 0;
         if (_long is not null)
         {
-            Holding(Hold.Answer);
+            Pause(Hold.Answer);
             return 0;
         }
         int length = BinaryPrimitives.ReadInt32BigEndian(bytes);
@@ -79,7 +79,7 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
             RefuseFrame(length, bytes);
             return 0;
         }
-        if (bytes.Length - 4 < length || !MayGoOn()) return 0;
+        if (bytes.Length - 4 < length || !MayContinue()) return 0;
         if (!Dispatch(bytes.Slice(4, length))) return 0;
         _turnRequests++;
         return 4 + length;
@@ -91,7 +91,7 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
         int max = _frontend.Options.MaxRequestBytes;
         if (length <= max || length > MaxFrameBytes)
         {
-            Refuse(2, ClosingReasons.NotZooKeeper, ": it sent " + ClientAddress.Shown(bytes));
+            Refuse(2, ClosingReasons.NotZooKeeper, ": it sent " + ClientAddress.DescribeBytes(bytes));
             return;
         }
         string detail = string.Create(s_invariant, $": {length:N0} bytes; at most {max:N0} are taken");

@@ -37,7 +37,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
         _ensemble = ensemble;
         Long = new LongAnswers(tree);
         Digests = new Digests(tree);
-        Shares = new ClientShares(options, eventLog);
+        Shares = new ClientResources(options, eventLog);
         Watches = new WatchTable(Shares.Memory);
         FourLetters = new FourLetterWords(this, sessions, metrics);
     }
@@ -59,7 +59,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
     public long Sent { get; internal set; }
 
     /// <summary>What its clients share with those of other frontends.</summary>
-    public ClientShares Shares { get; }
+    public ClientResources Shares { get; }
 
     internal DataTree Tree { get; }
     internal WatchTable Watches { get; }
@@ -108,7 +108,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
             Shares.Backlog.Wrote(_event.Length);
         }
         // An event cannot wait. Disconnecting changes the watch table, so it follows the loop.
-        foreach (var client in _overrun) client.HangUp(2, ClientMemory.OutputFull);
+        foreach (var client in _overrun) client.Disconnect(2, ClientMemory.OutputFull);
         _overrun.Clear();
     }
 
@@ -133,10 +133,10 @@ internal sealed class ZooKeeperFrontend : IFrontend
         Long.Removing(row);
     }
 
-    public void HangUpAll(string reason)
+    public void DisconnectAll(string reason)
     {
         Digests.Forget(); // the state may be replaced before clients come back
-        for (int i = 0; i < _slots.Count; i++) _slots[i]?.HangUp(reason);
+        for (int i = 0; i < _slots.Count; i++) _slots[i]?.Disconnect(reason);
         Shares.Disconnects.Poll(_sessions.Now); // a member that stops does not poll its frontend again
     }
 
@@ -159,7 +159,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
         var node = "/zookeeper/config"u8;
         if (text.AsSpan().SequenceEqual(Tree.Data(Tree.Find(node)))) return;
         Long.Changing(Tree.Find(node));
-        Tree.ShowEnsemble(text, _sessions.LastZxid + 1, now.WallMillis);
+        Tree.SetEnsemble(text, _sessions.LastZxid + 1, now.WallMillis);
         Event(WatchEvent.DataChanged, node, _sessions.LastZxid, Tree.Access(Tree.Find(node)));
     }
 
@@ -180,7 +180,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
     {
         if (!written.SequenceEqual(_newestAddress.Written))
         {
-            string address = ClientAddress.Whole(written);
+            string address = ClientAddress.Expand(written);
             string kept = address.AsSpan().SequenceEqual(written) ? address : written.ToString();
             _newestAddress = (kept, address, Identities.OfAddress(address));
         }

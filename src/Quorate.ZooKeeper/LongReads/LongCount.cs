@@ -15,13 +15,13 @@ internal sealed class LongCount(int top) : LongAnswer
 
     public override bool WriteSlice(DataTree tree, ByteWriter output, ref long left)
     {
-        if (_next < 0) _next = tree.Below(top, top);
+        if (_next < 0) _next = tree.NextInSubtree(top, top);
         while (_next != 0)
         {
             if (left <= 0) return false;
             left -= NodeBytes;
             if (tree.Czxid(_next) <= Zxid) Count(_next);
-            _next = tree.Below(_next, top);
+            _next = tree.NextInSubtree(_next, top);
         }
         int frame = output.BeginFrame();
         output.ReplyHeader(Xid, Zxid, ErrorCode.Ok);
@@ -32,8 +32,8 @@ internal sealed class LongCount(int top) : LongAnswer
 
     public override void Removing(DataTree tree, int row)
     {
-        if (_next < 0) _next = tree.Below(top, top);
-        if (row == _next) _next = tree.Below(row, top);
+        if (_next < 0) _next = tree.NextInSubtree(top, top);
+        if (row == _next) _next = tree.NextInSubtree(row, top);
         if (tree.Czxid(row) <= Zxid && !_counted.Contains(row) && IsBelow(tree, row)) Count(row);
     }
 

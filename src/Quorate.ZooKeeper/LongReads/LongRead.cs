@@ -57,7 +57,7 @@ internal sealed class LongRead : LongAnswer
     {
         var stat = tree.Stat(row);
         var part = new Part { Op = OpCode.GetData, IsNull = tree.DataIsNull(row), Length = stat.DataLength, Stat = stat };
-        if (tree.IsShown(row)) part.Kept = tree.Data(row).ToArray();
+        if (tree.IsComputed(row)) part.Kept = tree.Data(row).ToArray();
         Add(part, row);
         _length += 4 + stat.DataLength + TreeStat.Size;
     }

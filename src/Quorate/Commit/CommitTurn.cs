@@ -14,12 +14,12 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
     /// <summary>Identifies this kind of process in the handshake, so that it and cluster members reject each other.</summary>
     private const ulong Cluster = 0x32_50_43_31; // "2PC1"
 
-    private readonly Dictionary<int, string> _elsewhere;
+    private readonly Dictionary<int, string> _remoteAddresses;
     private readonly Dictionary<ReplicaId, ReplicaId> _processes = []; // maps each resource to its process
-    private readonly List<CommitPlace> _places = [];
+    private readonly List<CommitParticipant> _participants = [];
     private readonly Queue<QueuedMessage> _messages = new();
     private readonly Dictionary<long, Action<AnswerKind, string?>> _pendingCommits = [];
-    private readonly HashSet<TransactionId> _strangers = [];
+    private readonly HashSet<TransactionId> _orphanedTransactions = [];
     private readonly PayloadChunks _chunks = new();
     private readonly CommitCodec _codec = new();
     private readonly MemberStore _store;
@@ -32,18 +32,18 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
     public CommitTurn(TwoPhaseCommitOptions options, MemberStore store, INetwork network, Action<Action> post, IEventLog eventLog)
     {
         (_store, _eventLog) = (store, eventLog);
-        _elsewhere = new(options.Elsewhere);
+        _remoteAddresses = new(options.Elsewhere);
         Self = new ReplicaId((byte)options.Here.Keys.Min());
         foreach (int number in options.Here.Keys) _processes.Add(new ReplicaId((byte)number), Self);
-        foreach (var (number, address) in _elsewhere)
-            _processes.Add(new ReplicaId((byte)number), new ReplicaId((byte)_elsewhere.Where(e => e.Value == address).Min(e => e.Key)));
+        foreach (var (number, address) in _remoteAddresses)
+            _processes.Add(new ReplicaId((byte)number), new ReplicaId((byte)_remoteAddresses.Where(e => e.Value == address).Min(e => e.Key)));
         // The run includes the directory ID, so a directory that was wiped never reuses a transaction name.
         var identity = store.Identity;
         Run = unchecked(identity.Directory + identity.Run);
         _mesh = new Mesh(network, eventLog, new MeshIdentity(Self, identity.Directory, identity.Run, Cluster, 1, options.Address), this);
         foreach (var (number, resource) in options.Here.OrderBy(h => h.Key))
-            _places.Add(new CommitPlace(number, resource, store.Journal.Partition(number), this, post, eventLog));
-        if (_elsewhere.Count > 0) _mesh.Listen(options.Address);
+            _participants.Add(new CommitParticipant(number, resource, store.Journal.Partition(number), this, post, eventLog));
+        if (_remoteAddresses.Count > 0) _mesh.Listen(options.Address);
     }
 
     /// <summary>The lowest-numbered local resource. Its core coordinates the transactions that begin in this process.</summary>
@@ -62,9 +62,9 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
     public void Start(Instant now)
     {
         Now = now;
-        _mesh.SetPeers([.. _processes.Values.Distinct().Where(p => p != Self).Select(p => (p, _elsewhere[p.Value]))]);
+        _mesh.SetPeers([.. _processes.Values.Distinct().Where(p => p != Self).Select(p => (p, _remoteAddresses[p.Value]))]);
         var all = new ClusterConfiguration(_processes.Keys.Select(static number => new ConfiguredMember(number, 0, true, "")));
-        foreach (var place in _places) place.Start(now, Run, all);
+        foreach (var place in _participants) place.Start(now, Run, all);
     }
 
     public void BeginTurn(Instant now)
@@ -88,10 +88,10 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
             _store.Poll(now);
             if (_store.Failed is { } failed) throw failed; // stops the loop, because pending writes may be lost
         }
-        while (_places.Exists(static p => p.HasNews));
+        while (_participants.Exists(static p => p.HasNewDurableWrites));
         _mesh.Poll(now);
         long wake = Math.Min(_store.NextWake, _mesh.NextWake);
-        foreach (var place in _places) wake = Math.Min(wake, place.NextWake);
+        foreach (var place in _participants) wake = Math.Min(wake, place.NextWake);
         return wake;
     }
 
@@ -100,7 +100,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
     {
         if (IsClosing) return;
         _pendingCommits.Add(++_proposals, answer);
-        PlaceOf(Self)!.Propose(Now, _proposals, request);
+        FindParticipant(Self)!.Propose(Now, _proposals, request);
     }
 
     public void Answer(long proposal, AnswerKind answer, string? reason)
@@ -117,11 +117,11 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
 
     public void Dispose()
     {
-        foreach (var place in _places) place.Dispose();
+        foreach (var place in _participants) place.Dispose();
         _store.Dispose();
     }
 
-    public IEnumerable<ResourceCalls> Resources => _places.Select(static p => p.Resource);
+    public IEnumerable<ResourceCalls> Resources => _participants.Select(static p => p.Resource);
 
     // ---- Messages
 
@@ -136,7 +136,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
         if (_mesh.Begin(process, FrameKind.Protocol) is not { } frame) return; // the core retries
         frame.Byte(to.Value);
         frame.Byte(from.Value);
-        _codec.Encode(message, _places[0].Entries, frame);
+        _codec.Encode(message, _participants[0].Entries, frame);
         _mesh.End(process);
     }
 
@@ -145,7 +145,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
         if (kind != FrameKind.Protocol) return true;
         if (body.Length < 2 || _codec.Decode(body[2..], _chunks, default) is not { } message) return false;
         var (to, sender) = (new ReplicaId(body[0]), new ReplicaId(body[1]));
-        if (_processes.GetValueOrDefault(sender) != from.Id || PlaceOf(to) is null) return false;
+        if (_processes.GetValueOrDefault(sender) != from.Id || FindParticipant(to) is null) return false;
         _messages.Enqueue(new QueuedMessage(sender, to, message));
         return true;
     }
@@ -178,26 +178,26 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
     /// <summary>
     /// Returns whether the transaction's coordinator can be queried. A coordinator that lost its data directory must not presume an abort.
     /// </summary>
-    public bool Knows(ReplicaId place, TransactionId id)
+    public bool HasKnownCoordinator(ReplicaId place, TransactionId id)
     {
-        if (_processes.TryGetValue(id.Coordinator, out var process) && (process != Self || IsOfThisDirectory(id))) return true;
-        if (_strangers.Add(id))
-            _eventLog.Log(LogEvent.Waiting, 2, $"resource {place.Value} has prepared {TransactionName.Of(id)}, but its coordinator's " +
+        if (_processes.TryGetValue(id.Coordinator, out var process) && (process != Self || BeganInThisDirectory(id))) return true;
+        if (_orphanedTransactions.Add(id))
+            _eventLog.Log(LogEvent.Waiting, 2, $"resource {place.Value} has prepared {TransactionName.Format(id)}, but its coordinator's " +
                 "records are lost: check the outcome at the other resources, then commit or roll it back manually");
         return false;
     }
 
-    private bool IsOfThisDirectory(TransactionId id) => unchecked(id.Run - _store.Identity.Directory) - 1 < _store.Identity.Run;
+    private bool BeganInThisDirectory(TransactionId id) => unchecked(id.Run - _store.Identity.Directory) - 1 < _store.Identity.Run;
 
-    private CommitPlace? PlaceOf(ReplicaId number) => _places.Find(p => p.Number == number);
+    private CommitParticipant? FindParticipant(ReplicaId number) => _participants.Find(p => p.Number == number);
 
     private void PollParticipants()
     {
-        foreach (var place in _places) place.Poll(Now);
+        foreach (var place in _participants) place.Poll(Now);
         while (_messages.TryDequeue(out var message))
         {
-            if (message.Message is Inquiry m && m.Id.Coordinator == message.To && !Knows(message.From, m.Id)) continue;
-            PlaceOf(message.To)!.Receive(Now, new Sender(message.From), message.Message);
+            if (message.Message is Inquiry m && m.Id.Coordinator == message.To && !HasKnownCoordinator(message.From, m.Id)) continue;
+            FindParticipant(message.To)!.Receive(Now, new Sender(message.From), message.Message);
         }
     }
 }

@@ -10,21 +10,21 @@ namespace Quorate.Commit;
 internal sealed class ResourceCalls(int place, ICommitResource resource, Action<Action> post, Action<ResourceMessage> hear, IEventLog eventLog)
     : IDisposable
 {
-    private const int FirstPauseMillis = 50, MaxRetryDelayMillis = 5_000;
+    private const int InitialRetryDelayMillis = 50, MaxRetryDelayMillis = 5_000;
 
-    private readonly Dictionary<TransactionId, Line> _lines = [];
+    private readonly Dictionary<TransactionId, CallChain> _chains = [];
     private readonly CancellationTokenSource _stopped = new();
-    private HashSet<TransactionId>? _moved;
+    private HashSet<TransactionId>? _touchedDuringScan;
     private Task _scan = Task.CompletedTask;
 
     /// <summary>The outstanding calls of one transaction.</summary>
-    private readonly record struct Line(Task Last, int Count);
+    private readonly record struct CallChain(Task Last, int Count);
 
     public void Enqueue(ResourceMessage word)
     {
-        var line = _lines.GetValueOrDefault(word.Id, new Line(Task.CompletedTask, 0));
-        _lines[word.Id] = new Line(Task.Run(() => AnswerAsync(line.Last, word)), line.Count + 1);
-        _moved?.Add(word.Id);
+        var callChain = _chains.GetValueOrDefault(word.Id, new CallChain(Task.CompletedTask, 0));
+        _chains[word.Id] = new CallChain(Task.Run(() => InvokeAsync(callChain.Last, word)), callChain.Count + 1);
+        _touchedDuringScan?.Add(word.Id);
     }
 
     /// <summary>
@@ -32,8 +32,8 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
     /// </summary>
     public void ScanPrepared()
     {
-        if (_moved is not null) return;
-        _moved = [.. _lines.Keys];
+        if (_touchedDuringScan is not null) return;
+        _touchedDuringScan = [.. _chains.Keys];
         _scan = Task.Run(ScanPreparedAsync);
     }
 
@@ -41,20 +41,20 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
     public async Task StopAsync()
     {
         await _stopped.CancelAsync().ConfigureAwait(false);
-        foreach (var call in _lines.Values.Select(l => l.Last).Append(_scan).ToArray())
+        foreach (var call in _chains.Values.Select(l => l.Last).Append(_scan).ToArray())
             await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the cancellation ends every call
     }
 
     public void Dispose() => _stopped.Dispose();
 
-    private async Task AnswerAsync(Task before, ResourceMessage word)
+    private async Task InvokeAsync(Task before, ResourceMessage word)
     {
         await before.ConfigureAwait(false);
-        string name = TransactionName.Of(word.Id);
+        string name = TransactionName.Format(word.Id);
         var says = word.Command switch
         {
             ResourceCommand.Prepare => await PrepareAsync(name).ConfigureAwait(false),
-            ResourceCommand.Commit => await TryAsync("commit " + name, async stopped =>
+            ResourceCommand.Commit => await RetryAsync("commit " + name, async stopped =>
             {
                 await resource.CommitAsync(name, stopped).ConfigureAwait(false);
                 return ResourceReply.Done;
@@ -63,9 +63,9 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
         };
         post(() =>
         {
-            var line = _lines[word.Id];
-            if (line.Count == 1) _lines.Remove(word.Id);
-            else _lines[word.Id] = line with { Count = line.Count - 1 };
+            var callChain = _chains[word.Id];
+            if (callChain.Count == 1) _chains.Remove(word.Id);
+            else _chains[word.Id] = callChain with { Count = callChain.Count - 1 };
             hear(new ResourceMessage(word.Id, (byte)says));
         });
     }
@@ -90,24 +90,24 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
         }
     }
 
-    private Task<bool> AbortAsync(string name) => TryAsync("abort " + name, stopped => resource.AbortAsync(name, stopped));
+    private Task<bool> AbortAsync(string name) => RetryAsync("abort " + name, stopped => resource.AbortAsync(name, stopped));
 
     private async Task ScanPreparedAsync()
     {
-        var names = await TryAsync("list prepared transactions", resource.FindPreparedAsync).ConfigureAwait(false);
+        var names = await RetryAsync("list prepared transactions", resource.FindPreparedAsync).ConfigureAwait(false);
         post(() =>
         {
-            var moved = _moved!;
-            _moved = null;
+            var moved = _touchedDuringScan!;
+            _touchedDuringScan = null;
             foreach (string name in names)
-                if (TransactionName.Read(name) is { } id && !moved.Contains(id)) hear(new ResourceMessage(id, (byte)ResourceReply.Holds));
+                if (TransactionName.ParseId(name) is { } id && !moved.Contains(id)) hear(new ResourceMessage(id, (byte)ResourceReply.Holds));
         });
     }
 
     /// <summary>Retries a call until it succeeds or the process stops. Logs the first failure and the recovery.</summary>
-    private async Task<T> TryAsync<T>(string what, Func<CancellationToken, Task<T>> ask)
+    private async Task<T> RetryAsync<T>(string what, Func<CancellationToken, Task<T>> ask)
     {
-        for (int failures = 0, pause = FirstPauseMillis; ; failures++, pause = Math.Min(2 * pause, MaxRetryDelayMillis))
+        for (int failures = 0, pause = InitialRetryDelayMillis; ; failures++, pause = Math.Min(2 * pause, MaxRetryDelayMillis))
         {
             try
             {

@@ -51,15 +51,15 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
         {
             store = MemberStore.Open(_disk, new StorageOptions
             {
-                DataDirectory = Path.GetFullPath(options.Data), Self = new ReplicaId((byte)options.Here.Keys.Min()), OwnRecords = true,
+                DataDirectory = Path.GetFullPath(options.Data), Self = new ReplicaId((byte)options.Here.Keys.Min()), HasUnreplicatedRecords = true,
                 SegmentBytes = SegmentBytes, MaxEntryBytes = MaxEntryBytes,
-                MayBeginAnew = static _ => false, // no other process has a copy of these votes
+                MayResetDirectory = static _ => false, // no other process has a copy of these votes
             }, new SystemSeed(), _eventLog);
             _certificates = options.TlsCertificate.Length == 0 ? null : new Certificates(
                 new TlsFiles(options.TlsCertificate, options.TlsKey, options.TlsPassword, options.TlsAuthority),
                 (level, text) => _eventLog.Log(LogEvent.Certificate, level, text));
             INetwork links = _certificates is null ? _network
-                : new TlsNetwork(_network, _certificates, AskedCertificate.Need, new HandshakeFailureLog(_eventLog, areMembers: true));
+                : new TlsNetwork(_network, _certificates, ClientCertificatePolicy.Need, new HandshakeFailureLog(_eventLog, areMembers: true));
             _turn = new CommitTurn(options, store, links, _network.Post, _eventLog);
         }
         catch (Exception no)
@@ -78,7 +78,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
             IsStarting = true, // no sessions depend on this loop, so slow turns are not logged
         };
         _turn.Closed = _eventLoop.Stop;
-        if (_certificates is not null) _certificateTimer = new Timer(_ => _certificates.Look(), null, s_certificateCheckInterval, s_certificateCheckInterval);
+        if (_certificates is not null) _certificateTimer = new Timer(_ => _certificates.CheckForChanges(), null, s_certificateCheckInterval, s_certificateCheckInterval);
     }
 
     /// <summary>
@@ -108,7 +108,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
         ulong number = Interlocked.Increment(ref _transactions);
         _begun[number] = true;
         if (number > MaxOpen) _begun.TryRemove(number - MaxOpen, out _);
-        return TransactionName.Of(new TransactionId(_turn.Self, _turn.Run, number));
+        return TransactionName.Format(new TransactionId(_turn.Self, _turn.Run, number));
     }
 
     /// <summary>
@@ -125,7 +125,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     public async Task<CommitOutcome> CommitAsync(string transaction, IEnumerable<int> resources,
         CancellationToken cancellationToken = default)
     {
-        if (TransactionName.Read(transaction) is not { } id || id.Coordinator != _turn.Self)
+        if (TransactionName.ParseId(transaction) is not { } id || id.Coordinator != _turn.Self)
             throw new ArgumentException($"Transaction '{transaction}' was not begun by this process.", nameof(transaction));
         int[] all = [.. resources];
         if (Array.Find(all, r => !_resources.Contains(r)) is > 0 and var stranger)

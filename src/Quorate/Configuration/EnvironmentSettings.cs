@@ -23,20 +23,20 @@ internal static partial class EnvironmentSettings
     {
         foreach (var (written, value) in variables)
         {
-            var match = Ours().Match(written);
-            if (!match.Success || OfTests().IsMatch(written) || OfKubernetes().IsMatch(written)
+            var match = SettingPattern().Match(written);
+            if (!match.Success || TestPattern().IsMatch(written) || KubernetesPattern().IsMatch(written)
                 || written is Fence or Password or StackTrace || written.Equals(ConfigFile, StringComparison.OrdinalIgnoreCase)) continue;
             yield return new GivenSetting(match.Groups["name"].Value.Replace("__", ".", StringComparison.Ordinal), value, Source, written);
         }
     }
 
     [GeneratedRegex(@"^quorate(__|_|:)(?<name>.+)$", RegexOptions.IgnoreCase)]
-    private static partial Regex Ours();
+    private static partial Regex SettingPattern();
 
     /// <summary>Read by the project's own tests and scripts.</summary>
     [GeneratedRegex("^QUORATE_(REWRITE$|TEST)")]
-    private static partial Regex OfTests();
+    private static partial Regex TestPattern();
 
     [GeneratedRegex("^QUORATE(_[A-Z0-9_]+)?_(SERVICE_HOST|SERVICE_PORT(_[A-Z0-9_]+)?|PORT(_[0-9]+_(TCP|UDP|SCTP)(_[A-Z]+)?)?)$")]
-    private static partial Regex OfKubernetes();
+    private static partial Regex KubernetesPattern();
 }

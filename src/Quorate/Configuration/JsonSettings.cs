@@ -10,7 +10,7 @@ namespace Quorate;
 /// </summary>
 internal sealed class JsonSettings
 {
-    private const string Section = "Quorate.", LooksLike = """expected a file such as {"id": 1, "data": "d1"}""";
+    private const string Section = "Quorate.", ExampleHint = """expected a file such as {"id": 1, "data": "d1"}""";
     private readonly byte[] _utf8;
     private readonly string _file;
     private readonly List<GivenSetting> _given = [];
@@ -31,7 +31,7 @@ internal sealed class JsonSettings
         {
             string place = no is JsonException { LineNumber: { } line, BytePositionInLine: { } column }
                 ? string.Create(CultureInfo.InvariantCulture, $"line {line + 1}, column {column + 1}") : "it contains invalid UTF-8";
-            throw new QuorateConfigurationException($"{file} is not valid JSON ({place}); {LooksLike}", no);
+            throw new QuorateConfigurationException($"{file} is not valid JSON ({place}); {ExampleHint}", no);
         }
         if (!settings._hasSection) return (settings._given, []);
         var inSection = settings._given.ToLookup(static g => g.Name.StartsWith(Section, StringComparison.OrdinalIgnoreCase));
@@ -40,12 +40,12 @@ internal sealed class JsonSettings
 
     private void ReadAll()
     {
-        if (_utf8.AsSpan().Trim(" \t\r\n"u8).IsEmpty) throw new QuorateConfigurationException($"{_file} is empty; {LooksLike}");
+        if (_utf8.AsSpan().Trim(" \t\r\n"u8).IsEmpty) throw new QuorateConfigurationException($"{_file} is empty; {ExampleHint}");
         var reader =
             new Utf8JsonReader(_utf8, new JsonReaderOptions { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true });
         reader.Read();
         if (reader.TokenType != JsonTokenType.StartObject)
-            throw new QuorateConfigurationException($"{_file} must be one JSON object; {LooksLike}");
+            throw new QuorateConfigurationException($"{_file} must be one JSON object; {ExampleHint}");
         ReadObject(ref reader, "");
         reader.Read(); // throws when something follows
     }
@@ -64,14 +64,14 @@ internal sealed class JsonSettings
                 ReadObject(ref reader, key + ".");
                 // An empty object still declares a group.
                 if (_given.Count == before && key.Contains("groups.", StringComparison.OrdinalIgnoreCase))
-                    _given.Add(new GivenSetting(key, "", Place(line)));
+                    _given.Add(new GivenSetting(key, "", SourceAt(line)));
             }
             else if (reader.TokenType != JsonTokenType.Null)
-                _given.Add(new GivenSetting(key, ReadValue(ref reader), Place(line)));
+                _given.Add(new GivenSetting(key, ReadValue(ref reader), SourceAt(line)));
         }
     }
 
-    private string Place(int line) => string.Create(CultureInfo.InvariantCulture, $"{_file} line {line}");
+    private string SourceAt(int line) => string.Create(CultureInfo.InvariantCulture, $"{_file} line {line}");
 
     /// <summary>
     /// Joins an array of scalars with commas, as list settings expect. Any other array stays JSON, which no setting accepts.

@@ -33,7 +33,7 @@ public sealed partial class QuorateOptions
         if (Peer.Length > 0 && Address.Parse(Peer, out reason) is null) return InvalidAddress("peer", Peer, "HOST:PORT", reason);
         if (Address.Parse(ZooKeeper, out reason) is null) return InvalidAddress("zookeeper", ZooKeeper, "HOST:PORT", reason);
         bool isSecure = Http.StartsWith("https://", StringComparison.OrdinalIgnoreCase);
-        if (Http is not ("" or "none") && (isSecure ? HttpPlace.Parse(Http, out reason)?.Address : Address.Parse(Http, out reason)) is null)
+        if (Http is not ("" or "none") && (isSecure ? HttpEndpoint.Parse(Http, out reason)?.Address : Address.Parse(Http, out reason)) is null)
             return InvalidAddress("http", Http, "HOST:PORT, https://HOST:PORT or none", reason);
         if (!s_httpChanges.Contains(HttpChanges)) return InvalidValue("httpChanges", HttpChanges, Or(s_httpChanges));
         return Data.Length == 0 ? "data: no data directory is specified" : null;

@@ -9,7 +9,7 @@ namespace Quorate;
 // Declared partition groups and member labels.
 public sealed partial class QuorateOptions
 {
-    private static readonly string[] s_ofGroups = ["partitions", "replicas", "protocol", "storage", "label"];
+    private static readonly string[] s_groupOptions = ["partitions", "replicas", "protocol", "storage", "label"];
     private string _groups = "", _labels = "";
 
     /// <summary>
@@ -19,13 +19,13 @@ public sealed partial class QuorateOptions
     public string Labels
     {
         get => _labels;
-        set => _labels = Parsed(value) is { } labels ? Wire.Labels.Text(labels) : value;
+        set => _labels = ParseLabels(value) is { } labels ? Wire.Labels.Text(labels) : value;
     }
 
     /// <summary>Call after <see cref="Check"/>.</summary>
-    internal IReadOnlyList<Label> OwnLabels() => Parsed(Labels)!;
+    internal IReadOnlyList<Label> ParsedLabels() => ParseLabels(Labels)!;
 
-    private static Label[]? Parsed(string labels) => Wire.Labels.Parse(labels, isChoice: false, out _);
+    private static Label[]? ParseLabels(string labels) => Wire.Labels.Parse(labels, isChoice: false, out _);
 
     private string? CheckLabels() =>
         Wire.Labels.Parse(Labels, isChoice: false, out string reason) is null ? "labels: " + reason
@@ -45,25 +45,25 @@ public sealed partial class QuorateOptions
     public string Groups
     {
         get => _groups;
-        set => _groups = string.Join(',', SettingValues.Parts(AroundColon().Replace(value, ":")));
+        set => _groups = string.Join(',', SettingValues.SplitList(AroundColon().Replace(value, ":")));
     }
 
     /// <summary>Call after <see cref="Check"/>.</summary>
     internal IReadOnlyList<ConfiguredGroup> WantedGroups() =>
-        [.. SettingValues.Parts(Groups).Select(part => Parse(part, out _)).OfType<ConfiguredGroup>()];
+        [.. SettingValues.SplitList(Groups).Select(part => Parse(part, out _)).OfType<ConfiguredGroup>()];
 
     private string? CheckGroups()
     {
         var names = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         string before = "";
-        foreach (string part in SettingValues.Parts(Groups))
+        foreach (string part in SettingValues.SplitList(Groups))
         {
             if (IsMeantAsLabel(part, before))
                 return $"groups: '{part}' after '{before}' may be a label or a group: write {before}:label=... for a label, and "
                     + $"{part}: for a group";
             before = part;
             if (Parse(part, out string wrong) is not { } group) return $"groups: '{part}': {wrong}";
-            if (GroupCatalog.ValidateGroup(group.Name, group.Protocol ?? GroupRow.UsualProtocol, group.Partitions ?? GroupRow.UsualPartitions,
+            if (GroupCatalog.ValidateGroup(group.Name, group.Protocol ?? GroupRow.DefaultProtocol, group.Partitions ?? GroupRow.DefaultPartitions,
                 group.Replicas ?? 0) is { } refusal) return $"groups: '{part}': {refusal}";
             if (GroupCatalog.ValidateStorage(group.Storage ?? GroupRow.Disk) is { } level) return $"groups: '{part}': {level}";
             if (!names.Add(group.Name)) return $"groups: {group.Name} appears twice in {Groups}";
@@ -97,8 +97,8 @@ public sealed partial class QuorateOptions
     private static (ConfiguredGroup Group, string Wrong) With(ConfiguredGroup group, string word)
     {
         int equals = word.IndexOf('=', StringComparison.Ordinal);
-        string value = SettingValues.Plain(word[(equals + 1)..]);
-        string name = equals < 0 ? "" : SettingValues.MatchChoice(word[..equals], [.. s_ofGroups, "labels"]);
+        string value = SettingValues.Unquote(word[(equals + 1)..]);
+        string name = equals < 0 ? "" : SettingValues.MatchChoice(word[..equals], [.. s_groupOptions, "labels"]);
         bool isNumber = int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int number);
         return name switch
         {
@@ -109,7 +109,7 @@ public sealed partial class QuorateOptions
             "partitions" or "replicas" => (group, $"'{value}' is not a valid number of {name}"),
             "label" or "labels" => Wire.Labels.Parse($"{Wire.Labels.Text(group.Labels)},{value}", isChoice: true,
                 out string reason) is { } labels ? (group with { Labels = labels }, "") : (group, reason),
-            _ => (group, $"unknown group option '{name}': use {Or(s_ofGroups)}"),
+            _ => (group, $"unknown group option '{name}': use {Or(s_groupOptions)}"),
         };
     }
 
@@ -129,12 +129,12 @@ public sealed partial class QuorateOptions
                 continue;
             }
             if (first.Name is null) first = given;
-            string name = given.Name[7..], value = SettingValues.Plain(given.Value);
+            string name = given.Name[7..], value = SettingValues.Unquote(given.Value);
             int dot = name.LastIndexOfAny(['.', ':']);
             string last = name[(dot + 1)..];
             if (LabelsOfGroup().Match(name) is { Success: true } labels)
                 (name, value) = (labels.Groups["group"].Value, LabelOptions(labels.Groups["key"].Value, value));
-            else if (dot > 0 && IsMeantOfGroups(last)) (name, value) = (name[..dot], $"{last}={value}");
+            else if (dot > 0 && IsGroupOption(last)) (name, value) = (name[..dot], $"{last}={value}");
             int at = parts.FindIndex(p => p.Name == name);
             if (at < 0)
             {
@@ -151,7 +151,7 @@ public sealed partial class QuorateOptions
     private static string LabelOptions(string key, string value)
     {
         var words = new List<string>();
-        foreach (string part in SettingValues.Parts(value))
+        foreach (string part in SettingValues.SplitList(value))
         {
             int equals = part.IndexOf('=', StringComparison.Ordinal);
             if (equals >= 0) key = part[..equals];
@@ -161,8 +161,8 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>Also matches misspelled options. Otherwise <c>cache.partition</c> would silently become a separate group.</summary>
-    private static bool IsMeantOfGroups(string word) =>
-        s_ofGroups.Contains(SettingValues.MatchChoice(word, s_ofGroups)) || Settings.Nearest(word, s_ofGroups) is not null;
+    private static bool IsGroupOption(string word) =>
+        s_groupOptions.Contains(SettingValues.MatchChoice(word, s_groupOptions)) || Settings.Nearest(word, s_groupOptions) is not null;
 
     private static bool IsPartOfGroups(string name) =>
         name.Length > 7 && name.StartsWith("groups", StringComparison.OrdinalIgnoreCase) && name[6] is ('.' or ':');

@@ -52,7 +52,7 @@ public sealed partial class QuorateOptions
     public string TlsMembers { get; set; } = "false";
 
     /// <summary>The TLS files for connections between members, or null if those are not encrypted.</summary>
-    internal TlsFiles? TlsFilesOfMembers => !SecuresMembers || TlsFiles is not { } files ? null
+    internal TlsFiles? PeerTlsFiles => !SecuresMembers || TlsFiles is not { } files ? null
         : SettingValues.Flag(TlsMembers, out _) is null ? files : files with { Authority = TlsMembers };
 
     private bool SecuresMembers => TlsMembers.Length > 0 && (SettingValues.Flag(TlsMembers, out bool isOn) is not null || isOn);
@@ -75,11 +75,11 @@ public sealed partial class QuorateOptions
     internal TlsFiles? TlsFiles => TlsCertificate.Length == 0 ? null
         : new TlsFiles(TlsCertificate, TlsKey, TlsPassword, TlsAuthority, TlsAuthorityPassword);
 
-    internal AskedCertificate AskedOfClients => (TlsClients.Length > 0 ? TlsClients : TlsAuthority.Length > 0 ? "need" : "none") switch
+    internal ClientCertificatePolicy ClientCertificateMode => (TlsClients.Length > 0 ? TlsClients : TlsAuthority.Length > 0 ? "need" : "none") switch
     {
-        "need" => AskedCertificate.Need,
-        "want" => AskedCertificate.Want,
-        _ => AskedCertificate.None,
+        "need" => ClientCertificatePolicy.Need,
+        "want" => ClientCertificatePolicy.Want,
+        _ => ClientCertificatePolicy.None,
     };
 
     /// <summary>Returns the listen address for TLS clients, or null if there is none.</summary>
@@ -106,7 +106,7 @@ public sealed partial class QuorateOptions
         }
         bool membersToo = SecuresMembers;
         if (membersToo && TlsCertificate.Length == 0) return "tlsMembers: each member needs a certificate: set tlsCertificate";
-        if (membersToo && TlsFilesOfMembers is { Authority: "" })
+        if (membersToo && PeerTlsFiles is { Authority: "" })
             return "tlsMembers: specify the CA of the members' certificates: set tlsAuthority, or set tlsMembers to the CA file";
         if (membersToo && Keys.Length > 0)
             return $"tlsMembers: not supported with the protocol {Protocol}, whose members authenticate links with their own keys";

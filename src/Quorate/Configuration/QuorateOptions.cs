@@ -82,7 +82,7 @@ public sealed partial class QuorateOptions
     public string Quorums
     {
         get => _quorums;
-        set => _quorums = string.Join(',', SettingValues.Parts(value));
+        set => _quorums = string.Join(',', SettingValues.SplitList(value));
     }
 
     /// <summary>
@@ -161,7 +161,7 @@ public sealed partial class QuorateOptions
     public string FourLetterWords
     {
         get => _fourLetterWords;
-        set => _fourLetterWords = string.Join(',', SettingValues.Parts(value));
+        set => _fourLetterWords = string.Join(',', SettingValues.SplitList(value));
     }
 
     /// <summary>
@@ -255,7 +255,7 @@ public sealed partial class QuorateOptions
     private string? TryParseMembers(string text, out List<(byte Id, string Address)> members)
     {
         members = [];
-        string[] parts = SettingValues.Parts(text);
+        string[] parts = SettingValues.SplitList(text);
         if (parts.Length == 0)
         {
             members.Add(((byte)Id, ""));

@@ -26,7 +26,7 @@ internal static class SecuritySettings
         bool hasCertificate = options.TlsCertificate.Length > 0;
         bool hasSecurePort = options.HasClientPort && options.SecureAddress() is not null;
         bool hasHttps = options.Http.StartsWith("https://", StringComparison.OrdinalIgnoreCase);
-        bool securesMembers = options.TlsFilesOfMembers is not null;
+        bool securesMembers = options.PeerTlsFiles is not null;
         if (options.SecureClientPort.Length > 0 && !hasSecurePort)
         {
             yield return "secureClientPort: no TLS port is opened, because " + (options.HasClientPort
@@ -34,7 +34,7 @@ internal static class SecuritySettings
         }
         if (hasCertificate && !hasSecurePort && !hasHttps && !securesMembers)
             yield return "tlsCertificate: nothing is encrypted, because no port uses it: set secureClientPort, tlsMembers or HTTPS";
-        if (options.AskedOfClients == Wire.Tls.AskedCertificate.None) yield break;
+        if (options.ClientCertificateMode == Wire.Tls.ClientCertificatePolicy.None) yield break;
         if (!hasSecurePort && (options.TlsClients.Length > 0 || !securesMembers))
         {
             yield return (options.TlsClients.Length > 0 ? "tlsClients" : "tlsAuthority")

@@ -19,7 +19,7 @@ internal enum SettingUnit : byte
 internal static partial class SettingValues
 {
     /// <summary>Removes surrounding spaces, and the quotes that <c>docker run --env-file</c> and cmd.exe leave in place.</summary>
-    public static string Plain(string text)
+    public static string Unquote(string text)
     {
         text = text.Trim();
         return text.Length >= 2 && text[0] is '"' or '\'' && text[^1] == text[0] ? text[1..^1].Trim() : text;
@@ -27,7 +27,7 @@ internal static partial class SettingValues
 
     public static string? Flag(string text, out bool flag)
     {
-        string plain = Plain(text).ToLowerInvariant();
+        string plain = Unquote(text).ToLowerInvariant();
         flag = plain is "true" or "yes" or "on" or "1";
         return flag || plain is "false" or "no" or "off" or "0" ? null : "is neither true nor false";
     }
@@ -37,12 +37,12 @@ internal static partial class SettingValues
     /// </summary>
     public static string MatchChoice(string text, IEnumerable<string> allowed)
     {
-        string plain = Plain(text), letters = Letters(plain);
-        return allowed.FirstOrDefault(a => Letters(a) == letters) ?? plain;
+        string plain = Unquote(text), letters = Normalize(plain);
+        return allowed.FirstOrDefault(a => Normalize(a) == letters) ?? plain;
     }
 
     /// <summary>Normalizes a log level, also accepting the .NET names.</summary>
-    public static string Level(string text, IEnumerable<string> allowed) => Letters(Plain(text)) switch
+    public static string Level(string text, IEnumerable<string> allowed) => Normalize(Unquote(text)) switch
     {
         "trace" or "verbose" => "debug",
         "information" => "info",
@@ -54,7 +54,7 @@ internal static partial class SettingValues
     /// <summary>
     /// Keeps only letters and digits, in lowercase, so that jute.maxbuffer, JuteMaxBuffer and JUTE_MAXBUFFER compare equal.
     /// </summary>
-    public static string Letters(string text)
+    public static string Normalize(string text)
     {
         var letters = new StringBuilder(text.Length);
         foreach (char c in text)
@@ -63,13 +63,13 @@ internal static partial class SettingValues
     }
 
     /// <summary>Splits a list at commas, semicolons and white space, and drops empty items.</summary>
-    public static string[] Parts(string text) =>
-        AroundEquals().Replace(Plain(text), "=").Split([',', ';', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
+    public static string[] SplitList(string text) =>
+        AroundEquals().Replace(Unquote(text), "=").Split([',', ';', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
 
     public static string? Number(string text, SettingUnit unit, long min, long max, out long number)
     {
         number = 0;
-        string plain = Plain(text);
+        string plain = Unquote(text);
         if (unit == SettingUnit.Millis && Durations.Parse(plain) is { } span)
         {
             return span.Ticks % TimeSpan.TicksPerMillisecond != 0 && !plain.Contains(':', StringComparison.Ordinal)

@@ -17,7 +17,7 @@ public sealed record Setting(string Name, string Value, string About, Func<Quora
     internal string Alias { get; init; } = "";
 
     /// <summary>Whether the setting applies only to <c>quorate serve</c>, and not to embedded members.</summary>
-    internal bool OfServe { get; init; }
+    internal bool IsServeOnly { get; init; }
 
     /// <summary>Whether the value must never be displayed.</summary>
     internal bool IsSecret { get; init; }
@@ -123,7 +123,7 @@ public static class Settings
         Number("znode.container.maxPerMinute", "N", "the maximum number of container and TTL nodes deleted per minute",
             (o, v) => o.ContainerMaxPerMinute = v, o => o.ContainerMaxPerMinute)
                 with { Alias = nameof(QuorateOptions.ContainerMaxPerMinute) },
-        Whole("znode.container.maxNeverUsedIntervalMs", "MS",
+        Integer("znode.container.maxNeverUsedIntervalMs", "MS",
             "milliseconds after its last change until a container that never had a child is deleted; 0: never",
             SettingUnit.Millis, long.MaxValue, (o, v) => o.ContainerMaxNeverUsedIntervalMs = v, o => o.ContainerMaxNeverUsedIntervalMs)
                 with { Alias = nameof(QuorateOptions.ContainerMaxNeverUsedIntervalMs) },
@@ -143,18 +143,18 @@ public static class Settings
         Text("recordKey", "FILE", "the key that encrypts the recording; default: record.key in the data directory",
             (o, v) => o.RecordKey = v, o => o.RecordKey),
         Text("logLevel", "debug|info|warn|error", "the minimum level of messages to log",
-            (o, v) => o.LogLevel = v, o => o.LogLevel) with { OfServe = true },
+            (o, v) => o.LogLevel = v, o => o.LogLevel) with { IsServeOnly = true },
         Text("logFormat", "text|json", "the log format; json writes one object per line, for log collectors",
-            (o, v) => o.LogFormat = v, o => o.LogFormat) with { OfServe = true },
+            (o, v) => o.LogFormat = v, o => o.LogFormat) with { IsServeOnly = true },
         Text("pidFile", "FILE", "the file to which the process ID is written",
-            (o, v) => o.PidFile = v, o => o.PidFile) with { OfServe = true },
+            (o, v) => o.PidFile = v, o => o.PidFile) with { IsServeOnly = true },
     ];
 
     /// <summary>Finds a setting by name, ignoring case, punctuation and the prefix <c>zookeeper.</c>.</summary>
     /// <returns>The setting, or <see langword="null"/> if there is none with that name.</returns>
     public static Setting? Find(string name)
     {
-        string letters = SettingValues.Letters(name), plain = SettingValues.Letters(ZooKeeperSettings.WithoutPrefix(name));
+        string letters = SettingValues.Normalize(name), plain = SettingValues.Normalize(ZooKeeperSettings.WithoutPrefix(name));
         return letters.Length == 0 ? null : All.FirstOrDefault(s => Is(s, letters)) ?? All.FirstOrDefault(s => Is(s, plain));
     }
 
@@ -170,28 +170,28 @@ public static class Settings
     }
 
     private static bool Is(Setting setting, string letters) =>
-        SettingValues.Letters(setting.Name) == letters || SettingValues.Letters(setting.Alias) == letters;
+        SettingValues.Normalize(setting.Name) == letters || SettingValues.Normalize(setting.Alias) == letters;
 
     private static Setting Text(string name, string value, string about, Action<QuorateOptions, string> put,
         Func<QuorateOptions, string> get) =>
         new(name, value, about, (o, v) =>
         {
-            put(o, SettingValues.Plain(v));
+            put(o, SettingValues.Unquote(v));
             return null;
         }, get);
 
     private static Setting Number(string name, string value, string about, Action<QuorateOptions, int> put,
         Func<QuorateOptions, int> get) =>
-        Whole(name, value, about, SettingUnit.None, int.MaxValue, (o, v) => put(o, (int)v), o => get(o));
+        Integer(name, value, about, SettingUnit.None, int.MaxValue, (o, v) => put(o, (int)v), o => get(o));
 
     private static Setting Millis(string name, string about, Action<QuorateOptions, int> put, Func<QuorateOptions, int> get) =>
-        Whole(name, "MS", about, SettingUnit.Millis, int.MaxValue, (o, v) => put(o, (int)v), o => get(o));
+        Integer(name, "MS", about, SettingUnit.Millis, int.MaxValue, (o, v) => put(o, (int)v), o => get(o));
 
     private static Setting Bytes(string name, string about, Action<QuorateOptions, long> put, Func<QuorateOptions, long> get,
         long max = int.MaxValue) =>
-        Whole(name, "BYTES", about, SettingUnit.Bytes, max, put, get);
+        Integer(name, "BYTES", about, SettingUnit.Bytes, max, put, get);
 
-    private static Setting Whole(string name, string value, string about, SettingUnit unit, long max, Action<QuorateOptions, long> put,
+    private static Setting Integer(string name, string value, string about, SettingUnit unit, long max, Action<QuorateOptions, long> put,
         Func<QuorateOptions, long> get) =>
         new(name, value, about, (o, v) =>
         {

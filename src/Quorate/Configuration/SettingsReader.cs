@@ -9,7 +9,7 @@ namespace Quorate;
 /// <param name="Written">The name as written in the source, if it differs.</param>
 internal readonly record struct GivenSetting(string Name, string Value, string Source, string Written = "")
 {
-    public string Shown => Written.Length > 0 ? Written : Name;
+    public string DisplayName => Written.Length > 0 ? Written : Name;
 }
 
 /// <summary>A message about the settings that does not prevent the member from starting.</summary>
@@ -25,36 +25,36 @@ internal readonly record struct SettingNotice(int Level, string Text);
 /// <param name="embedded">Whether the member is embedded, so that settings of <c>quorate serve</c> do not apply.</param>
 internal sealed class SettingsReader(QuorateOptions options, bool embedded = false)
 {
-    private readonly List<(Setting Setting, GivenSetting Given)> _taken = [];
+    private readonly List<(Setting Setting, GivenSetting Given)> _applied = [];
     private readonly List<SettingNotice> _notices = [];
-    private readonly List<string> _needless = [], _encryption = [], _login = [], _revocation = [], _audit = [], _ofServe = [];
+    private readonly List<string> _ignored = [], _encryption = [], _login = [], _revocation = [], _audit = [], _serveOnly = [];
 
     /// <summary>Applies one layer. Two different values for a setting within a layer are an error.</summary>
     /// <param name="layer">The settings.</param>
     /// <param name="isOurs">
     /// Whether an unknown name is an error. In the environment it is only a warning, because images and orchestrators add variables.
     /// </param>
-    public void Take(IEnumerable<GivenSetting> layer, bool isOurs = true)
+    public void Apply(IEnumerable<GivenSetting> layer, bool isOurs = true)
     {
-        int before = _taken.Count;
+        int before = _applied.Count;
         foreach (var given in Join("labels", Join("members", QuorateOptions.JoinGroups(layer))))
         {
-            if (Settings.Find(given.Name) is not { } setting) TakeUnknown(given, isOurs);
-            else if (embedded && setting.OfServe) _ofServe.Add(given.Shown);
-            else if (IsLeftEmpty(setting, given)) AddNotice(2, $"{given.Shown} is empty ({given.Source}): it stays {setting.Show(options)}");
+            if (Settings.Find(given.Name) is not { } setting) HandleUnknown(given, isOurs);
+            else if (embedded && setting.IsServeOnly) _serveOnly.Add(given.DisplayName);
+            else if (IsLeftEmpty(setting, given)) AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): it stays {setting.Show(options)}");
             else
             {
-                ThrowIfConflicting(setting, _taken.Skip(before).FirstOrDefault(t => t.Setting == setting).Given, given);
-                if (SettingValues.Plain(given.Value).Length == 0) WarnOfEmpty(setting, given);
+                ThrowIfConflicting(setting, _applied.Skip(before).FirstOrDefault(t => t.Setting == setting).Given, given);
+                if (SettingValues.Unquote(given.Value).Length == 0) WarnOfEmpty(setting, given);
                 if (setting.Put(options, given.Value) is { } wrong)
-                    throw new QuorateConfigurationException($"{given.Shown}: '{given.Value}' ({given.Source}) {wrong}");
-                _taken.Add((setting, given));
+                    throw new QuorateConfigurationException($"{given.DisplayName}: '{given.Value}' ({given.Source}) {wrong}");
+                _applied.Add((setting, given));
             }
         }
     }
 
     /// <summary>Returns whether any layer has specified the setting.</summary>
-    public bool IsGiven(string name) => _taken.Exists(taken => taken.Setting.Name == name);
+    public bool IsGiven(string name) => _applied.Exists(taken => taken.Setting.Name == name);
 
     /// <summary>Adds a warning for the member to log at startup.</summary>
     public void Add(string notice) => AddNotice(2, notice);
@@ -63,51 +63,51 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     public void Ignore(IEnumerable<GivenSetting> outside)
     {
         foreach (var given in outside.Where(static g => Settings.Find(g.Name) is not null))
-            AddNotice(2, $"{given.Shown} ({given.Source}) is ignored, because it is outside the section Quorate: move it into that section");
+            AddNotice(2, $"{given.DisplayName} ({given.Source}) is ignored, because it is outside the section Quorate: move it into that section");
     }
 
     /// <summary>Validates the combined options. An error names the source of the invalid value.</summary>
     public void Check()
     {
-        if (options.Check() is { } wrong) throw new QuorateConfigurationException(wrong + PlaceOf(wrong));
+        if (options.Check() is { } wrong) throw new QuorateConfigurationException(wrong + SourceOf(wrong));
     }
 
     /// <summary>Stores the notices in the options, for the member to log.</summary>
     public void Finish()
     {
-        var members = _taken.LastOrDefault(t => t.Setting.Name == "members");
+        var members = _applied.LastOrDefault(t => t.Setting.Name == "members");
         if (members.Setting is not null && options.Members.Length + options.Keys.Length == 0)
             AddNotice(2, $"members is empty ({members.Given.Source}): this member forms a single-member cluster");
-        AddNotice(1, _needless, "of ZooKeeper: no effect here");
+        AddNotice(1, _ignored, "of ZooKeeper: no effect here");
         AddNotice(2, _encryption, "of ZooKeeper: no effect here, and no encryption is enabled: see docs/security.md");
         AddNotice(2, _login, "of ZooKeeper: no effect here: only the ip and digest schemes are supported, and neither is required");
         AddNotice(2, _revocation, "of ZooKeeper: no effect here: a revoked certificate is accepted until it expires (docs/security.md)");
         AddNotice(2, _audit, "of ZooKeeper: no effect here: set auditLog=FILE to keep an audit log");
-        AddNotice(1, _ofServe, "of `quorate serve`: no effect in an application, which controls its own logging and startup");
+        AddNotice(1, _serveOnly, "of `quorate serve`: no effect in an application, which controls its own logging and startup");
         options.Notices = [.. options.Notices, .. _notices];
     }
 
-    private void TakeUnknown(in GivenSetting given, bool isOurs)
+    private void HandleUnknown(in GivenSetting given, bool isOurs)
     {
-        if (ZooKeeperSettings.Instead(given.Name) is { } instead)
+        if (ZooKeeperSettings.FindReplacement(given.Name) is { } instead)
         {
-            if (isOurs) throw new QuorateConfigurationException($"{given.Shown} ({given.Source}) has another name here: {instead}");
-            AddNotice(2, $"{given.Shown} ({given.Source}) has another name here, and it is ignored: {instead}");
+            if (isOurs) throw new QuorateConfigurationException($"{given.DisplayName} ({given.Source}) has another name here: {instead}");
+            AddNotice(2, $"{given.DisplayName} ({given.Source}) has another name here, and it is ignored: {instead}");
             return;
         }
         switch (ZooKeeperSettings.Find(given.Name))
         {
-            case ZooKeeperSetting.Needless: _needless.Add(given.Shown); return;
-            case ZooKeeperSetting.Encryption: _encryption.Add(given.Shown); return;
-            case ZooKeeperSetting.Login: _login.Add(given.Shown); return;
-            case ZooKeeperSetting.Revocation: _revocation.Add(given.Shown); return;
-            case ZooKeeperSetting.Audit: _audit.Add(given.Shown); return;
+            case ZooKeeperSetting.Ignored: _ignored.Add(given.DisplayName); return;
+            case ZooKeeperSetting.Encryption: _encryption.Add(given.DisplayName); return;
+            case ZooKeeperSetting.Login: _login.Add(given.DisplayName); return;
+            case ZooKeeperSetting.Revocation: _revocation.Add(given.DisplayName); return;
+            case ZooKeeperSetting.Audit: _audit.Add(given.DisplayName); return;
             default: break;
         }
         string? near = Settings.Nearest(given.Name, Settings.All.Select(s => s.Name))
             ?? Settings.Nearest(given.Name, ZooKeeperSettings.All);
         if (near is not null && !isOurs) near = Setting.EnvironmentNameOf(near);
-        string what = $"there is no setting '{given.Shown}' ({given.Source})", hint = near is null ? "" : $"; did you mean {near}?";
+        string what = $"there is no setting '{given.DisplayName}' ({given.Source})", hint = near is null ? "" : $"; did you mean {near}?";
         if (isOurs) throw new QuorateConfigurationException(what + hint);
         AddNotice(2, $"{what}, and it is ignored{hint}");
     }
@@ -142,31 +142,31 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     {
         bool protects = SecuritySettings.Has(setting);
         Mutants.Swap(Mutant.EmptySettingClearsSecurity, ref protects, false);
-        return SettingValues.Plain(given.Value).Length == 0 && !given.Source.StartsWith("--", StringComparison.Ordinal)
+        return SettingValues.Unquote(given.Value).Length == 0 && !given.Source.StartsWith("--", StringComparison.Ordinal)
             && setting.Get(protects ? options : new QuorateOptions()).Length > 0;
     }
 
     /// <summary>Warns of an empty value that takes effect, if it clears an earlier value or leaves a protection off.</summary>
     private void WarnOfEmpty(Setting setting, in GivenSetting given)
     {
-        if (SecuritySettings.EffectOfEmpty(setting) is { } effect) AddNotice(2, $"{given.Shown} is empty ({given.Source}): {effect}");
-        else if (setting.Get(options).Length > 0) AddNotice(2, $"{given.Shown} is empty ({given.Source}): it clears {setting.Show(options)}");
+        if (SecuritySettings.EffectOfEmpty(setting) is { } effect) AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): {effect}");
+        else if (setting.Get(options).Length > 0) AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): it clears {setting.Show(options)}");
     }
 
     private static void ThrowIfConflicting(Setting setting, in GivenSetting before, in GivenSetting given)
     {
-        if (before.Name is null || SettingValues.Plain(before.Value) == SettingValues.Plain(given.Value)) return;
+        if (before.Name is null || SettingValues.Unquote(before.Value) == SettingValues.Unquote(given.Value)) return;
         var (first, second) = setting.IsSecret ? ("one value", "another") : ($"'{before.Value}'", $"'{given.Value}'");
         throw new QuorateConfigurationException(
-            $"{given.Shown} is given twice: {first} ({before.Shown}, {before.Source}) "
-            + $"and {second} ({given.Shown}, {given.Source}); remove one of them");
+            $"{given.DisplayName} is given twice: {first} ({before.DisplayName}, {before.Source}) "
+            + $"and {second} ({given.DisplayName}, {given.Source}); remove one of them");
     }
 
     /// <summary>Returns the source of a rejected value, or an empty string for a flag, which the user has just typed.</summary>
-    private string PlaceOf(string wrong)
+    private string SourceOf(string wrong)
     {
         string name = wrong.Split(':')[0];
-        var given = _taken.LastOrDefault(t => t.Setting.Name == name).Given;
+        var given = _applied.LastOrDefault(t => t.Setting.Name == name).Given;
         return given.Name is null || given.Source.StartsWith("--", StringComparison.Ordinal) ? ""
             : string.Create(CultureInfo.InvariantCulture, $" ({given.Source})");
     }

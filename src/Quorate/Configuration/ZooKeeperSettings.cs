@@ -9,7 +9,7 @@ internal enum ZooKeeperSetting : byte
     Unknown,
 
     /// <summary>Tunes a component that Quorate does not have, or that tunes itself.</summary>
-    Needless,
+    Ignored,
 
     /// <summary>Requests an unsupported form of encryption.</summary>
     Encryption,
@@ -30,7 +30,7 @@ internal enum ZooKeeperSetting : byte
 /// </summary>
 internal static partial class ZooKeeperSettings
 {
-    private static readonly string[] s_needless = Names("""
+    private static readonly string[] s_ignored = Names("""
         initLimit syncLimit electionAlg leaderServes connectToLearnerMasterLimit cnxTimeout quorumCnxnTimeoutMs quorumListenOnAllIPs
         quorum.cnxn.threads.size
         peerType standaloneEnabled reconfigEnabled dynamicConfigFile oraclePath localSessionsEnabled localSessionsUpgradingEnabled
@@ -96,25 +96,25 @@ internal static partial class ZooKeeperSettings
         """);
 
     /// <summary>All names, for suggesting corrections of typos.</summary>
-    public static IEnumerable<string> All => s_needless.Concat(s_encryption).Concat(s_login);
+    public static IEnumerable<string> All => s_ignored.Concat(s_encryption).Concat(s_login);
 
     public static ZooKeeperSetting Find(string name)
     {
-        string plain = WithoutPrefix(name), letters = SettingValues.Letters(plain);
-        bool IsAmong(string[] names) => names.Any(n => SettingValues.Letters(n) == letters);
+        string plain = WithoutPrefix(name), letters = SettingValues.Normalize(plain);
+        bool IsAmong(string[] names) => names.Any(n => SettingValues.Normalize(n) == letters);
         return letters is "sslcrl" or "sslocsp" or "sslquorumcrl" or "sslquorumocsp" ? ZooKeeperSetting.Revocation
             : letters is "auditenable" ? ZooKeeperSetting.Audit
-            : IsAmong(s_needless) ? ZooKeeperSetting.Needless
+            : IsAmong(s_ignored) ? ZooKeeperSetting.Ignored
             : IsAmong(s_encryption) || Ssl().IsMatch(plain) ? ZooKeeperSetting.Encryption
             : IsAmong(s_login) || Provider().IsMatch(plain) ? ZooKeeperSetting.Login
             : ZooKeeperSetting.Unknown;
     }
 
     /// <summary>Returns advice if the setting has an equivalent in Quorate; otherwise null.</summary>
-    public static string? Instead(string name)
+    public static string? FindReplacement(string name)
     {
         string plain = WithoutPrefix(name);
-        return SettingValues.Letters(plain) switch
+        return SettingValues.Normalize(plain) switch
         {
             "clientport" or "clientportaddress" => "write zookeeper=HOST:PORT, with the address and the port that clients connect to",
             "secureclientportaddress" => "write secureClientPort=HOST:PORT, with the address and the port that clients connect to",

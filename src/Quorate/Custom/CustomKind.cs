@@ -39,10 +39,10 @@ internal sealed class CustomKind<TRequest, TAnswer>(string name, CustomPrimitive
     public override CustomFunction Function()
     {
         var thread = new CustomPrimitiveThread($"primitive {Name}");
-        return (request, rows) => Answer(thread, request, rows);
+        return (request, rows) => Invoke(thread, request, rows);
     }
 
-    private byte[] Answer(CustomPrimitiveThread thread, byte[] request, Rows rows)
+    private byte[] Invoke(CustomPrimitiveThread thread, byte[] request, Rows rows)
     {
         if (thread.IsBusy) throw new FunctionException($"an earlier request to the primitive \"{Name}\" has not ended yet at the leader");
         var seen = new CustomRowsAdapter(rows);

@@ -10,10 +10,10 @@ namespace Quorate.Custom;
 internal sealed class CustomPrimitiveThread(string name)
 {
     /// <summary>The wait is counted in slices, so that it stretches on a busy machine, where both threads are delayed.</summary>
-    private const int Turns = 10, TurnMillis = 10, IdleMillis = 10_000;
+    private const int WaitSlices = 10, SliceMillis = 10, IdleMillis = 10_000;
 
     private readonly Lock _gate = new();
-    private readonly SemaphoreSlim _asked = new(0);
+    private readonly SemaphoreSlim _workAvailable = new(0);
     private readonly ManualResetEventSlim _done = new(initialState: true);
     private Action _work = static () => { };
     private Thread? _thread;
@@ -29,19 +29,19 @@ internal sealed class CustomPrimitiveThread(string name)
         lock (_gate)
         {
             _work = work;
-            _asked.Release();
-            if (_thread is null) (_thread = new Thread(Go) { IsBackground = true, Name = name }).Start();
+            _workAvailable.Release();
+            if (_thread is null) (_thread = new Thread(Run) { IsBackground = true, Name = name }).Start();
         }
-        for (int turn = 0; turn < Turns; turn++)
-            if (_done.Wait(TurnMillis)) return true;
+        for (int turn = 0; turn < WaitSlices; turn++)
+            if (_done.Wait(SliceMillis)) return true;
         return false;
     }
 
-    private void Go()
+    private void Run()
     {
         while (true)
         {
-            if (_asked.Wait(IdleMillis))
+            if (_workAvailable.Wait(IdleMillis))
             {
                 _work();
                 _done.Set();
@@ -49,7 +49,7 @@ internal sealed class CustomPrimitiveThread(string name)
             }
             lock (_gate)
             {
-                if (_asked.CurrentCount > 0) continue; // work has just arrived
+                if (_workAvailable.CurrentCount > 0) continue; // work has just arrived
                 _thread = null;
                 return;
             }

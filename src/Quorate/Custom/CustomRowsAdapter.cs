@@ -12,26 +12,26 @@ namespace Quorate.Custom;
 internal sealed class CustomRowsAdapter(Rows rows) : CustomRows
 {
     private readonly Lock _gate = new();
-    private bool _isOver;
+    private bool _isClosed;
 
     public override DateTimeOffset Now { get; } = DateTimeOffset.FromUnixTimeMilliseconds(rows.TimeMillis);
 
     public override T? Get<T>(string key) where T : default
     {
         byte[]? value;
-        lock (_gate) value = Reach().TryGet(Encoding.UTF8.GetBytes(key), out var row) ? row.Value.ToArray() : null;
+        lock (_gate) value = RowsOrThrow().TryGet(Encoding.UTF8.GetBytes(key), out var row) ? row.Value.ToArray() : null;
         return value is null ? default : CustomValues.Read<T>(value);
     }
 
     public override void Set<T>(string key, T value)
     {
         byte[] written = CustomValues.Write(value);
-        lock (_gate) Reach().SetValue(Encoding.UTF8.GetBytes(key), written);
+        lock (_gate) RowsOrThrow().SetValue(Encoding.UTF8.GetBytes(key), written);
     }
 
     public override void Remove(string key)
     {
-        lock (_gate) Reach().Delete(Encoding.UTF8.GetBytes(key));
+        lock (_gate) RowsOrThrow().Delete(Encoding.UTF8.GetBytes(key));
     }
 
     public override IEnumerable<KeyValuePair<string, T>> Read<T>(string prefix)
@@ -48,20 +48,20 @@ internal sealed class CustomRowsAdapter(Rows rows) : CustomRows
     /// <summary>Waits for a current row access to finish and blocks all later ones.</summary>
     public void End()
     {
-        lock (_gate) _isOver = true;
+        lock (_gate) _isClosed = true;
     }
 
     private (byte[] Key, byte[] Value)? Next(byte[] prefix, byte[]? last)
     {
         lock (_gate)
         {
-            var reached = Reach();
+            var reached = RowsOrThrow();
             bool found = last is null ? reached.TryGetFrom(prefix, out var row) : reached.TryGetAfter(last, out row);
             return found && row.Key.StartsWith(prefix) ? (row.Key.ToArray(), row.Value.ToArray()) : null;
         }
     }
 
-    private Rows Reach() => _isOver ? throw new InvalidOperationException("The rows cannot be used after the request has ended.") : rows;
+    private Rows RowsOrThrow() => _isClosed ? throw new InvalidOperationException("The rows cannot be used after the request has ended.") : rows;
 }
 
 /// <summary>Serializes the values of custom primitives in the .NET client's default format.</summary>

@@ -12,7 +12,7 @@ internal static class LevelMetric
     /// <summary>Gets the value. A main loop that has stalled publishes nothing and serves no client, so it counts as an error.</summary>
     public static int Of(IServed member) => (member.IsLive ? MemberRunner.Of(member).Metrics?.Level : null) switch
     {
-        ClusterSummary.Fine => 0,
+        ClusterSummary.Ok => 0,
         ClusterSummary.Warning => 1,
         _ => 2,
     };

@@ -3,7 +3,7 @@ namespace Quorate.Hosting;
 /// <summary>The metrics snapshot of a member that serves ZooKeeper and typed clients.</summary>
 internal sealed record MemberMetrics : LoopMetrics
 {
-    public static MemberMetrics Nothing { get; } = new();
+    public static MemberMetrics Empty { get; } = new();
 
     public bool Formed { get; init; }
 
@@ -16,12 +16,12 @@ internal sealed record MemberMetrics : LoopMetrics
     public MemoryMetrics Memory { get; init; }
 
     /// <summary>New sessions can be opened.</summary>
-    public bool TakesClients { get; init; }
+    public bool AcceptsClients { get; init; }
     public int Damaged { get; init; }
     public long DamagedHighest { get; init; }
 
     /// <summary>The number of damaged entries that were repaired or discarded since startup.</summary>
-    public long Mended { get; init; }
+    public long Repaired { get; init; }
     public int Role { get; init; }
     public ulong Term { get; init; }
     public int Leader { get; init; }

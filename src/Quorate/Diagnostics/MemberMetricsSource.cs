@@ -9,10 +9,10 @@ namespace Quorate.Hosting;
 internal sealed class MemberMetricsSource(Member member, MemberFrontends frontends, DataTree tree, Recording? recording) : IMetricsSource
 {
     private const long RefreshMicros = 1_000_000;
-    private MemberMetrics _last = MemberMetrics.Nothing;
+    private MemberMetrics _last = MemberMetrics.Empty;
     private Kernel.Role _role;
-    private long _elections, _mended, _nextProtocolValues, _nextGroups;
-    private int _marked;
+    private long _elections, _repaired, _nextProtocolValues, _nextGroups;
+    private int _damaged;
 
     public void Observe()
     {
@@ -20,8 +20,8 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
         bool stands = status.Role is Kernel.Role.Candidate or Kernel.Role.Leader;
         if (status.Role != _role && stands && _role is not Kernel.Role.Candidate) _elections++;
         _role = status.Role;
-        if (status.Marked < _marked) _mended += _marked - status.Marked;
-        _marked = status.Marked;
+        if (status.Marked < _damaged) _repaired += _damaged - status.Marked;
+        _damaged = status.Marked;
     }
 
     public LoopMetrics Collect(Instant now)
@@ -31,8 +31,8 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
         {
             Formed = formed, LowSpace = formed && sessions.LowSpace, WritesRefused = formed && !(sessions.HasDiskSpace && sessions.HasMemory),
             Memory = MemoryMetrics.Of(member.Memory, frontends.Frontend.Shares.Memory),
-            TakesClients = member.Serving && sessions.AcceptsSessions,
-            Damaged = status.Marked, DamagedHighest = status.MarkedHighest, Mended = _mended,
+            AcceptsClients = member.Serving && sessions.AcceptsSessions,
+            Damaged = status.Marked, DamagedHighest = status.MarkedHighest, Repaired = _repaired,
             Role = (int)status.Role, Term = status.Term, Leader = status.Leader.Value, Elections = _elections,
             Commit = status.Commit, Applied = sessions.AppliedIndex, AppliedBytes = member.Host?.AppliedBytes ?? 0,
             Sessions = sessions.SessionCount, WindowBytes = sessions.WindowBytes,
@@ -52,7 +52,7 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
     // Refreshed only once per second, because there may be many groups.
     private MemberMetrics WithGroups(Instant now, MemberMetrics metrics)
     {
-        if (now.Micros < _nextGroups && metrics.TakesClients == _last.TakesClients)
+        if (now.Micros < _nextGroups && metrics.AcceptsClients == _last.AcceptsClients)
             return metrics with
             {
                 Partitions = _last.Partitions, TroubledGroups = _last.TroubledGroups, MovingPartitions = _last.MovingPartitions,

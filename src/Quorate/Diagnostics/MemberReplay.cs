@@ -18,7 +18,7 @@ public static class MemberReplay
     /// <exception cref="RecordException">The recording cannot be opened or restored.</exception>
     public static ReplayOutcome Run(string directory, string keyFile, Action<string>? trace = null, Action<int, string>? note = null)
     {
-        string key = keyFile.Length > 0 ? keyFile : RecordKeys.PlaceOf(directory)
+        string key = keyFile.Length > 0 ? keyFile : RecordKeys.LocationOf(directory)
             ?? throw new RecordException($"{directory} contains no recording");
         using var record = new RecordReader(directory, RecordKeys.Read(key));
         Func<string, string> digest = _ => Digest(record);
@@ -27,7 +27,7 @@ public static class MemberReplay
         {
             Named =
             [
-                ("digest", digest), ("audit", new Unheard()), ("clock", clock), ("notes", new CallbackEventLog(note)),
+                ("digest", digest), ("audit", new NullAudit()), ("clock", clock), ("notes", new CallbackEventLog(note)),
                 ("process", new ProcessMetrics(_ => ReadProcessMetric(record), isReplay: true)),
             ],
             DeterministicTypes = [typeof(MemberFrontends)],
@@ -62,7 +62,7 @@ public static class MemberReplay
     }
 
     /// <summary>Discards audit events, which the original run has already written.</summary>
-    private sealed class Unheard : IAudit
+    private sealed class NullAudit : IAudit
     {
         public void Changed(in AuditedChange change)
         {

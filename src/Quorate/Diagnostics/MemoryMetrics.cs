@@ -22,6 +22,6 @@ internal readonly record struct MemoryMetrics(
             f => f.Memory.WatchesRefused),
     ];
 
-    public static MemoryMetrics Of(MemoryWatch data, ClientMemory clients) =>
+    public static MemoryMetrics Of(MemoryMonitor data, ClientMemory clients) =>
         new(data.Used, data.Limits.Data, data.Level, data.Refused, clients.Watches, data.Limits.Watches, clients.Refused);
 }

@@ -73,7 +73,7 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
     internal sealed class FourLetterValues(Member member, ISessions sessions, FrontendOptions frontend, TurnClock clock, ProcessMetrics process)
         : IMemberMetrics
     {
-        private static readonly CultureInfo s_plain = CultureInfo.InvariantCulture;
+        private static readonly CultureInfo s_invariant = CultureInfo.InvariantCulture;
         private readonly long _began = clock.Now.Micros;
 
         public string Mode => sessions.Alone ? "standalone" : member.Status.Role switch
@@ -105,12 +105,12 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
 
         public void AddTo(List<KeyValuePair<string, string>> lines)
         {
-            void Add(string key, long value) => lines.Add(new(key, value.ToString(s_plain)));
+            void Add(string key, long value) => lines.Add(new(key, value.ToString(s_invariant)));
             Add("commit_index", member.Status.Commit);
             Add("applied_index", member.Sessions.AppliedIndex);
             // Covers the whole replicated state, so members at the same applied index have the same digest.
-            lines.Add(new("state_digest", StateSnapshots.DigestOf(member.Sessions).ToString("x16", s_plain)));
-            Add("stale_sessions_expired", member.Sessions.Expired);
+            lines.Add(new("state_digest", StateSnapshots.DigestOf(member.Sessions).ToString("x16", s_invariant)));
+            Add("stale_sessions_expired", member.Sessions.ExpiredCount);
             if (process.Open is >= 0 and var open) Add("open_file_descriptor_count", open);
             if (process.Limit is >= 0 and var limit) Add("max_file_descriptor_count", limit);
             if (sessions.Alone) return;
@@ -122,7 +122,7 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
         {
             string port = member.PeerAddress[(member.PeerAddress.LastIndexOf(':') + 1)..];
             long tick = frontend.TickTimeMillis * Instant.MicrosPerMilli;
-            lines.Add(new("syncLimit", ((Limits.MaxApplyLagMicros + tick - 1) / tick).ToString(s_plain)));
+            lines.Add(new("syncLimit", ((Limits.MaxApplyLagMicros + tick - 1) / tick).ToString(s_invariant)));
             lines.Add(new("electionPort", port));
             lines.Add(new("quorumPort", port));
             lines.Add(new("peerType", Mode == "observer" ? "1" : "0"));
@@ -144,7 +144,7 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
             add("synced_non_voting_followers", 0);
             add("synced_observers", observers);
             add("pending_syncs", sessions.PendingSyncs);
-            add("leader_uptime", (clock.Now.Micros - member.Sessions.LeadsSince) / Instant.MicrosPerMilli);
+            add("leader_uptime", (clock.Now.Micros - member.Sessions.LeaderSince) / Instant.MicrosPerMilli);
             add("last_proposal_size", last);
             add("min_proposal_size", min);
             add("max_proposal_size", max);

@@ -115,7 +115,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         : throw new ArgumentException($"{member.GetType().Name} is not a supported member type.", nameof(member));
 
     /// <summary>Returns the peer listen address, from the peer setting or the member list, or null if there is none.</summary>
-    public string? PeerOf(IReadOnlyList<(byte Id, string Address)> members)
+    public string? PeerListenAddress(IReadOnlyList<(byte Id, string Address)> members)
     {
         string place = Options.Peer.Length > 0 ? Options.Peer : members.First(m => m.Id == Options.Id).Address;
         if (place.Length == 0) return null;

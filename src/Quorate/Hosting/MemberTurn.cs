@@ -29,7 +29,7 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
     }
 
     /// <summary>Chooses where to sync. If it is null, syncs always run on the journal's thread.</summary>
-    public SyncPlace? Syncs { get; init; }
+    public SyncScheduler? Syncs { get; init; }
 
 #if MUTANTS
     /// <summary>Whether the member behaves as a Byzantine one.</summary>

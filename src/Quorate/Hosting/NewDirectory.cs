@@ -41,7 +41,7 @@ internal sealed class NewDirectory
     }
 
     /// <summary>Takes access to existing data away from other local users. Returns a warning if that fails; otherwise null.</summary>
-    public string? CloseToOthers()
+    public string? RestrictPermissions()
     {
         try
         {

@@ -59,7 +59,7 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource 
     {
         if (Options.Check() is { } wrong) throw new QuorateConfigurationException(wrong);
         var members = Options.ParseMembers();
-        _runner.Start(members.Count, _runner.PeerOf(members), hasClientPort: false);
+        _runner.Start(members.Count, _runner.PeerListenAddress(members), hasClientPort: false);
     }
 
     /// <inheritdoc/>
@@ -87,7 +87,7 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource 
         };
         var options = new MemberOptions
         {
-            Self = self, Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))], PeerAddress = _runner.PeerOf(members),
+            Self = self, Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))], PeerAddress = _runner.PeerListenAddress(members),
             Peers = _runner.Tls?.ForMembers(_runner.Network), HttpAddress = Http, FormWithQuorum = Options.FormWithQuorum,
             Protocol = Protocol, Storage = StorageOf(common),
 #if DEBUG

@@ -19,7 +19,7 @@ namespace Quorate.Shell;
 public sealed partial class QuorateMember : IRunnable
 {
     private readonly TurnClock _clock = new();
-    private KeyedPlace? _place;
+    private KeyedIdentity? _keyedIdentity;
     private SignatureThreads? _signatures;
     private LinkThread? _links;
     private MemberFrontends? _frontends;
@@ -46,14 +46,14 @@ public sealed partial class QuorateMember : IRunnable
 #endif
 
     private IReadOnlyList<(byte Id, string Address)> Members =>
-        _place is null ? Options.ParseMembers() : [.. _place.Group.Latest.Members.Select(static m => (m.Id.Value, m.Address))];
+        _keyedIdentity is null ? Options.ParseMembers() : [.. _keyedIdentity.Group.Latest.Members.Select(static m => (m.Id.Value, m.Address))];
 
     /// <summary>Null in groups without keys.</summary>
-    private KeyedPlace? OpenPlace()
+    private KeyedIdentity? OpenKeyedIdentity()
     {
         try
         {
-            return GroupProtocol.Find(Options.Protocol, Options.Agreement())!.Keyed ? KeyedPlace.Open(Options) : null;
+            return GroupProtocol.Find(Options.Protocol, Options.Agreement())!.Keyed ? KeyedIdentity.Open(Options) : null;
         }
         catch (StorageRefusal error)
         {
@@ -65,15 +65,15 @@ public sealed partial class QuorateMember : IRunnable
     {
         _recording = OpenRecording();
         var (network, disk, notes) = (_runner.Network, _runner.Disk, _runner.EventLog);
-        _signatures = _place is null ? null : new SignatureThreads(_place.Key, _place.Self, network.Wakeup.Signal);
-        _links = _place is null ? null : new LinkThread(_signatures!, _place.Key, _place.Self, _place.Group, network.Wakeup.Signal);
+        _signatures = _keyedIdentity is null ? null : new SignatureThreads(_keyedIdentity.Key, _keyedIdentity.Self, network.Wakeup.Signal);
+        _links = _keyedIdentity is null ? null : new LinkThread(_signatures!, _keyedIdentity.Key, _keyedIdentity.Self, _keyedIdentity.Group, network.Wakeup.Signal);
         _users = Options.Users.Length == 0 ? null : new UsersFile(Options.Users, notes, network.Post);
         _audit = Options.AuditLog.Length == 0 ? null : new AuditLog(Options.AuditLog, Options.Id, notes);
         if (_audit is not null) _recording?.Name<IAudit>("audit", _audit);
         _meter = new LoadMeter(Options.Data);
         var frontend = FrontendSettings();
         OpenFrontends(frontend);
-        var member = new Member(Settings(frontend), _recording?.Record(disk) ?? disk, NetworkWrapper?.Invoke(network, _runner.Post) ?? network,
+        var member = new Member(CreateMemberOptions(frontend), _recording?.Record(disk) ?? disk, NetworkWrapper?.Invoke(network, _runner.Post) ?? network,
             _recording?.Record(new SystemSeed()) ?? new SystemSeed(), notes, _frontends!);
         if (_users is not null) _users.Http.Member = member;
         if (_recording is { } recording)
@@ -81,11 +81,11 @@ public sealed partial class QuorateMember : IRunnable
             recording.Record(network);
             recording.Name("notes", notes);
             recording.Name("clock", _clock);
-            recording.Of(member, static owner => owner is ZooKeeperConnection or Newcomer, typeof(MemberFrontends));
+            recording.Of(member, static owner => owner is ZooKeeperConnection or UnroutedConnection, typeof(MemberFrontends));
         }
         return new MemberTurn(member, _clock, new MemberMetricsSource(member, _frontends!, _tree!, _recording), Describe)
         {
-            Syncs = new SyncPlace(member, _frontends!, disk, _signatures), Recording = _recording,
+            Syncs = new SyncScheduler(member, _frontends!, disk, _signatures), Recording = _recording,
 #if MUTANTS
             IsByzantine = Lies,
 #endif
@@ -132,7 +132,7 @@ public sealed partial class QuorateMember : IRunnable
         MaxSessionTimeoutMillis = Options.MaxSessionTimeout, MaxClientCnxns = Options.MaxClientCnxns, SuperDigest = Options.SuperDigest,
         ExtendedTypesEnabled = Options.ExtendedTypesEnabled, FourLetterWords = Options.FourLetterWords,
         MaxRequestBytes = Options.JuteMaxBuffer, SecurePort = Options.SecureAddress()?.Port ?? -1, ClientAddress = Options.ZooKeeper,
-        DataDirectory = Path.GetFullPath(Options.Data), Digest = DigestThrough(_recording), Memory = Memory,
+        DataDirectory = Path.GetFullPath(Options.Data), Digest = CreateDigestFunction(_recording), Memory = Memory,
         SecureAddress = Options.SecureAddress()?.ToString() ?? "",
     };
 
@@ -141,14 +141,14 @@ public sealed partial class QuorateMember : IRunnable
         var machine = new PartitionStateMachine(new TreeOptions
         {
             ExtendedTypes = Options.ExtendedTypesEnabled, ContainerMaxNeverUsedMillis = Options.ContainerMaxNeverUsedIntervalMs,
-            EnforceQuota = Options.EnforceQuota, IsByzantine = _place is not null,
+            EnforceQuota = Options.EnforceQuota, IsByzantine = _keyedIdentity is not null,
         }, _runner.EventLog, CustomKind.Functions(CustomKinds), CatalogedViews.Instance);
         _tree = machine.Tree;
-        var process = _recording is { } record ? record.Name("process", new ProcessMetrics(record.Figure)) : new ProcessMetrics();
+        var process = _recording is { } record ? record.Name("process", new ProcessMetrics(record.Metric)) : new ProcessMetrics();
         _frontends = new MemberFrontends(frontend, machine, _runner.EventLog, _clock, process, _users, _audit, CustomKind.Functions(CustomKinds));
     }
 
-    private MemberOptions Settings(FrontendOptions frontend)
+    private MemberOptions CreateMemberOptions(FrontendOptions frontend)
     {
         var (self, members) = (new ReplicaId((byte)Options.Id), Members);
         var secure = _runner.Tls?.ForClients(_runner.Network);
@@ -161,20 +161,20 @@ public sealed partial class QuorateMember : IRunnable
         var agreement = Options.Agreement() with { ServeWithoutLeaderMicros = serve };
         return new MemberOptions
         {
-            Self = self, Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))], PeerAddress = _runner.PeerOf(members),
+            Self = self, Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))], PeerAddress = _runner.PeerListenAddress(members),
             Peers = peers, ClientAddress = Options.ZooKeeper, HttpAddress = Http, FormWithQuorum = Options.FormWithQuorum,
             SecureClients = Options.SecureAddress() is { } at && secure is not null ? (at.ToString(), secure) : null,
-            Group = _place?.Group, Signatures = _signatures, Links = _links, Agreement = agreement, Memory = frontend.Memory,
-            Groups = Options.WantedGroups(), Labels = Options.OwnLabels(), Release = QuorateVersion.Text,
+            Group = _keyedIdentity?.Group, Signatures = _signatures, Links = _links, Agreement = agreement, Memory = frontend.Memory,
+            Groups = Options.WantedGroups(), Labels = Options.ParsedLabels(), Release = QuorateVersion.Text,
             HttpLogin = _users?.Http.Hash ?? "",
-            Protocol = GroupProtocol.Find(Options.Protocol, agreement with { Rules = _place?.Group.Rules ?? new() })!,
+            Protocol = GroupProtocol.Find(Options.Protocol, agreement with { Rules = _keyedIdentity?.Group.Rules ?? new() })!,
             Quorums = QuorumChoice.Parse(Options.Quorums, [.. members.Select(static m => m.Id)], out _)!,
             Storage = new StorageOptions
             {
                 DataDirectory = Path.GetFullPath(Options.Data), Self = self, SegmentBytes = Options.SegmentBytes,
                 Level = Enum.Parse<StorageLevel>(Options.Storage, ignoreCase: true), SnapshotDueBytes = Options.SnapshotDueBytes,
-                MayBeginAnew = Runtime.Membership.Membership.OthersAreAQuorum, IsAlone = Runtime.Membership.Membership.IsAlone,
-                Prepared = _place is not null,
+                MayResetDirectory = Runtime.Membership.Membership.OthersAreAQuorum, IsSoleVoter = Runtime.Membership.Membership.IsAlone,
+                Prepared = _keyedIdentity is not null,
             },
             Sessions = new SessionOptions
             {
@@ -212,6 +212,6 @@ public sealed partial class QuorateMember : IRunnable
     /// <summary>
     /// Returns the function that hashes a password into an identity. A recorder captures the identity, never the password.
     /// </summary>
-    private static Func<string, string> DigestThrough(Recording? recording) => recording is null ? ZooKeeperConnection.DigestOf
+    private static Func<string, string> CreateDigestFunction(Recording? recording) => recording is null ? ZooKeeperConnection.DigestOf
         : recording.Name<Func<string, string>>("digest", shown => recording.Digest(ZooKeeperConnection.DigestOf(shown)));
 }

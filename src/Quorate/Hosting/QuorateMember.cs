@@ -86,15 +86,15 @@ public sealed partial class QuorateMember : IServed
     public string SecureClients => _runner.Member?.SecureClientAddress ?? "";
 
     /// <summary>The password with which this process logs in to its own client port, if a users file is configured.</summary>
-    internal string? OwnPassword => _users?.Password;
+    internal string? InternalPassword => _users?.Password;
 
-    internal MemberMetrics Metrics => _runner.Metrics as MemberMetrics ?? MemberMetrics.Nothing;
+    internal MemberMetrics Metrics => _runner.Metrics as MemberMetrics ?? MemberMetrics.Empty;
 
     /// <inheritdoc/>
     public bool IsLive => _runner.IsLive;
 
     /// <inheritdoc/>
-    public bool IsServing => _runner.IsServing && Metrics.TakesClients;
+    public bool IsServing => _runner.IsServing && Metrics.AcceptsClients;
 
     /// <summary>Gets a value indicating whether <see cref="IsServing"/> holds and the member has caught up since it started.</summary>
     public bool IsReady => IsServing && Metrics.CaughtUp;
@@ -111,10 +111,10 @@ public sealed partial class QuorateMember : IServed
             $"use RegisterGroup or `quorate serve --protocol {Options.Protocol}`");
         if (Options.IsRingAlone) throw new QuorateConfigurationException(
             $"totem: '{Options.Totem}' has no znode tree: use {nameof(RingGroup)} or `quorate serve`");
-        _place = OpenPlace();
+        _keyedIdentity = OpenKeyedIdentity();
         var members = Members;
         MemberRunner.EnsureCanListen("zookeeper", Options.ZooKeeper);
-        string? peer = _runner.PeerOf(members);
+        string? peer = _runner.PeerListenAddress(members);
         if (Options.SecureAddress() is { } secure) MemberRunner.EnsureCanListen("secureClientPort", secure.ToString());
         try
         {
@@ -205,7 +205,7 @@ public sealed partial class QuorateMember : IServed
     /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
     /// <exception cref="QuorateException">This member is not the leader, or the change was rejected or timed out.</exception>
     public Task SetVotersAsync(IReadOnlyList<byte> ids, CancellationToken cancellationToken = default) =>
-        AuditLog.AroundAsync(_audit, "member voters", string.Join(',', ids), ChangeAsync((member, answer) =>
+        AuditLog.RecordAsync(_audit, "member voters", string.Join(',', ids), ChangeAsync((member, answer) =>
         {
             _recording?.Ask(RecordAsk.Voters, [.. ids.Select(static id => (long)id)]);
             member.Membership.SetVoters([.. ids.Select(static id => new ReplicaId(id))], answer);
@@ -242,7 +242,7 @@ public sealed partial class QuorateMember : IServed
     /// <param name="to">The ID of the new leader, or 0 for the most up-to-date member.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the transfer.</param>
     /// <exception cref="QuorateException">This member is not the leader, the protocol has no leader, or the transfer failed.</exception>
-    public Task TransferAsync(byte to, CancellationToken cancellationToken = default) => DoAsync((member, answer) =>
+    public Task TransferAsync(byte to, CancellationToken cancellationToken = default) => ExecuteAsync((member, answer) =>
     {
         if (member.Status.OrdersRequests) answer($"nobody leads with the protocol {Options.Protocol}: there is nothing to hand over");
         else if (NoLeaderReason(member) is { } nobody) answer(nobody);
@@ -261,7 +261,7 @@ public sealed partial class QuorateMember : IServed
     /// <param name="indexes">The indexes of the damaged entries.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the operation.</param>
     /// <exception cref="QuorateException">No entries are damaged, or the request was rejected.</exception>
-    public Task AcceptLossAsync(long[] indexes, CancellationToken cancellationToken = default) => DoAsync((member, answer) =>
+    public Task AcceptLossAsync(long[] indexes, CancellationToken cancellationToken = default) => ExecuteAsync((member, answer) =>
     {
         if (member.Host is null)
         {
@@ -288,7 +288,7 @@ public sealed partial class QuorateMember : IServed
     }
 
     private Task ChangeAsync(MembershipChange change, byte id, string address, CancellationToken cancellationToken) =>
-        AuditLog.AroundAsync(_audit, "member " + change.ToString().ToLowerInvariant(), $"{id} {address}".TrimEnd(),
+        AuditLog.RecordAsync(_audit, "member " + change.ToString().ToLowerInvariant(), $"{id} {address}".TrimEnd(),
             ChangeAsync((member, answer) =>
             {
                 var ask = change switch
@@ -302,8 +302,8 @@ public sealed partial class QuorateMember : IServed
                 member.Change(change, new ReplicaId(id), address, answer);
             }, cancellationToken));
 
-    private Task ChangeAsync(Action<Member, Action<string?>> change, CancellationToken cancellationToken) => _place is null
-        ? DoAsync((member, answer) =>
+    private Task ChangeAsync(Action<Member, Action<string?>> change, CancellationToken cancellationToken) => _keyedIdentity is null
+        ? ExecuteAsync((member, answer) =>
         {
             if (NoLeaderReason(member) is { } nobody) answer(nobody);
             else change(member, answer);
@@ -312,7 +312,7 @@ public sealed partial class QuorateMember : IServed
             "no single member changes a group in which some may lie: see `quorate members approve`"));
 
     /// <summary>Runs an operation on the event loop. It answers null on success, or an error, which is thrown.</summary>
-    private async Task DoAsync(Action<Member, Action<string?>> ask, CancellationToken cancellationToken)
+    private async Task ExecuteAsync(Action<Member, Action<string?>> ask, CancellationToken cancellationToken)
     {
         if (await _runner.QueryAsync(ask, cancellationToken).ConfigureAwait(false) is { } wrong) throw new QuorateException(wrong);
     }
@@ -320,7 +320,7 @@ public sealed partial class QuorateMember : IServed
     /// <summary>
     /// ZooKeeper's <c>mntr</c> and <c>srvr</c> count the root twice. Every node count here does the same, so that monitors agree.
     /// </summary>
-    internal const int RootTwice = 1;
+    internal const int ExtraRootCount = 1;
 
     private MemberStatus Describe(Member member)
     {
@@ -332,7 +332,7 @@ public sealed partial class QuorateMember : IServed
             Serving = formed && sessions.Serving, Term = status.Term, Leader = status.Leader.Value, Commit = status.Commit,
             Applied = sessions.AppliedIndex, Zxid = "0x" + sessions.LastZxid.ToString("x", CultureInfo.InvariantCulture),
             Sessions = sessions.SessionCount, Connections = _frontends!.ConnectionCount, Watches = _frontends.WatchCount,
-            Nodes = _tree!.NodeCount + RootTwice, DataBytes = _tree.DataBytes,
+            Nodes = _tree!.NodeCount + ExtraRootCount, DataBytes = _tree.DataBytes,
             Storage = Options.Storage, LowSpace = formed && sessions.LowSpace, WritesRefused = formed && !sessions.HasDiskSpace,
             Damaged = status.Marked, DamagedHighest = status.MarkedHighest,
             Cluster = identity.ClusterId.ToString("x16", CultureInfo.InvariantCulture),

@@ -56,7 +56,7 @@ public static class QuorateServices
         ];
         var reader = new SettingsReader(options, embedded: true);
         // The root configuration includes environment variables, so it may contain no Quorate settings at all.
-        if (own is IConfigurationSection || given.Any(g => Settings.Find(g.Name) is not null)) reader.Take(given);
+        if (own is IConfigurationSection || given.Any(g => Settings.Find(g.Name) is not null)) reader.Apply(given);
         else reader.Add("the application's configuration has no section Quorate: this member has the default settings");
         // Only security settings are reported: the whole configuration also has the environment, with names such as ID and DATA.
         if (own != section)

@@ -17,7 +17,7 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
 {
     private static readonly TimeSpan s_changeTimeout = TimeSpan.FromSeconds(12); // shorter than the timeout of HTTP callers
 
-    internal RegisterMetrics Metrics => Published as RegisterMetrics ?? RegisterMetrics.Nothing;
+    internal RegisterMetrics Metrics => Published as RegisterMetrics ?? RegisterMetrics.Empty;
 
     /// <summary>Reads or changes one register.</summary>
     /// <returns>
@@ -66,7 +66,7 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
 
     private protected override StorageOptions StorageOf(StorageOptions common) => common with
     {
-        SnapshotDueBytes = Options.SnapshotDueBytes, OwnRecords = true, MayBeginAnew = Membership.OthersAreAQuorum,
+        SnapshotDueBytes = Options.SnapshotDueBytes, HasUnreplicatedRecords = true, MayResetDirectory = Membership.OthersAreAQuorum,
     };
 
     private protected override LoopMetrics CollectMetrics(Member member)
@@ -97,7 +97,7 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
             [
                 .. Kind.Configuration.Members.Select(m => m.Id == member.Options.Self
                     ? new MemberView(m.Id.Value, m.Address, m.Voter, true, state.AppliedIndex, Http)
-                    : MemberViews.OfLink(member.Mesh, m.Id, m.Address, m.Voter)),
+                    : MemberViews.FromLink(member.Mesh, m.Id, m.Address, m.Voter)),
             ],
         };
     }
@@ -106,7 +106,7 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
 /// <summary>The metrics snapshot of a register group member.</summary>
 internal sealed record RegisterMetrics : LoopMetrics
 {
-    public static RegisterMetrics Nothing { get; } = new();
+    public static RegisterMetrics Empty { get; } = new();
 
     public bool LowSpace { get; init; }
     public int Registers { get; init; }

@@ -24,7 +24,7 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
     /// <summary>The limit on bytes queued for one listener, and the overhead counted per delivery.</summary>
     private const long MaxWaitingBytes = 64 * 1024 * 1024, DeliveryBytes = 200;
 
-    internal RingMetrics Metrics => Published as RingMetrics ?? RingMetrics.Nothing;
+    internal RingMetrics Metrics => Published as RingMetrics ?? RingMetrics.Empty;
 
     /// <summary>
     /// Sends a message and completes when it is delivered at this member. Every member that stays on the ring with this one receives it at
@@ -113,7 +113,7 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
             [
                 .. member.Options.Members.Select(m => m.Id == member.Options.Self
                     ? new MemberView(m.Id.Value, m.Address, IsOnRing(m.Id), true, null, Http)
-                    : MemberViews.OfLink(member.Mesh, m.Id, m.Address, IsOnRing(m.Id))),
+                    : MemberViews.FromLink(member.Mesh, m.Id, m.Address, IsOnRing(m.Id))),
             ],
         };
     }
@@ -122,7 +122,7 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
 /// <summary>The metrics snapshot of a ring member.</summary>
 internal sealed record RingMetrics : LoopMetrics
 {
-    public static RingMetrics Nothing { get; } = new();
+    public static RingMetrics Empty { get; } = new();
 
     public int Members { get; init; }
     public long Messages { get; init; }

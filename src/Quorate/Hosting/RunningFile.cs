@@ -12,11 +12,11 @@ internal sealed class RunningFile
     {
         _path = Path.Join(directory, "running");
         _bootId = bootId;
-        Before = Read();
+        PreviousRun = Read();
     }
 
     /// <summary>Describes the previous run if it left its marker behind; otherwise null.</summary>
-    public string? Before { get; }
+    public string? PreviousRun { get; }
 
     /// <summary>Writes the marker. Returns an error, or null on success.</summary>
     public string? Write()

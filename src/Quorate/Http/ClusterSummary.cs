@@ -11,7 +11,7 @@ internal static class ClusterSummary
     /// <summary>
     /// The levels. A warning means that the cluster works but needs attention; an error, that this member serves no clients.
     /// </summary>
-    public const string Fine = "ok", Warning = "warning", Error = "error";
+    public const string Ok = "ok", Warning = "warning", Error = "error";
 
     public static (string Level, string Text) Of(MemberStatus s)
     {
@@ -20,9 +20,9 @@ internal static class ClusterSummary
         var missing = s.Members.Where(m => !m.Linked).ToArray();
         if (IsRingAlone(s)) return RingAlone(s, missing);
         if (!s.Serving) return (Error, NotServing(s, missing));
-        string[] troubles = [.. Troubles(s, missing)];
+        string[] troubles = [.. Problems(s, missing)];
         if (troubles.Length > 0) return (Warning, string.Join("; ", troubles));
-        return (Fine, s.Members.Count == 1 ? "this member is alone and up to date" : $"all {Text(s.Members.Count)} members are up to date");
+        return (Ok, s.Members.Count == 1 ? "this member is alone and up to date" : $"all {Text(s.Members.Count)} members are up to date");
     }
 
     private static bool IsRingAlone(MemberStatus s) => s.Protocol.StartsWith("totem ", StringComparison.Ordinal);
@@ -30,14 +30,14 @@ internal static class ClusterSummary
     private static (string, string) Forming(MemberStatus s)
     {
         var missing = s.Members.Where(m => !m.Linked).ToArray();
-        string waits = missing.Length == 0 ? "the members are agreeing on it" : $"waiting for {Named(missing)}";
+        string waits = missing.Length == 0 ? "the members are agreeing on it" : $"waiting for {DescribeMembers(missing)}";
         return (Warning, $"there is no cluster yet: {waits}");
     }
 
     private static (string, string) RingAlone(MemberStatus s, MemberView[] missing)
     {
         if (!s.Serving) return (Error, "the ring is being formed again");
-        return missing.Length == 0 ? (Fine, $"all {Text(s.Members.Count)} members are on the ring") : (Warning, Missing(s, missing));
+        return missing.Length == 0 ? (Ok, $"all {Text(s.Members.Count)} members are on the ring") : (Warning, Missing(s, missing));
     }
 
     private static string NotServing(MemberStatus s, MemberView[] missing)
@@ -58,13 +58,13 @@ internal static class ClusterSummary
         ? $"{Text(needed)} of {Text(s.Members.Count(m => m.Voter))} voters must run"
         : "too few voters can be reached";
 
-    private static IEnumerable<string> Troubles(MemberStatus s, MemberView[] missing)
+    private static IEnumerable<string> Problems(MemberStatus s, MemberView[] missing)
     {
         if (missing.Length > 0) yield return Missing(s, missing) + Tolerance(s);
         var full = s.Members.Where(m => m.LowSpace || (m.Id == s.Id && s.LowSpace)).ToArray();
         string refused = s.WritesRefused ? ": new writes are refused" : "";
-        if (full.Length == 1) yield return $"the disk of {Named(full)} is full{refused}";
-        else if (full.Length > 1) yield return $"the disks of {Named(full)} are full{refused}";
+        if (full.Length == 1) yield return $"the disk of {DescribeMembers(full)} is full{refused}";
+        else if (full.Length > 1) yield return $"the disks of {DescribeMembers(full)} are full{refused}";
         else if (s.WritesRefused) yield return "disks are full" + refused;
         foreach (string warning in s.MemoryWarnings) yield return warning;
         foreach (var m in s.Members)
@@ -72,11 +72,11 @@ internal static class ClusterSummary
         if (s.Damaged > 0) yield return $"{Text(s.Damaged)} entries of this member's log are damaged, and are being repaired";
         foreach (int id in s.WithoutVote) yield return $"member {Text(id)} has not regained its vote";
         if (s.WaitingFor.Length > 0) yield return $"this member is not ready: it is waiting for {s.WaitingFor}";
-        string[] groups = [.. s.Groups.Select(TroubleOf).OfType<string>()];
+        string[] groups = [.. s.Groups.Select(ProblemOf).OfType<string>()];
         if (groups.Length > 0) yield return ListFormat.JoinTruncated(groups, "; ");
     }
 
-    private static string? TroubleOf(GroupStatus g)
+    private static string? ProblemOf(GroupStatus g)
     {
         string silent = g.Silent == 1 ? "1 partition does not serve here" : $"{Text(g.Silent)} partitions do not serve here";
         string[] all = [g is { Silent: > 0, State: not "deleting" } ? silent : "", g.Trouble];
@@ -95,24 +95,24 @@ internal static class ClusterSummary
     private static string Missing(MemberStatus s, MemberView[] missing)
     {
         string? since = missing.Select(m => m.Since).Where(t => t.Length > 0).Min(StringComparer.Ordinal);
-        return Named(missing) + (missing.Length == 1 ? " is missing" : " are missing")
-            + (since is null ? "" : " since " + Clock(since, s.Time));
+        return DescribeMembers(missing) + (missing.Length == 1 ? " is missing" : " are missing")
+            + (since is null ? "" : " since " + FormatTime(since, s.Time));
     }
 
     /// <summary>Formats a time as 18:15:37 UTC, with the date if it differs from that of the status.</summary>
-    public static string Clock(string time, string today) =>
+    public static string FormatTime(string time, string today) =>
         time.Length < 19 ? time : (today.StartsWith(time[..10], StringComparison.Ordinal) ? "" : time[..10] + " ") + time[11..19] + " UTC";
 
     /// <summary>member 2 (connection refused) and member 3 (no such host); members 2 and 3 (connection refused).</summary>
-    private static string Named(MemberView[] members)
+    private static string DescribeMembers(MemberView[] members)
     {
         string reason = members[0].Why;
-        if (members.Any(m => m.Why != reason)) return Listed([.. members.Select(m => Named([m]))]);
-        string which = Listed([.. members.Select(m => Text(m.Id))]);
+        if (members.Any(m => m.Why != reason)) return JoinWithAnd([.. members.Select(m => DescribeMembers([m]))]);
+        string which = JoinWithAnd([.. members.Select(m => Text(m.Id))]);
         return $"{(members.Length == 1 ? "member" : "members")} {which}{(reason.Length == 0 ? "" : $" ({reason})")}";
     }
 
-    private static string Listed(string[] names) => names.Length == 1 ? names[0] : $"{string.Join(", ", names[..^1])} and {names[^1]}";
+    private static string JoinWithAnd(string[] names) => names.Length == 1 ? names[0] : $"{string.Join(", ", names[..^1])} and {names[^1]}";
 
     private static string Text(long number) => number.ToString("#,0", CultureInfo.InvariantCulture);
 }

@@ -38,26 +38,26 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     }
 
     /// <summary>Returns the route with its answer behind the gate.</summary>
-    public HttpRoute Guard(HttpRoute route) => route with { Answer = context => AnswerAsync(route, context) };
+    public HttpRoute Guard(HttpRoute route) => route with { Handler = context => HandleAsync(route, context) };
 
-    private Task AnswerAsync(HttpRoute route, HttpContext context)
+    private Task HandleAsync(HttpRoute route, HttpContext context)
     {
         if (route.Operations.FirstOrDefault(known => HttpMethods.Equals(known.Method, context.Request.Method)) is not { } row)
-            return Reply.RefuseAsync(context, 405, $"the route {route.Shown} does not take the method {context.Request.Method}");
+            return Reply.ErrorAsync(context, 405, $"the route {route.DisplayPath} does not take the method {context.Request.Method}");
         var request = new ClientRequest(row);
         var refusal = CheckOrigin(row, context)
             ?? (AccessGate.Authorize(UserOf(context), request) is null ? CheckHost(row, context) : OperatorRequiredError(context));
         var log = AccessGate.IsAudited(request, isRefused: refusal is not null) ? audit() : null;
         if (refusal is null)
-            return log is null ? route.Answer(context) : new HttpAudit(log, context, row.Name, Who(context)).RunAsync(route.Answer);
+            return log is null ? route.Handler(context) : new HttpAudit(log, context, row.Name, CallerName(context)).RunAsync(route.Handler);
         if (log is not null) new HttpAudit(log, context, row.Name, "").Write(IAudit.Refused + refusal.Error);
-        return Reply.RefuseAsync(context, 403, refusal);
+        return Reply.ErrorAsync(context, 403, refusal);
     }
 
-    private User UserOf(HttpContext context) => anyone || IsAuthorized(context) || ShowsKey(context) ? User.Unrestricted : User.Unknown;
+    private User UserOf(HttpContext context) => anyone || IsAuthorized(context) || HasValidKey(context) ? User.Unrestricted : User.Unknown;
 
-    private string Who(HttpContext context) => IsAuthorized(context) && context.User.Identity?.Name is { Length: > 0 } name ? name
-        : ShowsKey(context) ? IAudit.Operator : "";
+    private string CallerName(HttpContext context) => IsAuthorized(context) && context.User.Identity?.Name is { Length: > 0 } name ? name
+        : HasValidKey(context) ? IAudit.Operator : "";
 
     private static ApiError? CheckOrigin(Operation row, HttpContext context)
     {
@@ -80,8 +80,8 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
             return new ApiError($"changes need the operator's key, and it cannot be kept in {reason}", 0);
         }
         string error = shown.Length > 0
-            ? $"that is not the operator's key of this member: it is in {KeyPlaceFor(context)} on its machine"
-            : $"changes need the operator's key of this member: run the command on its machine, where it can read {KeyPlaceFor(context)}, "
+            ? $"that is not the operator's key of this member: it is in {KeyLocationFor(context)} on its machine"
+            : $"changes need the operator's key of this member: run the command on its machine, where it can read {KeyLocationFor(context)}, "
                 + $"or send its content as the header {OperatorKey.Header}";
         return new ApiError(error, 0, KeyFile: KeyFileFor(context));
     }
@@ -95,7 +95,7 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         return isLocal && !s_proxyHeaders.Any(headers.ContainsKey) ? key.File : null;
     }
 
-    private string KeyPlaceFor(HttpContext context) => KeyFileFor(context) ?? $"{Path.GetFileName(key.File)} in the data directory";
+    private string KeyLocationFor(HttpContext context) => KeyFileFor(context) ?? $"{Path.GetFileName(key.File)} in the data directory";
 
     /// <summary>
     /// A browser does not mark the reads of a page whose own name was made to resolve to this port. If no key is required, stored data are
@@ -105,10 +105,10 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     {
         if (!anyone || !row.Has(OperationTraits.ServesData)) return null;
         string host = context.Request.Host.Host;
-        if (IsNoName(host) || IsLocalName(host) || IsAuthorized(context)) return null;
+        if (IsIpOrLocalhost(host) || IsLocalName(host) || IsAuthorized(context)) return null;
         if (IsKey(context.Request.Headers[OperatorKey.Header].ToString())) return null; // this also creates the key that the error names
         return new ApiError($"{host} may be the name of another site: ask by the member's address, or send the content of "
-            + $"{KeyPlaceFor(context)} as the header {OperatorKey.Header}", 0, KeyFile: KeyFileFor(context));
+            + $"{KeyLocationFor(context)} as the header {OperatorKey.Header}", 0, KeyFile: KeyFileFor(context));
     }
 
     /// <summary>Checks for a single word, a suffix that public DNS does not serve, or a name that the operator configured.</summary>
@@ -116,14 +116,14 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         || s_local.Any(end => host.EndsWith(end, StringComparison.OrdinalIgnoreCase))
         || memberHosts.Contains(host, StringComparer.OrdinalIgnoreCase);
 
-    private bool ShowsKey(HttpContext context) =>
+    private bool HasValidKey(HttpContext context) =>
         context.Request.Headers[OperatorKey.Header].ToString() is { Length: > 0 } shown && IsKey(shown);
 
     private bool IsKey(string shown)
     {
         try
         {
-            return key.Is(shown);
+            return key.Matches(shown);
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
@@ -143,8 +143,8 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         string origin = headers.Origin.ToString();
         if (origin.Length == 0) return false;
         if (!Uri.TryCreate(origin, UriKind.Absolute, out var page) || page.Authority != context.Request.Host.Value) return true;
-        return !IsNoName(context.Request.Host.Host) && !IsAuthorized(context);
+        return !IsIpOrLocalhost(context.Request.Host.Host) && !IsAuthorized(context);
     }
 
-    private static bool IsNoName(string host) => host == "localhost" || IPAddress.TryParse(host.Trim('[', ']'), out _);
+    private static bool IsIpOrLocalhost(string host) => host == "localhost" || IPAddress.TryParse(host.Trim('[', ']'), out _);
 }

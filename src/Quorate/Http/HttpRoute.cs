@@ -5,8 +5,8 @@ namespace Quorate.Http;
 
 /// <summary>An HTTP route of a member, relative to the prefix under which the member is mapped.</summary>
 /// <param name="Path">The relative path. It may end with a catch-all, as in /registers/{**key}.</param>
-/// <param name="Answer">The handler, which also writes the response for an invalid request.</param>
-internal sealed record HttpRoute(string Path, RequestDelegate Answer)
+/// <param name="Handler">The handler, which also writes the response for an invalid request.</param>
+internal sealed record HttpRoute(string Path, RequestDelegate Handler)
 {
     public const string CatchAll = "{**key}";
 
@@ -20,8 +20,8 @@ internal sealed record HttpRoute(string Path, RequestDelegate Answer)
     public string? Folder => Path.EndsWith(CatchAll, StringComparison.Ordinal) ? Path[..^CatchAll.Length] : null;
 
     /// <summary>The path to display, if the catch-all represents more than a key.</summary>
-    public string? Named { get; init; }
+    public string? DisplayPathOverride { get; init; }
 
     /// <summary>The path as a user reads it.</summary>
-    public string Shown => Named ?? (Folder is { } folder ? folder + "KEY" : Path);
+    public string DisplayPath => DisplayPathOverride ?? (Folder is { } folder ? folder + "KEY" : Path);
 }

@@ -8,7 +8,7 @@ internal sealed class LoadMeter(string directory)
 {
     private readonly string _directory = Path.GetFullPath(directory);
     private long _at, _requests;
-    private TimeSpan _worked;
+    private TimeSpan _cpuTime;
 
     /// <param name="requests">The number of client requests since startup.</param>
     /// <param name="http">The member's HTTP address.</param>
@@ -18,8 +18,8 @@ internal sealed class LoadMeter(string directory)
         double seconds = _at == 0 ? 0 : Stopwatch.GetElapsedTime(_at, now).TotalSeconds;
         long rate = seconds > 0 ? (long)Math.Round((requests - _requests) / seconds) : 0;
         var worked = Environment.CpuUsage.TotalTime;
-        double busy = seconds > 0 ? (worked - _worked).TotalSeconds / seconds / Environment.ProcessorCount : 0;
-        (_at, _requests, _worked) = (now, requests, worked);
+        double busy = seconds > 0 ? (worked - _cpuTime).TotalSeconds / seconds / Environment.ProcessorCount : 0;
+        (_at, _requests, _cpuTime) = (now, requests, worked);
         var (free, size) = Disk();
         return new MeasuredLoad(free, size, rate, http) { BusyPercent = (int)Math.Clamp(Math.Round(busy * 100), 0, 100) };
     }

@@ -24,12 +24,12 @@ internal static class MemberHttp
         };
         HttpRoute[] below = [.. routes, .. Common(member, MetricsOf(member))];
         var access = HttpAccess.Of(member, OptionsOf(member));
-        return [.. below.Prepend(new HttpRoute("/", new StatusPage(below).AnswerAsync)).Select(access.Guard)];
+        return [.. below.Prepend(new HttpRoute("/", new StatusPage(below).HandleAsync)).Select(access.Guard)];
     }
 
     private static HttpRoute[] OfTree(QuorateMember member) =>
     [
-        .. new TreeApi(member).Routes, .. new DataApi(new MemberClient(member), member.Memory).Routes,
+        .. new AdminApi(member).Routes, .. new DataApi(new MemberClient(member), member.Memory).Routes,
         new("/health/safe-to-stop", context => SafeToStopAsync(context, member)),
     ];
 
@@ -59,14 +59,14 @@ internal static class MemberHttp
     private static Task Probe(HttpContext context, bool holds, string yes, string no) =>
         Reply.TextAsync(context, holds ? 200 : 503, (holds ? yes : no) + "\n");
 
-    private static Task SafeToStopAsync(HttpContext context, IServed member) => Reply.AnswerAsync(context, 503, async () =>
+    private static Task SafeToStopAsync(HttpContext context, IServed member) => Reply.HandleAsync(context, 503, async () =>
     {
         var status = await member.StatusAsync(context.RequestAborted).ConfigureAwait(false);
         await Probe(context, status.SafeToStop == true, "safe to stop", "not safe to stop: " + status.WhyNotSafeToStop)
             .ConfigureAwait(false);
     });
 
-    public static Task StatusAsync(HttpContext context, IServed member) => Reply.AnswerAsync(context, 503, async () =>
+    public static Task StatusAsync(HttpContext context, IServed member) => Reply.HandleAsync(context, 503, async () =>
     {
         var status = await member.StatusAsync(context.RequestAborted).ConfigureAwait(false);
         await Reply.StatusAsync(context, status).ConfigureAwait(false);

@@ -15,7 +15,7 @@ internal static class MemberViews
         var configured = member.Formed
             ? member.Sessions.Configuration.Members
             : [.. member.Options.Members.Select(m => new ConfiguredMember(m.Id, 0, true, m.Address))];
-        return [.. configured.Select(m => m.Id == member.Options.Self ? Own(member, m, ownHttp) : Other(member, m))];
+        return [.. configured.Select(m => m.Id == member.Options.Self ? ForSelf(member, m, ownHttp) : ForPeer(member, m))];
     }
 
     /// <summary>Adds the quorum size and failure tolerance. This is computed off the event loop.</summary>
@@ -47,13 +47,13 @@ internal static class MemberViews
         : member.Status.Role.ToString().ToLowerInvariant();
 
     /// <summary>Builds the view of another member from the state of its connection alone.</summary>
-    public static MemberView OfLink(Mesh mesh, ReplicaId id, string address, bool votes) =>
-        new(id.Value, address, votes, mesh.IsUp(id), null, HttpPlace.Reachable(mesh.HttpOf(id), address)) { Why = mesh.DownReason(id) };
+    public static MemberView FromLink(Mesh mesh, ReplicaId id, string address, bool votes) =>
+        new(id.Value, address, votes, mesh.IsUp(id), null, HttpEndpoint.Reachable(mesh.HttpOf(id), address)) { Why = mesh.DownReason(id) };
 
-    private static MemberView Own(Member member, ConfiguredMember m, string http)
+    private static MemberView ForSelf(Member member, ConfiguredMember m, string http)
     {
         var load = member.Loads.Of(m.Id);
-        return new MemberView(m.Id.Value, m.Address, m.Voter, true, member.Sessions.AppliedIndex, HttpPlace.Reachable(http, m.Address))
+        return new MemberView(m.Id.Value, m.Address, m.Voter, true, member.Sessions.AppliedIndex, HttpEndpoint.Reachable(http, m.Address))
         {
             Behind = Math.Max(0, member.Status.Commit - member.Sessions.AppliedIndex), Lags = false,
             LowSpace = member.Formed && member.Sessions.LowSpace,
@@ -63,14 +63,14 @@ internal static class MemberViews
         };
     }
 
-    private static MemberView Other(Member member, ConfiguredMember m)
+    private static MemberView ForPeer(Member member, ConfiguredMember m)
     {
         bool linked = member.Mesh.IsUp(m.Id);
         var load = member.Loads.Of(m.Id);
         bool leads = member.Status.Role == Role.Leader;
         long? reported = leads && member.Sessions.ReportOf(m.Id) is { HeardAt: > 0 } report ? report.Applied : null;
         string http = load?.Measured.Http is { Length: > 0 } told ? told : member.Mesh.HttpOf(m.Id);
-        return new MemberView(m.Id.Value, m.Address, m.Voter, linked, reported ?? load?.Applied, HttpPlace.Reachable(http, m.Address))
+        return new MemberView(m.Id.Value, m.Address, m.Voter, linked, reported ?? load?.Applied, HttpEndpoint.Reachable(http, m.Address))
         {
             Why = member.Mesh.DownReason(m.Id), Since = linked ? "" : TimeOf(member.Loads.MissingSince(m.Id)),
             Behind = load?.Behind, Lags = load?.Lags, LowSpace = member.Formed && member.DiskSpace.IsFull(m.Id),

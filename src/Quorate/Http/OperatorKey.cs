@@ -11,13 +11,13 @@ namespace Quorate.Http;
 internal sealed class OperatorKey(string directory)
 {
     public const string Header = "Quorate-Key", FileName = "operator.key";
-    private const int Letters = 64;
+    private const int KeyLength = 64;
     private readonly Lock _lock = new();
 
     public string File { get; } = Path.Join(Path.GetFullPath(directory), FileName);
 
     /// <summary>Checks the format of a key, so that the content of any other file is never sent to a server that asks for it.</summary>
-    public static bool IsKey(string text) => text.Length == Letters && text.All(char.IsAsciiHexDigitLower);
+    public static bool IsKey(string text) => text.Length == KeyLength && text.All(char.IsAsciiHexDigitLower);
 
     /// <summary>Creates the key at startup, because the disk may be full by the time an operator needs it.</summary>
     public static void Prepare(QuorateOptions options)
@@ -42,7 +42,7 @@ internal sealed class OperatorKey(string directory)
         lock (_lock)
         {
             if (System.IO.File.Exists(File) && System.IO.File.ReadAllText(File).Trim() is var found && IsKey(found)) return found;
-            string made = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(Letters / 2)), part = File + ".part";
+            string made = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(KeyLength / 2)), part = File + ".part";
             PrivateFiles.CreateDirectory(Path.GetDirectoryName(File)!);
             var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
             if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -53,6 +53,6 @@ internal sealed class OperatorKey(string directory)
         }
     }
 
-    public bool Is(string shown) =>
+    public bool Matches(string shown) =>
         CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(shown.Trim()), Encoding.UTF8.GetBytes(Open()));
 }

@@ -17,9 +17,9 @@ internal sealed record PeerView(
     string Id, string Kind, string State, int Member, string Name, string Address, string Version, string Labels, int Load)
 {
     /// <summary>Members first, then clients by the member that they are connected to.</summary>
-    public static IReadOnlyList<PeerView> Of(IEnumerable<PeerLine> lines) =>
-        [.. lines.Where(static l => l.IsThere).OrderBy(static l => !l.IsMember).ThenBy(static l => l.Speaker)
+    public static IReadOnlyList<PeerView> Of(IEnumerable<PeerRecord> lines) =>
+        [.. lines.Where(static l => l.IsAlive).OrderBy(static l => !l.IsMember).ThenBy(static l => l.ViaMember)
             .ThenBy(static l => l.Name, StringComparer.Ordinal).ThenBy(static l => l.Id).Select(static l => new PeerView(
                 l.Id.ToString(l.IsMember ? "d" : "x", CultureInfo.InvariantCulture), l.IsMember ? "member" : "client",
-                l.State == PeerLine.Here ? "here" : "silent", (int)l.Speaker, l.Name, l.Address, l.Version, l.Labels, l.Load))];
+                l.State == PeerRecord.Alive ? "here" : "silent", (int)l.ViaMember, l.Name, l.Address, l.Version, l.Labels, l.Load))];
 }

@@ -46,7 +46,7 @@ public static class QuorateEndpoints
         string path = prefix.Trim('/');
         var group = endpoints.MapGroup(path);
         foreach (var route in MemberHttp.RoutesOf(member))
-            group.MapMethods(route.Path, route.Methods, route.Answer).WithDisplayName("quorate " + route.Shown);
+            group.MapMethods(route.Path, route.Methods, route.Handler).WithDisplayName("quorate " + route.DisplayPath);
         AdvertiseAddress(endpoints, member, path);
         // At the root, the application's own routes, such as / or /health, take precedence.
         if (path.Length == 0) ((IEndpointConventionBuilder)group).Add(static endpoint => ((RouteEndpointBuilder)endpoint).Order = 1);
@@ -62,7 +62,7 @@ public static class QuorateEndpoints
         {
             OperatorKey.Prepare(MemberHttp.OptionsOf(member));
             var urls = services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
-            var places = urls.Select(url => HttpPlace.Parse(url, out _)).OfType<HttpPlace>().ToArray();
+            var places = urls.Select(url => HttpEndpoint.Parse(url, out _)).OfType<HttpEndpoint>().ToArray();
             if (places.Length == 0 || member.Http.Length > 0) return; // the application has set the address
             var best = places.OrderBy(p => p.Tls).ThenBy(p => p.IsLoopback).First();
             member.Http = (best with { Prefix = path.Length == 0 ? "" : "/" + path }).ToString();

@@ -19,24 +19,24 @@ internal sealed class RegisterApi(RegisterGroup group)
 
     public IReadOnlyList<HttpRoute> Routes =>
     [
-        new("/registers/" + HttpRoute.CatchAll, context => Reply.AnswerAsync(context, 503, () => RegisterAsync(context))),
+        new("/registers/" + HttpRoute.CatchAll, context => Reply.HandleAsync(context, 503, () => RegisterAsync(context))),
         Change("/api/members/add", context =>
             group.AddAsync(IdOf(context), context.Request.Query["address"].ToString(), context.RequestAborted)),
         Change("/api/members/remove", context => group.RemoveAsync(IdOf(context), context.RequestAborted)),
-        Refusal("/api/members/promote", NoPromotionMessage),
-        Refusal("/api/members/voters", NoPromotionMessage),
-        Refusal("/api/members/accept-loss", NothingToAccept),
-        Refusal("/api/transfer", "a caspaxos group has no leader"),
+        RejectingRoute("/api/members/promote", NoPromotionMessage),
+        RejectingRoute("/api/members/voters", NoPromotionMessage),
+        RejectingRoute("/api/members/accept-loss", NothingToAccept),
+        RejectingRoute("/api/transfer", "a caspaxos group has no leader"),
     ];
 
-    private static byte IdOf(HttpContext context) => TreeApi.Id(context.Request.Query);
+    private static byte IdOf(HttpContext context) => AdminApi.Id(context.Request.Query);
 
-    private static HttpRoute Refusal(string path, string reason) =>
-        new(path, context => Reply.RefuseAsync(context, 409, reason));
+    private static HttpRoute RejectingRoute(string path, string reason) =>
+        new(path, context => Reply.ErrorAsync(context, 409, reason));
 
     /// <summary>Creates a route for a membership change, which any member can handle.</summary>
     private HttpRoute Change(string path, Func<HttpContext, Task> change) =>
-        new(path, context => Reply.AnswerAsync(context, 409, async () =>
+        new(path, context => Reply.HandleAsync(context, 409, async () =>
         {
             await HttpAudit.TrackAsync(context, change(context)).ConfigureAwait(false);
             await MemberHttp.StatusAsync(context, group).ConfigureAwait(false);
@@ -60,13 +60,13 @@ internal sealed class RegisterApi(RegisterGroup group)
             _ => throw new InvalidOperationException("the route takes no " + context.Request.Method),
         };
         // A submitted change is not canceled when its caller disconnects.
-        var (kind, result) = await group.ChangeAsync(Numbered(context, change)).ConfigureAwait(false);
+        var (kind, result) = await group.ChangeAsync(WithSequence(context, change)).ConfigureAwait(false);
         await (kind switch
         {
             AnswerKind.Value => ResultAsync(context, result!),
-            AnswerKind.Refused => Reply.RefuseAsync(context, 400, "the change is not allowed"),
-            AnswerKind.Busy => Reply.RefuseAsync(context, 503, "the member is busy: nothing happened; try again"),
-            _ => Reply.RefuseAsync(context, 504, "the outcome is unknown: it may or may not have happened; "
+            AnswerKind.Refused => Reply.ErrorAsync(context, 400, "the change is not allowed"),
+            AnswerKind.Busy => Reply.ErrorAsync(context, 503, "the member is busy: nothing happened; try again"),
+            _ => Reply.ErrorAsync(context, 504, "the outcome is unknown: it may or may not have happened; "
                 + "read the register, or send the same Quorate-Client and Quorate-Sequence again"),
         }).ConfigureAwait(false);
     }
@@ -79,9 +79,9 @@ internal sealed class RegisterApi(RegisterGroup group)
         {
             RegisterOutcome.Done when reads => Reply.BytesAsync(context, 200, result.Value.Span.ToArray(), "application/octet-stream"),
             RegisterOutcome.Done => VersionAsync(context, 200, result.Version),
-            RegisterOutcome.NotFound => Reply.RefuseAsync(context, 404, "there is no such register"),
-            _ when result.Version == 0 => Reply.RefuseAsync(context, 412, "the condition does not hold: there is no such register"),
-            _ => Reply.RefuseAsync(context, 412,
+            RegisterOutcome.NotFound => Reply.ErrorAsync(context, 404, "there is no such register"),
+            _ when result.Version == 0 => Reply.ErrorAsync(context, 412, "the condition does not hold: there is no such register"),
+            _ => Reply.ErrorAsync(context, 412,
                 string.Create(CultureInfo.InvariantCulture, $"the condition does not hold: the version is {result.Version}")),
         };
     }
@@ -103,7 +103,7 @@ internal sealed class RegisterApi(RegisterGroup group)
     /// <summary>
     /// Adds the client ID and sequence number, with which a repeated request takes effect once and gets the original response.
     /// </summary>
-    private static RegisterChange Numbered(HttpContext context, RegisterChange change)
+    private static RegisterChange WithSequence(HttpContext context, RegisterChange change)
     {
         string client = context.Request.Headers[ClientHeader].ToString(), sequence = context.Request.Headers[SequenceHeader].ToString();
         if (client.Length == 0 && sequence.Length == 0) return change;

@@ -23,14 +23,14 @@ internal static class Reply
     public static Task StatusAsync(HttpContext context, MemberStatus status) =>
         TextAsync(context, 200, JsonSerializer.Serialize(status, ApiJson.Default.MemberStatus) + "\n", "application/json");
 
-    public static Task RefuseAsync(HttpContext context, int code, ApiError error) =>
+    public static Task ErrorAsync(HttpContext context, int code, ApiError error) =>
         TextAsync(context, code, JsonSerializer.Serialize(error, ApiJson.Default.ApiError) + "\n", "application/json");
 
     /// <summary>
     /// Runs a handler and turns its exceptions into responses: 400 for a malformed request, and the specified code if the member rejects
     /// it.
     /// </summary>
-    public static async Task AnswerAsync(HttpContext context, int refused, Func<Task> answer)
+    public static async Task HandleAsync(HttpContext context, int refused, Func<Task> answer)
     {
         try
         {
@@ -38,15 +38,15 @@ internal static class Reply
         }
         catch (FormatException error)
         {
-            await RefuseAsync(context, 400, error.Message).ConfigureAwait(false);
+            await ErrorAsync(context, 400, error.Message).ConfigureAwait(false);
         }
         catch (BadHttpRequestException error)
         {
-            await RefuseAsync(context, error.StatusCode, error.Message).ConfigureAwait(false);
+            await ErrorAsync(context, error.StatusCode, error.Message).ConfigureAwait(false);
         }
         catch (QuorateException error) when (!context.Response.HasStarted)
         {
-            await RefuseAsync(context, refused, error.Message).ConfigureAwait(false);
+            await ErrorAsync(context, refused, error.Message).ConfigureAwait(false);
         }
         catch (QuorateException)
         {
@@ -54,5 +54,5 @@ internal static class Reply
         }
     }
 
-    public static Task RefuseAsync(HttpContext context, int code, string error) => RefuseAsync(context, code, new ApiError(error, 0));
+    public static Task ErrorAsync(HttpContext context, int code, string error) => ErrorAsync(context, code, new ApiError(error, 0));
 }

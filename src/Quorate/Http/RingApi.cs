@@ -31,7 +31,7 @@ internal sealed class RingApi(RingGroup ring)
 
     public IReadOnlyList<HttpRoute> Routes =>
     [
-        new("/ring", context => Reply.AnswerAsync(context, 503, () =>
+        new("/ring", context => Reply.HandleAsync(context, 503, () =>
             HttpMethods.IsGet(context.Request.Method) ? StreamAsync(context) : SendAsync(context))),
     ];
 

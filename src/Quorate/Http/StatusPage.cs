@@ -10,20 +10,20 @@ namespace Quorate.Http;
 /// </summary>
 internal sealed class StatusPage(IReadOnlyList<HttpRoute> routes)
 {
-    private static readonly Lazy<(byte[] Html, string Policy)> s_page = new(Make);
+    private static readonly Lazy<(byte[] Html, string Policy)> s_page = new(Build);
 
     /// <summary>Returns a line that lists the GET routes.</summary>
-    public static string Listed(IEnumerable<HttpRoute> routes)
+    public static string ListRoutes(IEnumerable<HttpRoute> routes)
     {
-        string[] paths = [.. routes.Where(r => r.Path != "/" && r.Methods.Contains(HttpMethods.Get)).Select(r => r.Shown)];
+        string[] paths = [.. routes.Where(r => r.Path != "/" && r.Methods.Contains(HttpMethods.Get)).Select(r => r.DisplayPath)];
         return $"available routes: {string.Join(", ", paths[..^1])} and {paths[^1]}\n";
     }
 
-    public Task AnswerAsync(HttpContext context)
+    public Task HandleAsync(HttpContext context)
     {
         context.Response.Headers.Vary = "Accept";
         if (!context.Request.Headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase))
-            return Reply.TextAsync(context, 200, Listed(routes));
+            return Reply.TextAsync(context, 200, ListRoutes(routes));
         string path = (context.Request.PathBase + context.Request.Path).Value!;
         if (!path.EndsWith('/'))
         {
@@ -39,7 +39,7 @@ internal sealed class StatusPage(IReadOnlyList<HttpRoute> routes)
         return Reply.BytesAsync(context, 200, s_page.Value.Html, "text/html; charset=utf-8");
     }
 
-    private static (byte[] Html, string Policy) Make()
+    private static (byte[] Html, string Policy) Build()
     {
         string style = Read("page.css"), script = Read("page.js");
         string html = Read("index.html").Replace("{{page.css}}", style, StringComparison.Ordinal)

@@ -27,7 +27,7 @@ internal sealed class AuditLog : IAudit
     private readonly ArrayBufferWriter<byte> _batch = new(4096);
     private readonly Task _writing;
     private long _missing;
-    private bool _fails;
+    private bool _isFailing;
 
     /// <summary>Throws <see cref="QuorateConfigurationException"/> when the file cannot be opened.</summary>
     public AuditLog(string path, int member, IEventLog eventLog)
@@ -46,7 +46,7 @@ internal sealed class AuditLog : IAudit
     public void Changed(in AuditedChange change) => _changes.Writer.TryWrite((DateTimeOffset.UtcNow, change));
 
     /// <summary>Audits a change that an operator or the embedding application requested.</summary>
-    public static Task AroundAsync(AuditLog? audit, string what, string name, Task change) =>
+    public static Task RecordAsync(AuditLog? audit, string what, string name, Task change) =>
         ObserveAsync(change, outcome => audit?.Changed(new AuditedChange(IAudit.Operator, Caller.Value ?? "", what, name, outcome)));
 
     /// <summary>Awaits an operator's change, and reports its outcome in the words of the audit log. Failures are thrown as well.</summary>
@@ -84,18 +84,18 @@ internal sealed class AuditLog : IAudit
         {
             int lines = 0;
             _batch.ResetWrittenCount();
-            for (; _batch.WrittenCount < BatchBytes && _changes.Reader.TryRead(out var next); lines++) Line(next.At, next.Change);
+            for (; _batch.WrittenCount < BatchBytes && _changes.Reader.TryRead(out var next); lines++) WriteLine(next.At, next.Change);
             if (Append(_batch.WrittenSpan) is { } wrong)
             {
                 Interlocked.Add(ref _missing, lines);
-                if (!_fails)
+                if (!_isFailing)
                     _eventLog.Log(LogEvent.Audit, 3, $"the audit log cannot be written, so changes continue without being audited: {wrong}");
-                _fails = true;
+                _isFailing = true;
                 if (!_changes.Reader.Completion.IsCompleted) await Task.Delay(s_pause).ConfigureAwait(false);
             }
             else if (Interlocked.Exchange(ref _missing, 0) is > 0 and var missing)
             {
-                _fails = false;
+                _isFailing = false;
                 _eventLog.Log(LogEvent.Audit, 2,
                     string.Create(CultureInfo.InvariantCulture,
                     $"the audit log is being written again; changes that were not recorded: {missing}"));
@@ -103,7 +103,7 @@ internal sealed class AuditLog : IAudit
         }
     }
 
-    private void Line(DateTimeOffset at, in AuditedChange change)
+    private void WriteLine(DateTimeOffset at, in AuditedChange change)
     {
         using (var json = new Utf8JsonWriter(_batch, s_readable))
         {

@@ -9,25 +9,25 @@ internal sealed class MemberTls
     private readonly QuorateOptions _options;
     private readonly IEventLog _eventLog;
     private readonly Certificates _certificates;
-    private readonly Certificates? _ofMembers;
+    private readonly Certificates? _peerCertificates;
 
     private MemberTls(QuorateOptions options, IEventLog eventLog)
     {
         (_options, _eventLog) = (options, eventLog);
         _certificates = new Certificates(options.TlsFiles!, Log);
-        if (options.TlsFilesOfMembers is not { } files) return;
+        if (options.PeerTlsFiles is not { } files) return;
         // The own certificate is the same, so only what concerns the members' own authority is reported a second time.
-        _ofMembers = files == options.TlsFiles ? _certificates : new Certificates(files, (level, text) =>
+        _peerCertificates = files == options.TlsFiles ? _certificates : new Certificates(files, (level, text) =>
         {
             if (text.Contains(files.Authority, StringComparison.Ordinal)) Log(level, text);
         });
-        var identity = _ofMembers.Present;
+        var identity = _peerCertificates.Current;
         if (!identity.IsForServersAndClients)
         {
             Log(2, $"tlsMembers: other members will refuse {files.Certificate}: members connect in both directions, so its extended "
                 + "key usage needs both serverAuth and clientAuth");
         }
-        if (_ofMembers != _certificates && identity.TrustsRootOfIntermediate)
+        if (_peerCertificates != _certificates && identity.TrustsRootOfIntermediate)
         {
             Log(2, $"tlsMembers: {files.Authority} lists an intermediate authority and its root, so every certificate below that root "
                 + "is accepted as a member: remove the root from the file");
@@ -54,16 +54,16 @@ internal sealed class MemberTls
     /// <summary>Reloads changed files. Called periodically, off the event loop.</summary>
     public void ReloadIfChanged()
     {
-        _certificates.Look();
-        if (_ofMembers != _certificates) _ofMembers?.Look();
+        _certificates.CheckForChanges();
+        if (_peerCertificates != _certificates) _peerCertificates?.CheckForChanges();
     }
 
     public TlsNetwork ForClients(SocketNetwork network) =>
-        new(network, _certificates, _options.AskedOfClients, new HandshakeFailureLog(_eventLog, areMembers: false));
+        new(network, _certificates, _options.ClientCertificateMode, new HandshakeFailureLog(_eventLog, areMembers: false));
 
     /// <summary>Returns null if connections between members are not encrypted.</summary>
-    public TlsNetwork? ForMembers(SocketNetwork network) => _ofMembers is null ? null
-        : new TlsNetwork(network, _ofMembers, AskedCertificate.Need, new HandshakeFailureLog(_eventLog, areMembers: true));
+    public TlsNetwork? ForMembers(SocketNetwork network) => _peerCertificates is null ? null
+        : new TlsNetwork(network, _peerCertificates, ClientCertificatePolicy.Need, new HandshakeFailureLog(_eventLog, areMembers: true));
 
     private void Log(int level, string text) => _eventLog.Log(LogEvent.Certificate, level, text);
 }

@@ -9,9 +9,9 @@ namespace Quorate.Hosting;
 /// A line of a users file: NAME SECRET read=PREFIX,... write=PREFIX,... hold=PREFIX,... manage=PREFIX,... # comment. The secret is a salted
 /// hash of a password, `certificate` for a client whose certificate has that common name, or `-` for `anyone`. The prefix * matches all.
 /// </summary>
-internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(string Prefix, Right Right)> Given)
+internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(string Prefix, Right Right)> Permissions)
 {
-    public const string ByCertificate = "certificate", Nobody = "-";
+    public const string ByCertificate = "certificate", NoSecret = "-";
     private const string Scheme = "pbkdf2-sha256";
     private const int Rounds = 210_000, SaltBytes = 16, HashBytes = 32, MaxRounds = 10_000_000;
 
@@ -21,18 +21,18 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
     public static string Decoy { get; } = Format(new byte[SaltBytes], new byte[HashBytes]);
 
     public User ToUser() => new(Name,
-        Secret switch { ByCertificate => Proof.Certificate, Nobody => Proof.None, _ => Proof.Password }, Secret,
-        new UserRights(Given.Select(static g => (g.Prefix == "*" ? [] : Encoding.UTF8.GetBytes(g.Prefix), g.Right))));
+        Secret switch { ByCertificate => Proof.Certificate, NoSecret => Proof.None, _ => Proof.Password }, Secret,
+        new UserRights(Permissions.Select(static g => (g.Prefix == "*" ? [] : Encoding.UTF8.GetBytes(g.Prefix), g.Right))));
 
     /// <summary>Describes what is valid in this line but probably does not do what its author meant.</summary>
     public IEnumerable<string> Warnings()
     {
         if (Name == UsersFile.Member) yield return $"the line of {Name} is ignored, because that name is reserved for the member itself";
-        else if (Secret == Nobody && Name != IUsers.Anyone)
-            yield return $"user {Name} cannot log in, because only the user {IUsers.Anyone} (in lower case) can have the secret {Nobody}";
-        else if (Secret != Nobody && Name == IUsers.Anyone)
-            yield return $"user {Name} does not apply to clients without a login, because its secret is not {Nobody}";
-        foreach (var (prefix, right) in Given)
+        else if (Secret == NoSecret && Name != IUsers.Anyone)
+            yield return $"user {Name} cannot log in, because only the user {IUsers.Anyone} (in lower case) can have the secret {NoSecret}";
+        else if (Secret != NoSecret && Name == IUsers.Anyone)
+            yield return $"user {Name} does not apply to clients without a login, because its secret is not {NoSecret}";
+        foreach (var (prefix, right) in Permissions)
         {
             if (prefix != "*" && prefix.AsSpan().ContainsAny("*\"';"))
                 yield return $"user {Name}: {NameOf(right)}={prefix} matches only names that begin with exactly these characters. "
@@ -60,7 +60,7 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
     {
         string[] words = SplitFields(line);
         wrong = words.Length < 2 ? "a line must have the form NAME SECRET [PERMISSIONS]"
-            : words[1] is not (ByCertificate or Nobody) && Parse(words[1]) is null
+            : words[1] is not (ByCertificate or NoSecret) && Parse(words[1]) is null
                 ? "the secret is invalid: create it with `quorate user add`"
                 : "";
         var given = new List<(string, Right)>();
@@ -78,7 +78,7 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
     public override string ToString()
     {
         var text = new StringBuilder($"{Name} {Secret}");
-        foreach (var right in Given.GroupBy(g => g.Right).OrderBy(g => g.Key))
+        foreach (var right in Permissions.GroupBy(g => g.Right).OrderBy(g => g.Key))
             text.Append(CultureInfo.InvariantCulture,
                 $" {NameOf(right.Key)}={string.Join(',', right.Select(g => g.Prefix))}");
         return text.ToString();

@@ -14,7 +14,7 @@ internal sealed class UsersFile : IUsers
     private readonly IEventLog _eventLog;
     private readonly Action<Action> _post;
     private readonly PasswordVerifier _verifier;
-    private readonly Lock _looking = new();
+    private readonly Lock _reloadLock = new();
     private Dictionary<string, User> _users;
 
     /// <summary>The file's content at the previous look, and the content that was last applied or reported as unusable.</summary>
@@ -55,7 +55,7 @@ internal sealed class UsersFile : IUsers
     /// </summary>
     public void ReloadIfChanged()
     {
-        lock (_looking)
+        lock (_reloadLock)
         {
             (var before, _seen) = (_seen, Peek());
             if (_seen != before || _seen == _handled) return;

@@ -4,23 +4,23 @@ namespace Quorate.Testing;
 /// One machine's view of the test network. It uses real sockets, but closes and refuses connections to isolated machines. The connecting
 /// side closes, so both sides notice. Used on its owner's thread, which <paramref name="post"/> posts to.
 /// </summary>
-internal sealed class LinkedNetwork(Links links, int machine, INetwork network, Action<Action> post) : INetwork
+internal sealed class LinkedNetwork(TestTopology topology, int machine, INetwork network, Action<Action> post) : INetwork
 {
     private const string NoRoute = "no route to host";
-    private readonly List<(Connection Connection, int To)> _dialled = [];
-    private bool _hearsMembers;
+    private readonly List<(Connection Connection, int To)> _outgoing = [];
+    private bool _hasPeerListener;
 
     public Connection Connect(string address, IConnectionOwner owner)
     {
-        _dialled.RemoveAll(static dialled => dialled.Connection.Owner is null);
-        if (links.Find(machine, address, out int to) is not { } bound)
+        _outgoing.RemoveAll(static dialled => dialled.Connection.Owner is null);
+        if (topology.Find(machine, address, out int to) is not { } bound)
         {
             var none = new NoConnection { RemoteAddress = address, Owner = owner };
             post(() => none.Owner?.OnClosed(none, NoRoute));
             return none;
         }
         var connection = network.Connect(bound, owner);
-        _dialled.Add((connection, to));
+        _outgoing.Add((connection, to));
         return connection;
     }
 
@@ -28,8 +28,8 @@ internal sealed class LinkedNetwork(Links links, int machine, INetwork network, 
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept)
     {
         string bound = network.Listen(address, accept);
-        links.Listens(machine, bound, toMembers: !_hearsMembers);
-        _hearsMembers = true;
+        topology.RegisterListener(machine, bound, toMembers: !_hasPeerListener);
+        _hasPeerListener = true;
         return bound;
     }
 
@@ -38,14 +38,14 @@ internal sealed class LinkedNetwork(Links links, int machine, INetwork network, 
     /// <summary>Closes the connections to machines that are no longer reachable. Thread-safe.</summary>
     public void Cut() => post(() =>
     {
-        foreach (var (connection, to) in _dialled.ToArray())
+        foreach (var (connection, to) in _outgoing.ToArray())
         {
-            if (links.AreLinked(machine, to)) continue;
+            if (topology.AreLinked(machine, to)) continue;
             var owner = connection.Owner;
             connection.Abort();
             owner?.OnClosed(connection, NoRoute);
         }
-        _dialled.RemoveAll(dialled => !links.AreLinked(machine, dialled.To));
+        _outgoing.RemoveAll(dialled => !topology.AreLinked(machine, dialled.To));
     });
 
     /// <summary>A connection attempt that fails.</summary>

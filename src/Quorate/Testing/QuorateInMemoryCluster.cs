@@ -10,7 +10,7 @@ namespace Quorate;
 /// </summary>
 public sealed class QuorateInMemoryCluster : IAsyncDisposable
 {
-    private readonly Links _links = new();
+    private readonly TestTopology _topology = new();
     private readonly QuorateMember[] _members;
 
     private readonly QuorateInMemoryOptions _options;
@@ -69,17 +69,17 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
         var options = _options.Configure(new() { SessionTimeout = TimeSpan.FromSeconds(1) });
         configure?.Invoke(options);
         options.ConnectionString = string.Join(',', _members.Select(static member => member.ZooKeeper));
-        options.Through = (network, post) => _links.Join(machine, network, post);
+        options.WrapNetwork = (network, post) => _topology.Join(machine, network, post);
         return new ConnectedClient(ConnectionString.Apply(options));
     }
 
     /// <summary>
     /// Partitions the network, so that the specified machines can reach only each other. This replaces any earlier partition.
     /// </summary>
-    public void Isolate(params int[] machines) => _links.Isolate(machines);
+    public void Isolate(params int[] machines) => _topology.Isolate(machines);
 
     /// <summary>Removes the network partition, so that all machines can reach each other again.</summary>
-    public void Heal() => _links.Isolate([]);
+    public void Heal() => _topology.Isolate([]);
 
     /// <summary>Stops a member and discards its data. The cluster keeps its data as long as only a minority is stopped.</summary>
     public Task StopAsync(int member) => Find(member).DisposeAsync().AsTask();
@@ -106,8 +106,8 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
 
     private QuorateMember CreateMember(int id, string clients)
     {
-        var all = Enumerable.Range(1, _members.Length).Select(static one => FormattableString.Invariant($"{one}={Links.PeerOf(one)}"));
+        var all = Enumerable.Range(1, _members.Length).Select(static one => FormattableString.Invariant($"{one}={TestTopology.PeerOf(one)}"));
         var settings = new QuorateOptions { Id = id, Members = string.Join(',', all), Peer = "127.0.0.1:0", ZooKeeper = clients };
-        return _options.CreateMember(settings, (network, post) => _links.Join(id, network, post));
+        return _options.CreateMember(settings, (network, post) => _topology.Join(id, network, post));
     }
 }

@@ -63,7 +63,7 @@ public sealed class HttpAccessTests : IDisposable, IAudit
             {
                 ran = true;
                 return Task.CompletedTask;
-            })).Answer(context);
+            })).Handler(context);
             Assert.True(answered.IsCompletedSuccessfully);
 
             Assert.Equal((row, allowed, allowed ? 200 : 403), (row, ran, context.Response.StatusCode));
@@ -147,7 +147,7 @@ public sealed class HttpAccessTests : IDisposable, IAudit
     public async Task A_change_of_the_members_is_audited_with_its_own_outcome_whatever_the_response(string? failure, string outcome)
     {
         var change = failure is null ? Task.CompletedTask : Task.FromException(new QuorateException(failure));
-        var route = Audited("/api/members/remove", context => Reply.AnswerAsync(context, 409, async () =>
+        var route = Audited("/api/members/remove", context => Reply.HandleAsync(context, 409, async () =>
         {
             await HttpAudit.TrackAsync(context, change);
             throw new QuorateException("the member has stopped");
@@ -180,7 +180,7 @@ public sealed class HttpAccessTests : IDisposable, IAudit
 
     private static async Task<int> AskAsync(HttpRoute route, HttpContext context)
     {
-        await route.Answer(context);
+        await route.Handler(context);
         return context.Response.StatusCode;
     }
 }

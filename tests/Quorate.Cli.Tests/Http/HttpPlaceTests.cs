@@ -13,9 +13,9 @@ public class HttpPlaceTests
     [InlineData("http://[::1]", "[::1]:80", "http://[::1]/api/status")]
     public void A_place_is_read_as_people_write_it(string text, string shown, string uri)
     {
-        var place = HttpPlace.Parse(text, out _)!.Value;
+        var place = HttpEndpoint.Parse(text, out _)!.Value;
         Assert.Equal((shown, uri), (place.ToString(), place.UriOf("/api/status").AbsoluteUri));
-        Assert.Equal(place, HttpPlace.Parse(place.ToString(), out _));
+        Assert.Equal(place, HttpEndpoint.Parse(place.ToString(), out _));
     }
 
     [Theory]
@@ -25,7 +25,7 @@ public class HttpPlaceTests
     [InlineData("", "it is empty")]
     public void What_names_no_place_is_refused_with_a_reason(string text, string reason)
     {
-        Assert.Null(HttpPlace.Parse(text, out string said));
+        Assert.Null(HttpEndpoint.Parse(text, out string said));
         Assert.Contains(reason, said, StringComparison.Ordinal);
     }
 
@@ -36,5 +36,5 @@ public class HttpPlaceTests
     [InlineData("10.9.9.9:8080", "10.9.9.9:8080")]
     [InlineData("", "")]
     public void The_host_of_every_address_is_that_of_the_peer(string told, string reached) =>
-        Assert.Equal(reached, HttpPlace.Reachable(told, "10.0.0.2:7101"));
+        Assert.Equal(reached, HttpEndpoint.Reachable(told, "10.0.0.2:7101"));
 }

@@ -12,7 +12,7 @@ namespace Quorate.Cli.Tests.Http;
 internal sealed class MembersInProcess : IAsyncDisposable
 {
     private readonly TemporaryDirectory _directory = new();
-    private readonly List<HttpSide> _sides = [];
+    private readonly List<HttpServer> _sides = [];
     private readonly int _http;
     private readonly ILogger _logger;
 
@@ -38,10 +38,10 @@ internal sealed class MembersInProcess : IAsyncDisposable
     }
 
     /// <summary>As `quorate serve` answers.</summary>
-    public async Task<HttpSide> AnswerAsync(int index)
+    public async Task<HttpServer> AnswerAsync(int index)
     {
         var address = Address.Parse(HttpOf(index), out _)!.Value;
-        var side = await HttpSide.StartAsync(new Quorate.Http.HttpPlace(false, address, ""),
+        var side = await HttpServer.StartAsync(new Quorate.Http.HttpEndpoint(false, address, ""),
             new PlainRouter(MemberHttp.RoutesOf(All[index])).AnswerAsync);
         _sides.Add(side);
         return side;

@@ -12,7 +12,7 @@ public sealed class UploadBudgetTests
     {
         using var body = new MemoryStream(new byte[bytes]);
         var context = new DefaultHttpContext { Request = { Method = HttpMethods.Put, Body = body } };
-        await uploads.Before(_ => answered, 2 * Budget)(context);
+        await uploads.Wrap(_ => answered, 2 * Budget)(context);
         return context.Response.StatusCode;
     }
 

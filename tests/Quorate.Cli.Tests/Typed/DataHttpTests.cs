@@ -217,7 +217,7 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     [Fact]
     public async Task Too_many_at_once_are_told_to_come_again()
     {
-        var answers = new DataAnswers(1);
+        var answers = new DataRequestRunner(1);
         var gate = new TaskCompletionSource();
         var first = answers.RunAsync(new DefaultHttpContext(), _ => gate.Task);
         var second = new DefaultHttpContext();

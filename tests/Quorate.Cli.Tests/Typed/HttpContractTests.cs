@@ -83,7 +83,7 @@ public sealed class HttpContractTests(ServedMember member) : IClassFixture<Serve
     public async Task The_description_names_the_prefix_as_its_server(string prefix, string url)
     {
         using var body = new MemoryStream();
-        await OpenApi.AnswerAsync(new DefaultHttpContext { Request = { Path = prefix + OpenApi.Path }, Response = { Body = body } });
+        await OpenApi.HandleAsync(new DefaultHttpContext { Request = { Path = prefix + OpenApi.Path }, Response = { Body = body } });
         using var description = JsonDocument.Parse(body.ToArray());
         Assert.Equal(url, description.RootElement.GetProperty("servers")[0].GetProperty("url").GetString());
     }
@@ -114,7 +114,7 @@ public sealed class HttpContractTests(ServedMember member) : IClassFixture<Serve
     {
         using var body = new MemoryStream();
         var context = new DefaultHttpContext { Response = { Body = body } };
-        await new MapWatch(null!, new DataAnswers(0)).AnswerAsync(context);
+        await new MapWatch(null!, new DataRequestRunner(0)).HandleAsync(context);
         Assert.Equal((200, MapWatch.ContentType), (context.Response.StatusCode, context.Response.ContentType));
         Assert.StartsWith("retry: 1000\nevent: unavailable\ndata: {\"error\":", Encoding.UTF8.GetString(body.ToArray()),
             StringComparison.Ordinal);

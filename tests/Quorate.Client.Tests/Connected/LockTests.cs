@@ -128,7 +128,7 @@ public class LockTests(OneMember member) : IClassFixture<OneMember>
         await using var grant = await client.GetLock("starved").AcquireAsync();
         var over = new ManualResetEventSlim(); // not disposed: some of the waiters are late
         Starve(over);
-        var core = ((ConnectedClient)client).Thread.Core;
+        var core = ((ConnectedClient)client).Root.Core;
         long until = core.LostAt;
         bool pinged = SpinWait.SpinUntil(() => core.LostAt > until, s_long);
         over.Set();

@@ -44,13 +44,13 @@ public class MembersTests(OneMember member) : IClassFixture<OneMember>
     [Fact]
     public void Another_member_tells_of_everybody_and_only_what_differs_is_told()
     {
-        static PeerLine Line(ulong id, byte state = PeerLine.Here, byte load = 0) => new(id, state, true, load, id, "", "", "", "");
-        var known = new SortedDictionary<ulong, PeerLine>();
-        Assert.Equal([Line(1), Line(2)], ConnectedMembers.Differences(known, new PeerNews(7, 1, true, [Line(1), Line(2)])));
-        Assert.Equal([Line(1, PeerLine.Dead), Line(2, load: 9), Line(3)],
-            ConnectedMembers.Differences(known, new PeerNews(8, 1, true, [Line(2, load: 9), Line(3)])));
-        Assert.Equal([Line(2, PeerLine.Left)],
-            ConnectedMembers.Differences(known, new PeerNews(8, 2, false, [Line(1, PeerLine.Dead), Line(2, PeerLine.Left), Line(3)])));
+        static PeerRecord Line(ulong id, byte state = PeerRecord.Alive, byte load = 0) => new(id, state, true, load, id, "", "", "", "");
+        var known = new SortedDictionary<ulong, PeerRecord>();
+        Assert.Equal([Line(1), Line(2)], ConnectedMembers.Differences(known, new PeerUpdate(7, 1, true, [Line(1), Line(2)])));
+        Assert.Equal([Line(1, PeerRecord.Dead), Line(2, load: 9), Line(3)],
+            ConnectedMembers.Differences(known, new PeerUpdate(8, 1, true, [Line(2, load: 9), Line(3)])));
+        Assert.Equal([Line(2, PeerRecord.Left)],
+            ConnectedMembers.Differences(known, new PeerUpdate(8, 2, false, [Line(1, PeerRecord.Dead), Line(2, PeerRecord.Left), Line(3)])));
         Assert.Equal([3UL], known.Keys);
     }
 

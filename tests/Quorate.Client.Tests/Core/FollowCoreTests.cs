@@ -142,7 +142,7 @@ public class FollowCoreTests
     {
         var stage = new Stage();
         stage.Serve();
-        var follow = new HeardRows { IsListed = isListed };
+        var follow = new HeardRows { IsListable = isListed };
         stage.Core.Follows.Begin(follow);
         stage.Pump();
         Following(stage, stage.Expect(ClientFrame.Follow).Id, 110, goesOn: false);
@@ -168,7 +168,7 @@ public class FollowCoreTests
         protected internal override void OnChange(ReadOnlySpan<byte> key, long version, bool isThere, ReadOnlySpan<byte> value) =>
             Heard.Add($"{Encoding.UTF8.GetString(key)}{(isThere ? "=" + Encoding.UTF8.GetString(value) : "")} {version}");
 
-        protected internal override void OnWhole(long version) => Heard.Add($"whole {version}");
+        protected internal override void OnConsistent(long version) => Heard.Add($"whole {version}");
 
         protected internal override void OnRefused(string reason) => Heard.Add("refused: " + reason);
 

@@ -228,7 +228,7 @@ public class LineTests
         Assert.Equal(["Closed"], waits.Heard);
         Assert.Equal(ClientFrame.Bye, stage.Read()[^1].Kind);
         stage.Tell(MemberFrame.Closing, w => w.Text(""));
-        Assert.True(stage.Core.IsOver);
+        Assert.True(stage.Core.IsStopped);
         Assert.Equal(Instant.Never, stage.Core.NextWake);
     }
 

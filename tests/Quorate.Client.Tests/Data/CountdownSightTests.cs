@@ -8,7 +8,7 @@ public sealed class CountdownSightTests
     [Fact]
     public void A_zero_between_two_equal_counts_ends_the_wait()
     {
-        var sight = new CountdownSight(3);
+        var sight = new CountdownTracker(3);
         Assert.False(sight.HasEnded(Listed(new CountdownRow(Left: 2, ZeroAt: 10))));
         Assert.False(sight.HasEnded(Listed(new CountdownRow(Left: 2, ZeroAt: 10))));
         Assert.True(sight.HasEnded(Listed(new CountdownRow(Left: 2, ZeroAt: 20))));
@@ -19,8 +19,8 @@ public sealed class CountdownSightTests
         byte[] value = new byte[CountdownRow.Bytes];
         row.Write(value);
         var news = new ByteWriter();
-        new RowNews { Kind = RowNewsKind.There, Value = value }.Write(news);
-        new RowNews { Kind = RowNewsKind.Whole }.Write(news);
+        new RowEvent { Kind = RowEventKind.Present, Value = value }.Write(news);
+        new RowEvent { Kind = RowEventKind.Complete }.Write(news);
         return news;
     }
 }

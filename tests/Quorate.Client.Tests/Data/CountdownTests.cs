@@ -48,7 +48,7 @@ public class CountdownTests(OneMember member) : IClassFixture<OneMember>
     [Fact]
     public void A_zero_in_between_is_not_missed()
     {
-        var sight = new CountdownSight(3);
+        var sight = new CountdownTracker(3);
         Assert.False(sight.HasEnded(News(new(2, 40))));
         Assert.False(sight.HasEnded(News(new(1, 40))));
         Assert.True(sight.HasEnded(News(new(9, 77))));
@@ -59,8 +59,8 @@ public class CountdownTests(OneMember member) : IClassFixture<OneMember>
         byte[] value = new byte[Wire.CountdownRow.Bytes];
         row.Write(value);
         var news = new ByteWriter();
-        new RowNews { Kind = RowNewsKind.There, Value = value }.Write(news);
-        new RowNews { Kind = RowNewsKind.Whole }.Write(news);
+        new RowEvent { Kind = RowEventKind.Present, Value = value }.Write(news);
+        new RowEvent { Kind = RowEventKind.Complete }.Write(news);
         return news;
     }
 }

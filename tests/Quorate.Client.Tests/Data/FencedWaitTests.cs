@@ -118,7 +118,7 @@ public sealed class FencedWaitTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal(1, await counter.IncrementAsync(Limit));
         wire.IsOpen = false;
         wire.Cut();
-        while (client.Thread.Core.IsServed) await Task.Delay(10, Limit);
+        while (client.Root.Core.IsServed) await Task.Delay(10, Limit);
         var committing = client.TransactAsync((transaction, _) =>
         {
             transaction.Add(counter, 1);

@@ -142,7 +142,7 @@ public sealed class DataTests
         Change(1, Take);
         Change(1, Take, new PlainChange((DataAction)77, [1], []));
         Change(1, Take, new PlainChange(DataAction.Set, [1], [], (DataCondition)77));
-        Change(1, Take, new PlainChange(DataAction.RemoveRange, [1], [], DataCondition.IsThere));
+        Change(1, Take, new PlainChange(DataAction.RemoveRange, [1], [], DataCondition.Exists));
         Change(1, Take, new PlainChange(DataAction.Add, [1], [1]));
         Change(1, Take, new PlainChange(DataAction.Set, [1], [1]), new PlainChange(DataAction.Add, [1], new byte[8]));
         _partition.Settle();

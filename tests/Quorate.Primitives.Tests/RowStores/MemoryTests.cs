@@ -142,7 +142,7 @@ public class MemoryTests
     [Fact]
     public void Rows_that_change_during_a_snapshot_leave_in_small_slices_and_in_order()
     {
-        var (ahead, slice, all) = (new RowsAhead(), new ByteWriter(), new List<byte>());
+        var (ahead, slice, all) = (new SnapshotPreimages(), new ByteWriter(), new List<byte>());
         for (int row = 0; row < 100; row++) ahead.NextRow().Take(50_000).Fill((byte)row);
         for (bool isLast = false; !isLast; slice.Clear())
         {

@@ -117,7 +117,7 @@ internal sealed class Partition : IApplySink
             byte[] other = Apply(Follower, entry, int.MaxValue);
             Assert.Equal(other, result);
             Assert.Equal(Follower.Digest, Leader.Digest);
-            Assert.Equal(0, Leader.Store.Misfits + Leader.Store.Skipped);
+            Assert.Equal(0, Leader.Store.Mismatches + Leader.Store.Skipped);
             var answer = new Answer(entry, Zxid, result);
             entry.Then?.Invoke(answer);
             Applied?.Invoke(answer);
@@ -213,7 +213,7 @@ internal sealed class Partition : IApplySink
 
             // A name may be any bytes, and two of them must not look alike here
             string key = $"{change.Kind} {System.Text.Encoding.Latin1.GetString(change.Name)} {Convert.ToHexString(change.Key)}";
-            if (change.IsThere) rows[key] = Convert.ToHexString(change.Value);
+            if (change.Exists) rows[key] = Convert.ToHexString(change.Value);
             else Assert.True(rows.Remove(key), "what was not there does not go");
         }
     }

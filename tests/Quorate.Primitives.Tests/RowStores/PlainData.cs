@@ -112,7 +112,7 @@ internal sealed class PlainData
     {
         DataCondition.Always => true,
         DataCondition.IsAbsent => kept is null,
-        DataCondition.IsThere => kept is not null,
+        DataCondition.Exists => kept is not null,
         _ => kept?.Version == change.Version,
     };
 

@@ -11,11 +11,11 @@ public class SpaceRowTests
     [Fact]
     public void Marks_and_the_length_of_the_key_leave_each_other_alone()
     {
-        var row = new StoredRow { Marks = RowMarks.Taken, KeyLength = Limits.MaxEntryBytes };
-        row.Marks |= RowMarks.NotifiesOnEnd;
-        Assert.Equal((Limits.MaxEntryBytes, RowMarks.Taken | RowMarks.NotifiesOnEnd), (row.KeyLength, row.Marks));
+        var row = new StoredRow { Flags = RowFlags.InUse, KeyLength = Limits.MaxEntryBytes };
+        row.Flags |= RowFlags.NotifiesOnEnd;
+        Assert.Equal((Limits.MaxEntryBytes, RowFlags.InUse | RowFlags.NotifiesOnEnd), (row.KeyLength, row.Flags));
         row.KeyLength = 3;
-        row.Marks = RowMarks.None;
-        Assert.Equal((3, RowMarks.None), (row.KeyLength, row.Marks));
+        row.Flags = RowFlags.None;
+        Assert.Equal((3, RowFlags.None), (row.KeyLength, row.Flags));
     }
 }

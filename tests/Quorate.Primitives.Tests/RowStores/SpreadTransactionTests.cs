@@ -303,7 +303,7 @@ public sealed class SpreadTransactionTests
             LifeMillis = lifeMillis };
 
     internal static PlainChange Check(string key, long version, bool isThere) =>
-        new(DataAction.Check, System.Text.Encoding.ASCII.GetBytes(key), [], isThere ? DataCondition.IsThere : DataCondition.HasVersion,
+        new(DataAction.Check, System.Text.Encoding.ASCII.GetBytes(key), [], isThere ? DataCondition.Exists : DataCondition.HasVersion,
             version);
 
     private static void Put(Partition partition, string key, long value) =>

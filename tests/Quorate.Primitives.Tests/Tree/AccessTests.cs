@@ -52,7 +52,7 @@ public sealed class AccessTests
         var t = FirstRules();
         var op = new NaiveOp(TreeOp.Create, "/a") { Acl = [new(31, scheme, id)] };
         Assert.Equal(taken ? "Create 0 /a" : "Create -114", t.Do(op));
-        Assert.True(t.Tree.Settle(new TreeOptions().Encode()));
+        Assert.True(t.Tree.ApplySettings(new TreeOptions().Encode()));
         Assert.Equal("Create -114", t.Do(op with { Path = "/b" }));
     }
 
@@ -85,7 +85,7 @@ public sealed class AccessTests
     private static Driven FirstRules(TreeOptions? started = null)
     {
         var t = new Driven(started);
-        Assert.True(t.Tree.Settle(new TreeOptions { Rules = TreeOptions.FirstRules }.Encode()));
+        Assert.True(t.Tree.ApplySettings(new TreeOptions { Rules = TreeOptions.FirstRules }.Encode()));
         return t;
     }
 
@@ -96,7 +96,7 @@ public sealed class AccessTests
         t.Create("/a");
         t.Do(new NaiveOp(TreeOp.Create, "/a/b") { Acl = [new(31, "x509", "CN=me"), new(1, "world", "anyone")] });
         t.SetAcl("/a", [new(31, "sasl", "bob")]);
-        Assert.True(t.Tree.Settle(t.Tree.Settings));
+        Assert.True(t.Tree.ApplySettings(t.Tree.Settings));
         return t;
     }
 
@@ -195,7 +195,7 @@ public sealed class AccessTests
     {
         var key = PublicKey.Of([.. Enumerable.Range(1, PublicKey.Bytes).Select(i => (byte)i)]);
         var t = new Driven(new TreeOptions { IsByzantine = true });
-        t.Tree.Settle(t.Tree.Settings);
+        t.Tree.ApplySettings(t.Tree.Settings);
         Assert.Equal("Create 0 /p", t.Do(new NaiveOp(TreeOp.Create, "/p") { Acl = [new(31, "key", key.ToString())] }));
         foreach (var claimed in new[] { ("super", ""), ("sasl", "super"), ("key", key.ToString()) })
         {

@@ -15,7 +15,7 @@ internal sealed class CommitBench
         {
             Asked = (node, verb) =>
             {
-                if (verb.Kind == VerbKind.Ask) _asked.Enqueue((node, ResourceMessage.Decode(verb.Result.Span)));
+                if (verb.Kind == OutboxActionKind.Ask) _asked.Enqueue((node, ResourceMessage.Decode(verb.Result.Span)));
             },
         };
         Bench.StartAll();

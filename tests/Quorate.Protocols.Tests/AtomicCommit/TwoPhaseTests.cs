@@ -161,21 +161,21 @@ public class TwoPhaseTests
         core.Receive(default, new Sender(new ReplicaId(2), 2), new Inquiry(new TransactionId(new ReplicaId(1), 4, 9), 1), outbox);
         Assert.True(outbox.IsEmpty);
         core.Receive(default, new Sender(new ReplicaId(2), 2), new Inquiry(new TransactionId(new ReplicaId(1), 5, 9), 1), outbox);
-        Assert.False(Assert.IsType<Decision>(outbox.Verbs[0].Message).Commits);
+        Assert.False(Assert.IsType<Decision>(outbox.Actions[0].Message).Commits);
     }
 
     [Fact]
     public void Records_that_nobody_needs_are_let_go()
     {
-        var shelf = new RecordShelf();
+        var shelf = new RecordTracker();
         var old = new RecordOwner(false, new TransactionId(new ReplicaId(1), 1, 1));
         long number = shelf.Put(old, 0);
-        for (ulong i = 2; shelf.Stale(8) is null; i++)
+        for (ulong i = 2; shelf.FindStale(8) is null; i++)
             shelf.Close(shelf.Put(new RecordOwner(false, new TransactionId(new ReplicaId(1), 1, i)), 0));
-        Assert.Equal(0, shelf.LetGo(8)); // the oldest is needed
-        Assert.Equal(old, shelf.Stale(8));
+        Assert.Equal(0, shelf.Truncate(8)); // the oldest is needed
+        Assert.Equal(old, shelf.FindStale(8));
         long moved = shelf.Put(old, number);
-        Assert.Equal(moved, shelf.LetGo(8));
+        Assert.Equal(moved, shelf.Truncate(8));
         Assert.Equal(1, shelf.Needed);
     }
 

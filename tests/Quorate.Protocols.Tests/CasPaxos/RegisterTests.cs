@@ -266,11 +266,11 @@ public class RegisterTests
         var outbox = new Outbox();
         var members = Enumerable.Range(1, 3).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "n" + i));
         core.Start(default, new Recovered { Self = new ReplicaId(1), Directory = 99, Configurations = [new ConfigurationAt(0, new ClusterConfiguration(members))] }, outbox);
-        Assert.Contains(outbox.Verbs.ToArray(), v => v.Kind == VerbKind.Note && v.Level == 2);
+        Assert.Contains(outbox.Actions.ToArray(), v => v.Kind == OutboxActionKind.Note && v.Level == 2);
         outbox.Clear();
         core.Propose(default, [new Proposal(1, ProposalKind.Change, new RegisterChange(ChangeKind.Read, "k").Encode())], outbox);
         core.Receive(default, new Sender(new ReplicaId(2), 2), new RegisterPrepare("k", new Ballot(1, new ReplicaId(2)), 0), outbox);
-        Assert.Equal(AnswerKind.Refused, Assert.Single(outbox.Verbs.ToArray()).Answer);
+        Assert.Equal(AnswerKind.Refused, Assert.Single(outbox.Actions.ToArray()).Answer);
         Assert.Equal(0, core.StatusAt(default).MayPropose);
     }
 

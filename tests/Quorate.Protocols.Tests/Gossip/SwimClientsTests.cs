@@ -16,7 +16,7 @@ public class SwimClientsTests
         return stage.Does((core, now, step) => core.Connect(now, s_client, connection, s_said, step));
     }
 
-    private static Rumour Elsewhere(PeerId member, uint connection) =>
+    private static Rumor Elsewhere(PeerId member, uint connection) =>
         new(s_client, PeerState.Alive, new Incarnation(connection, 0), member, s_said);
 
     [Fact]
@@ -26,7 +26,7 @@ public class SwimClientsTests
         Assert.Equal((s_client, PeerState.Alive, s_said), (stage.Told[0].Id, stage.Told[0].State, stage.Told[0].Properties));
         stage.Waits(20 * Second, Well);
         Assert.DoesNotContain(stage.Sent, m => m.To == s_client);
-        Assert.Contains(stage.Sent, m => m.Rumours.Any(r => r == Elsewhere(Me, 1)));
+        Assert.Contains(stage.Sent, m => m.Rumors.Any(r => r == Elsewhere(Me, 1)));
     }
 
     [Fact]
@@ -45,16 +45,16 @@ public class SwimClientsTests
     {
         var stage = Connected(2).Does((core, now, step) => core.Disconnect(now, s_client, 1, leaves: false, step));
         Assert.Equal(PeerState.Alive, stage.StateOf(s_client));
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Elsewhere(A, 3)] }); // it went to A, and this end comes late
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Elsewhere(A, 3)] }); // it went to A, and this end comes late
         stage.Does((core, now, step) => core.Disconnect(now, s_client, 2, leaves: false, step));
-        Assert.Equal((PeerState.Alive, A), (stage.StateOf(s_client), stage.Core.State.Find(s_client)!.Speaker));
+        Assert.Equal((PeerState.Alive, A), (stage.StateOf(s_client), stage.Core.State.Find(s_client)!.Owner));
     }
 
     [Fact]
     public void Whoever_is_connected_here_is_there_whatever_others_say()
     {
         var stage = Connected();
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Says(A, PeerState.Dead, s_client, 1, 3)] });
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(A, PeerState.Dead, s_client, 1, 3)] });
         var row = stage.Core.State.Find(s_client)!;
         Assert.Equal((PeerState.Alive, new Incarnation(1, 4)), (row.State, row.Incarnation));
     }
@@ -66,19 +66,19 @@ public class SwimClientsTests
         stage.Hears(new SyncRows(A, Me, [Elsewhere(Me, 4)], []));
         Assert.Equal(PeerState.Dead, stage.StateOf(s_client));
         stage.Waits(Second, Well);
-        Assert.Contains(stage.Sent, m => m.Rumours.Any(r => r.Id == s_client && r.State == PeerState.Dead));
+        Assert.Contains(stage.Sent, m => m.Rumors.Any(r => r.Id == s_client && r.State == PeerState.Dead));
     }
 
     [Fact]
     public void The_clients_of_a_dead_member_have_time_to_come_back_elsewhere()
     {
         var stage = new SwimStage(others: [A, B]);
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Elsewhere(A, 1)] });
-        stage.Hears(new GossipMessage(B, Me) { Rumours = [Says(B, PeerState.Dead, A, 1, 0)] });
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Elsewhere(A, 1)] });
+        stage.Hears(new GossipMessage(B, Me) { Rumors = [Says(B, PeerState.Dead, A, 1, 0)] });
         Assert.Equal(PeerState.Suspect, stage.StateOf(s_client));
         stage.Waits(3 * Second, Well);
         Assert.Equal(PeerState.Suspect, stage.StateOf(s_client));
-        stage.Hears(new GossipMessage(B, Me) { Rumours = [Elsewhere(B, 2)] });
+        stage.Hears(new GossipMessage(B, Me) { Rumors = [Elsewhere(B, 2)] });
         stage.Waits(10 * Second, Well);
         Assert.Equal(PeerState.Alive, stage.StateOf(s_client));
     }
@@ -87,8 +87,8 @@ public class SwimClientsTests
     public void A_member_that_began_anew_has_lost_its_clients()
     {
         var stage = new SwimStage(others: [A, B]);
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Elsewhere(A, 1)] });
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Alive(A, 2, 0)] });
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Elsewhere(A, 1)] });
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Alive(A, 2, 0)] });
         Assert.Equal(PeerState.Suspect, stage.StateOf(s_client));
     }
 
@@ -96,7 +96,7 @@ public class SwimClientsTests
     public void The_end_of_a_client_is_believed_of_its_own_member_alone()
     {
         var stage = new SwimStage(others: [A, B]);
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Elsewhere(A, 1)] });
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Elsewhere(A, 1)] });
         stage.Hears(new SyncRows(B, Me, [Says(B, PeerState.Dead, s_client, 1, 0)], []));
         Assert.Equal(PeerState.Alive, stage.StateOf(s_client));
         Assert.Equal(A, Assert.Single(stage.Sent).To); // it knows, and is told
@@ -113,7 +113,7 @@ public class SwimClientsTests
             var id = new PeerId(i << 32);
             stage.Does((core, now, step) => core.Connect(now, id, 1, s_said, step));
         }
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Says(A, PeerState.Suspect, B, 1, 0)] });
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(A, PeerState.Suspect, B, 1, 0)] });
         stage.Waits(Second * 3 / 2, m => m.To == B ? null : Well(m));
         Assert.Equal(PeerState.Dead, stage.StateOf(B));
     }
@@ -123,7 +123,7 @@ public class SwimClientsTests
     {
         var stage = new SwimStage(options: new SwimOptions { MaxPeers = 3 }, others: [A, B]);
         stage.Does((core, now, step) => core.Connect(now, s_client, 1, s_said, step));
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Elsewhere(A, 2), Alive(C, 1, 0)] });
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Elsewhere(A, 2), Alive(C, 1, 0)] });
         Assert.Equal((null, PeerState.Alive), (stage.StateOf(s_client), stage.StateOf(C)));
     }
 }

@@ -6,7 +6,7 @@ public class SwimCodecTests
 {
     private static readonly PeerId s_a = new(1), s_b = new(ulong.MaxValue);
 
-    private static readonly Rumour[] s_rumours =
+    private static readonly Rumor[] s_rumours =
     [
         new(s_a, PeerState.Alive, new Incarnation(3, 4), s_a, new PeerProperties(PeerKind.Client, "n2", "1.2", "zürich", 200)),
         new(s_b, PeerState.Left, new Incarnation(uint.MaxValue, 0), s_b),
@@ -14,11 +14,11 @@ public class SwimCodecTests
 
     private static readonly SwimMessage[] s_messages =
     [
-        new Ping(s_a, s_b, 7) { Rumours = s_rumours },
+        new Ping(s_a, s_b, 7) { Rumors = s_rumours },
         new PingRequest(s_a, s_b, 8, s_a),
         new Ack(s_a, s_b, 9, true),
         new Ack(s_a, s_b, 9, false),
-        new GossipMessage(s_a, s_b) { Rumours = s_rumours },
+        new GossipMessage(s_a, s_b) { Rumors = s_rumours },
         new SyncAsk(s_a, s_b, ulong.MaxValue),
         new SyncDigest(s_a, s_b, [new(s_a, PeerState.Alive, new Incarnation(1, 2)), new(s_b, PeerState.Dead, new Incarnation(3, 4))]),
         new SyncRows(s_a, s_b, s_rumours, [s_a, s_b]),
@@ -39,7 +39,7 @@ public class SwimCodecTests
             byte[] bytes = BytesOf(message);
             var read = SwimCodec.Decode(bytes);
             Assert.IsType(message.GetType(), read);
-            Assert.Equal(message.Rumours, read!.Rumours);
+            Assert.Equal(message.Rumors, read!.Rumors);
             Assert.Equal(bytes, BytesOf(read));
         }
     }
@@ -57,7 +57,7 @@ public class SwimCodecTests
     [Fact]
     public void A_digest_out_of_order_is_none()
     {
-        var holding = new Holding(s_b, PeerState.Alive, new Incarnation(1, 2));
+        var holding = new PeerSummary(s_b, PeerState.Alive, new Incarnation(1, 2));
         Assert.Null(SwimCodec.Decode(BytesOf(new SyncDigest(s_a, s_b, [holding, holding]))));
     }
 
@@ -66,7 +66,7 @@ public class SwimCodecTests
     {
         int empty = BytesOf(new GossipMessage(s_a, s_b)).Length;
         foreach (var rumour in s_rumours)
-            Assert.Equal(SwimCodec.SizeOf(rumour), BytesOf(new GossipMessage(s_a, s_b) { Rumours = [rumour] }).Length - empty);
+            Assert.Equal(SwimCodec.SizeOf(rumour), BytesOf(new GossipMessage(s_a, s_b) { Rumors = [rumour] }).Length - empty);
     }
 
     [Fact]
@@ -74,8 +74,8 @@ public class SwimCodecTests
     {
         for (int n = 2; n < 20_000; n++)
         {
-            Assert.True(Logarithm.OfTen(n) >= Logarithm.OfTen(n - 1), $"at {n}");
-            Assert.InRange(Logarithm.OfTen(n) - 1000 * Math.Log10(n), -1, 42);
+            Assert.True(Logarithm.Log10(n) >= Logarithm.Log10(n - 1), $"at {n}");
+            Assert.InRange(Logarithm.Log10(n) - 1000 * Math.Log10(n), -1, 42);
         }
     }
 }

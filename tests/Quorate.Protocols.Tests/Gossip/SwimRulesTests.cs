@@ -15,7 +15,7 @@ public class SwimRulesTests
     public void Whoever_is_accused_speaks_above_the_accusation(uint start, uint word, uint thenStart, uint thenWord)
     {
         var stage = new SwimStage(start: 5, others: [A]);
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Says(A, PeerState.Dead, Me, start, word)] });
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(A, PeerState.Dead, Me, start, word)] });
         Assert.Equal(new Incarnation(thenStart, thenWord), stage.Core.Incarnation);
     }
 
@@ -23,7 +23,7 @@ public class SwimRulesTests
     public void An_accusation_of_an_earlier_life_is_nothing()
     {
         var stage = new SwimStage(start: 5, others: [A]);
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Says(A, PeerState.Dead, Me, 4, 900)] });
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(A, PeerState.Dead, Me, 4, 900)] });
         Assert.Equal(new Incarnation(5, 0), stage.Core.Incarnation);
     }
 
@@ -31,8 +31,8 @@ public class SwimRulesTests
     public void An_incarnation_that_nobody_can_have_reached_is_refused()
     {
         var stage = new SwimStage(others: [A, B]);
-        Rumour[] forged = [Says(A, PeerState.Suspect, B, 1, uint.MaxValue), Says(A, PeerState.Dead, Me, 5, uint.MaxValue)];
-        stage.Hears(new GossipMessage(A, Me) { Rumours = forged });
+        Rumor[] forged = [Says(A, PeerState.Suspect, B, 1, uint.MaxValue), Says(A, PeerState.Dead, Me, 5, uint.MaxValue)];
+        stage.Hears(new GossipMessage(A, Me) { Rumors = forged });
         Assert.Equal(PeerState.Alive, stage.StateOf(B));
         Assert.Equal(new Incarnation(5, 0), stage.Core.Incarnation);
     }
@@ -41,11 +41,11 @@ public class SwimRulesTests
     public void At_one_incarnation_an_end_stays_until_the_peer_itself_speaks_again()
     {
         var stage = new SwimStage(others: [A, B]);
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Says(A, PeerState.Dead, B, 1, 0)] });
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(A, PeerState.Dead, B, 1, 0)] });
         stage.Waits(Second, Well);
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Alive(B, 1, 0), Says(A, PeerState.Suspect, B, 1, 0)] });
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Alive(B, 1, 0), Says(A, PeerState.Suspect, B, 1, 0)] });
         Assert.Equal(PeerState.Dead, stage.StateOf(B));
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Alive(B, 1, 1)] });
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Alive(B, 1, 1)] });
         Assert.Equal(PeerState.Alive, stage.StateOf(B));
         Assert.Equal(PeerState.Alive, Assert.Single(stage.Told).State);
     }
@@ -62,10 +62,10 @@ public class SwimRulesTests
     public void The_accused_hears_of_it_first()
     {
         var stage = new SwimStage(others: [A, B, C]);
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Says(A, PeerState.Suspect, B, 1, 0)] });
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(A, PeerState.Suspect, B, 1, 0)] });
         stage.Waits(Second / 2, Well); // until nobody else is told any more
         var ack = Assert.Single(stage.Hears(new Ping(B, Me, 1)).Sent);
-        Assert.Equal((B, PeerState.Suspect), ack.Rumours.Select(r => (r.Id, r.State)).FirstOrDefault());
+        Assert.Equal((B, PeerState.Suspect), ack.Rumors.Select(r => (r.Id, r.State)).FirstOrDefault());
     }
 
     // A draw with a bounded number of tries would miss the only one now and then.
@@ -101,7 +101,7 @@ public class SwimRulesTests
         {
             var stage = new SwimStage(others: [A, B, C, new PeerId(5), new PeerId(6)]);
             for (ulong by = 2; by < 2 + (ulong)accusers; by++)
-                stage.Hears(new GossipMessage(A, Me) { Rumours = [Says(new PeerId(by), PeerState.Suspect, new PeerId(6), 1, 0)] });
+                stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(new PeerId(by), PeerState.Suspect, new PeerId(6), 1, 0)] });
             return stage.Core.State.Find(new PeerId(6))!.Deadline - stage.Core.State.Now;
         }
         long[] times = [Until(1), Until(2), Until(3), Until(4)];
@@ -112,9 +112,9 @@ public class SwimRulesTests
     public void One_accuser_counts_once()
     {
         var stage = new SwimStage(others: [A, B, C, new PeerId(5)]);
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Says(A, PeerState.Suspect, B, 1, 0)] });
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(A, PeerState.Suspect, B, 1, 0)] });
         long until = stage.Core.State.Find(B)!.Deadline;
-        stage.Hears(new GossipMessage(C, Me) { Rumours = [Says(A, PeerState.Suspect, B, 1, 0)] });
+        stage.Hears(new GossipMessage(C, Me) { Rumors = [Says(A, PeerState.Suspect, B, 1, 0)] });
         Assert.Equal(until, stage.Core.State.Find(B)!.Deadline);
     }
 
@@ -122,7 +122,7 @@ public class SwimRulesTests
     public void Where_nobody_could_confirm_it_a_suspicion_is_short()
     {
         var stage = new SwimStage(others: [A, B]);
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Says(A, PeerState.Suspect, B, 1, 0)] });
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(A, PeerState.Suspect, B, 1, 0)] });
         Assert.Equal(new SwimOptions().ShortestSuspicionMicros(3), stage.Core.State.Find(B)!.Deadline - stage.Core.State.Now);
     }
 
@@ -139,7 +139,7 @@ public class SwimRulesTests
     public void Whoever_slept_judges_nobody_by_that()
     {
         var stage = new SwimStage(others: [A, B]);
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Says(A, PeerState.Suspect, B, 1, 0)] });
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(A, PeerState.Suspect, B, 1, 0)] });
         stage.Sleeps(100 * Second).Waits(1);
         Assert.Equal(PeerState.Suspect, stage.StateOf(B));
     }
@@ -161,11 +161,11 @@ public class SwimRulesTests
         var stage = new SwimStage(others: [A, B, C]);
         stage.Does((core, now, step) => core.Leave(now, step));
         Assert.False(stage.Core.HasLeft);
-        stage.Hears(new GossipMessage(A, Me) { Rumours = [Says(Me, PeerState.Left, Me, 5, 0)] });
+        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(Me, PeerState.Left, Me, 5, 0)] });
         stage.Waits(2 * Second);
         Assert.True(stage.Core.HasLeft);
         Assert.Equal(new Incarnation(5, 0), stage.Core.Incarnation);
-        Assert.Contains(stage.Sent, m => m.Rumours.Any(r => r.Id == Me && r.State == PeerState.Left));
+        Assert.Contains(stage.Sent, m => m.Rumors.Any(r => r.Id == Me && r.State == PeerState.Left));
     }
 
     [Fact]

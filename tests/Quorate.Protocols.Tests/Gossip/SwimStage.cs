@@ -13,9 +13,9 @@ internal sealed class SwimStage
     public SwimStage(uint start = 5, SwimOptions? options = null, params PeerId[] others)
     {
         Core = new SwimCore(options ?? new SwimOptions());
-        Core.Start(Now, new SwimBirth(Me, start, Properties(Me), [A], 7), _out);
+        Core.Start(Now, new SwimStartOptions(Me, start, Properties(Me), [A], 7), _out);
         Collect();
-        if (others.Length > 0) Hears(new GossipMessage(others[0], Me) { Rumours = [.. others.Select(o => Alive(o, 1, 0))] });
+        if (others.Length > 0) Hears(new GossipMessage(others[0], Me) { Rumors = [.. others.Select(o => Alive(o, 1, 0))] });
     }
 
     public SwimCore Core { get; }
@@ -25,10 +25,10 @@ internal sealed class SwimStage
 
     public static PeerProperties Properties(PeerId id) => new(PeerKind.Member, "host-" + id.Value);
 
-    public static Rumour Alive(PeerId id, uint start, uint word) =>
+    public static Rumor Alive(PeerId id, uint start, uint word) =>
         new(id, PeerState.Alive, new Incarnation(start, word), id, Properties(id));
 
-    public static Rumour Says(PeerId by, PeerState state, PeerId about, uint start, uint word) =>
+    public static Rumor Says(PeerId by, PeerState state, PeerId about, uint start, uint word) =>
         new(about, state, new Incarnation(start, word), by);
 
     public PeerState? StateOf(PeerId id) => Core.State.Find(id)?.State;

@@ -20,7 +20,7 @@ public class MultiPaxosCodecTests
         {
             outbox.Clear();
             outbox.PersistAppend(image.Map.Last + 1, ballot.Term, [new Entry(EntryKind.Command, Payload.Of([(byte)ballot.Round, 7]))]);
-            image.Apply(new JournalRecord(outbox.Verbs[0], outbox.EntriesOf(outbox.Verbs[0]).ToArray()));
+            image.Apply(new JournalRecord(outbox.Actions[0], outbox.EntriesOf(outbox.Actions[0]).ToArray()));
         }
         return image;
     }

@@ -25,14 +25,14 @@ internal sealed class MultiPaxosNode(ReplicaId id, ulong directory, MultiPaxosOp
 
     protected override void OnStep(Action step, ProtocolMessage? heard)
     {
-        DamagedEntry[] before = [.. Core.State.Mark];
+        DamagedEntry[] before = [.. Core.State.Damaged];
         step();
         if (heard is AcceptLoss) return; // an operator's word, not the protocol's
         foreach (var d in before)
-            if (!Core.State.Mark.Contains(d)) MultiPaxosGlobalInvariants.Unmarked(Id, Core.State.Log, d);
+            if (!Core.State.Damaged.Contains(d)) MultiPaxosGlobalInvariants.OnDamageCleared(Id, Core.State.Log, d);
     }
 
-    protected override void OnPersisted(in Verb verb, IReadOnlyList<Entry> entries)
+    protected override void OnPersisted(in OutboxAction verb, IReadOnlyList<Entry> entries)
     {
         var (first, last) = Slots(verb, entries.Count);
         for (long slot = first; slot <= last; slot++)
@@ -48,7 +48,7 @@ internal sealed class MultiPaxosNode(ReplicaId id, ulong directory, MultiPaxosOp
         for (long slot = first; slot <= last; slot++) theatre.Ghost.Voted(Id, Directory, slot, record.Verb.Term);
     }
 
-    private static (long First, long Last) Slots(in Verb verb, int entries) => verb.Persist switch
+    private static (long First, long Last) Slots(in OutboxAction verb, int entries) => verb.Persist switch
     {
         PersistKind.Append or PersistKind.Put => (verb.First, verb.First + entries - 1),
         PersistKind.Stamp => (verb.First, verb.Last),
@@ -71,9 +71,9 @@ internal sealed class MultiPaxosNode(ReplicaId id, ulong directory, MultiPaxosOp
     public override string ToString()
     {
         var s = Core.State;
-        return $"{Id}{(Up ? "" : " down")} {s.Role} promised {s.Promised} leader {s.Leader} log ({s.Log.BeginIndex},{s.Log.Last}] chosen {s.Chosen} accepted {s.AcceptedUpTo} configuration {s.Ruling}:[{s.Configuration}] votes {s.SelfVotes} mark {s.Mark.Count} deadline {(s.ElectionDeadline == Instant.Never ? -1 : s.ElectionDeadline - s.CountedNow)} pending {Pending}"
-            + (s.Role == Role.Leader ? $" tip {s.Tip} stop {s.StopAt} "
-                + string.Join(" ", s.Peers.Select(p => $"{p.Id}:{p.State} {p.Match}/{p.Next} ruling {p.Ruling}")) : "")
+        return $"{Id}{(Up ? "" : " down")} {s.Role} promised {s.Promised} leader {s.Leader} log ({s.Log.BeginIndex},{s.Log.Last}] chosen {s.Chosen} accepted {s.AcceptedUpTo} configuration {s.ActiveConfigSlot}:[{s.Configuration}] votes {s.SelfVotes} mark {s.Damaged.Count} deadline {(s.ElectionDeadline == Instant.Never ? -1 : s.ElectionDeadline - s.CountedNow)} pending {Pending}"
+            + (s.Role == Role.Leader ? $" tip {s.LastProposed} stop {s.StopAt} "
+                + string.Join(" ", s.Peers.Select(p => $"{p.Id}:{p.State} {p.Match}/{p.Next} ruling {p.ActiveConfigSlot}")) : "")
             + (s.Role is Role.Candidate or Role.PreCandidate ? $" answers {string.Join(",", s.Answers)} reports {string.Join(",", s.Reports.Select(r => r.From))} fetching {s.Fetching}" : "");
     }
 }

@@ -44,7 +44,7 @@ internal sealed class MultiPaxosStage : LogStage<MultiPaxosNode>, IMultiPaxosThe
         "accepted" => words[2] + " " + Node(words[2]).Core.State.AcceptedUpTo,
         "promised" => words[2] + " " + Node(words[2]).Core.State.Promised,
         "changing" => words[2] + (Node(words[2]).Core.State.ChangeProposal != 0 ? " yes" : " no"),
-        "mark" => words[2] + " " + (Node(words[2]).Core.State.Mark is { Count: > 0 } mark ? string.Join(",", mark.Select(d => d.Index)) : "none"),
+        "mark" => words[2] + " " + (Node(words[2]).Core.State.Damaged is { Count: > 0 } mark ? string.Join(",", mark.Select(d => d.Index)) : "none"),
         _ => null,
     };
 

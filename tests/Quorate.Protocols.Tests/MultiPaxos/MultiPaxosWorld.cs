@@ -53,10 +53,10 @@ internal sealed class MultiPaxosWorld : LogWorld<MultiPaxosNode>, IMultiPaxosThe
     protected override LogView ViewOf(MultiPaxosNode node)
     {
         var s = node.Core.State;
-        return new LogView(s.Role == Role.Leader, s.Promised.Term, s.Chosen == s.Tip && s.TermIsOpen, s.Snapshot.Index, s.MayServeUntil, s.SoleVoter);
+        return new LogView(s.Role == Role.Leader, s.Promised.Term, s.Chosen == s.LastProposed && s.TermIsOpen, s.Snapshot.Index, s.MayServeUntil, s.SoleVoter);
     }
 
-    protected override IEnumerable<ClusterConfiguration> RulingAt(MultiPaxosNode node) => node.Core.State.Configurations.Where(c => c.Index >= node.Core.State.Ruling).Select(c => c.Configuration);
+    protected override IEnumerable<ClusterConfiguration> RulingAt(MultiPaxosNode node) => node.Core.State.Configurations.Where(c => c.Index >= node.Core.State.ActiveConfigSlot).Select(c => c.Configuration);
 
     protected override void OwnFault(int which, int n)
     {
@@ -79,7 +79,7 @@ internal sealed class MultiPaxosWorld : LogWorld<MultiPaxosNode>, IMultiPaxosThe
 
     protected override string WordsOf(ProtocolMessage message) => MultiPaxosStage.Words(message);
 
-    public override void Noted(LogNode node, in Verb note)
+    public override void Noted(LogNode node, in OutboxAction note)
     {
         base.Noted(node, note);
         if (note.Text!.StartsWith("a hole is closed", StringComparison.Ordinal)) HolesClosed++;
@@ -95,7 +95,7 @@ internal sealed class MultiPaxosWorld : LogWorld<MultiPaxosNode>, IMultiPaxosThe
     protected override void Stepped(int n, MultiPaxosNode node)
     {
         if (!HasNewProof(n, out long sentAt)) return;
-        foreach (var (ballot, at) in _led) MultiPaxosGlobalInvariants.Permitted(node.Id, node.Core.State.Promised, sentAt, ballot, at + 1);
+        foreach (var (ballot, at) in _led) MultiPaxosGlobalInvariants.OnServePermitted(node.Id, node.Core.State.Promised, sentAt, ballot, at + 1);
     }
 
     // ---- Clocks

@@ -53,7 +53,7 @@ internal sealed class CoreBench
     public Action<byte> Stepped { get; set; } = _ => { };
 
     /// <summary>A verb of an outbox, as it was asked.</summary>
-    public Action<byte, Verb> Asked { get; set; } = (_, _) => { };
+    public Action<byte, OutboxAction> Asked { get; set; } = (_, _) => { };
 
     public IProtocolCore Core(int node) => _nodes[node - 1].Core!;
     public bool IsUp(int node) => _nodes[node - 1].Core is not null;
@@ -198,22 +198,22 @@ internal sealed class CoreBench
     private void Done(Node node)
     {
         node.Core!.CheckInvariants();
-        foreach (ref readonly var verb in node.Outbox.Verbs)
+        foreach (ref readonly var verb in node.Outbox.Actions)
         {
             Asked(node.Id, verb);
             switch (verb.Kind)
             {
-                case VerbKind.Persist:
+                case OutboxActionKind.Persist:
                     ulong term = verb.Term;
                     node.Pending.Add((verb.Ticket, node.Outbox.EntriesOf(verb).ToArray().Select(e => (term, e)).ToArray()));
                     break;
-                case VerbKind.Send when verb.Ticket > node.Durable:
+                case OutboxActionKind.Send when verb.Ticket > node.Durable:
                     node.Held.Add((verb.To.Value, verb.Message!, verb.Ticket));
                     break;
-                case VerbKind.Send:
+                case OutboxActionKind.Send:
                     Leave(node, verb.To.Value, verb.Message!);
                     break;
-                case VerbKind.Answer:
+                case OutboxActionKind.Answer:
                     Answers.Add(new Given(node.Id, verb.Proposal, verb.Answer, verb.Result, verb.Text));
                     break;
                 default:

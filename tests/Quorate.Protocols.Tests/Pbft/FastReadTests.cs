@@ -25,7 +25,7 @@ public class FastReadTests
         core.Receive(new Instant(2, 1), new Sender(new ReplicaId(1), 1), new StableCheckpoint(new StateAt(Boundary, Digest.Of([1]), 0, default, membership.Digest), seals, membership), outbox);
         var stable = outbox.LastTicket;
         core.Durable(new Instant(3, 1), stable, outbox);
-        Assert.Equal(1U, core.State.Ruler.Number);
+        Assert.Equal(1U, core.State.Electorate.Number);
         Assert.Null(core.ReadsIn(membership, Boundary + 1));
         Assert.Null(core.AnswersIn(membership, Boundary + 1));
         core.Durable(new Instant(4, 1), outbox.LastTicket, outbox);

@@ -28,8 +28,8 @@ public class MembershipTests
         Assert.Equal(ApprovalOutcome.Counted, table.Apply(6, 1, new Approval(0, wanted)));
         Assert.Equal(ApprovalOutcome.Scheduled, table.Apply(7, 3, new Approval(0, wanted)));
         Assert.Equal(16, table.Membership.Latest.Above); // the first checkpoint at or after 7 + 8
-        Assert.Equal(0u, table.Membership.Ruling(16)!.Number);
-        Assert.Equal(1u, table.Membership.Ruling(17)!.Number);
+        Assert.Equal(0u, table.Membership.ElectorateAt(16)!.Number);
+        Assert.Equal(1u, table.Membership.ElectorateAt(17)!.Number);
     }
 
     [Fact]

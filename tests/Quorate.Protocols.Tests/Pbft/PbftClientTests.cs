@@ -16,16 +16,16 @@ public class PbftClientTests
 
     private byte? Answer()
     {
-        foreach (ref readonly var v in _outbox.Verbs)
-            if (v.Kind == VerbKind.Answer) return v.Result.Span[0];
+        foreach (ref readonly var v in _outbox.Actions)
+            if (v.Kind == OutboxActionKind.Answer) return v.Result.Span[0];
         return null;
     }
 
     private ClientRequest[] Sent()
     {
         var sent = new List<ClientRequest>();
-        foreach (ref readonly var v in _outbox.Verbs)
-            if (v.Kind == VerbKind.Send) sent.Add((ClientRequest)v.Message!);
+        foreach (ref readonly var v in _outbox.Actions)
+            if (v.Kind == OutboxActionKind.Send) sent.Add((ClientRequest)v.Message!);
         _outbox.Clear();
         return [.. sent];
     }
@@ -33,7 +33,7 @@ public class PbftClientTests
     [Fact]
     public void Asks_all_and_believes_two_of_four()
     {
-        _client.Ask(default, 5, new byte[] { 1 }, _outbox);
+        _client.Submit(default, 5, new byte[] { 1 }, _outbox);
         Assert.Equal(4, Sent().Length);
         Reply(0, 9);
         Reply(0, 9); // the same one again is not another one
@@ -48,7 +48,7 @@ public class PbftClientTests
     [Fact]
     public void Two_digests_are_no_answer_until_somebody_says_it_in_full()
     {
-        _client.Ask(default, 5, default, _outbox);
+        _client.Submit(default, 5, default, _outbox);
         Reply(0, 8, full: false);
         Reply(1, 8, full: false);
         Assert.Null(Answer());
@@ -59,7 +59,7 @@ public class PbftClientTests
     [Fact]
     public void A_result_that_is_not_its_digest_and_an_old_reply_count_for_nothing()
     {
-        _client.Ask(default, 5, default, _outbox);
+        _client.Submit(default, 5, default, _outbox);
         _client.Receive(default, s_members.Voters[0], new Reply(1, Digest.Of([8]), new byte[] { 7 }), _outbox);
         Reply(1, 8, sequence: 0);
         Reply(2, 8);
@@ -69,7 +69,7 @@ public class PbftClientTests
     [Fact]
     public void Asks_again_in_full_after_waits_that_double()
     {
-        _client.Ask(default, 5, default, _outbox);
+        _client.Submit(default, 5, default, _outbox);
         Assert.All(Sent(), r => Assert.False(r.InFull));
         Assert.Equal(100, _client.NextWake);
         _client.Wake(new Instant(100, 0), _outbox);
@@ -82,8 +82,8 @@ public class PbftClientTests
     [Fact]
     public void One_at_a_time_under_rising_numbers()
     {
-        _client.Ask(default, 5, default, _outbox);
-        _client.Ask(default, 6, default, _outbox);
+        _client.Submit(default, 5, default, _outbox);
+        _client.Submit(default, 6, default, _outbox);
         Assert.Equal(4, Sent().Length);
         Reply(0, 8);
         Reply(1, 8);
@@ -96,7 +96,7 @@ public class PbftClientTests
     private static PbftClient Reading(Outbox outbox, bool reads = true)
     {
         var client = new PbftClient(s_key, s_members, 1, new PbftClientOptions { TimeoutMicros = 100, MaxTimeoutMicros = 300, FastReads = true });
-        client.Ask(default, 5, new byte[] { 1 }, outbox, reads);
+        client.Submit(default, 5, new byte[] { 1 }, outbox, reads);
         return client;
     }
 
@@ -111,7 +111,7 @@ public class PbftClientTests
         Say(client, 1, 8, -1);
         Assert.Null(Answer());
         Say(client, 3, 8, -1);
-        Assert.Equal(((byte)8, 0L, true), (Answer()!.Value, client.Sequence, client.WasPastOrder));
+        Assert.Equal(((byte)8, 0L, true), (Answer()!.Value, client.Sequence, client.WasFastRead));
     }
 
     [Theory]
@@ -123,14 +123,14 @@ public class PbftClientTests
         _outbox.Clear();
         Say(client, 0, 8, -1);
         Say(client, 1, 9, -1);
-        Assert.Equal(0, _outbox.Verbs.Length);
+        Assert.Equal(0, _outbox.Actions.Length);
         if (inTime) Say(client, 2, null, -1); // it does not know: the fourth cannot make three of one
         else client.Wake(new Instant(25, 0), _outbox);
         Assert.Equal(1, client.Sequence);
         Assert.Equal(4, Sent().Length);
         Say(client, 3, 9, -1); // too late
         for (int i = 0; i < 3; i++) Say(client, i, 9, 1);
-        Assert.Equal(((byte)9, false), (Answer()!.Value, client.WasPastOrder));
+        Assert.Equal(((byte)9, false), (Answer()!.Value, client.WasFastRead));
     }
 
     /// <summary>§7.5 (1): f + 1 that have executed a write leave a quorum that has not, and that a read would believe.</summary>

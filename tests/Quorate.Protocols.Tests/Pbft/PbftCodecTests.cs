@@ -68,7 +68,7 @@ public class PbftCodecTests
         var entry = new Decision(Some, new CommitCertificate(new View(0, 1), 1, Some.Digest, [By(1), By(2), By(3)])).ToEntry();
         var outbox = new Outbox();
         outbox.PersistAppend(1, 1, [entry]);
-        log.Apply(new JournalRecord(outbox.Verbs[0], [entry]));
+        log.Apply(new JournalRecord(outbox.Actions[0], [entry]));
         var back = Assert.IsType<Decisions>(s_codec.Decode(Encode(new Decisions(1, 1), log), new PayloadChunks(), default));
         Assert.Equal(Some.Digest, Assert.Single(back.Entries).Batch.Digest);
         Assert.Equal(3, back.Entries[0].Certificate.Seals.Length);

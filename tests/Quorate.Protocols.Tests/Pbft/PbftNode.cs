@@ -10,7 +10,7 @@ internal interface IPbftTheatre : ILogTheatre
 {
     /// <summary>Null for who lies: nothing is promised of it.</summary>
     PbftGlobalInvariants? GhostOf(PbftNode node);
-    Oracle Oracle { get; }
+    SignatureOracle Oracle { get; }
 
     /// <summary>The host has something to tell its core: a later input.</summary>
     void HostSpeaks(PbftNode node);
@@ -49,7 +49,7 @@ internal sealed class PbftNode(ReplicaId id, ulong directory, PbftOptions option
 
     public bool HasDurable(PbftFact fact) => _facts.Contains(fact);
 
-    public ProtocolMessage Sign(ProtocolMessage message) => Claims.Sign(message, Oracle.Domain, theatre.Oracle.SignerOf(Directory));
+    public ProtocolMessage Sign(ProtocolMessage message) => SignatureClaims.Sign(message, SignatureOracle.Domain, theatre.Oracle.SignerOf(Directory));
 
     protected override void MakeCore() => _core = new PbftCore(_options);
 
@@ -79,7 +79,7 @@ internal sealed class PbftNode(ReplicaId id, ulong directory, PbftOptions option
         }
     }
 
-    protected override void OnPersisted(in Verb verb, IReadOnlyList<Entry> entries)
+    protected override void OnPersisted(in OutboxAction verb, IReadOnlyList<Entry> entries)
     {
         if (verb.Persist is not (PersistKind.Append or PersistKind.Put)) return;
         foreach (var e in entries) theatre.GhostOf(this)?.Decided(Self, Decision.Read(e.Payload.Span.ToArray())!);

@@ -30,7 +30,7 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
         _ghost = new PbftGlobalInvariants(this, !_options.Abstaining);
     }
 
-    public Oracle Oracle { get; } = new(1);
+    public SignatureOracle Oracle { get; } = new(1);
 
     protected override IProtocolCodec Codec { get; } = new PbftCodec();
 
@@ -93,7 +93,7 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
         byte[] body = new ClientOperation(sequence, Encoding.UTF8.GetBytes(text)).Encode();
         var envelope = new Envelope(EnvelopeKind.Request, origin, Sha.Of(body), body);
         _names[envelope.Digest] = text;
-        return Claims.Sign(envelope, Oracle.Domain, Oracle.SignerOf(origin));
+        return SignatureClaims.Sign(envelope, SignatureOracle.Domain, Oracle.SignerOf(origin));
     }
 
     // ---- Commands
@@ -192,7 +192,7 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
             "aside" => s.InactiveReason is null ? "no" : "yes",
             "batch" => words[3] + " " + NameOf(node, long.Parse(words[3], CultureInfo.InvariantCulture)),
             "state" => node.Harmed ? "harmed" : $"{node.Machine.Slot}",
-            "voters" => $"{s.Ruler.Configuration.VoterCount} place {s.Place}",
+            "voters" => $"{s.Electorate.Configuration.VoterCount} place {s.VoterIndex}",
             _ => null,
         };
         return found is null ? null : words[2] + " " + found;

@@ -22,7 +22,7 @@ internal sealed class BackupNode(ReplicaId id, ulong directory, BackupBench benc
         (_opened, _commit) = (0, 0);
     }
 
-    protected override void OnPersisted(in Verb verb, IReadOnlyList<Entry> entries)
+    protected override void OnPersisted(in OutboxAction verb, IReadOnlyList<Entry> entries)
     {
         if (verb.Persist != PersistKind.Append) return;
         Memory.Map.TryTermOf(verb.First - 1, out ulong before);
@@ -39,7 +39,7 @@ internal sealed class BackupNode(ReplicaId id, ulong directory, BackupBench benc
 
     protected override void OnStepped()
     {
-        if (!State.Leads) return;
+        if (!State.IsPrimary) return;
         bench.All.Orders(State.Self, State.Term);
         if (!State.TermIsOpen || (State.Term == _opened && State.Commit == _commit)) return;
         if (State.Term != _opened) bench.All.Opened(State);
@@ -67,7 +67,7 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
     {
         Options = options ?? new PrimaryBackupOptions();
         Nodes = [.. Enumerable.Range(1, members).Select(i => new BackupNode(new ReplicaId((byte)i), (ulong)i, this))];
-        Row = View.Founded(Nodes.Select(n => new ReplicaIncarnation(n.Id, n.Directory, 0)), minInSync, mode);
+        Row = View.CreateInitial(Nodes.Select(n => new ReplicaIncarnation(n.Id, n.Directory, 0)), minInSync, mode);
         All = new PrimaryBackupGlobalInvariants(this, Row);
         foreach (var node in Nodes) Start(node.Id.Value);
         Settle();
@@ -311,9 +311,9 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
         else Questions.Add((node.Id.Value, request));
     }
 
-    void ILogTheatre.Answered(LogNode node, in Verb answer) => _answers[answer.Proposal] = (answer.Answer, answer.A);
+    void ILogTheatre.Answered(LogNode node, in OutboxAction answer) => _answers[answer.Proposal] = (answer.Answer, answer.A);
 
-    void ILogTheatre.Noted(LogNode node, in Verb note) { }
+    void ILogTheatre.Noted(LogNode node, in OutboxAction note) { }
 
     ConfigurationAt ILogTheatre.SnapshotConfiguration(in SnapshotIdentity snapshot) => new(0, ClusterConfiguration.None);
 
@@ -323,7 +323,7 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
     LogMap? IPrimaryBackupWitness.LogOfPrimary(ulong term)
     {
         foreach (var node in Nodes)
-            if (node is { Up: true, State.Leads: true } && node.State.Term == term) return node.State.Log;
+            if (node is { Up: true, State.IsPrimary: true } && node.State.Term == term) return node.State.Log;
         return null;
     }
 }

@@ -147,7 +147,7 @@ public static class BackupSchedules
     // Race 24: 2 loses its disk; what its new life holds says nothing of what the former one had.
     public static void A_namesake_does_not_vouch()
     {
-        var b = Level(2, new PrimaryBackupOptions { Keeps = false });
+        var b = Level(2, new PrimaryBackupOptions { IsDurable = false });
         b.Crash(2);
         b[2].Wipe(2);
         b.Start(2);
@@ -255,7 +255,7 @@ public static class BackupSchedules
         b.Crash(1);
         Assert.NotNull(b.Elect(2).Refusal);
         b.Pass(500_000, 2);
-        Assert.False(b[2].State.Leads);
+        Assert.False(b[2].State.IsPrimary);
         Assert.NotNull(b.Judge(b.Named(ViewRequestKind.AcceptLoss, 2)).Refusal);
         var nobody = new ViewRequest(ViewRequestKind.Elect) { Term = b.Row.Term, Version = b.Row.Version, Silent = b.Row.InSync };
         Assert.Null(b.Judge(nobody).Refusal);
@@ -304,7 +304,7 @@ public static class BackupSchedules
         var b = Level(3);
         Assert.Null(b.Judge(b.Named(ViewRequestKind.Dismiss, 3)).Refusal);
         b.Settle();
-        Assert.Equal(Place.Unregistered, b[3].State.Place);
+        Assert.Equal(ReplicaRole.Unregistered, b[3].State.Role);
         long last = b.Write(1, 2);
         b.Settle(1, 2);
         Assert.Equal(last, b[1].Delivered);

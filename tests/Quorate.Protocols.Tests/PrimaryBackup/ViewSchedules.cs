@@ -22,7 +22,7 @@ public static class ViewSchedules
     /// <summary>Everybody begins, and the first takes over.</summary>
     private static View Led(int members, byte minInSync = 1)
     {
-        var row = View.Founded(Enumerable.Range(1, members).Select(i => Of((byte)i, 0)), minInSync);
+        var row = View.CreateInitial(Enumerable.Range(1, members).Select(i => Of((byte)i, 0)), minInSync);
         for (byte i = 1; i <= members; i++) row = After(row, new ViewRequest(ViewRequestKind.Register, Of(i)) { Well = true });
         return After(row, Ask(row, ViewRequestKind.Elect, default, Of(1)));
     }

@@ -32,7 +32,7 @@ public class QuorumSystemTests
                 // What an election misses must hold no write quorum.
                 Assert.False(elects && QuorumSystem.Reached(configuration, QuorumPhase.Write, new Mask(all & ~elect)) >= 1, $"{configuration.Rule} of seed {seed}: {elect:b} elects past {all & ~elect:b}");
                 Assert.True(!elects || QuorumSystem.Reached(configuration, QuorumPhase.Election, new Mask(elect | (1 << (int)(seed % (ulong)n)))) >= 1);
-                Assert.Equal(QuorumSystem.Reached(configuration, QuorumPhase.Write, new Mask(all & ~elect)) < 1, QuorumSystem.MeetsEveryOne(configuration, QuorumPhase.Write, new Mask(elect)));
+                Assert.Equal(QuorumSystem.Reached(configuration, QuorumPhase.Write, new Mask(all & ~elect)) < 1, QuorumSystem.IntersectsEveryQuorum(configuration, QuorumPhase.Write, new Mask(elect)));
             }
         }
         Assert.InRange(systems, 700, 1_499);

@@ -16,7 +16,7 @@ public class RaftCodecTests
         {
             outbox.Clear();
             outbox.PersistAppend(image.Map.Last + 1, term, [new Entry(EntryKind.Command, Payload.Of([(byte)term, 7]))]);
-            image.Apply(new JournalRecord(outbox.Verbs[0], outbox.EntriesOf(outbox.Verbs[0]).ToArray()));
+            image.Apply(new JournalRecord(outbox.Actions[0], outbox.EntriesOf(outbox.Actions[0]).ToArray()));
         }
         return image;
     }

@@ -10,7 +10,7 @@ public class RaftGlobalInvariantsTests
         public LogMap? DurableLog(ReplicaId id, ulong directory) => null;
         public Promise DurablePromise(ReplicaId id) => default;
         public LogMap? LogOfLeader(ulong term) => null;
-        public bool IsMarked(ReplicaId id, long index) => false;
+        public bool IsDamaged(ReplicaId id, long index) => false;
     }
 
     private static RaftState Replica(byte id, long commit, params ulong[] terms)

@@ -22,14 +22,14 @@ internal sealed class RaftNode(ReplicaId id, ulong directory, RaftOptions option
 
     protected override void OnStep(Action step, ProtocolMessage? heard)
     {
-        DamagedEntry[] before = [.. Core.State.Mark];
+        DamagedEntry[] before = [.. Core.State.Damaged];
         step();
         if (heard is AcceptLoss) return; // an operator's word, not the protocol's
         foreach (var d in before)
-            if (!Core.State.Mark.Contains(d)) theatre.Ghost.Unmarked(Id, Core.State.Log, d);
+            if (!Core.State.Damaged.Contains(d)) theatre.Ghost.OnDamageCleared(Id, Core.State.Log, d);
     }
 
-    protected override void OnPersisted(in Verb verb, IReadOnlyList<Entry> entries)
+    protected override void OnPersisted(in OutboxAction verb, IReadOnlyList<Entry> entries)
     {
         if (verb.Persist != PersistKind.Append) return;
         for (int i = 0; i < entries.Count; i++)
@@ -57,6 +57,6 @@ internal sealed class RaftNode(ReplicaId id, ulong directory, RaftOptions option
     public override string ToString()
     {
         var s = Core.State;
-        return $"{Id}{(Up ? "" : " down")} {s.Role} term {s.Term} vote {s.VotedFor} leader {s.Leader} log ({s.Log.BeginIndex},{s.Log.Last}:{s.Log.LastTerm}] commit {s.Commit} configuration {s.Latest.Index}:[{s.Configuration}] votes {s.SelfVotes} mark {s.Mark.Count} deadline {(s.ElectionDeadline == Instant.Never ? -1 : s.ElectionDeadline - s.CountedNow)} pending {Pending}";
+        return $"{Id}{(Up ? "" : " down")} {s.Role} term {s.Term} vote {s.VotedFor} leader {s.Leader} log ({s.Log.BeginIndex},{s.Log.Last}:{s.Log.LastTerm}] commit {s.Commit} configuration {s.Latest.Index}:[{s.Configuration}] votes {s.SelfVotes} mark {s.Damaged.Count} deadline {(s.ElectionDeadline == Instant.Never ? -1 : s.ElectionDeadline - s.CountedNow)} pending {Pending}";
     }
 }

@@ -21,7 +21,7 @@ public partial class RaftPaperTests
         Receive(core, 3, new RequestVote(6, 4, 2, false));
         Assert.True(Sent<VoteReply>()[0].Message.Granted);
         Receive(core, 3, Entries(6, 3, 2, 0, 1, 2));
-        Assert.Empty(core.State.Mark);
+        Assert.Empty(core.State.Damaged);
     }
 
     [Fact(DisplayName = "storage.md §2.1 a damaged entry inside the log is asked for again, put in its place, and nothing is delivered over it")]
@@ -34,11 +34,11 @@ public partial class RaftPaperTests
         Assert.Null(Delivered());
         Settle(core);
         Receive(core, 2, Entries(3, 2, 1, 4, 1, 2, 2));
-        var put = Assert.Single(_outbox.Verbs.ToArray(), v => v.Kind == VerbKind.Persist && v.Persist != PersistKind.Promise);
+        var put = Assert.Single(_outbox.Actions.ToArray(), v => v.Kind == OutboxActionKind.Persist && v.Persist != PersistKind.Promise);
         Assert.Equal((PersistKind.Put, 3L, 1), (put.Persist, put.First, put.EntryCount));
         Assert.Equal((1, 4), Delivered());
         Assert.Contains(Sent<AppendReply>(), r => r.Message.Ok && r.Message.Match == 4 && r.After == put.Ticket);
-        Assert.Empty(core.State.Mark);
+        Assert.Empty(core.State.Damaged);
     }
 
     [Fact(DisplayName = "storage.md §2.4 a damaged entry put back in its place is durable with its own write, and nothing above it earlier")]
@@ -47,7 +47,7 @@ public partial class RaftPaperTests
         var core = Start(mark: [new DamagedEntry(1, 2)], terms: [1, 1, 1, 1]);
         Receive(core, 2, Entries(1, 1, 1, 0, 1, 1, 1, 1, 1));
         Assert.Equal((5L, 1L), (core.State.Log.Last, core.State.DurableIndex));
-        Assert.Empty(core.State.Mark);
+        Assert.Empty(core.State.Damaged);
         Assert.All(Sent<AppendReply>(), s => Assert.True(s.Message.Match <= 1 || s.After == _outbox.LastTicket));
         core.Durable(Now, _outbox.LastTicket, _outbox);
         Assert.Equal(5, core.State.DurableIndex);
@@ -64,7 +64,7 @@ public partial class RaftPaperTests
         Assert.Equal(4, core.State.DurableIndex);
     }
 
-    private static LossAnswer Denied(RaftCore core, LossEvidence word) => new(core.State.LossTerm, core.State.LossTerm, 1, [.. core.State.Mark], [.. core.State.Mark.Select(_ => word)]);
+    private static LossAnswer Denied(RaftCore core, LossEvidence word) => new(core.State.LossTerm, core.State.LossTerm, 1, [.. core.State.Damaged], [.. core.State.Damaged.Select(_ => word)]);
 
     private void LetTime(RaftCore core, int wakes)
     {
@@ -102,11 +102,11 @@ public partial class RaftPaperTests
         core.Receive(Now, new Sender(N(3), 77, 1), word, _outbox);
         core.Receive(Now, new Sender(N(1), D, 1), word, _outbox);
         Receive(core, 3, word);
-        Assert.Single(core.State.Mark);
+        Assert.Single(core.State.Damaged);
         Receive(core, 2, word);
-        Assert.Empty(core.State.Mark);
+        Assert.Empty(core.State.Damaged);
         Assert.Equal(2, core.State.Log.Last);
-        var cut = Assert.Single(_outbox.Verbs.ToArray(), v => v.Kind == VerbKind.Persist && v.Persist == PersistKind.Cut);
+        var cut = Assert.Single(_outbox.Actions.ToArray(), v => v.Kind == OutboxActionKind.Persist && v.Persist == PersistKind.Cut);
         Assert.Equal(3, cut.First);
     }
 
@@ -115,12 +115,12 @@ public partial class RaftPaperTests
     {
         var core = Start(mark: [new DamagedEntry(1, 2), new DamagedEntry(2, 3)], terms: [1, 1, 2]);
         LetTime(core, 4);
-        LossAnswer Words(LossEvidence low, LossEvidence high) => new(3, 3, 1, [.. core.State.Mark], [low, high]);
+        LossAnswer Words(LossEvidence low, LossEvidence high) => new(3, 3, 1, [.. core.State.Damaged], [low, high]);
         Receive(core, 2, Words(LossEvidence.NotThisEntry, LossEvidence.Had));
         Receive(core, 3, Words(LossEvidence.NotThisEntry, LossEvidence.NotThisEntry));
-        Assert.Equal(2, core.State.Mark.Count);
+        Assert.Equal(2, core.State.Damaged.Count);
         Receive(core, 2, Words(LossEvidence.Had, LossEvidence.NotThisEntry));
-        Assert.Equal(2, Assert.Single(core.State.Mark).Index);
+        Assert.Equal(2, Assert.Single(core.State.Damaged).Index);
     }
 
     [Fact(DisplayName = "storage.md §2.4 a configuration that is itself damaged is known from its header, and its quorums are asked, too")]
@@ -135,9 +135,9 @@ public partial class RaftPaperTests
         var word = Denied(core, LossEvidence.NotThisEntry);
         Receive(core, 2, word);
         Receive(core, 3, word);
-        Assert.Equal(2, core.State.Mark.Count); // a majority of three, not of four
+        Assert.Equal(2, core.State.Damaged.Count); // a majority of three, not of four
         Receive(core, 4, word);
-        Assert.Empty(core.State.Mark);
+        Assert.Empty(core.State.Damaged);
         Assert.Equal(1, core.State.Log.Last);
         Assert.Equal(3, core.Configuration.VoterCount);
     }
@@ -148,9 +148,9 @@ public partial class RaftPaperTests
         var core = Start(voters: 2, mark: [new DamagedEntry(2, 3)], terms: [1, 1, 2]);
         LetTime(core, 4);
         Receive(core, 2, Denied(core, LossEvidence.NotThisEntry));
-        Assert.Single(core.State.Mark);
+        Assert.Single(core.State.Damaged);
         Receive(core, 2, Denied(core, LossEvidence.NothingOfItsTerm));
-        Assert.Empty(core.State.Mark);
+        Assert.Empty(core.State.Damaged);
     }
 
     [Fact(DisplayName = "storage.md §2.4 who hears a leader does not answer; who answers adopts the term first, and knows what is in its snapshot, what is damaged and what is under way")]
@@ -197,11 +197,11 @@ public partial class RaftPaperTests
         Assert.Equal((false, 0L), (Sent<AppendReply>()[0].Message.Ok, Sent<AppendReply>()[0].Message.RejectedPrev));
         Receive(core, 3, new InstallSnapshot(6, new ConfigurationAt(0, Voters(3)), new BodyHandle(new SnapshotIdentity(24, 2, 1), 1, 1)));
         Assert.Equal((0L, true), (Sent<InstallReply>()[0].Message.Match, Sent<InstallReply>()[0].Message.TooOld));
-        Assert.Single(core.State.Mark);
+        Assert.Single(core.State.Damaged);
         core.Receive(Now, Sender.Host, new ReceiveFailed(N(3), new SnapshotIdentity(27, 3, 1)), _outbox);
         Assert.Equal((0L, false), (Sent<InstallReply>()[^1].Message.Match, Sent<InstallReply>()[^1].Message.TooOld));
         Receive(core, 3, new InstallSnapshot(6, new ConfigurationAt(0, Voters(3)), new BodyHandle(new SnapshotIdentity(27, 3, 1), 1, 1)));
-        Assert.Empty(core.State.Mark);
+        Assert.Empty(core.State.Damaged);
         Assert.Equal((27L, 27L, 30L, 27L), (Sent<InstallReply>()[0].Message.Match, core.State.Commit, core.State.Log.Last, core.State.Snapshot.Index));
         core.CheckInvariants();
     }
@@ -225,7 +225,7 @@ public partial class RaftPaperTests
         Receive(core, 2, new RequestVote(3, 40, 2, false));
         Assert.False(Sent<VoteReply>()[0].Message.Granted);
         Receive(core, 4, new InstallSnapshot(4, new ConfigurationAt(35, Voters(4)), new BodyHandle(new SnapshotIdentity(45, 3, 7), 1, 100)));
-        Assert.Empty(core.State.Mark);
+        Assert.Empty(core.State.Damaged);
         Assert.Equal((45L, 35L), (core.State.Log.Last, core.State.Latest.Index));
         Settle(core);
     }
@@ -239,7 +239,7 @@ public partial class RaftPaperTests
         Receive(core, 2, Denied(core, LossEvidence.NothingOfItsTerm));
         Receive(core, 3, Denied(core, LossEvidence.NothingOfItsTerm));
         core.Receive(Now, Sender.Host, new AcceptLoss(4, [25]), _outbox);
-        Assert.Single(core.State.Mark);
+        Assert.Single(core.State.Damaged);
         Assert.Equal(AnswerKind.Refused, Answer(4));
     }
 

@@ -40,22 +40,22 @@ public partial class RaftPaperTests
     private List<(ReplicaId To, T Message, Ticket After)> Sent<T>() where T : ProtocolMessage
     {
         var list = new List<(ReplicaId, T, Ticket)>();
-        foreach (ref readonly var v in _outbox.Verbs)
-            if (v.Kind == VerbKind.Send && v.Message is T m) list.Add((v.To, m, v.Ticket));
+        foreach (ref readonly var v in _outbox.Actions)
+            if (v.Kind == OutboxActionKind.Send && v.Message is T m) list.Add((v.To, m, v.Ticket));
         return list;
     }
 
     private (long First, long Last)? Delivered()
     {
-        foreach (ref readonly var v in _outbox.Verbs)
-            if (v.Kind == VerbKind.Deliver) return (v.First, v.Last);
+        foreach (ref readonly var v in _outbox.Actions)
+            if (v.Kind == OutboxActionKind.Deliver) return (v.First, v.Last);
         return null;
     }
 
     private AnswerKind? Answer(long proposal)
     {
-        foreach (ref readonly var v in _outbox.Verbs)
-            if (v.Kind == VerbKind.Answer && v.Proposal == proposal) return v.Answer;
+        foreach (ref readonly var v in _outbox.Actions)
+            if (v.Kind == OutboxActionKind.Answer && v.Proposal == proposal) return v.Answer;
         return null;
     }
 
@@ -426,8 +426,8 @@ public partial class RaftPaperTests
             core.Durable(Now, _outbox.LastTicket, _outbox);
         }
         bool found = false;
-        foreach (ref readonly var v in _outbox.Verbs)
-            if (v is { Kind: VerbKind.Persist, Persist: PersistKind.Append })
+        foreach (ref readonly var v in _outbox.Actions)
+            if (v is { Kind: OutboxActionKind.Persist, Persist: PersistKind.Append })
             {
                 found = true;
                 Assert.Equal(raises, _outbox.EntriesOf(v)[0].Payload.Span[0]);
@@ -446,7 +446,7 @@ public partial class RaftPaperTests
             _outbox.Clear();
             _now = core.NextWake;
             core.Wake(Now, _outbox);
-            foreach (ref readonly var v in _outbox.Verbs) Assert.True(v.Kind == VerbKind.Send && v.Message is Append { Count: 0 });
+            foreach (ref readonly var v in _outbox.Actions) Assert.True(v.Kind == OutboxActionKind.Send && v.Message is Append { Count: 0 });
             Receive(core, 2, Ok(core, 1, core.State.Round));
         }
     }
@@ -471,10 +471,10 @@ public partial class RaftPaperTests
             _outbox.Clear();
             core.Propose(Now, batch, _outbox);
             int appends = 0, writes = 0;
-            foreach (ref readonly var v in _outbox.Verbs)
+            foreach (ref readonly var v in _outbox.Actions)
             {
-                if (v.Kind == VerbKind.Persist) writes++;
-                if (v is { Kind: VerbKind.Send, Message: Append }) appends++;
+                if (v.Kind == OutboxActionKind.Persist) writes++;
+                if (v is { Kind: OutboxActionKind.Send, Message: Append }) appends++;
             }
             Assert.True(writes == 1 && appends == 2);
             core.Durable(Now, _outbox.LastTicket, _outbox);

@@ -27,7 +27,7 @@ internal sealed class RaftStage : LogStage<RaftNode>, IRaftTheatre, IRaftWitness
         "leader" => string.Join(",", Nodes.Where(n => n.Up && n.Core.State.Role == Role.Leader).Select(n => n.Id.ToString())) is { Length: > 0 } l ? l : "none",
         "commit" => words[2] + " " + Node(words[2]).Core.State.Commit,
         "term" => words[2] + " " + Node(words[2]).Core.State.Term,
-        "mark" => words[2] + " " + (Node(words[2]).Core.State.Mark is { Count: > 0 } mark ? string.Join(",", mark.Select(d => d.Index)) : "none"),
+        "mark" => words[2] + " " + (Node(words[2]).Core.State.Damaged is { Count: > 0 } mark ? string.Join(",", mark.Select(d => d.Index)) : "none"),
         _ => null,
     };
 
@@ -37,7 +37,7 @@ internal sealed class RaftStage : LogStage<RaftNode>, IRaftTheatre, IRaftWitness
 
     public LogMap? LogOfLeader(ulong term) => Nodes.FirstOrDefault(n => n.Up && n.Core.State.Role == Role.Leader && n.Core.State.Term == term)?.Core.State.Log;
 
-    public bool IsMarked(ReplicaId id, long index) => Node(id).Mark.Any(d => d.Index == index);
+    public bool IsDamaged(ReplicaId id, long index) => Node(id).Mark.Any(d => d.Index == index);
 
     protected override string Tell(ProtocolMessage message) => message switch
     {

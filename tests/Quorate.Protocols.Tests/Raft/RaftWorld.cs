@@ -79,10 +79,10 @@ internal sealed class RaftWorld : LogWorld<RaftNode>, IRaftTheatre, IRaftWitness
         var s = node.Core.State;
         if (s.Role == Role.Leader && !_led.Exists(l => l.Term == s.Term)) _led.Add((s.Term, Now));
         if (!HasNewProof(n, out long sentAt)) return;
-        foreach (var (term, at) in _led) RaftGlobalInvariants.Permitted(node.Id, s.Term, sentAt, term, at);
+        foreach (var (term, at) in _led) RaftGlobalInvariants.OnServePermitted(node.Id, s.Term, sentAt, term, at);
     }
 
-    public override void Noted(LogNode node, in Verb note)
+    public override void Noted(LogNode node, in OutboxAction note)
     {
         base.Noted(node, note);
         if (note.Text!.StartsWith("damaged entry leaves the mark", StringComparison.Ordinal)) Denied++;

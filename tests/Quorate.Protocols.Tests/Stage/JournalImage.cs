@@ -1,7 +1,7 @@
 namespace Quorate.Protocols.Tests.Stage;
 
 /// <summary>A record of the journal as a test's disk holds it: a verb and its own copy of the entries.</summary>
-internal sealed record JournalRecord(Verb Verb, Entry[] Entries);
+internal sealed record JournalRecord(OutboxAction Verb, Entry[] Entries);
 
 /// <summary>What records make: a log with its bytes, a promise, a snapshot's identity. One stands for the memory, one for the disk.</summary>
 internal sealed class JournalImage : IEntrySource

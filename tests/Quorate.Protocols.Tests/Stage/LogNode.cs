@@ -4,8 +4,8 @@ namespace Quorate.Protocols.Tests.Stage;
 internal interface ILogTheatre
 {
     void Leave(LogNode from, ReplicaId to, ProtocolMessage message);
-    void Answered(LogNode node, in Verb answer);
-    void Noted(LogNode node, in Verb note);
+    void Answered(LogNode node, in OutboxAction answer);
+    void Noted(LogNode node, in OutboxAction note);
     ConfigurationAt SnapshotConfiguration(in SnapshotIdentity snapshot);
 
     /// <summary>A question to the group that decides for this one.</summary>
@@ -58,7 +58,7 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogTheatre theat
 
     protected virtual void OnStarted() { }
     protected virtual void OnStep(Action step, ProtocolMessage? heard) => step();
-    protected virtual void OnPersisted(in Verb verb, IReadOnlyList<Entry> entries) { }
+    protected virtual void OnPersisted(in OutboxAction verb, IReadOnlyList<Entry> entries) { }
 
     /// <summary>A write survived: with its sync, or with the crash that it was under way in.</summary>
     protected virtual void OnDurable(JournalRecord record) { }
@@ -186,25 +186,25 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogTheatre theat
 
     private void Process()
     {
-        foreach (ref readonly var v in _outbox.Verbs)
+        foreach (ref readonly var v in _outbox.Actions)
         {
             switch (v.Kind)
             {
-                case VerbKind.Persist: Persist(v); break;
-                case VerbKind.Send:
+                case OutboxActionKind.Persist: Persist(v); break;
+                case OutboxActionKind.Send:
                     if (v.Ticket <= Durable) theatre.Leave(this, v.To, v.Message!);
                     else _held.Add((v.To, v.Message!, v.Ticket));
                     break;
-                case VerbKind.Deliver: Deliver(v.First, v.Last); break;
-                case VerbKind.Install:
+                case OutboxActionKind.Deliver: Deliver(v.First, v.Last); break;
+                case OutboxActionKind.Install:
                     OnInstalled(v.Body.Snapshot);
                     Delivered = v.Body.Snapshot.Index;
                     Digest = v.Body.Snapshot.Digest;
                     DeliveredConfiguration = theatre.SnapshotConfiguration(v.Body.Snapshot);
                     break;
-                case VerbKind.Answer: theatre.Answered(this, v); break;
-                case VerbKind.Note: theatre.Noted(this, v); break;
-                case VerbKind.Ask: theatre.Asked(this, v.Result); break;
+                case OutboxActionKind.Answer: theatre.Answered(this, v); break;
+                case OutboxActionKind.Note: theatre.Noted(this, v); break;
+                case OutboxActionKind.Ask: theatre.Asked(this, v.Result); break;
             }
         }
         _outbox.Clear();
@@ -212,7 +212,7 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogTheatre theat
         OnStepped();
     }
 
-    private void Persist(in Verb v)
+    private void Persist(in OutboxAction v)
     {
         var record = new JournalRecord(v, v.Persist is PersistKind.Append or PersistKind.Put or PersistKind.Stage or PersistKind.Record ? _outbox.EntriesOf(v).ToArray() : []);
         Memory.Apply(record);

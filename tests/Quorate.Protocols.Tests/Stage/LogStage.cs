@@ -330,9 +330,9 @@ internal abstract class LogStage<TNode> : ILogTheatre where TNode : LogNode
         _wire.Add((from.Id, to, new Sender(from.Id, from.Directory, (long)from.Run), bytes.Written.ToArray(), body));
     }
 
-    public void Answered(LogNode node, in Verb answer) => Say($"{node.Id} answers #{answer.Proposal} {answer.Answer}{(answer.Answer == AnswerKind.ReadAt ? $" {answer.A}" : "")}{(answer.Text is null ? "" : $": {answer.Text}")}");
+    public void Answered(LogNode node, in OutboxAction answer) => Say($"{node.Id} answers #{answer.Proposal} {answer.Answer}{(answer.Answer == AnswerKind.ReadAt ? $" {answer.A}" : "")}{(answer.Text is null ? "" : $": {answer.Text}")}");
 
-    public void Noted(LogNode node, in Verb note)
+    public void Noted(LogNode node, in OutboxAction note)
     {
         if (note.Text!.StartsWith("recovered", StringComparison.Ordinal)) return;
         Say($"{node.Id} notes {note.Text} {note.A}{(note.B != 0 || note.C != 0 ? $" {note.B}" : "")}{(note.C != 0 ? $" {note.C}" : "")}");

@@ -50,7 +50,7 @@ internal abstract partial class LogWorld<TNode>
         After(n);
     }
 
-    public void Answered(LogNode node, in Verb answer)
+    public void Answered(LogNode node, in OutboxAction answer)
     {
         if (answer.Answer == AnswerKind.ReadAt && _reads.Remove((node.Id, answer.Proposal), out long least))
             Invariant.That(answer.A >= least, "ReadFresh", $"{node.Id} reads at {answer.A}, {least} was decided before it asked");

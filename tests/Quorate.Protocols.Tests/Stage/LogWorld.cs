@@ -183,5 +183,5 @@ internal abstract partial class LogWorld<TNode> : ILogTheatre where TNode : LogN
 
     public Promise DurablePromise(ReplicaId id) => Node(id).Disk.Promise;
 
-    public bool IsMarked(ReplicaId id, long index) => Node(id).Mark.Any(d => d.Index == index);
+    public bool IsDamaged(ReplicaId id, long index) => Node(id).Mark.Any(d => d.Index == index);
 }

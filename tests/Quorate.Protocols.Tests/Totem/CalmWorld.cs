@@ -69,7 +69,7 @@ internal sealed class CalmWorld : PrimaryWorld
 
     public List<(long Proposal, AnswerKind Answer, long Position)> Answers { get; } = [];
 
-    public override void Answered(LogNode node, in Verb answer)
+    public override void Answered(LogNode node, in OutboxAction answer)
     {
         Answers.Add((answer.Proposal, answer.Answer, answer.A));
         base.Answered(node, answer);

@@ -180,7 +180,7 @@ internal class PrimaryWorld : TotemWorld<TotemNode>, ITotemTheatre, ITotemWitnes
         return new Proposal(id, ProposalKind.Command, Payload.Of(bytes));
     }
 
-    public override void Answered(LogNode node, in Verb answer)
+    public override void Answered(LogNode node, in OutboxAction answer)
     {
         if (answer.Answer == AnswerKind.ReadAt && _reads.Remove((node.Id, answer.Proposal), out long least))
             Invariant.That(answer.A >= least, "ReadIndexFresh", $"{node.Id} reads at {answer.A}, {least} was delivered before it asked");
@@ -221,5 +221,5 @@ internal class PrimaryWorld : TotemWorld<TotemNode>, ITotemTheatre, ITotemWitnes
 
     public Promise DurablePromise(ReplicaId id) => Nodes[id.Value - 1].Disk.Promise;
 
-    public bool IsMarked(ReplicaId id, long index) => Nodes[id.Value - 1].Mark.Any(d => d.Index == index);
+    public bool IsDamaged(ReplicaId id, long index) => Nodes[id.Value - 1].Mark.Any(d => d.Index == index);
 }

@@ -20,7 +20,7 @@ public class TotemCodecTests
         {
             outbox.Clear();
             outbox.PersistAppend(image.Map.Last + 1, epoch, [new Entry(EntryKind.Command, Payload.Of([(byte)epoch, 7]))]);
-            image.Apply(new JournalRecord(outbox.Verbs[0], outbox.EntriesOf(outbox.Verbs[0]).ToArray()));
+            image.Apply(new JournalRecord(outbox.Actions[0], outbox.EntriesOf(outbox.Actions[0]).ToArray()));
         }
         return image;
     }
@@ -49,7 +49,7 @@ public class TotemCodecTests
             Run = 1, Number = 2, Heard = s_some, Mutual = s_some, Claim = new LogClaim(3, 4), RingNumber = 5, Proposed = s_some, Failed = MemberSet.Of(new ReplicaId(2)), Down = default, Voters = s_some, Quorate = true, Aside = true,
         };
         yield return new Probe { Run = 1, Number = 2, Heard = s_some, Mutual = default, Claim = new LogClaim(3, 4), Ring = s_ring, On = s_some, Decided = 6, Feeds = true };
-        yield return new CommitToken(s_ring, 1, [new Seat(new ReplicaId(1)) { Filled = true, Directory = 8, Run = 2, Old = s_old, Aru = 3, High = 4, Stable = 2, Obliged = s_some }, new Seat(new ReplicaId(2))]);
+        yield return new CommitToken(s_ring, 1, [new RingMemberInfo(new ReplicaId(1)) { Filled = true, Directory = 8, Run = 2, Old = s_old, Aru = 3, High = 4, Stable = 2, Obliged = s_some }, new RingMemberInfo(new ReplicaId(2))]);
         yield return new Wanted(s_ring);
         yield return new Held(s_ring, 4, 3);
         yield return new Fetch { Run = 1, Number = 2, Ring = s_ring, Prev = 3, PrevTerm = 4, SnapshotFrom = 5 };

@@ -30,7 +30,7 @@ internal sealed class TotemNode(ReplicaId id, ulong directory, TotemOptions opti
         theatre.Ghost.Started(Id, Delivered);
     }
 
-    protected override void OnPersisted(in Verb verb, IReadOnlyList<Entry> entries)
+    protected override void OnPersisted(in OutboxAction verb, IReadOnlyList<Entry> entries)
     {
         bool stages = verb.Persist == PersistKind.Stage;
         if (!stages && verb.Persist != PersistKind.Append) return;
@@ -72,7 +72,7 @@ internal sealed class TotemNode(ReplicaId id, ulong directory, TotemOptions opti
     {
         var s = Core.State;
         var r = Core.Ring.State;
-        return $"{Id}{(Up ? "" : " down")} {r.Phase}{(r.Aside ? " aside" : "")} on {r.Settled.Id} [{r.Settled.Members}] epoch {s.Epoch} from {s.TermStart} next {s.NextIndex}{(s.Closed ? " closed" : "")}{(Core.IsOpen ? " open" : "")} log ({s.Log.BeginIndex},{s.Log.Last}:{s.Log.LastTerm}] durable {s.DurableIndex} commit {s.Commit} of {s.Decided} configuration {s.Latest.Index}:[{s.Configuration}] directory {Directory} mark {s.Mark.Count}"
+        return $"{Id}{(Up ? "" : " down")} {r.Phase}{(r.IsWithdrawn ? " aside" : "")} on {r.Settled.Id} [{r.Settled.Members}] epoch {s.Epoch} from {s.TermStart} next {s.NextIndex}{(s.Closed ? " closed" : "")}{(Core.IsOpen ? " open" : "")} log ({s.Log.BeginIndex},{s.Log.Last}:{s.Log.LastTerm}] durable {s.DurableIndex} commit {s.Commit} of {s.Decided} configuration {s.Latest.Index}:[{s.Configuration}] directory {Directory} mark {s.Mark.Count}"
             + $" words {s.LogReports.Count}{(s.LogReportSent ? " said" : "")} source {s.Source} ahead {s.Ahead.Count} staged {s.Staged?.Last} pending {Pending}; proposes [{r.Proposed}] without [{r.Failed}], marks {string.Join(",", r.Settled.Marks)}";
     }
 }

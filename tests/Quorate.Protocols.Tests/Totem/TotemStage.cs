@@ -51,7 +51,7 @@ internal sealed class TotemStage : LogStage<TotemNode>, ITotemTheatre, ITotemWit
             "open" => node.Core.IsOpen ? "yes" : "no",
             "commit" => log.Commit.ToString(CultureInfo.InvariantCulture),
             "mark" => log.Mark is { Count: > 0 } mark ? string.Join(",", mark.Select(d => d.Index)) : "none",
-            "token" => ring.Turning is { Holding: true } ? "here" : "away",
+            "token" => ring.ActiveRing is { Holding: true } ? "here" : "away",
             _ => null,
         };
         return found is null ? null : words[2] + " " + found;
@@ -63,7 +63,7 @@ internal sealed class TotemStage : LogStage<TotemNode>, ITotemTheatre, ITotemWit
 
     public Promise DurablePromise(ReplicaId id) => Node(id).Disk.Promise;
 
-    public bool IsMarked(ReplicaId id, long index) => Node(id).Mark.Any(d => d.Index == index);
+    public bool IsDamaged(ReplicaId id, long index) => Node(id).Mark.Any(d => d.Index == index);
 
     protected override string Tell(ProtocolMessage message) => TotemWords.Tell(message);
 }

@@ -213,9 +213,9 @@ internal abstract class TotemWorld<TNode> : ILogTheatre where TNode : LogNode
 
     // ---- What nodes do
 
-    public virtual void Answered(LogNode node, in Verb answer) { }
+    public virtual void Answered(LogNode node, in OutboxAction answer) { }
 
-    public virtual void Noted(LogNode node, in Verb note)
+    public virtual void Noted(LogNode node, in OutboxAction note)
     {
         if (Log is not null) Say($"{node.Id} notes {note.Text} {note.A} {note.B}");
     }

@@ -94,10 +94,10 @@ public class ElectionTests
         var election = new AuthFastLeaderElection(new ElectionOptions { WaitMicros = 0 }, 7);
         var voters = new ClusterConfiguration(Enumerable.Range(1, 3).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "")));
         var outbox = new Outbox();
-        election.Look(0, new Vote(new ReplicaId(1), default), new Electorate(new ReplicaId(1), 1, voters), outbox);
+        election.StartLooking(0, new Vote(new ReplicaId(1), default), new Electorate(new ReplicaId(1), 1, voters), outbox);
         var forged = new VoterState(ElectionState.Looking, new Vote(new ReplicaId(2), new LogEnd(8, 8)), 1, 0);
         Assert.Equal(Vote.None, election.Receive(0, new Sender(new ReplicaId(2), 2), new ChallengedVote(5, 12345, forged), outbox));
-        Assert.Equal(new ReplicaId(1), election.Leaning.Leader);
+        Assert.Equal(new ReplicaId(1), election.CurrentVote.Leader);
     }
 
     private static (FastLeaderElection Election, Outbox Outbox) Looker(int members)
@@ -105,7 +105,7 @@ public class ElectionTests
         var voters = new ClusterConfiguration(Enumerable.Range(1, members).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "")));
         var election = new FastLeaderElection(new ElectionOptions { WaitMicros = 0 });
         var outbox = new Outbox();
-        election.Look(0, new Vote(new ReplicaId(1), default), new Electorate(new ReplicaId(1), 1, voters), outbox);
+        election.StartLooking(0, new Vote(new ReplicaId(1), default), new Electorate(new ReplicaId(1), 1, voters), outbox);
         return (election, outbox);
     }
 
@@ -117,10 +117,10 @@ public class ElectionTests
         outbox.Clear();
         var word = new VoterState(ElectionState.Looking, new Vote(new ReplicaId(3), new LogEnd(9, 9)), 1, 0);
         election.Receive(0, new Sender(new ReplicaId(2), 99), new Notification(word with { Round = 2 }), outbox);
-        Assert.Equal(0, outbox.Verbs.Length); // found by a core world: one was told of its old round, answered as a stranger is, and was told again, without an end
+        Assert.Equal(0, outbox.Actions.Length); // found by a core world: one was told of its old round, answered as a stranger is, and was told again, without an end
         election.Receive(0, new Sender(new ReplicaId(2), 99), new Notification(word with { Round = 0 }), outbox);
-        Assert.Equal(new ReplicaId(1), election.Leaning.Leader);
-        Assert.Equal(new ReplicaId(2), Assert.Single(outbox.Verbs.ToArray()).To);
+        Assert.Equal(new ReplicaId(1), election.CurrentVote.Leader);
+        Assert.Equal(new ReplicaId(2), Assert.Single(outbox.Actions.ToArray()).To);
         Assert.Equal(new ReplicaId(3), election.Receive(0, new Sender(new ReplicaId(2), 2), new Notification(word), outbox).Leader); // with the own voice a quorum
     }
 

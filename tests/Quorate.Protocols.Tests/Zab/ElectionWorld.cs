@@ -179,7 +179,7 @@ internal sealed class ElectionWorld
         m.Leader = ReplicaId.None;
         m.Established = false;
         m.Followers.Clear();
-        Take(m, m.Election.Look(_now, new Vote(m.Id, m.End), new Electorate(m.Id, m.Id.Value, Voters), _outbox));
+        Take(m, m.Election.StartLooking(_now, new Vote(m.Id, m.End), new Electorate(m.Id, m.Id.Value, Voters), _outbox));
     }
 
     /// <summary>It is with its leader no more, and one that no quorum is with leads no more, when it finds out.</summary>
@@ -195,8 +195,8 @@ internal sealed class ElectionWorld
 
     private void Take(Member m, Vote decided)
     {
-        foreach (ref readonly var v in _outbox.Verbs)
-            if (v.Kind == VerbKind.Send) Send(m, v.To, (ElectionMessage)v.Message!);
+        foreach (ref readonly var v in _outbox.Actions)
+            if (v.Kind == OutboxActionKind.Send) Send(m, v.To, (ElectionMessage)v.Message!);
         _outbox.Clear();
         if (!decided.Leader.IsNone) Decide(m, decided);
         if (m.Election.NextWake >= m.WakeAt) return;
@@ -213,7 +213,7 @@ internal sealed class ElectionWorld
     {
         m.Leader = vote.Leader;
         Said?.Invoke($"{_now,9} {m.Id} decides for {vote.Leader}");
-        m.Election.Found(vote.Leader, 0, vote.End);
+        m.Election.OnLeaderFound(vote.Leader, 0, vote.End);
         int looks = m.Looks, life = m.Life;
         var leader = _members[vote.Leader.Value - 1];
         if (leader == m) Turn(m, m);
@@ -238,7 +238,7 @@ internal sealed class ElectionWorld
         {
             if (!f.Up || !leader.Followers.Contains(f.Id) || f.Leader != leader.Id || f.Established) continue;
             f.Established = true;
-            f.Election.Found(leader.Id, epoch, leader.End);
+            f.Election.OnLeaderFound(leader.Id, epoch, leader.End);
         }
     }
 
@@ -289,7 +289,7 @@ internal sealed class ElectionWorld
         if (last is not null && _members[n].Up) Fly(n, target, last);
         if (_members[n].Up && n != target)
         {
-            _members[n].Election.Linked(_members[target].Id, _outbox);
+            _members[n].Election.OnLinkUp(_members[target].Id, _outbox);
             Take(_members[n], Vote.None);
         }
     }

@@ -18,7 +18,7 @@ public class ZabCodecTests
         {
             outbox.Clear();
             outbox.PersistAppend(image.Map.Last + 1, epoch, [new Entry(EntryKind.Command, Payload.Of([(byte)epoch, 7]))]);
-            image.Apply(new JournalRecord(outbox.Verbs[0], outbox.EntriesOf(outbox.Verbs[0]).ToArray()));
+            image.Apply(new JournalRecord(outbox.Actions[0], outbox.EntriesOf(outbox.Actions[0]).ToArray()));
         }
         return image;
     }

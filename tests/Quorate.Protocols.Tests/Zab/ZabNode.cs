@@ -30,14 +30,14 @@ internal sealed class ZabNode(ReplicaId id, ulong directory, ZabOptions options,
 
     protected override void OnStep(Action step, ProtocolMessage? heard)
     {
-        DamagedEntry[] before = [.. Core.State.Mark];
+        DamagedEntry[] before = [.. Core.State.Damaged];
         step();
         if (heard is AcceptLoss) return; // an operator's word, not the protocol's
         foreach (var d in before)
-            if (!Core.State.Mark.Contains(d)) theatre.Ghost.Unmarked(Core.State, d);
+            if (!Core.State.Damaged.Contains(d)) theatre.Ghost.OnDamageCleared(Core.State, d);
     }
 
-    protected override void OnPersisted(in Verb verb, IReadOnlyList<Entry> entries)
+    protected override void OnPersisted(in OutboxAction verb, IReadOnlyList<Entry> entries)
     {
         if (verb.Persist != PersistKind.Append) return;
         var counts = new bool[entries.Count];
@@ -80,6 +80,6 @@ internal sealed class ZabNode(ReplicaId id, ulong directory, ZabOptions options,
     public override string ToString()
     {
         var s = Core.State;
-        return $"{Id}{(Up ? "" : " down")} {s.Role} {s.Phase} accepted {s.Accepted}:{s.GivenTo} leader {s.Leader} log ({s.Log.BeginIndex},{s.Log.Last}:{s.Log.LastTerm}] commit {s.Commit} stream {s.Attempt}{(s.Opened ? " at " + s.Position : "")} configuration {s.Latest.Index}:[{s.Configuration}]{(s.Outgoing is { } o ? $" and [{o}]" : "")} activated {s.Activated} votes {s.SelfVotes} mark {s.Mark.Count} pending {Pending}";
+        return $"{Id}{(Up ? "" : " down")} {s.Role} {s.Phase} accepted {s.Accepted}:{s.PromisedTo} leader {s.Leader} log ({s.Log.BeginIndex},{s.Log.Last}:{s.Log.LastTerm}] commit {s.Commit} stream {s.Attempt}{(s.Opened ? " at " + s.Position : "")} configuration {s.Latest.Index}:[{s.Configuration}]{(s.Outgoing is { } o ? $" and [{o}]" : "")} activated {s.Activated} votes {s.SelfVotes} mark {s.Damaged.Count} pending {Pending}";
     }
 }

@@ -64,7 +64,7 @@ internal sealed class ZabStage : LogStage<ZabNode>, IZabTheatre, IZabWitness
         "accepted" => words[2] + " " + Node(words[2]).Core.State.Accepted,
         "commit" => words[2] + " " + Node(words[2]).Core.State.Commit,
         "zxid" => $"{words[2]} <{Node(words[2]).Core.State.Accepted},{Node(words[2]).Core.State.Counter}>",
-        "mark" => words[2] + " " + (Node(words[2]).Core.State.Mark is { Count: > 0 } mark ? string.Join(",", mark.Select(d => d.Index)) : "none"),
+        "mark" => words[2] + " " + (Node(words[2]).Core.State.Damaged is { Count: > 0 } mark ? string.Join(",", mark.Select(d => d.Index)) : "none"),
         _ => null,
     };
 
@@ -74,7 +74,7 @@ internal sealed class ZabStage : LogStage<ZabNode>, IZabTheatre, IZabWitness
 
     public LogMap? LogOfLeader(ulong epoch) => Nodes.FirstOrDefault(n => n.Up && n.Core.State.Role == Role.Leader && n.Core.State.Accepted == epoch)?.Core.State.Log;
 
-    public bool IsMarked(ReplicaId id, long index) => Node(id).Mark.Any(d => d.Index == index);
+    public bool IsDamaged(ReplicaId id, long index) => Node(id).Mark.Any(d => d.Index == index);
 
     protected override string Tell(ProtocolMessage message) => ZabWords.Tell(message);
 }
@@ -84,7 +84,7 @@ internal sealed class ToldOracle : IElection
 {
     public Vote Say;
 
-    public Vote Look(long now, in Vote own, Electorate electorate, Outbox outbox) => Vote.None;
+    public Vote StartLooking(long now, in Vote own, Electorate electorate, Outbox outbox) => Vote.None;
     public Vote Receive(long now, in Sender from, ElectionMessage message, Outbox outbox) => Vote.None;
 
     public Vote Wake(long now, Outbox outbox)
@@ -94,9 +94,9 @@ internal sealed class ToldOracle : IElection
         return said;
     }
 
-    public void Found(ReplicaId leader, ulong epoch, in LogEnd end) { }
-    public void Linked(ReplicaId peer, Outbox outbox) { }
-    public Vote Leaning => Vote.None;
+    public void OnLeaderFound(ReplicaId leader, ulong epoch, in LogEnd end) { }
+    public void OnLinkUp(ReplicaId peer, Outbox outbox) { }
+    public Vote CurrentVote => Vote.None;
     public long NextWake => Say.Leader.IsNone ? Instant.Never : 0;
     public IElection Copy() => new ToldOracle { Say = Say };
     public void AddTo(ref Fingerprint print) => print.Add((ulong)Say.Leader.Value);

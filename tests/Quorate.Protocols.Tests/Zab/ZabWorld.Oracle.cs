@@ -14,7 +14,7 @@ internal sealed partial class ZabWorld
         private Prng _chance = new(self.Value);
         private Electorate? _electorate;
 
-        public Vote Look(long now, in Vote own, Electorate electorate, Outbox outbox)
+        public Vote StartLooking(long now, in Vote own, Electorate electorate, Outbox outbox)
         {
             _electorate = electorate;
             _wake = now + 1_000 + _chance.Below(40_000);
@@ -32,9 +32,9 @@ internal sealed partial class ZabWorld
         }
 
         public Vote Receive(long now, in Sender from, ElectionMessage message, Outbox outbox) => Vote.None;
-        public void Found(ReplicaId leader, ulong epoch, in LogEnd end) => _wake = world.Healed || _chance.Chance(0.7) ? Instant.Never : _wake;
-        public void Linked(ReplicaId peer, Outbox outbox) { }
-        public Vote Leaning => Vote.None;
+        public void OnLeaderFound(ReplicaId leader, ulong epoch, in LogEnd end) => _wake = world.Healed || _chance.Chance(0.7) ? Instant.Never : _wake;
+        public void OnLinkUp(ReplicaId peer, Outbox outbox) { }
+        public Vote CurrentVote => Vote.None;
         public long NextWake => _wake;
         public IElection Copy() => (IElection)MemberwiseClone();
         public void AddTo(ref Fingerprint print) => print.Add(_wake != Instant.Never);

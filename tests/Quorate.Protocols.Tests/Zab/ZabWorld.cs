@@ -122,7 +122,7 @@ internal sealed partial class ZabWorld : LogWorld<ZabNode>, IZabTheatre, IZabWit
         var s = node.Core.State;
         if (s.Role == Role.Leader && !_led.Exists(l => l.Epoch == s.Accepted)) _led.Add((s.Accepted, Now));
         if (!HasNewProof(n, out long sentAt)) return;
-        foreach (var (epoch, at) in _led) ZabGlobalInvariants.Permitted(node.Id, s.Accepted, sentAt, epoch, at);
+        foreach (var (epoch, at) in _led) ZabGlobalInvariants.OnServePermitted(node.Id, s.Accepted, sentAt, epoch, at);
     }
 
     public override bool Counts(ReadOnlySpan<byte> command) => (command[0] & 3) != 0;

@@ -26,7 +26,7 @@ public class MovesTests
         while (new MovePlanner(groups, members).Next() is { } move)
         {
             int replicas = move.Partition.Present.VoterCount;
-            Change(groups, move.Partition with { Coming = move.Target, Going = move.Partition.Present.Find(move.Source) });
+            Change(groups, move.Partition with { Incoming = move.Target, Outgoing = move.Partition.Present.Find(move.Source) });
             Change(groups, End(Find(groups, move.Partition.Number)));
             Assert.Equal(replicas, Find(groups, move.Partition.Number).Present.VoterCount);
             Assert.True(++moves < 2_000, "it never ends");
@@ -36,7 +36,7 @@ public class MovesTests
 
     private static GroupPartition End(GroupPartition p) => p with
     {
-        Present = p.Wanted, PresentAt = p.PresentAt + 1, Coming = null, Going = null, Left = [.. p.Left, (p.Going!.Id, p.Going.Directory)],
+        Present = p.Wanted, PresentAt = p.PresentAt + 1, Incoming = null, Outgoing = null, Left = [.. p.Left, (p.Outgoing!.Id, p.Outgoing.Directory)],
     };
 
     private static GroupPartition Find(List<GroupRow> groups, int partition) =>
@@ -122,7 +122,7 @@ public class MovesTests
     [Fact]
     public void A_move_is_called_off_when_it_cannot_end()
     {
-        var moving = new GroupPartition(1, Cluster(3), []) { Coming = Member(4), Going = Member(3) };
+        var moving = new GroupPartition(1, Cluster(3), []) { Incoming = Member(4), Outgoing = Member(3) };
         List<GroupRow> groups = [Group("orders", 1, Cluster(3)) with { Partitions = [moving] }];
         MemberAvailability Away(int members) => new(Cluster(members), id => id.Value == 4 ? 60_000_000 : 0);
         Assert.Null(new MovePlanner(groups, Away(4)).Next());
@@ -144,7 +144,7 @@ public class MovesTests
     [Fact]
     public void Who_comes_votes_before_anybody_goes()
     {
-        var row = new GroupPartition(1, Cluster(3), []) { Moves = 1, Coming = Member(4), Going = Member(1) };
+        var row = new GroupPartition(1, Cluster(3), []) { Moves = 1, Incoming = Member(4), Outgoing = Member(1) };
         var (present, office) = (Cluster(3), new MoveSequencer(7) { IsFresh = true });
         Assert.Equal((MoveStep.Add, 4), Next(office, row, present, 0, self: 1));
         present = present.With(Member(4) with { Voter = false });
@@ -154,7 +154,7 @@ public class MovesTests
         Assert.Equal((MoveStep.Remove, 1), Next(office, row, present, 6));
         present = present.Without(new ReplicaId(1));
         Assert.Equal((MoveStep.Tell, 0), Next(office, row, present, 8));
-        row = row with { Present = present, PresentAt = 8, Coming = null, Going = null };
+        row = row with { Present = present, PresentAt = 8, Incoming = null, Outgoing = null };
         Assert.Equal((MoveStep.None, 0), Next(office, row, present, 8));
     }
 
@@ -166,18 +166,18 @@ public class MovesTests
     public void A_new_leader_first_learns_what_the_catalogue_knows()
     {
         var present = new ClusterConfiguration([Member(2), Member(3), Member(4)]);
-        var old = new GroupPartition(1, Cluster(3), []) { Moves = 2, Going = Member(5) };
+        var old = new GroupPartition(1, Cluster(3), []) { Moves = 2, Outgoing = Member(5) };
         var office = new MoveSequencer(8);
         Assert.Equal((MoveStep.Ask, 0), Next(office, old, present, 8));
         office.IsFresh = true;
-        Assert.Equal((MoveStep.Tell, 0), Next(office, old with { Moves = 3, Coming = Member(4), Going = Member(1) }, present, 8));
+        Assert.Equal((MoveStep.Tell, 0), Next(office, old with { Moves = 3, Incoming = Member(4), Outgoing = Member(1) }, present, 8));
     }
 
     /// <summary>Another leader may still cut it off, and then the one that went votes again.</summary>
     [Fact]
     public void A_configuration_that_is_not_committed_ends_nothing()
     {
-        var row = new GroupPartition(1, Cluster(3), []) { Moves = 1, Coming = Member(4), Going = Member(1) };
+        var row = new GroupPartition(1, Cluster(3), []) { Moves = 1, Incoming = Member(4), Outgoing = Member(1) };
         var (present, office) = (Cluster(4).Without(new ReplicaId(1)), new MoveSequencer(7) { IsFresh = true });
         Assert.Equal((MoveStep.None, 0), Next(office, row, present, 8, isCommitted: false));
         Assert.Equal((MoveStep.Tell, 0), Next(office, row, present, 8));
@@ -187,7 +187,7 @@ public class MovesTests
     [Fact]
     public void A_move_that_is_called_off_late_is_undone()
     {
-        var row = new GroupPartition(1, Cluster(3), []) { Moves = 2, Going = Member(4) };
+        var row = new GroupPartition(1, Cluster(3), []) { Moves = 2, Outgoing = Member(4) };
         var (present, office) = (new ClusterConfiguration([Member(2), Member(3), Member(4)]), new MoveSequencer(7) { IsFresh = true });
         Assert.Equal((MoveStep.Add, 1), Next(office, row, present, 8));
         present = present.With(Member(1));
@@ -199,7 +199,7 @@ public class MovesTests
     [Fact]
     public void A_move_that_is_called_off_early_ends_by_a_configuration_that_was_written_since()
     {
-        var row = new GroupPartition(1, Cluster(3), []) { Moves = 2, Going = Member(4) };
+        var row = new GroupPartition(1, Cluster(3), []) { Moves = 2, Outgoing = Member(4) };
         var office = new MoveSequencer(7) { IsFresh = true };
         Assert.Equal((MoveStep.Write, 0), Next(office, row, Cluster(3), 3));
         Assert.Equal((MoveStep.Tell, 0), Next(office, row, Cluster(3), 4));
@@ -209,7 +209,7 @@ public class MovesTests
     [Fact]
     public void A_move_that_is_called_off_ends_where_each_configuration_begins_a_term()
     {
-        var row = new GroupPartition(1, Cluster(3), []) { Moves = 2, Going = Member(4) };
+        var row = new GroupPartition(1, Cluster(3), []) { Moves = 2, Outgoing = Member(4) };
         var first = new MoveSequencer(7) { IsFresh = true };
         Assert.Equal((MoveStep.Write, 0), Next(first, row, Cluster(3), 3));
         var second = new MoveSequencer(8, first);

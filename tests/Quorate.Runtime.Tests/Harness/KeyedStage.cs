@@ -14,7 +14,7 @@ namespace Quorate.Runtime.Tests.Harness;
 /// <summary>Whole members of a group with keys, over the street, for direct clients (pbft.md §7). Signatures are the world's, and take no time.</summary>
 internal sealed class KeyedStage
 {
-    private readonly KeyMint _mint = new(1);
+    private readonly SimKeyIssuer _mint = new(1);
 
     public KeyedStage(GroupRules? rules = null, int members = 4)
     {
@@ -35,7 +35,7 @@ internal sealed class KeyedStage
     public List<KeyedMember> Members { get; } = [];
     public KeyedMember this[int id] => Members[id - 1];
 
-    internal KeyMint Mint => _mint;
+    internal SimKeyIssuer Mint => _mint;
 
     public DirectCaller Connect()
     {
@@ -102,7 +102,7 @@ internal sealed class KeyedMember : IResident, IEventLog, IFrontendFactory, ISig
     // ---- Signatures
 
     public Signer Own => new(_named.Id, _named.Directory);
-    public void Know(Signer signer, PublicKey key) => _known.TryAdd(signer.Directory, key);
+    public void AddKey(Signer signer, PublicKey key) => _known.TryAdd(signer.Directory, key);
     public void Forget(Signer signer) => _known.Remove(signer.Directory);
     public void Submit(SignatureWork work) => _works.Enqueue(work);
 
@@ -120,8 +120,8 @@ internal sealed class KeyedMember : IResident, IEventLog, IFrontendFactory, ISig
     }
 
     public ReadOnlyMemory<byte> Sign(in Quorate.Protocols.Pbft.Digest signed) => _stage.Mint.Sign(_named.Key, signed);
-    public bool Verify(in Claim claim) => _known.TryGetValue(claim.By.Directory, out var key) && _stage.Mint.Holds(key, claim);
-    public bool Verify(in Claim claim, in PublicKey key) => _stage.Mint.Holds(key, claim);
+    public bool Verify(in SignatureClaim claim) => _known.TryGetValue(claim.By.Directory, out var key) && _stage.Mint.Holds(key, claim);
+    public bool Verify(in SignatureClaim claim, in PublicKey key) => _stage.Mint.Holds(key, claim);
 
     // ---- Links: whoever shows a number is believed
 
@@ -164,13 +164,13 @@ internal sealed class DirectCaller : IResident
     public Func<KeyedMember, Reply, bool>? Loses { get; set; }
 
     /// <summary>The last answer had no place in the order.</summary>
-    public bool WasPastOrder => _client.WasPastOrder;
+    public bool WasPastOrder => _client.WasFastRead;
 
     /// <summary>Asks and waits.</summary>
     public DirectAnswer Do(byte[] operation, bool reads = false, long millis = 20_000)
     {
         _answer = null;
-        _client.Ask(_stage.Street.Now, 1, operation, _outbox, reads);
+        _client.Submit(_stage.Street.Now, 1, operation, _outbox, reads);
         _stage.Street.Until(() => _answer is not null, millis);
         return _answer!.Value;
     }
@@ -197,10 +197,10 @@ internal sealed class DirectCaller : IResident
             foreach (var reply in line.Replies())
                 if (Loses?.Invoke(line.To, reply) != true) _client.Receive(now, line.To.Own, reply, _outbox);
         _client.Wake(now, _outbox);
-        foreach (ref readonly var v in _outbox.Verbs)
+        foreach (ref readonly var v in _outbox.Actions)
         {
-            if (v.Kind == VerbKind.Answer) _answer = DirectAnswer.Read(v.Result.Span.ToArray());
-            if (v.Kind != VerbKind.Send) continue;
+            if (v.Kind == OutboxActionKind.Answer) _answer = DirectAnswer.Read(v.Result.Span.ToArray());
+            if (v.Kind != OutboxActionKind.Send) continue;
             var to = v.To;
             var message = v.Message is ClientRequest r ? Said = new ClientRequest(Sign(r.Envelope), r.InFull) : v.Message!;
             Array.Find(_lines, l => l.To.Own.Id == to)!.Say(message);
@@ -208,7 +208,7 @@ internal sealed class DirectCaller : IResident
         _outbox.Clear();
     }
 
-    private Envelope Sign(Envelope envelope) => Claims.Sign(envelope, _stage.Group.Domain(0), digest => _stage.Mint.Sign(Key, digest));
+    private Envelope Sign(Envelope envelope) => SignatureClaims.Sign(envelope, _stage.Group.Domain(0), digest => _stage.Mint.Sign(Key, digest));
 }
 
 /// <summary>The member's end of a direct connection, and what its client makes of it.</summary>

@@ -68,7 +68,7 @@ internal sealed class ListMachine : IStateMachine, ISlicedMachine, IDirectMachin
     }
 
     public bool EndRestore() => true;
-    public void BeginNobodys(ByteWriter request) { }
+    public void BeginAnonymousRequest(ByteWriter request) { }
     public void Answer(in PublicKey asker, ReadOnlySpan<byte> query, ByteWriter answer) => answer.Int64(Written.Count);
     public long ChangedBy(ReadOnlySpan<byte> query) => 0;
 }

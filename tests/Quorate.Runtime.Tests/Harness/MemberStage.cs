@@ -130,7 +130,7 @@ internal sealed class Resident : IResident, IEventLog, IRandomSource, IFrontendF
         public long NextWake => Instant.Never;
         public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
         public IConnectionOwner? Accept(Connection connection) => null;
-        public void HangUpAll(string reason) { }
+        public void DisconnectAll(string reason) { }
         public void Poll(Instant now) => resident?.Ask();
         public void WindowOpened() { }
     }

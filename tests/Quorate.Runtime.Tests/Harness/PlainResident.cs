@@ -19,7 +19,7 @@ internal sealed class PlainResident : IResident, IEventLog, IRandomSource
             Storage = new StorageOptions
             {
                 DataDirectory = "nowhere", Self = Id, Level = StorageLevel.Memory,
-                OwnRecords = protocol.Name == Registers.RegisterMember.Protocol,
+                HasUnreplicatedRecords = protocol.Name == Registers.RegisterMember.Protocol,
             },
         }, new Simulation.SimDisk(id), Door, this, this, kind);
         Member.Start(street.Now);

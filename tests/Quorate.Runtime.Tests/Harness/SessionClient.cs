@@ -49,5 +49,5 @@ internal sealed class SessionClient : SessionConnection
         Heard.Add("applied " + System.Text.Encoding.UTF8.GetString(result));
     public override void OnSynced(long token) => Heard.Add("synced");
     public override void OnKept(long token) => Heard.Add("kept " + token);
-    public override void HangUp(string reason) => HungUp = reason;
+    public override void Disconnect(string reason) => HungUp = reason;
 }

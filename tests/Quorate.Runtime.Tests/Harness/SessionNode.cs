@@ -115,7 +115,7 @@ internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, IRandomS
     private void Act()
     {
         Sessions.OnStatus(Standing);
-        Sessions.TakeNumbers();
+        Sessions.ProposeRequests();
         foreach (var p in Sessions.Proposals)
         {
             if (p.Kind == ProposalKind.Read) _reads.Add((p.Id, _stage.Street.Micros + _stage.RoundMicros));

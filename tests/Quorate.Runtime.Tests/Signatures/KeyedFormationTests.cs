@@ -10,7 +10,7 @@ namespace Quorate.Runtime.Tests.Signatures;
 public class KeyedFormationTests
 {
     private readonly Street _street = new();
-    private readonly KeyMint _mint = new(1);
+    private readonly SimKeyIssuer _mint = new(1);
     private readonly List<SimDisk> _disks = [];
     private int _doors;
 

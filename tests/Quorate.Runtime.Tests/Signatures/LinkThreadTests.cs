@@ -33,7 +33,7 @@ public sealed class LinkThreadTests : IDisposable
     {
         var self = new Signer(new ReplicaId((byte)(place + 1)), (ulong)(place + 11));
         var signatures = new SignatureThreads(_keys[place], self, () => { }, threads: 1);
-        foreach (var m in group.Formed.Members) signatures.Know(new Signer(m.Id, m.Directory), m.Key);
+        foreach (var m in group.Formed.Members) signatures.AddKey(new Signer(m.Id, m.Directory), m.Key);
         var links = new LinkThread(signatures, _keys[place], self, group, () => _rung.Release());
         _doors.AddRange([links, signatures]);
         Assert.InRange(links.Card.Length, 1, LinkLimits.MaxCardBytes);

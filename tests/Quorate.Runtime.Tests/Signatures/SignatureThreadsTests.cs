@@ -56,30 +56,30 @@ public sealed class SignatureThreadsTests : IDisposable
     {
         var signature = Ask(keys => keys.Sign(Said("a")));
         Assert.Equal(64, signature.Length);
-        Assert.True(Ask(keys => keys.Verify(new Claim(s_one, Said("a"), signature))));
-        Assert.True(Ask(keys => keys.Verify(new Claim(new Signer(default, 11), Said("a"), signature)))); // an envelope names the directory alone
-        foreach (var by in new[] { s_two, new Signer(s_two.Id, 11), new Signer(s_one.Id, 12) }) Assert.False(Ask(keys => keys.Verify(new Claim(by, Said("a"), signature))));
-        Assert.False(Ask(keys => keys.Verify(new Claim(s_one, Said("b"), signature))));
+        Assert.True(Ask(keys => keys.Verify(new SignatureClaim(s_one, Said("a"), signature))));
+        Assert.True(Ask(keys => keys.Verify(new SignatureClaim(new Signer(default, 11), Said("a"), signature)))); // an envelope names the directory alone
+        foreach (var by in new[] { s_two, new Signer(s_two.Id, 11), new Signer(s_one.Id, 12) }) Assert.False(Ask(keys => keys.Verify(new SignatureClaim(by, Said("a"), signature))));
+        Assert.False(Ask(keys => keys.Verify(new SignatureClaim(s_one, Said("b"), signature))));
         byte[] bent = signature.ToArray();
         bent[40] ^= 1;
-        Assert.False(Ask(keys => keys.Verify(new Claim(s_one, Said("a"), bent))));
-        foreach (int length in new[] { 0, 1, 63 }) Assert.False(Ask(keys => keys.Verify(new Claim(s_one, Said("a"), signature[..length]))));
-        Assert.False(Ask(keys => keys.Verify(new Claim(s_one, Said("a"), new byte[72]))));
+        Assert.False(Ask(keys => keys.Verify(new SignatureClaim(s_one, Said("a"), bent))));
+        foreach (int length in new[] { 0, 1, 63 }) Assert.False(Ask(keys => keys.Verify(new SignatureClaim(s_one, Said("a"), signature[..length]))));
+        Assert.False(Ask(keys => keys.Verify(new SignatureClaim(s_one, Said("a"), new byte[72]))));
     }
 
     [Fact]
     public void Another_members_holds_once_it_is_known_and_a_number_keeps_its_first_key()
     {
         using var second = new SignatureThreads(_other, s_two, () => _rung.Release(), threads: 1);
-        var claim = new Claim(s_two, Said("a"), Ask(keys => keys.Sign(Said("a")), second));
+        var claim = new SignatureClaim(s_two, Said("a"), Ask(keys => keys.Sign(Said("a")), second));
         Assert.False(Ask(keys => keys.Verify(claim)));
         Assert.True(Ask(keys => keys.Verify(claim, _other.Public))); // a client that brings its key
-        _door.Know(s_two, _other.Public);
+        _door.AddKey(s_two, _other.Public);
         Assert.True(Ask(keys => keys.Verify(claim)));
 
         // Somebody claims a member's number as the number of its own key.
-        _door.Know(new Signer(default, s_two.Directory), _key.Public);
-        Assert.False(Ask(keys => keys.Verify(new Claim(new Signer(default, s_two.Directory), Said("b"), keys.Sign(Said("b"))))));
+        _door.AddKey(new Signer(default, s_two.Directory), _key.Public);
+        Assert.False(Ask(keys => keys.Verify(new SignatureClaim(new Signer(default, s_two.Directory), Said("b"), keys.Sign(Said("b"))))));
         _door.Forget(new Signer(default, s_two.Directory)); // nor does it make others forget the member
         Assert.True(Ask(keys => keys.Verify(claim)));
         _door.Forget(s_two);
@@ -110,7 +110,7 @@ public sealed class SignatureThreadsTests : IDisposable
     public void A_claim_that_held_is_remembered_with_all_that_it_says()
     {
         var verified = new VerifiedClaims();
-        var claim = new Claim(s_one, Said("a"), new byte[64]);
+        var claim = new SignatureClaim(s_one, Said("a"), new byte[64]);
         Assert.False(verified.Contains(_key.Public, claim));
         verified.Add(_key.Public, claim);
         Assert.True(verified.Contains(_key.Public, claim));

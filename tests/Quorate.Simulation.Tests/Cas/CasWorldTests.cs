@@ -65,12 +65,12 @@ public class CasWorldTests
     {
         Operation Did(int kind, long input, long expected, long output, long version, long called, long returned) => new() { Client = (int)called, Key = 0, Kind = kind, Input = input, Input2 = expected, Called = called, Returned = returned, Output = output, Output2 = version };
         List<Operation> good = [Did(1, 7, -1, 1, 257, 1, 2), Did(0, 0, 0, RegisterVersionModel.Saw(7), 257, 3, 4), Did(1, 8, 257, 1, 513, 5, 6), Did(2, 0, 257, RegisterVersionModel.Saw(8), 513, 7, 8), Did(2, 0, 513, 1, 769, 9, 10), Did(0, 0, 0, RegisterVersionModel.Saw(0), 0, 11, 12)];
-        Assert.Equal(Verdict.Linearizable, Linearizability.Check(new RegisterVersionModel(), good, out _));
+        Assert.Equal(LinearizabilityResult.Linearizable, Linearizability.Check(new RegisterVersionModel(), good, out _));
         good[1].Output2 = 513;
-        Assert.Equal(Verdict.Broken, Linearizability.Check(new RegisterVersionModel(), good, out _));
+        Assert.Equal(LinearizabilityResult.Broken, Linearizability.Check(new RegisterVersionModel(), good, out _));
         good[1].Output2 = 257;
         good[5].Output = RegisterVersionModel.Saw(8);
-        Assert.Equal(Verdict.Broken, Linearizability.Check(new RegisterVersionModel(), good, out _));
+        Assert.Equal(LinearizabilityResult.Broken, Linearizability.Check(new RegisterVersionModel(), good, out _));
     }
 }
 

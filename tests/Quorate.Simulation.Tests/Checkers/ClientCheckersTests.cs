@@ -13,24 +13,24 @@ public class ClientCheckersTests
     public void A_lock_has_one_owner()
     {
         var locks = new LockChecker(1);
-        locks.Believes(0, client: 1, session: 11, token: 5);
-        locks.Believes(0, client: 1, session: 11, token: 5);
-        locks.Doubts(0, client: 1);
-        locks.Believes(0, client: 2, session: 22, token: 6);
-        locks.Doubts(0, client: 1);
-        Breaks("LockExclusion", () => locks.Believes(0, client: 3, session: 33, token: 7));
+        locks.AssumeHeld(0, client: 1, session: 11, token: 5);
+        locks.AssumeHeld(0, client: 1, session: 11, token: 5);
+        locks.StopAssumingHeld(0, client: 1);
+        locks.AssumeHeld(0, client: 2, session: 22, token: 6);
+        locks.StopAssumingHeld(0, client: 1);
+        Breaks("LockExclusion", () => locks.AssumeHeld(0, client: 3, session: 33, token: 7));
     }
 
     [Fact]
     public void Fencing_tokens_grow()
     {
         var locks = new LockChecker(2);
-        locks.Believes(0, client: 1, session: 11, token: 5);
-        locks.Doubts(0, client: 1);
-        locks.Believes(1, client: 2, session: 22, token: 4);
-        Breaks("FencingGrows", () => locks.Believes(0, client: 2, session: 22, token: 4));
-        Breaks("FencingGrows", () => locks.Believes(0, client: 2, session: 22, token: 5));
-        locks.Believes(0, client: 2, session: 22, token: 6);
+        locks.AssumeHeld(0, client: 1, session: 11, token: 5);
+        locks.StopAssumingHeld(0, client: 1);
+        locks.AssumeHeld(1, client: 2, session: 22, token: 4);
+        Breaks("FencingGrows", () => locks.AssumeHeld(0, client: 2, session: 22, token: 4));
+        Breaks("FencingGrows", () => locks.AssumeHeld(0, client: 2, session: 22, token: 5));
+        locks.AssumeHeld(0, client: 2, session: 22, token: 6);
         Assert.Equal(3, locks.Owned);
     }
 
@@ -136,10 +136,10 @@ public class ClientCheckersTests
     public void A_node_is_made_where_there_is_none_and_deleted_where_there_is_one()
     {
         static Operation Op(int kind, long output, long at) => new() { Client = 1, Key = 0, Kind = kind, Called = at, Returned = at + 1, Output = output };
-        Assert.Equal(Verdict.Linearizable, Linearizability.Check(new PresenceModel(), [Op(PresenceModel.Create, 1, 1), Op(PresenceModel.Create, 0, 3), Op(PresenceModel.Look, 1, 5), Op(PresenceModel.Delete, 1, 7), Op(PresenceModel.Look, 0, 9)], out _));
-        Assert.Equal(Verdict.Broken, Linearizability.Check(new PresenceModel(), [Op(PresenceModel.Create, 1, 1), Op(PresenceModel.Look, 0, 3)], out _));
-        Assert.Equal(Verdict.Broken, Linearizability.Check(new PresenceModel(), [Op(PresenceModel.Delete, 1, 1)], out _));
-        Assert.Equal(Verdict.Broken, Linearizability.Check(new PresenceModel(), [Op(PresenceModel.Create, 1, 1), Op(PresenceModel.Create, 1, 3)], out _));
+        Assert.Equal(LinearizabilityResult.Linearizable, Linearizability.Check(new PresenceModel(), [Op(PresenceModel.Create, 1, 1), Op(PresenceModel.Create, 0, 3), Op(PresenceModel.Look, 1, 5), Op(PresenceModel.Delete, 1, 7), Op(PresenceModel.Look, 0, 9)], out _));
+        Assert.Equal(LinearizabilityResult.Broken, Linearizability.Check(new PresenceModel(), [Op(PresenceModel.Create, 1, 1), Op(PresenceModel.Look, 0, 3)], out _));
+        Assert.Equal(LinearizabilityResult.Broken, Linearizability.Check(new PresenceModel(), [Op(PresenceModel.Delete, 1, 1)], out _));
+        Assert.Equal(LinearizabilityResult.Broken, Linearizability.Check(new PresenceModel(), [Op(PresenceModel.Create, 1, 1), Op(PresenceModel.Create, 1, 3)], out _));
     }
 
     private static WireStat Changed(long mzxid) => default(WireStat) with { Mzxid = mzxid };

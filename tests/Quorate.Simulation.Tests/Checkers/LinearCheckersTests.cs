@@ -17,9 +17,9 @@ public class LinearCheckersTests
 
     private static Operation Take(long called, long returned, long value) => new() { Client = 2, Key = 1, Kind = QueueModel.Take, Output = value, Called = called, Returned = returned };
 
-    private static bool Holds(params Operation[] history) => VersionedRegisters.Check([.. history], out _) == Verdict.Linearizable;
+    private static bool Holds(params Operation[] history) => VersionedRegisters.Check([.. history], out _) == LinearizabilityResult.Linearizable;
 
-    private static Verdict Queue(params Operation[] history) => LinearQueues.Check([.. history]);
+    private static LinearizabilityResult Queue(params Operation[] history) => LinearQueues.Check([.. history]);
 
     [Fact]
     public void True_registers_pass()
@@ -57,8 +57,8 @@ public class LinearCheckersTests
     [Fact]
     public void Must_fail_refusal_without_a_version_that_had_to_fit()
     {
-        Assert.Equal(Verdict.Broken, VersionedRegisters.Check([Write(1, 2, 7, 1), Write(3, 4, 8, 0, expected: 1, done: false), Write(5, 6, 9, 2)], out _, refusalsShowVersion: false));
-        Assert.Equal(Verdict.Linearizable, VersionedRegisters.Check([Write(1, 2, 7, 1), Write(3, 6, 8, 0, expected: 1, done: false), Write(5, 7, 9, 2)], out _, refusalsShowVersion: false));
+        Assert.Equal(LinearizabilityResult.Broken, VersionedRegisters.Check([Write(1, 2, 7, 1), Write(3, 4, 8, 0, expected: 1, done: false), Write(5, 6, 9, 2)], out _, refusalsShowVersion: false));
+        Assert.Equal(LinearizabilityResult.Linearizable, VersionedRegisters.Check([Write(1, 2, 7, 1), Write(3, 6, 8, 0, expected: 1, done: false), Write(5, 7, 9, 2)], out _, refusalsShowVersion: false));
     }
 
     [Fact]
@@ -68,14 +68,14 @@ public class LinearCheckersTests
     [Fact]
     public void Must_fail_queues()
     {
-        Assert.Equal(Verdict.Linearizable, Queue(Put(1, 2, 1), Put(3, 4, 2), Take(5, 6, 1), Take(7, 8, 2), Take(9, 10, 0)));
-        Assert.Equal(Verdict.Broken, Queue(Put(1, 2, 1), Take(3, 4, 2)));                               // from nowhere
-        Assert.Equal(Verdict.Broken, Queue(Take(1, 2, 1), Put(3, 4, 1)));                               // from the future
-        Assert.Equal(Verdict.Broken, Queue(Put(1, 2, 1), Take(3, 4, 1), Take(5, 6, 1)));                // twice
-        Assert.Equal(Verdict.Broken, Queue(Put(1, 2, 1), Put(3, 4, 2), Take(5, 6, 2), Take(7, 8, 1)));  // against the order
-        Assert.Equal(Verdict.Broken, Queue(Put(1, 2, 1), Put(3, 4, 2), Take(5, 6, 2)));                 // over one that was lost
-        Assert.Equal(Verdict.Broken, Queue(Put(1, 2, 1), Take(3, 4, 0)));                               // empty, and it is not
-        Assert.Equal(Verdict.Undecided, Queue(Put(1, 2, 1), Take(3, long.MaxValue, 0)));
+        Assert.Equal(LinearizabilityResult.Linearizable, Queue(Put(1, 2, 1), Put(3, 4, 2), Take(5, 6, 1), Take(7, 8, 2), Take(9, 10, 0)));
+        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Take(3, 4, 2)));                               // from nowhere
+        Assert.Equal(LinearizabilityResult.Broken, Queue(Take(1, 2, 1), Put(3, 4, 1)));                               // from the future
+        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Take(3, 4, 1), Take(5, 6, 1)));                // twice
+        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Put(3, 4, 2), Take(5, 6, 2), Take(7, 8, 1)));  // against the order
+        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Put(3, 4, 2), Take(5, 6, 2)));                 // over one that was lost
+        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Take(3, 4, 0)));                               // empty, and it is not
+        Assert.Equal(LinearizabilityResult.Undecided, Queue(Put(1, 2, 1), Take(3, long.MaxValue, 0)));
     }
 
     [Theory]
@@ -86,7 +86,7 @@ public class LinearCheckersTests
     [Theory]
     [InlineData(7), InlineData(8)]
     public void Registers_whose_refusals_show_nothing_agree_with_the_search(ulong seed) =>
-        Agree(seed, Registers, new VersionedModel(), h => VersionedRegisters.Check(h, out _, refusalsShowVersion: false) == Verdict.Linearizable);
+        Agree(seed, Registers, new VersionedModel(), h => VersionedRegisters.Check(h, out _, refusalsShowVersion: false) == LinearizabilityResult.Linearizable);
 
     [Theory]
     [InlineData(3), InlineData(4)]
@@ -94,7 +94,7 @@ public class LinearCheckersTests
 
     [Theory]
     [InlineData(5), InlineData(6)]
-    public void Queues_agree_with_the_search(ulong seed) => Agree(seed, Queues, new QueueModel(), h => LinearQueues.Check(h) == Verdict.Linearizable);
+    public void Queues_agree_with_the_search(ulong seed) => Agree(seed, Queues, new QueueModel(), h => LinearQueues.Check(h) == LinearizabilityResult.Linearizable);
 
     private delegate List<Operation> Making(ref Prng prng);
 
@@ -107,9 +107,9 @@ public class LinearCheckersTests
             var history = make(ref prng);
             if (prng.Chance(0.6)) Tamper(history, ref prng);
             var expected = Linearizability.Check(model, history, out _);
-            Assert.NotEqual(Verdict.Undecided, expected);
-            Assert.True(linear([.. history]) == (expected == Verdict.Linearizable), $"seed {seed}, history {i}: the search says {expected}\n{string.Join('\n', history)}");
-            if (expected == Verdict.Linearizable) sound++;
+            Assert.NotEqual(LinearizabilityResult.Undecided, expected);
+            Assert.True(linear([.. history]) == (expected == LinearizabilityResult.Linearizable), $"seed {seed}, history {i}: the search says {expected}\n{string.Join('\n', history)}");
+            if (expected == LinearizabilityResult.Linearizable) sound++;
             else broken++;
         }
         Assert.True(sound > Histories / 10 && broken > Histories / 10, $"{sound} sound and {broken} broken histories: too much of one kind");

@@ -177,7 +177,7 @@ public class DelayedSendsTests
         for (int i = 1; i <= 200; i++)
         {
             box.PersistAppend(i, 1, [new Entry(EntryKind.Command, Payload.Of([(byte)i, 0, 0]))]);
-            foreach (ref readonly var v in box.Verbs) store.Journal.Partition(0).Gather(v, box.EntriesOf(v));
+            foreach (ref readonly var v in box.Actions) store.Journal.Partition(0).Gather(v, box.EntriesOf(v));
             box.Clear();
             Pump(store, 1_000);
         }

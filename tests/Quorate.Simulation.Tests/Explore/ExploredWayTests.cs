@@ -20,8 +20,8 @@ public class ExploredWayTests
     [Fact]
     public void It_is_played_in_the_words_of_the_trace()
     {
-        string text = ExploredWay.Write(s_bounds, s_steps);
-        var played = ExploredWay.Play(text);
+        string text = ExploredPath.Write(s_bounds, s_steps);
+        var played = ExploredPath.Replay(text);
         Assert.Null(played.Detail);
         Assert.True(played.Whole);
         Assert.Equal(s_steps, played.Trace);
@@ -31,7 +31,7 @@ public class ExploredWayTests
     [Fact]
     public void A_step_that_is_not_possible_is_named()
     {
-        var e = Assert.Throws<FormatException>(() => ExploredWay.Play(ExploredWay.Write(s_bounds, [s_steps[0], "durable n2: term 1, vote n1"])));
+        var e = Assert.Throws<FormatException>(() => ExploredPath.Replay(ExploredPath.Write(s_bounds, [s_steps[0], "durable n2: term 1, vote n1"])));
         Assert.Contains("line 3", e.Message, StringComparison.Ordinal);
     }
 
@@ -39,7 +39,7 @@ public class ExploredWayTests
     [Fact]
     public void No_more_than_the_bounds_is_possible()
     {
-        var e = Assert.Throws<FormatException>(() => ExploredWay.Play(ExploredWay.Write(s_bounds with { Timeouts = 0 }, s_steps)));
+        var e = Assert.Throws<FormatException>(() => ExploredPath.Replay(ExploredPath.Write(s_bounds with { Timeouts = 0 }, s_steps)));
         Assert.Contains("line 2", e.Message, StringComparison.Ordinal);
     }
 
@@ -48,5 +48,5 @@ public class ExploredWayTests
     [InlineData("explore members=9")]
     [InlineData("explore protocol=other")]
     [InlineData("explore what=1")]
-    public void A_first_line_that_is_none_is_refused(string line) => Assert.Throws<FormatException>(() => ExploredWay.Play(line));
+    public void A_first_line_that_is_none_is_refused(string line) => Assert.Throws<FormatException>(() => ExploredPath.Replay(line));
 }

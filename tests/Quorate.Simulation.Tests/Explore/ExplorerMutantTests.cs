@@ -55,7 +55,7 @@ public class ExplorerMutantTests(ITestOutputHelper output)
 
         // The way shows it again, from its file.
         Kernel.Mutants.Planted = mutant;
-        var played = ExploredWay.Play(ExploredWay.Write(bounds, found.Trace));
+        var played = ExploredPath.Replay(ExploredPath.Write(bounds, found.Trace));
         Assert.Equal(promise, played.Broken);
 
         var honest = new Explorer(bounds with { Depth = found.Reached.Depth }).Run();

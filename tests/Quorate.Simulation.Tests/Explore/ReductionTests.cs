@@ -6,7 +6,7 @@ namespace Quorate.Simulation.Tests.Explore;
 [Trait("Tier", "Slow")]
 public class ReductionTests
 {
-    private static readonly Dictionary<string, (List<Explored> Depths, Exploration Found)> s_all = [];
+    private static readonly Dictionary<string, (List<ExplorationProgress> Depths, Exploration Found)> s_all = [];
 
     /// <summary>Without the reduction PBFT's world takes half a minute: ./test --full has it.</summary>
     public static IEnumerable<object[]> Worlds =>
@@ -51,12 +51,12 @@ public class ReductionTests
     }
 
     /// <summary>Every step in every order, searched once for both tests.</summary>
-    private static (List<Explored> Depths, Exploration Found) All(string world, ExploreBounds bounds) =>
+    private static (List<ExplorationProgress> Depths, Exploration Found) All(string world, ExploreBounds bounds) =>
         s_all.TryGetValue(world, out var all) ? all : s_all[world] = Depths(bounds with { Reductions = Reductions.None });
 
-    private static (List<Explored> Depths, Exploration Found) Depths(ExploreBounds bounds)
+    private static (List<ExplorationProgress> Depths, Exploration Found) Depths(ExploreBounds bounds)
     {
-        var depths = new List<Explored>();
+        var depths = new List<ExplorationProgress>();
         var found = new Explorer(bounds).Run(depths.Add);
         Assert.Null(found.Detail);
         Assert.True(found.Whole);

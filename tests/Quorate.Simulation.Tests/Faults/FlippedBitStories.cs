@@ -38,7 +38,7 @@ public class FlippedBitStories
         {
             string begin = Plays.Lone() + Invariant($"X set /b b{i}\nrun 300ms\nkill n1\ndisk n1 flip any log {i}\nstart n1\n");
             string whole = Invariant($"until n1 serves\nexpect node /a data first\nexpect node /b data b{i}\nexpect node /c data third\n");
-            if (Scenario.Play(begin + "expect n1 up\n").Broken is null) Plays.Holds(begin, whole);
+            if (Scenario.Run(begin + "expect n1 up\n").Broken is null) Plays.Holds(begin, whole);
             else
             {
                 refused++;

@@ -19,7 +19,7 @@ internal static class Plays
     /// <summary>Plays to its end; what came of it.</summary>
     public static string Holds(params string[] parts)
     {
-        var (text, broken) = Scenario.Play(string.Concat(parts.Select(p => p.EndsWith('\n') ? p : p + "\n")));
+        var (text, broken) = Scenario.Run(string.Concat(parts.Select(p => p.EndsWith('\n') ? p : p + "\n")));
         Assert.True(broken is null, text);
         return text;
     }

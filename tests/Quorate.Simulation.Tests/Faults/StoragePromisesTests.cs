@@ -164,7 +164,7 @@ public class StoragePromisesTests
     public void Gone_at_a_lone_member()
     {
         const string Anew = "kill n1\nwipe n1\nstart n1\nrun 3s\nexpect n1 serves\nclient Y n1\nY create /other\n";
-        var (_, broken) = Scenario.Play(Plays.Lone() + Anew);
+        var (_, broken) = Scenario.Run(Plays.Lone() + Anew);
         Assert.StartsWith("StateMachineSafety", broken, StringComparison.Ordinal);
     }
 
@@ -175,7 +175,7 @@ public class StoragePromisesTests
     [Fact]
     public void Gone_at_all()
     {
-        var (_, broken) = Scenario.Play(Plays.Three() + "kill n1 n2 n3\nwipe n1\nwipe n2\nwipe n3\nstart n1\nstart n2\nstart n3\nrun 5s\nexpect n1 serves\n");
+        var (_, broken) = Scenario.Run(Plays.Three() + "kill n1 n2 n3\nwipe n1\nwipe n2\nwipe n3\nstart n1\nstart n2\nstart n3\nrun 5s\nexpect n1 serves\n");
         Assert.StartsWith("ElectionSafety", broken, StringComparison.Ordinal);
     }
 

@@ -15,7 +15,7 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
     [Fact]
     public void A_broken_rule_ends_its_partition_at_one_member_only()
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(4);
         int bad = world.Clients[0].Partition;
         var member = world.LeaderOf(bad);
@@ -24,26 +24,26 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
         world.OthersWrite(Writes); // the other members serve the broken one, too
         Assert.True(member.Alive && member.Member.Sessions.Serving);
         Assert.Equal(3, member.Member.Groups!.All.Count);
-        string said = Assert.Single(world.Notes, n => n.Contains(NeighbourWorld.Planted, StringComparison.Ordinal));
+        string said = Assert.Single(world.Notes, n => n.Contains(NeighborWorld.Planted, StringComparison.Ordinal));
         output?.WriteLine(said);
-        Assert.Contains($"group shop, partition {bad}: the rule {NeighbourWorld.Planted} is broken", said, StringComparison.Ordinal);
+        Assert.Contains($"group shop, partition {bad}: the rule {NeighborWorld.Planted} is broken", said, StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_closed_partition_is_named_until_its_member_starts_again()
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(4);
         int bad = world.Clients[0].Partition;
         var member = world.LeaderOf(bad);
-        string trouble = $"partition {bad} is closed at member {member.Number}: the rule {NeighbourWorld.Planted} is broken";
+        string trouble = $"partition {bad} is closed at member {member.Number}: the rule {NeighborWorld.Planted} is broken";
         world.Break(member, bad);
         world.Until(() => world.Group!.Trouble.StartsWith(trouble, StringComparison.Ordinal), trouble);
         Restart(); // its records are bad enough to break again at once
         world.Until(() => member.Member.Groups!.FindClosed(bad) is not null, "it is closed again");
         world.OthersWrite(Writes);
         Assert.StartsWith(trouble, world.Group!.Trouble, StringComparison.Ordinal);
-        world.Mend(member, bad);
+        world.Repair(member, bad);
         Restart();
         world.Until(() => member.Member.Groups!.Find(bad) is { Sessions.Serving: true }, "it serves again");
         world.Until(() => world.Group!.Trouble.Length == 0, "nothing is wrong any more");
@@ -58,7 +58,7 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
     [Fact]
     public void A_partition_without_a_quorum_names_the_members_that_it_waits_for()
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(3, replicas: 1);
         int bad = world.Clients[0].Partition;
         var member = world.LeaderOf(bad);
@@ -73,7 +73,7 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
     [Fact]
     public void Nobody_hands_a_partition_to_a_member_where_it_is_closed()
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(3);
         world.Run(3_000_000); // by now those lead that should
         int bad = world.Clients[0].Partition;
@@ -93,7 +93,7 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
     public void A_partition_that_stands_still_does_not_fill_the_disk_for_all(bool hasNoQuorum)
     {
         const long capacity = 6 * 1024 * 1024;
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         foreach (var member in world.Members) member.Disk.Capacity = capacity;
         world.Form(4);
         int still = world.Clients[0].Partition;
@@ -114,7 +114,7 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
     [Fact]
     public void A_member_whose_disk_is_full_leads_no_partition()
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(4);
         foreach (var client in world.Clients) (client.ValueBytes, client.PauseMicros) = (12 * 1024, 4_000);
         var full = world.LeaderOf(world.Clients[0].Partition);
@@ -129,7 +129,7 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
     [Fact]
     public void A_partition_with_a_full_window_stops_nobody_else()
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(4);
         var client = world.Clients[0];
         var last = world.MemberOf(client);
@@ -146,7 +146,7 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
     [Fact]
     public void A_partition_with_very_much_to_do_is_not_felt_by_the_others()
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(4);
         var slow = world.Clients[0];
         (slow.AtOnce, slow.ValueBytes, slow.Keys, slow.PauseMicros) = (500, 16 * 1024, 500, 0);
@@ -161,14 +161,14 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
     [Fact]
     public void A_damaged_partition_without_other_copies_stays_closed_alone()
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(3, replicas: 1);
         int bad = world.Clients[0].Partition;
         var member = world.LeaderOf(bad);
         foreach (var client in world.Clients) client.AtOnce = 0;
         world.Run(500_000); // a batch that is the last one could be a torn write
         member.Kill();
-        NeighbourWorld.Damage(member, bad);
+        NeighborWorld.Damage(member, bad);
         member.Start();
         foreach (var client in world.Clients) client.AtOnce = 1;
         world.OthersWrite(Writes, bad);
@@ -178,7 +178,7 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
         string trouble = world.Group!.Trouble;
         output?.WriteLine(trouble);
         Assert.StartsWith($"partition {bad} is closed at member {member.Number}: entries", trouble, StringComparison.Ordinal);
-        world.MakeAnew();
+        world.Recreate();
         Assert.Empty(member.Member.Groups!.Closed);
     }
 }

@@ -13,9 +13,9 @@ public class CreationTests
     [Theory, InlineData("raft"), InlineData("multi-paxos"), InlineData("zab"), InlineData(GroupRow.PrimaryBackup)]
     public void A_large_group_serves_within_five_seconds_from_its_first_offer(string protocol)
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Start();
-        world.Founder.Create("shop", protocol, Partitions);
+        world.Operator.Create("shop", protocol, Partitions);
         world.Until(() => world.Members.All(static m => m.Member.Groups!.All.Count(static p => p.Sessions.Serving) == Partitions),
             "all serve");
         Assert.InRange(world.Schedule.NowMicros, 0, 5_000_000);
@@ -25,7 +25,7 @@ public class CreationTests
     [Fact]
     public void A_slow_disk_does_not_restart_the_creation()
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(1);
         world.Members[1].Disk.Stall(DiskQueue.Reads, world.Schedule.NowMicros + 7_000_000);
         world.Clients[0].AtOnce = 0;

@@ -10,7 +10,7 @@ public class HoldTests
     [Fact]
     public void Who_follows_serves_a_partition_in_which_nothing_happens()
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(3);
         foreach (var client in world.Clients) client.AtOnce = 0;
         world.Until(() => world.Members.All(static m => m.Member.Groups!.All.All(static p => p.Sessions.Serving)), "the first proofs come");
@@ -25,7 +25,7 @@ public class HoldTests
     [Theory, InlineData("raft"), InlineData("multi-paxos"), InlineData("zab")]
     public void A_partition_rests_while_nobody_has_a_session_there(string protocol)
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(1, protocol);
         var client = world.Clients[0];
         client.AtOnce = 0;
@@ -51,7 +51,7 @@ public class HoldTests
     [Fact]
     public void A_member_that_slept_answers_in_no_partition_before_it_has_read()
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(3);
         var member = world.Members[1];
         world.Until(() => member.Member.Groups!.All.Count(static p => p.Sessions is { Serving: true, IsSilent: false }) == 3,
@@ -65,7 +65,7 @@ public class HoldTests
     [Fact]
     public void Who_serves_a_partition_no_more_lets_its_clients_go_and_no_others()
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(2);
         var (lost, other) = (world.Clients[0], world.Clients[1]);
         var last = world.MemberOf(lost);
@@ -83,7 +83,7 @@ public class HoldTests
     [Fact]
     public void A_name_is_free_when_no_client_can_believe_in_what_it_held_there()
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(1);
         world.Delete();
         world.Until(() => world.Members.All(static m => m.Member.Groups!.All.Count == 0), "all have ended it");

@@ -14,7 +14,7 @@ public class LifeTests
     [Fact]
     public void Who_starts_with_an_older_copy_takes_part_in_no_partition()
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(2);
         var member = world.Members[2];
         member.Kill();
@@ -40,7 +40,7 @@ public class LifeTests
     [Fact]
     public void A_group_begins_when_the_disk_of_each_member_has_its_record()
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(1);
         var slow = world.Members[1];
         long until = world.Schedule.NowMicros + 2_000_000;
@@ -53,7 +53,7 @@ public class LifeTests
     [Fact]
     public void A_member_alone_founds_many_partitions_at_the_first_offer()
     {
-        var world = new NeighbourWorld(1);
+        var world = new NeighborWorld(1);
         world.Form(16);
         Assert.Equal(1, world.Group!.Partitions[0].Number);
     }
@@ -62,7 +62,7 @@ public class LifeTests
     [Fact]
     public void Members_without_replicas_write_down_that_there_are_groups()
     {
-        var world = new NeighbourWorld(4);
+        var world = new NeighborWorld(4);
         foreach (var member in world.Members) member.AnnouncesRules = false; // that level would raise every directory's format, too
         world.Form(1, replicas: 3);
         Assert.Single(world.Members, static m => m.Member.Groups!.All.Count == 0);
@@ -76,7 +76,7 @@ public class LifeTests
     [Fact]
     public void After_a_power_cut_a_partition_is_where_it_had_moved()
     {
-        var world = new NeighbourWorld(4);
+        var world = new NeighborWorld(4);
         world.Form(1, replicas: 3);
         var partition = world.Clients[0].Partition;
         var former = world.Members.First(m => m.Member.Groups!.Find(partition) is not null);
@@ -99,7 +99,7 @@ public class LifeTests
     [Theory, InlineData(100), InlineData(8 * 1024)]
     public void A_dead_backup_takes_no_client_away(int valueBytes)
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(1, GroupRow.PrimaryBackup);
         var client = world.Clients[0];
         (client.AtOnce, client.ValueBytes) = (2, valueBytes);

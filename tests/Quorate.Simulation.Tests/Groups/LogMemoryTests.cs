@@ -10,9 +10,9 @@ public class LogMemoryTests
 {
     private const long Never = 1L << 40;
 
-    private static NeighbourWorld WorldWith(long budget)
+    private static NeighborWorld WorldWith(long budget)
     {
-        var world = new NeighbourWorld(3) { SnapshotBytes = Never, TrailingBytes = Never };
+        var world = new NeighborWorld(3) { SnapshotBytes = Never, TrailingBytes = Never };
         foreach (var member in world.Members) member.Memory = new MemoryLimits(budget, MemoryLimits.Max);
         return world;
     }

@@ -10,7 +10,7 @@ public class LossTests
     [Theory, InlineData("raft"), InlineData("primary-backup")]
     public void A_partition_in_memory_begins_again_when_who_may_have_it_is_removed(string protocol)
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(1, protocol, replicas: 2, storage: GroupRow.Memory);
         var former = world.Group!.Partitions[0];
         var holders = former.Present.Members.Select(m => world.Members[m.Id.Value - 1]).ToArray();

@@ -9,7 +9,7 @@ public class LostCatalogueTests
     [Fact]
     public void Partitions_that_the_catalogue_has_lost_live_on_and_nobody_gets_their_numbers()
     {
-        var world = new NeighbourWorld(3) { SnapshotBytes = 1 << 30 };
+        var world = new NeighborWorld(3) { SnapshotBytes = 1 << 30 };
         world.Form(2);
         world.LoseCatalog();
         var next = world.Make("bank");
@@ -22,7 +22,7 @@ public class LostCatalogueTests
     [Fact]
     public void Their_groups_name_stays_taken()
     {
-        var world = new NeighbourWorld(3) { SnapshotBytes = 1 << 30 };
+        var world = new NeighborWorld(3) { SnapshotBytes = 1 << 30 };
         world.Form(1);
         world.LoseCatalog();
         Assert.Contains("of an earlier group of this name", world.Make("shop").Trouble, StringComparison.Ordinal);

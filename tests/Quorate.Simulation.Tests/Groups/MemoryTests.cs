@@ -10,7 +10,7 @@ public class MemoryTests
     [Theory, InlineData(1UL, "raft"), InlineData(2UL, "zab"), InlineData(3UL, "multi-paxos")]
     public void Writes_stop_at_the_smallest_reachable_budget_and_a_member_that_was_away_still_catches_up(ulong seed, string protocol)
     {
-        var (world, chance) = (new NeighbourWorld(3, seed), new Prng(seed));
+        var (world, chance) = (new NeighborWorld(3, seed), new Prng(seed));
         var small = world.Members[(int)chance.Below(3)];
         foreach (var member in world.Members)
             member.Memory = new MemoryLimits(chance.Between(1_500_000, 1_800_000) + (member == small ? 0 : 1_000_000), MemoryLimits.Max);

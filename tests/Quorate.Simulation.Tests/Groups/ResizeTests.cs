@@ -46,7 +46,7 @@ public class ResizeTests
         foreach (int replicas in (int[])[1, 3, 1, 3])
         {
             world.Clients[0].ValueBytes = replicas == 1 ? 100 : 4_000; // so that the earlier replicas have snapshots, too
-            world.Founder.SetReplicas(Shop, replicas);
+            world.Operator.SetReplicas(Shop, replicas);
             AwaitReplicas(world, replicas);
         }
         var returned = world.Members.Where(static m => m.Member.Groups!.FindAssignment(1)!.Incarnation > 0).ToList();
@@ -75,7 +75,7 @@ public class ResizeTests
         world.Until(() => returning.Member.Groups!.All.Count == 0, "it gives the partition up");
         AssertServes(world);
         Assert.Null(world.Ask(MembershipChange.Keep, returning));
-        world.Founder.SetReplicas(Shop, 4);
+        world.Operator.SetReplicas(Shop, 4);
         world.Until(() => returning.Member.Groups!.All.Count == 1, "it takes the partition back", stepMicros: 20);
         foreach (var other in world.Members.Except([returning, stale])) other.Kill();
         Assert.Equal(0, returning.Store!.Journal.Find(1)!.Map.Last);
@@ -123,7 +123,7 @@ public class ResizeTests
         world.Until(() => member.Member.Groups!.All.Count == 0, "it is drained");
         Assert.Null(world.Ask(MembershipChange.Keep, member));
         Assert.Empty(world.Group!.Drained);
-        world.Founder.SetReplicas(Shop, 4);
+        world.Operator.SetReplicas(Shop, 4);
         AwaitReplicas(world, 4);
     }
 
@@ -137,7 +137,7 @@ public class ResizeTests
         if (replicas > 0)
         {
             Assert.Contains("--replicas 2", world.Ask(MembershipChange.Remove, dead), StringComparison.Ordinal);
-            world.Founder.SetReplicas(Shop, 2);
+            world.Operator.SetReplicas(Shop, 2);
         }
         world.Remove(dead);
         AwaitReplicas(world, 2);
@@ -150,7 +150,7 @@ public class ResizeTests
     {
         var world = Formed(3, 1);
         world.Members[2].Kill();
-        world.Founder.Create("bank", "raft", 2, replicas: 3);
+        world.Operator.Create("bank", "raft", 2, replicas: 3);
         world.Until(() => world.Group is { Name: "bank", State: GroupState.Listed, Trouble.Length: > 0 }, "it says what it lacks");
         Assert.EndsWith("start member 3", world.Group!.Trouble, StringComparison.Ordinal);
         world.Members[2].Start();
@@ -166,14 +166,14 @@ public class ResizeTests
         AssertRefused("4 replicas need 4 members", f => f.Create("bank", "raft", 1, replicas: 4));
         AssertRefused("there is no other member", f => f.SetReplicas(Shop, 4));
         Assert.Equal(version, world.Members[0].Member.Groups!.Catalog.Version);
-        world.Founder.Create("bank", "raft", Placement.MaxReplicas - 2);
+        world.Operator.Create("bank", "raft", Placement.MaxReplicas - 2);
         world.Until(() => world.Group!.Name == "bank", "the largest group that fits is accepted");
 
-        void AssertRefused(string reason, Action<GroupFounder> ask)
+        void AssertRefused(string reason, Action<GroupOperator> ask)
         {
-            ask(world.Founder);
-            world.Until(() => world.Founder.Open == 0, "it is answered");
-            Assert.Contains(reason, world.Founder.Refusal, StringComparison.Ordinal);
+            ask(world.Operator);
+            world.Until(() => world.Operator.Open == 0, "it is answered");
+            Assert.Contains(reason, world.Operator.Refusal, StringComparison.Ordinal);
         }
     }
 
@@ -181,23 +181,23 @@ public class ResizeTests
     public void Of_two_concurrent_groups_that_do_not_fit_together_the_second_is_refused()
     {
         var world = Formed(3, 2);
-        world.Founder.Create("bank", "raft", 1);
-        world.Founder.Create("depot", "raft", Placement.MaxReplicas - 2);
-        world.Until(() => world.Founder.Open == 0, "both are answered");
-        Assert.Matches("cannot create group \"depot\".*do not fit", world.Founder.Refusal);
+        world.Operator.Create("bank", "raft", 1);
+        world.Operator.Create("depot", "raft", Placement.MaxReplicas - 2);
+        world.Until(() => world.Operator.Open == 0, "both are answered");
+        Assert.Matches("cannot create group \"depot\".*do not fit", world.Operator.Refusal);
         Assert.DoesNotContain(world.Members[0].Member.Groups!.Catalog.Groups, static g => g.Name == "depot");
     }
 
-    private static NeighbourWorld Formed(int members, int partitions, string protocol = "raft", int replicas = 0,
+    private static NeighborWorld Formed(int members, int partitions, string protocol = "raft", int replicas = 0,
         string storage = GroupRow.Disk)
     {
-        var world = new NeighbourWorld(members);
+        var world = new NeighborWorld(members);
         world.Form(partitions, protocol, replicas, storage);
         foreach (var client in world.Clients) client.PauseMicros = 50_000;
         return world;
     }
 
-    private static void AwaitReplicas(NeighbourWorld world, int replicas)
+    private static void AwaitReplicas(NeighborWorld world, int replicas)
     {
         world.Until(() => world.Group!.Partitions.All(p => !p.IsMoving && p.Present.Members.Length == replicas
             && world.Members.Count(m => m.Alive && m.Member.Groups!.Find(p.Number) is { Sessions.Serving: true }) == replicas),
@@ -206,5 +206,5 @@ public class ResizeTests
     }
 
     /// <summary>The world compares the states of all replicas at every position, so a write also proves that nothing was lost.</summary>
-    private static void AssertServes(NeighbourWorld world) => world.OthersWrite(20);
+    private static void AssertServes(NeighborWorld world) => world.OthersWrite(20);
 }

@@ -15,7 +15,7 @@ public class SharingTests
     [InlineData("raft", true), InlineData("multi-paxos", true), InlineData(GroupRow.PrimaryBackup, true), InlineData("zab", false)]
     public void The_others_share_what_a_killed_member_led(string protocol, bool atOnce)
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         world.Form(6, protocol);
         foreach (var client in world.Clients) client.AtOnce = 0;
         world.Until(() => world.Members.All(static m => Leads(m) == 2), "all lead alike");
@@ -34,7 +34,7 @@ public class SharingTests
     [Fact]
     public void Entries_go_first_where_clients_wait()
     {
-        var world = new NeighbourWorld(3) { SnapshotBytes = AllOfIt, TrailingBytes = AllOfIt, RecentBytes = AllOfIt };
+        var world = new NeighborWorld(3) { SnapshotBytes = AllOfIt, TrailingBytes = AllOfIt, RecentBytes = AllOfIt };
         var (away, leader, partitions) = LeaveBehind(world, Writes);
         var (idle, used) = (partitions[..^1], partitions[^1]);
         foreach (int p in idle) world.ClientOf(p).Close();
@@ -56,7 +56,7 @@ public class SharingTests
     {
         for (int used = 0; used < 3; used++)
         {
-            var world = new NeighbourWorld(3);
+            var world = new NeighborWorld(3);
             var (away, leader, partitions) = LeaveBehind(world, writes: 30);
             leader.Disk.Stall(DiskQueue.Reads, world.Schedule.NowMicros + 1_500_000); // the first body gets no further
             away.Start();
@@ -72,7 +72,7 @@ public class SharingTests
     [Fact]
     public void A_snapshot_is_chosen_when_its_turn_comes()
     {
-        var world = new NeighbourWorld(3) { RecentBytes = AllOfIt }; // the stall must not hold up entries that are read to be applied
+        var world = new NeighborWorld(3) { RecentBytes = AllOfIt }; // the stall must not hold up entries that are read to be applied
         var (away, leader, partitions) = LeaveBehind(world, writes: 100); // so many that each partition needs a snapshot at once
         leader.Disk.Stall(DiskQueue.Reads, world.Schedule.NowMicros + 1_500_000); // the first body gets no further
         away.Start();
@@ -92,11 +92,11 @@ public class SharingTests
     }
 
     /// <summary>What a member said of the snapshots that it began to send.</summary>
-    private static List<string> Sent(NeighbourWorld world, SimMember from, SimMember to) => world.Notes.FindAll(n =>
+    private static List<string> Sent(NeighborWorld world, SimMember from, SimMember to) => world.Notes.FindAll(n =>
         n.StartsWith($"n{from.Number} group", StringComparison.Ordinal) && n.EndsWith($"bytes) to n{to.Number}", StringComparison.Ordinal));
 
     /// <summary>A member is down while the three partitions that another one leads write so much.</summary>
-    private static (SimMember Away, SimMember Leader, int[] Partitions) LeaveBehind(NeighbourWorld world, int writes)
+    private static (SimMember Away, SimMember Leader, int[] Partitions) LeaveBehind(NeighborWorld world, int writes)
     {
         world.Form(6);
         foreach (var client in world.Clients) client.AtOnce = 0;

@@ -13,7 +13,7 @@ public class ReadinessTests
     [Fact]
     public void A_member_with_an_empty_disk_is_ready_when_it_has_its_vote_back()
     {
-        var world = new NeighbourWorld(3);
+        var world = new NeighborWorld(3);
         foreach (var member in world.Members) member.Start();
         world.Until(() => world.Members.All(IsReady), "all are ready");
         var wiped = world.Members[2];
@@ -72,9 +72,9 @@ public class ReadinessTests
         Assert.InRange(TimeToReady(world, world.Members[0]), 0, Readiness.ElectionMicros / 2);
     }
 
-    internal static NeighbourWorld Formed(int members, string protocol, string storage, int replicas = 0)
+    internal static NeighborWorld Formed(int members, string protocol, string storage, int replicas = 0)
     {
-        var world = new NeighbourWorld(members);
+        var world = new NeighborWorld(members);
         world.Form(1, protocol, replicas, storage);
         world.Clients[0].PauseMicros = 500_000;
         world.Until(() => world.Members.All(IsHealthy), "the cluster is healthy");
@@ -82,7 +82,7 @@ public class ReadinessTests
     }
 
     /// <summary>Measures the simulated time by which readiness follows serving.</summary>
-    private static long TimeToReady(NeighbourWorld world, SimMember member)
+    private static long TimeToReady(NeighborWorld world, SimMember member)
     {
         world.Until(() => member.Member.Serving, "it serves");
         long since = world.Schedule.NowMicros;

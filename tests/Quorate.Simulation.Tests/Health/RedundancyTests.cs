@@ -56,7 +56,7 @@ public class RedundancyTests
         world.Until(() => world.Notes.Exists(static line =>
             line.Contains("disconnected: partition 1 does not serve at this member", StringComparison.Ordinal)), "the log names it");
 
-        world.Founder.Delete(world.Group!.Name);
+        world.Operator.Delete(world.Group!.Name);
         world.Until(() => world.Group is { State: GroupState.Leaving } group && group.Trouble.Contains("--force", StringComparison.Ordinal),
             "the deleted group says how to free its name");
     }

@@ -64,15 +64,15 @@ public class StaleBackupTests
         world.Run(30_000_000);
         Assert.Contains($"groups promote shop --partition 1 --member {backup.Number}", world.Group!.Trouble, StringComparison.Ordinal);
 
-        world.DigestsOf(First).BeginAnew(); // the promotion replaces the entries that only the primary had
-        world.Founder.Promote("shop", First, backup.Number);
-        world.Until(() => world.Founder.Open == 0, "the operator has an answer");
-        Assert.Equal("", world.Founder.Refusal);
+        world.DigestsOf(First).Reset(); // the promotion replaces the entries that only the primary had
+        world.Operator.Promote("shop", First, backup.Number);
+        world.Until(() => world.Operator.Open == 0, "the operator has an answer");
+        Assert.Equal("", world.Operator.Refusal);
         primary.Start();
         AssertContinues(world, applied);
     }
 
-    private static void AssertContinues(NeighbourWorld world, long applied)
+    private static void AssertContinues(NeighborWorld world, long applied)
     {
         world.OthersWrite(3);
         world.Until(() => world.Members.All(MaintenanceWorld.IsHealthy), "the cluster is healthy");
@@ -84,7 +84,7 @@ public class StaleBackupTests
 
     private static long AppliedAt(SimMember member) => member.Member.Groups!.Find(First)!.Sessions.AppliedIndex;
 
-    private (NeighbourWorld World, SimMember Backup) Formed(int replicas)
+    private (NeighborWorld World, SimMember Backup) Formed(int replicas)
     {
         var world = ReadinessTests.Formed(3, GroupRow.PrimaryBackup, GroupRow.Memory, replicas);
         var backup = world.Members.First(m => m.Member.Groups!.All.Count > 0 && m != world.LeaderOf(First));
@@ -101,14 +101,14 @@ public class StaleBackupTests
     private byte[]? Filter(string from, FrameKind kind, ReadOnlySpan<byte> body) =>
         _dropsFrames && kind == FrameKind.Partition ? [0, 1, 1, 0, .. body[sizeof(int)..]] : null;
 
-    private void FallBehind(NeighbourWorld world, SimMember backup)
+    private void FallBehind(NeighborWorld world, SimMember backup)
     {
         _dropsFrames = true;
         world.OthersWrite(5);
         Assert.True(AppliedAt(backup) < AppliedAt(world.LeaderOf(First)));
     }
 
-    private void RestartOthers(NeighbourWorld world, SimMember backup)
+    private void RestartOthers(NeighborWorld world, SimMember backup)
     {
         var others = world.Members.Where(m => m != backup).ToList();
         others.ForEach(static m => m.Kill());

@@ -14,18 +14,18 @@ public partial class PictureTests
     public void A_picture_has_lanes_messages_disks_operations_roles_and_faults(WorldKind kind)
     {
         var options = Options(kind);
-        var story = new Story();
-        var outcome = SimRun.Run(3, options with { Story = story });
+        var story = new RunTimeline();
+        var outcome = SimRun.Run(3, options with { Timeline = story });
         Assert.Equal(SimRun.Run(3, options), outcome);
         Assert.Contains("n1", story.Lanes);
         Assert.Contains("c1", story.Lanes);
         Assert.Contains(story.Messages, m => m.Arrived > m.Sent);
         Assert.Contains(story.Messages, m => m.Text.StartsWith("Append t", StringComparison.Ordinal)); // what a message says, not how long it is
-        foreach (var kindOf in (Stretch[])[Stretch.Role, Stretch.Disk, Stretch.Operation]) Assert.Contains(story.Spans, s => s.Kind == kindOf && s.To > s.From);
-        Assert.Contains(story.Spans, s => s.Kind == Stretch.Role && s.Text.StartsWith("Leader", StringComparison.Ordinal));
-        Assert.Contains(story.Marks, m => m.Kind == Moment.Fault);
+        foreach (var kindOf in (TimelineSpanKind[])[TimelineSpanKind.Role, TimelineSpanKind.Disk, TimelineSpanKind.Operation]) Assert.Contains(story.Spans, s => s.Kind == kindOf && s.To > s.From);
+        Assert.Contains(story.Spans, s => s.Kind == TimelineSpanKind.Role && s.Text.StartsWith("Leader", StringComparison.Ordinal));
+        Assert.Contains(story.Marks, m => m.Kind == TimelineMarkKind.Fault);
 
-        string page = Page.Of(story, outcome, "a world", "./quorate sim --seed 3");
+        string page = TimelinePage.Of(story, outcome, "a world", "./quorate sim --seed 3");
         using var data = JsonDocument.Parse(DataElement().Match(page).Groups[1].Value);
         Assert.Equal(story.Messages.Count, data.RootElement.GetProperty("messages").GetArrayLength());
         Assert.DoesNotContain("http:", page, StringComparison.Ordinal);
@@ -36,32 +36,32 @@ public partial class PictureTests
     [Fact]
     public void A_world_of_registers_is_drawn_too()
     {
-        var story = new Story();
-        var outcome = SimRun.Run(3, Options(WorldKind.Cas) with { Story = story });
+        var story = new RunTimeline();
+        var outcome = SimRun.Run(3, Options(WorldKind.Cas) with { Timeline = story });
         Assert.Equal(SimRun.Run(3, Options(WorldKind.Cas)), outcome);
         Assert.Contains(story.Messages, m => m.Arrived > m.Sent && m.Text.Length > 0);
-        Assert.Contains(story.Spans, s => s.Kind == Stretch.Operation && s.To > s.From && s.Text.StartsWith("Write k", StringComparison.Ordinal));
-        Assert.Contains(story.Spans, s => s.Kind == Stretch.Disk);
+        Assert.Contains(story.Spans, s => s.Kind == TimelineSpanKind.Operation && s.To > s.From && s.Text.StartsWith("Write k", StringComparison.Ordinal));
+        Assert.Contains(story.Spans, s => s.Kind == TimelineSpanKind.Disk);
     }
 
     [Fact]
     public void Words_of_a_world_cannot_end_the_page()
     {
-        var story = new Story();
-        story.Happens("n1", Moment.Note, 1, "</script><b>");
-        string page = Page.Of(story, new SimOutcome(1, 0, "P", "</script>", 2, 0, 0, 0, 0, new FaultTally()), "t", "c");
+        var story = new RunTimeline();
+        story.Happens("n1", TimelineMarkKind.Note, 1, "</script><b>");
+        string page = TimelinePage.Of(story, new SimOutcome(1, 0, "P", "</script>", 2, 0, 0, 0, 0, new FaultTally()), "t", "c");
         Assert.Equal(2, Regex.Count(page, "</script>"));
     }
 
     [Fact]
     public void Of_very_much_the_last_is_kept()
     {
-        var story = new Story();
+        var story = new RunTimeline();
         long last = 0;
-        for (int i = 0; i < Story.MaxMessages * 3; i++) last = story.Sent("n1", "n2", i, "m");
+        for (int i = 0; i < RunTimeline.MaxMessages * 3; i++) last = story.Sent("n1", "n2", i, "m");
         story.Arrived(last, 1_000_000);
         story.Arrived(0, 5); // long gone
-        Assert.True(story.Messages.Count <= Story.MaxMessages * 2 && story.LeftOut >= Story.MaxMessages);
+        Assert.True(story.Messages.Count <= RunTimeline.MaxMessages * 2 && story.LeftOut >= RunTimeline.MaxMessages);
         Assert.Equal(1_000_000, story.Messages[^1].Arrived);
         Assert.DoesNotContain(story.Messages, m => m.Arrived == 5);
     }
@@ -69,14 +69,14 @@ public partial class PictureTests
     [ChromiumFact]
     public void A_browser_draws_it_and_an_event_can_be_selected()
     {
-        var story = new Story();
-        var outcome = SimRun.Run(3, Options(WorldKind.Core) with { Story = story });
-        story.Happens("faults", Moment.Breach, outcome.SimulatedMicros, "a breach for the picture's sake");
+        var story = new RunTimeline();
+        var outcome = SimRun.Run(3, Options(WorldKind.Core) with { Timeline = story });
+        story.Happens("faults", TimelineMarkKind.Breach, outcome.SimulatedMicros, "a breach for the picture's sake");
         var folder = Directory.CreateTempSubdirectory("picture");
         try
         {
             string file = Path.Combine(folder.FullName, "p.html");
-            File.WriteAllText(file, Page.Of(story, outcome with { Broken = "Sake", Detail = "for the picture's" }, "a world", "none").Replace("</body>", Hand + "</body>", StringComparison.Ordinal));
+            File.WriteAllText(file, TimelinePage.Of(story, outcome with { Broken = "Sake", Detail = "for the picture's" }, "a world", "none").Replace("</body>", Hand + "</body>", StringComparison.Ordinal));
             string dom = Dom(file + "#from=0&to=400000&event=5", folder.FullName);
             int drawn = int.Parse(Regex.Match(dom, "data-drawn=\"([0-9]+)\"").Groups[1].Value, System.Globalization.CultureInfo.InvariantCulture);
             Assert.True(drawn > 20, $"{drawn} things were drawn");

@@ -11,7 +11,7 @@ public class CatalogueTests
     [Fact]
     public void Every_row_names_a_rule_a_source_a_promise_and_a_way()
     {
-        Assert.All(PlantedBugCatalog.All, b => Assert.True(b.Rule.Length > 0 && b.Whose.Length > 0 && b.Promise.Length > 0 && b.Hunts.Count > 0, b.Name));
+        Assert.All(PlantedBugCatalog.All, b => Assert.True(b.Rule.Length > 0 && b.Origin.Length > 0 && b.Promise.Length > 0 && b.Methods.Count > 0, b.Name));
         Assert.Equal(PlantedBugCatalog.All.Count, PlantedBugCatalog.All.Select(b => b.Name).Distinct().Count());
     }
 
@@ -21,7 +21,7 @@ public class CatalogueTests
 
     [Fact]
     public void Every_play_that_is_named_is_there() =>
-        Assert.All(PlantedBugCatalog.All.SelectMany(b => b.Hunts).Where(h => h.Place == HuntPlace.Play), h => Assert.True(File.Exists(Path.Combine(Tests(), "Scenarios", h.Name + ".txt")), h.Name));
+        Assert.All(PlantedBugCatalog.All.SelectMany(b => b.Methods).Where(h => h.Tool == DetectionTool.Play), h => Assert.True(File.Exists(Path.Combine(Tests(), "Scenarios", h.Name + ".txt")), h.Name));
 
     [Fact]
     public void The_page_holds_the_catalogue()

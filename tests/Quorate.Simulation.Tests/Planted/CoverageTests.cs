@@ -29,7 +29,7 @@ public class CoverageTests
         var tally = new CoverageTally();
         for (ulong seed = 1; seed <= 4; seed++) tally.Add(SimRun.Run(seed, new SimOptions()));
         Assert.Equal(4, tally.Seeds);
-        int Named(string name) => tally.Book!.Names.ToList().IndexOf(name);
+        int Named(string name) => tally.Classifier!.Names.ToList().IndexOf(name);
         Assert.Equal(4, tally.SeedsOf(Named("AppendEntries"), Role.Follower));
         Assert.Equal(4, tally.SeedsOf(Named("AppendEntries"), Role.Follower, Named("AppendAccepted"))); // it leaves when the disk is done
         Assert.Equal(0, tally.SeedsOf(Named("VoteGranted"), Role.Learner));

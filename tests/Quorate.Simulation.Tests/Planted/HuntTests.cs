@@ -22,7 +22,7 @@ public class HuntTests(ITestOutputHelper output)
     [Theory, MemberData(nameof(Planted))]
     public void Is_caught_and_the_true_code_is_not(string name)
     {
-        var caught = MutantHunt.Run(PlantedBugCatalog.Find(name)!, seenFirst: !Amounts.Full, static () => false);
+        var caught = MutantDetector.Run(PlantedBugCatalog.Find(name)!, seenFirst: !Amounts.Full, static () => false);
         Assert.True(caught.By is { Simulated: true }, $"{name} was not caught");
         Assert.True(caught.Honest is null, $"without any planted bug the same world breaks: {caught.Honest}");
         output.WriteLine($"{name}: {caught.By}: {caught.Broken} (seed {caught.Seed})");

@@ -12,7 +12,7 @@ public class ScenarioTests
     public void Plays_as_written(string name)
     {
         string file = Path.Combine(Folder(), name + ".txt"), written = File.ReadAllText(file);
-        var (played, broken) = Scenario.Play(written);
+        var (played, broken) = Scenario.Run(written);
         if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1") File.WriteAllText(file, played);
         else Assert.Equal(written, played);
         Assert.True(broken is null, broken);

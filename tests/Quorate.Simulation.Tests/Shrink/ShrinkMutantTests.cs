@@ -22,12 +22,12 @@ public class ShrinkMutantTests(ITestOutputHelper output)
         var broken = FirstBroken(options);
         var shrunk = Shrinker.Shrink(broken, options, tries: kind == WorldKind.Served ? 60 : 700, () => false);
         Assert.NotNull(shrunk);
-        string text = (shrunk.Play with { Mutant = mutant.ToString() }).Write($"{kind} seed {broken.Seed}: {shrunk.Before.To(shrunk.After)}");
+        string text = (shrunk.Scenario with { Mutant = mutant.ToString() }).Write($"{kind} seed {broken.Seed}: {shrunk.Before.To(shrunk.After)}");
         output.WriteLine($"{shrunk.Tries} worlds, {(shrunk.Whole ? "nothing more can go" : "ended early")}\n{text}");
         Assert.Equal(broken.Broken, shrunk.Outcome.Broken);
         Assert.True(shrunk.After.Faults <= mostFaults && shrunk.After.Turns <= shrunk.Before.Turns, shrunk.Before.To(shrunk.After));
 
-        var read = WorldPlay.Read(text);
+        var read = SeededScenario.Read(text);
         Assert.Null(read.Run(null, out var again));
         Assert.Equal((shrunk.Outcome.Hash, shrunk.Outcome.Broken, shrunk.Outcome.Detail), (again.Hash, again.Broken, again.Detail));
         Assert.Null((read with { Mutant = null, Promise = null }).Run(null, out _)); // the true code keeps every promise in it
@@ -40,8 +40,8 @@ public class ShrinkMutantTests(ITestOutputHelper output)
         foreach (string file in Directory.GetFiles(Folder(), "*.txt").Order(StringComparer.Ordinal))
         {
             string text = File.ReadAllText(file);
-            if (!WorldPlay.Is(text)) continue;
-            Assert.Null(WorldPlay.Read(text).Run(null, out var outcome));
+            if (!SeededScenario.Is(text)) continue;
+            Assert.Null(SeededScenario.Read(text).Run(null, out var outcome));
             if (outcome.Broken is not null) played++;
         }
         Assert.True(played > 0);

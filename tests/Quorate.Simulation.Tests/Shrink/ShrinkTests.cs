@@ -12,7 +12,7 @@ public class ShrinkTests
     {
         var wanted = Enumerable.Range(1, needed).Select(i => i * 29).ToList();
         int tries = 0;
-        var least = Reduce.Min(Enumerable.Range(0, 100).ToList(), part => { tries++; return wanted.TrueForAll(part.Contains); }, () => false);
+        var least = DeltaDebugger.Min(Enumerable.Range(0, 100).ToList(), part => { tries++; return wanted.TrueForAll(part.Contains); }, () => false);
         Assert.Equal(wanted, least);
         Assert.True(tries < 200, $"{tries} tries");
     }
@@ -21,7 +21,7 @@ public class ShrinkTests
     public void A_search_that_is_ended_keeps_the_smallest_so_far()
     {
         int tries = 0;
-        var least = Reduce.Min(Enumerable.Range(0, 64).ToList(), part => { tries++; return part.Contains(0); }, () => tries >= 4);
+        var least = DeltaDebugger.Min(Enumerable.Range(0, 64).ToList(), part => { tries++; return part.Contains(0); }, () => tries >= 4);
         Assert.Equal(4, tries);
         Assert.True(least.Count is > 1 and < 64 && least.Contains(0), $"{least.Count}");
     }
@@ -34,12 +34,12 @@ public class ShrinkTests
         {
             var record = new WorldRecord();
             var drawn = SimRun.Run(seed, options with { Record = record });
-            string text = new WorldPlay(seed, options with { Script = record.Script() }, null).Write("a page: a sentence");
-            var read = WorldPlay.Read(text);
+            string text = new SeededScenario(seed, options with { Script = record.Script() }, null).Write("a page: a sentence");
+            var read = SeededScenario.Read(text);
             Assert.Null(read.Run(null, out var said));
             Assert.Equal(drawn.Hash, said.Hash);
             Assert.Equal(text, read.Write("a page: a sentence"));
-            Assert.Equal((text, null), Scenario.Play(text));
+            Assert.Equal((text, null), Scenario.Run(text));
         }
     }
 
@@ -52,7 +52,7 @@ public class ShrinkTests
     [InlineData("world core seed=1 faults=10ms\nkill n1\nexpect holds", "no such command of a seeded world")]
     public void What_a_file_says_wrong_is_said(string script, string wrong)
     {
-        var (text, broken) = Scenario.Play(script + "\n");
+        var (text, broken) = Scenario.Run(script + "\n");
         Assert.StartsWith(wrong, broken, StringComparison.Ordinal);
         Assert.Contains("  BROKEN: " + wrong, text, StringComparison.Ordinal);
     }
@@ -60,7 +60,7 @@ public class ShrinkTests
     [Fact]
     public void A_fault_that_no_world_knows_is_said_and_not_passed_over()
     {
-        var (_, broken) = Scenario.Play("world core seed=1 faults=100ms\nat 0.01 earthquake n1\nexpect holds\n");
+        var (_, broken) = Scenario.Run("world core seed=1 faults=100ms\nat 0.01 earthquake n1\nexpect holds\n");
         Assert.Contains("earthquake", broken, StringComparison.Ordinal);
     }
 }

@@ -20,7 +20,7 @@ public class SimSignaturesTests
         }
     }
 
-    private sealed class Ask(Claim claim) : SignatureWork
+    private sealed class Ask(SignatureClaim claim) : SignatureWork
     {
         public bool Holds { get; private set; }
         public override void Run(IKeys keys) => Holds = keys.Verify(claim);
@@ -32,7 +32,7 @@ public class SimSignaturesTests
         var schedule = new Schedule();
         int rung = 0;
         var log = new List<int>();
-        var mint = new KeyMint(1);
+        var mint = new SimKeyIssuer(1);
         var door = new SimSignatures(mint, mint.New(), s_one, schedule, () => rung++, 1);
         for (int i = 0; i < 20; i++) door.Submit(new Note(i, log));
         Assert.False(door.TryComplete(out _));
@@ -51,18 +51,18 @@ public class SimSignaturesTests
     public void Nobody_signs_for_another()
     {
         var schedule = new Schedule();
-        var mint = new KeyMint(1);
+        var mint = new SimKeyIssuer(1);
         PublicKey first = mint.New(), second = mint.New();
         SimSignatures one = new(mint, first, s_one, schedule, () => { }, 1), two = new(mint, second, s_two, schedule, () => { }, 2);
-        one.Know(s_two, second);
+        one.AddKey(s_two, second);
         var said = new Note(7, []);
         two.Submit(said);
         schedule.Step(1_000);
         Assert.True(two.TryComplete(out _));
         foreach (var (claim, holds) in new[]
         {
-            (new Claim(s_two, Digest.Of([7]), said.Signature), true), (new Claim(s_one, Digest.Of([7]), said.Signature), false), (new Claim(s_two, Digest.Of([8]), said.Signature), false),
-            (new Claim(new Signer(default, 12), Digest.Of([7]), said.Signature), true), (new Claim(s_two, Digest.Of([7]), new byte[64]), false), (new Claim(new Signer(new ReplicaId(2), 13), Digest.Of([7]), said.Signature), false),
+            (new SignatureClaim(s_two, Digest.Of([7]), said.Signature), true), (new SignatureClaim(s_one, Digest.Of([7]), said.Signature), false), (new SignatureClaim(s_two, Digest.Of([8]), said.Signature), false),
+            (new SignatureClaim(new Signer(default, 12), Digest.Of([7]), said.Signature), true), (new SignatureClaim(s_two, Digest.Of([7]), new byte[64]), false), (new SignatureClaim(new Signer(new ReplicaId(2), 13), Digest.Of([7]), said.Signature), false),
         })
         {
             var ask = new Ask(claim);

@@ -9,10 +9,10 @@ public class SwimFiguresTests(ITestOutputHelper output)
 {
     private const long Second = 1_000_000;
 
-    private static SwimWorld Of(int peers, SwimWeather weather, ulong seed)
+    private static SwimWorld Of(int peers, SwimFaultProfile weather, ulong seed)
     {
         var prng = new Prng(seed);
-        var plan = new SwimPlan(ref prng) { Peers = peers, Weather = weather, Loss = 0, DelayMicros = 2_000 };
+        var plan = new SwimPlan(ref prng) { Peers = peers, FaultProfile = weather, Loss = 0, DelayMicros = 2_000 };
         var world = new SwimWorld(seed, new SimOptions { World = WorldKind.Swim }, plan);
         world.Form();
         return world;
@@ -21,7 +21,7 @@ public class SwimFiguresTests(ITestOutputHelper output)
     [Fact]
     public void All_of_200_know_of_a_death_within_five_seconds()
     {
-        var world = Of(200, SwimWeather.Calm, 1);
+        var world = Of(200, SwimFaultProfile.Calm, 1);
         var times = new List<long>();
         for (int i = 0; i < 8; i++)
         {
@@ -39,7 +39,7 @@ public class SwimFiguresTests(ITestOutputHelper output)
     [Fact]
     public void A_member_of_200_sends_less_than_five_kilobytes_a_second()
     {
-        var world = Of(200, SwimWeather.Calm, 2);
+        var world = Of(200, SwimFaultProfile.Calm, 2);
         world.RunFor(10 * Second);
         long before = world.Bytes;
         world.RunFor(20 * Second);

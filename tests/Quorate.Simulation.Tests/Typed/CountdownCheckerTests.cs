@@ -60,9 +60,9 @@ public class CountdownCheckerTests
         Breaks("WaitersHearZero", () => _countdown.Heard(begun: 20, heard: 40, goesOn: false)); // it is forgotten
     }
 
-    private AskedCount Ask(long? reset = null)
+    private SimCountdownOperation Ask(long? reset = null)
     {
-        var asked = new AskedCount { Reset = reset };
+        var asked = new SimCountdownOperation { Reset = reset };
         _countdown.Asked(asked);
         return asked;
     }
@@ -71,7 +71,7 @@ public class CountdownCheckerTests
     {
         byte[] value = new byte[CountdownRow.Bytes];
         new CountdownRow(left, 0).Write(value);
-        _countdown.Applied(new RowChange { Kind = PrimitiveKind.Countdown, Version = version, IsThere = true, Value = value });
+        _countdown.Applied(new RowChange { Kind = PrimitiveKind.Countdown, Version = version, Exists = true, Value = value });
     }
 
     private static void Breaks(string promise, Action act) => Assert.Equal(promise, Assert.Throws<BreachException>(act).Promise);

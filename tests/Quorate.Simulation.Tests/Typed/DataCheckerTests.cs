@@ -6,7 +6,7 @@ namespace Quorate.Simulation.Tests.Typed;
 /// <summary>Each promise of maps and counters is seen to break.</summary>
 public class DataCheckerTests
 {
-    private const int Mortal = DataRows.Plain, Guarded = DataRows.Plain + DataRows.Mortal, Counter = DataRows.Entries;
+    private const int Mortal = DataRows.Plain, Guarded = DataRows.Plain + DataRows.Expiring, Counter = DataRows.Entries;
     private readonly DataChecker _data = new();
     private long _order;
 
@@ -14,7 +14,7 @@ public class DataCheckerTests
     public void A_write_takes_effect_once()
     {
         Ask(0, 7);
-        Ask(0, 8).Fate = DataFate.Never;
+        Ask(0, 8).Outcome = DataOutcome.Never;
         Apply(0, 10, 7);
         Apply(0, 10, 7); // another member
         Breaks("ExactlyOnce", () => Apply(0, 11, 7));
@@ -26,11 +26,11 @@ public class DataCheckerTests
     public void What_is_acknowledged_took_effect_at_the_version_that_is_told()
     {
         var lost = Ask(0, 7);
-        Breaks("NothingAcknowledgedLost", () => _data.ToldWritten(lost, -20));
+        Breaks("NothingAcknowledgedLost", () => _data.OnWritten(lost, -20));
         Apply(0, 10, 7);
-        _data.ToldWritten(lost, -20);
-        _data.ToldWritten(lost, 10);
-        Breaks("AnswersFit", () => _data.ToldWritten(lost, 11));
+        _data.OnWritten(lost, -20);
+        _data.OnWritten(lost, 10);
+        Breaks("AnswersFit", () => _data.OnWritten(lost, 11));
     }
 
     [Fact]
@@ -42,9 +42,9 @@ public class DataCheckerTests
         Apply(0, 20, 8);
         var read = Ask(0, 0, isRead: true);
         read.Seen = 7;
-        _data.ToldRead(read, zxid: 19, version: 10);
-        Breaks("AnswersFit", () => _data.ToldRead(read, zxid: 20, version: 10));
-        Breaks("AnswersFit", () => _data.ToldRead(read, zxid: 19, version: 11));
+        _data.OnRead(read, zxid: 19, version: 10);
+        Breaks("AnswersFit", () => _data.OnRead(read, zxid: 20, version: 10));
+        Breaks("AnswersFit", () => _data.OnRead(read, zxid: 19, version: 11));
     }
 
     [Fact]
@@ -82,10 +82,10 @@ public class DataCheckerTests
         Ask(Guarded, 8, token: 90);
         Apply(Guarded, 10, 7);
         Breaks("Fencing", () => Apply(Guarded, 11, 8));
-        _data.ToldFenced(0, 90);
-        Breaks("Fencing", () => _data.ToldFenced(0, 100));
-        _data.ToldDone(0, 100, mark: 100, writes: true);
-        Breaks("Fencing", () => _data.ToldDone(0, 90, mark: 100, writes: true));
+        _data.OnFenced(0, 90);
+        Breaks("Fencing", () => _data.OnFenced(0, 100));
+        _data.OnDone(0, 100, mark: 100, writes: true);
+        Breaks("Fencing", () => _data.OnDone(0, 90, mark: 100, writes: true));
     }
 
     [Fact]
@@ -114,12 +114,12 @@ public class DataCheckerTests
     [Fact]
     public void One_order_explains_what_callers_of_a_map_are_told()
     {
-        End(Ask(0, 7), DataFate.Done);
+        End(Ask(0, 7), DataOutcome.Done);
         Ask(0, 8); // nobody knows
-        End(Ask(0, 9, expected: 0), DataFate.No, seen: 8);
-        End(Ask(0, 0, isRead: true), DataFate.Done, seen: 8);
+        End(Ask(0, 9, expected: 0), DataOutcome.No, seen: 8);
+        End(Ask(0, 0, isRead: true), DataOutcome.Done, seen: 8);
         _data.Check();
-        End(Ask(0, 0, isRead: true), DataFate.Done, seen: 7);
+        End(Ask(0, 0, isRead: true), DataOutcome.Done, seen: 7);
         Breaks("Linearizable", _data.Check);
     }
 
@@ -144,13 +144,13 @@ public class DataCheckerTests
         if (fits) Assert.Equal(output == 1 ? 9 : stands, next.A);
     }
 
-    private AskedData Ask(int row, long value, long expected = EntryModel.Whatever, bool isRead = false, bool isOwned = false,
+    private SimDataOperation Ask(int row, long value, long expected = EntryModel.Whatever, bool isRead = false, bool isOwned = false,
         long lifeMillis = 0,
         long token = 0)
     {
-        var asked = new AskedData
+        var asked = new SimDataOperation
         {
-            Client = 1, Row = row, Value = value, Expected = expected, IsRead = isRead, IsOwned = isOwned, LifeMillis = lifeMillis,
+            Client = 1, Row = row, Value = value, Expected = expected, IsRead = isRead, IsOwned = isOwned, TtlMillis = lifeMillis,
                 Token = token,
             Called = ++_order, Micros = 0,
         };
@@ -158,9 +158,9 @@ public class DataCheckerTests
         return asked;
     }
 
-    private void End(AskedData asked, DataFate fate, long seen = 0) => (asked.Fate, asked.Seen, asked.Returned) = (fate, seen, ++_order);
+    private void End(SimDataOperation asked, DataOutcome fate, long seen = 0) => (asked.Outcome, asked.Seen, asked.Returned) = (fate, seen, ++_order);
 
-    private void Count(AskedData asked, long number) => End(asked, DataFate.Done, number);
+    private void Count(SimDataOperation asked, long number) => End(asked, DataOutcome.Done, number);
 
     private void Apply(int row, long version, long value, long micros = 0) => _data.Applied(row, version, value, micros);
 

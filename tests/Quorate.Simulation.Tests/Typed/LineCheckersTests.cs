@@ -74,10 +74,10 @@ public class LineCheckersTests
         State(10, (s_x, 5), (s_y, 0));
         _lines.CheckLeft(3, session: 0x33);
         Breaks("ExactlyOnce", () => _lines.CheckLeft(1, session: 0x11));
-        Breaks("AnswersFit", () => _lines.ToldLeft(0, s_y));
+        Breaks("AnswersFit", () => _lines.OnLeft(0, s_y));
         Breaks("SessionsEnd", _lines.CheckEmpty);
         State(20);
-        _lines.ToldLeft(0, s_y);
+        _lines.OnLeft(0, s_y);
         _lines.CheckEmpty();
     }
 
@@ -87,27 +87,27 @@ public class LineCheckersTests
         State(100, (s_x, 5), (s_y, 0));
         State(200, (s_y, 6));
         State(300);
-        _lines.ToldTaken(0, asked: 50, answered: 100);
-        _lines.ToldTaken(0, asked: 300, answered: 400); // it may have been judged just before
-        Breaks("AnswersFit", () => _lines.ToldTaken(0, asked: 50, answered: 99));
-        Breaks("AnswersFit", () => _lines.ToldTaken(0, asked: 301, answered: 400));
-        _lines.ToldHolder(0, s_x, asked: 150, answered: 400);
-        _lines.ToldHolder(0, s_y, asked: 150, answered: 400);
-        _lines.ToldHolder(0, null, asked: 150, answered: 400);
-        Breaks("AnswersFit", () => _lines.ToldHolder(0, s_z, asked: 150, answered: 400));
-        Breaks("AnswersFit", () => _lines.ToldHolder(0, s_x, asked: 201, answered: 400));
-        Breaks("AnswersFit", () => _lines.ToldHolder(0, null, asked: 150, answered: 250));
+        _lines.OnTaken(0, asked: 50, answered: 100);
+        _lines.OnTaken(0, asked: 300, answered: 400); // it may have been judged just before
+        Breaks("AnswersFit", () => _lines.OnTaken(0, asked: 50, answered: 99));
+        Breaks("AnswersFit", () => _lines.OnTaken(0, asked: 301, answered: 400));
+        _lines.OnHolder(0, s_x, asked: 150, answered: 400);
+        _lines.OnHolder(0, s_y, asked: 150, answered: 400);
+        _lines.OnHolder(0, null, asked: 150, answered: 400);
+        Breaks("AnswersFit", () => _lines.OnHolder(0, s_z, asked: 150, answered: 400));
+        Breaks("AnswersFit", () => _lines.OnHolder(0, s_x, asked: 201, answered: 400));
+        Breaks("AnswersFit", () => _lines.OnHolder(0, null, asked: 150, answered: 250));
     }
 
     [Fact]
     public void A_lock_may_be_taken_and_given_back_within_one_position()
     {
         State(100);
-        Breaks("AnswersFit", () => _lines.ToldTaken(0, asked: 150, answered: 250));
+        Breaks("AnswersFit", () => _lines.OnTaken(0, asked: 150, answered: 250));
         _lines.Busy(0, 200);
         State(200);
-        _lines.ToldTaken(0, asked: 150, answered: 250);
-        Breaks("AnswersFit", () => _lines.ToldTaken(0, asked: 201, answered: 250));
+        _lines.OnTaken(0, asked: 150, answered: 250);
+        Breaks("AnswersFit", () => _lines.OnTaken(0, asked: 201, answered: 250));
     }
 
     [Fact]

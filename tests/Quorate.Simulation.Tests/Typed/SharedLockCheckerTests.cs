@@ -36,9 +36,9 @@ public class SharedLockCheckerTests
         _lock.Granted(writer);
         Breaks("LockExclusion", () => _lock.Granted(new Holding(2, s_y, 6, () => true) { IsShared = true }));
         _lock.Became(writer, reader);
-        Breaks("AnswersFit", () => _lock.ToldShared(reader)); // its entry still writes
+        Breaks("AnswersFit", () => _lock.OnShared(reader)); // its entry still writes
         Put(7, s_x, token: 5, isShared: true);
-        _lock.ToldShared(reader);
+        _lock.OnShared(reader);
         _lock.Granted(new Holding(2, s_y, 7, () => true) { IsShared = true });
         Breaks("LockExclusion", () => _lock.Granted(new Holding(3, s_z, 8, () => true)));
         Assert.Equal((1, 1, 1), (_sights.Writes, _sights.Downgrades, _sights.Reads));
@@ -87,7 +87,7 @@ public class SharedLockCheckerTests
         WaitQueueKeys.WritePosition(place, version);
         _lock.Applied(new RowChange
         {
-            Kind = PrimitiveKind.ReaderWriterLock, Key = place, Version = version, IsThere = true, Value = KeyOf(name),
+            Kind = PrimitiveKind.ReaderWriterLock, Key = place, Version = version, Exists = true, Value = KeyOf(name),
         });
         Put(version, name, token, isShared);
     }
@@ -98,7 +98,7 @@ public class SharedLockCheckerTests
         new WaiterEntry { Token = token, Permits = 1, Shared = isShared, Session = name.Session, Number = name.Number }.Write(value);
         _lock.Applied(new RowChange
         {
-            Kind = PrimitiveKind.ReaderWriterLock, Key = KeyOf(name), Version = version, IsThere = true, Value = value.Written,
+            Kind = PrimitiveKind.ReaderWriterLock, Key = KeyOf(name), Version = version, Exists = true, Value = value.Written,
         });
     }
 

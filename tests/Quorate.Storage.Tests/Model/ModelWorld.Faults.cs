@@ -99,7 +99,7 @@ public sealed partial class ModelWorld
         {
             if (b == before.Top) continue;
             var h = b.Header;
-            bool front = b.FrontWhole && !Hit(bad, b.Segment.Path, h.Offset, h.HeaderLength), back = b.BackWhole && !Hit(bad, b.Segment.Path, h.Offset + h.BackOffset, h.HeaderLength);
+            bool front = b.FrontIntact && !Hit(bad, b.Segment.Path, h.Offset, h.HeaderLength), back = b.BackIntact && !Hit(bad, b.Segment.Path, h.Offset + h.BackOffset, h.HeaderLength);
             if (!front && !back) _unknownExpected = true;
             foreach (var op in h.Ops)
                 if (op.HasBytes && Hit(bad, b.Segment.Path, h.Offset + h.RegionOffset + op.Offset, op.Length))

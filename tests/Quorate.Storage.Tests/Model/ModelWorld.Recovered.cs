@@ -39,7 +39,7 @@ public sealed partial class ModelWorld
             }
             catch (StorageRefusal r)
             {
-                if (!_unknownExpected || _options.MayBeginAnew is not null || !r.Message.Contains("offset", StringComparison.Ordinal)) throw new BrokenPromise($"refused: {r.Message}");
+                if (!_unknownExpected || _options.MayResetDirectory is not null || !r.Message.Contains("offset", StringComparison.Ordinal)) throw new BrokenPromise($"refused: {r.Message}");
                 Unknown++;
                 return false;
             }

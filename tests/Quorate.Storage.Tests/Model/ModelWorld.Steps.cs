@@ -101,7 +101,7 @@ public sealed partial class ModelWorld
     /// <summary>Gives what is in the box to the journal; the state that it leads to, when it is one step, follows.</summary>
     private void Hand(int p, Model m, ModelState? next)
     {
-        foreach (ref readonly var v in m.Box.Verbs) LogOf(p).Gather(v, m.Box.EntriesOf(v));
+        foreach (ref readonly var v in m.Box.Actions) LogOf(p).Gather(v, m.Box.EntriesOf(v));
         m.Box.Clear();
         if (next is not null) m.Steps.Add((m.Box.LastTicket, next));
     }

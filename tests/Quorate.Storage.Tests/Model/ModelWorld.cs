@@ -80,7 +80,7 @@ public sealed partial class ModelWorld
             MaxEntryBytes = 1024,
             RecentBytes = 32 * 1024,
             SnapshotDueBytes = 64 * 1024,
-            MayBeginAnew = alone ? null : static _ => true,
+            MayResetDirectory = alone ? null : static _ => true,
         };
     }
 

@@ -65,12 +65,12 @@ public class Section1Log
     {
         var g = Filled(entries: 5);
         var entries = new[] { new Entry(EntryKind.Command, Payload.Of("s4"u8.ToArray())), new Entry(EntryKind.Command, Payload.Of("s5"u8.ToArray())), new Entry(EntryKind.Command, Payload.Of("s6"u8.ToArray())) };
-        g.Log.Gather(new Verb { Kind = VerbKind.Persist, Persist = PersistKind.Stage, First = 4, Term = 8, Ticket = new Ticket(20) }, entries);
+        g.Log.Gather(new OutboxAction { Kind = OutboxActionKind.Persist, Persist = PersistKind.Stage, First = 4, Term = 8, Ticket = new Ticket(20) }, entries);
         g.Settle();
         g.KillAndOpen();
         Assert.Equal(5, g.Log.Map.Last);
         Assert.True(g.Log.TryReadNow(6, out _, staged: true));
-        g.Log.Gather(new Verb { Kind = VerbKind.Persist, Persist = PersistKind.Switch, Ticket = new Ticket(1) }, []);
+        g.Log.Gather(new OutboxAction { Kind = OutboxActionKind.Persist, Persist = PersistKind.Switch, Ticket = new Ticket(1) }, []);
         Assert.Equal("s6", g.Read(6));
         g.Settle();
         g.KillAndOpen();
@@ -78,7 +78,7 @@ public class Section1Log
         Assert.Equal("s4", g.Read(4));
         Assert.StartsWith("entry 3", g.Read(3), StringComparison.Ordinal);
         Assert.True(g.Log.Map.Matches(4, 8));
-        g.Log.Gather(new Verb { Kind = VerbKind.Persist, Persist = PersistKind.Stamp, First = 2, Last = 4, Term = 9, Ticket = new Ticket(1) }, []);
+        g.Log.Gather(new OutboxAction { Kind = OutboxActionKind.Persist, Persist = PersistKind.Stamp, First = 2, Last = 4, Term = 9, Ticket = new Ticket(1) }, []);
         g.Settle();
         g.KillAndOpen();
         Assert.True(g.Log.Map.Matches(2, 9) && g.Log.Map.Matches(4, 9) && g.Log.Map.Matches(5, 8) && g.Log.Map.Matches(1, 3));

@@ -52,7 +52,7 @@ public class Section1Reads
         }
         Append(1, 300);
         Assert.Equal(EntryRead.Here, g.Log.Read(5, out _));
-        g.Store.Journal.Lighten(64 * 1024);
+        g.Store.Journal.TrimCache(64 * 1024);
         Assert.Equal(EntryRead.Later, g.Log.Read(5, out _));
         Assert.Equal(EntryRead.Here, g.Log.Read(300, out _));
         Append(301, 600);
@@ -98,7 +98,7 @@ public class Section1Reads
         var fetch = new EntryFetch(g.Log);
         fetch.Begin(1, 40);
         g.Append(30, 4, "written again");
-        Take(g, 0, new Verb { Persist = PersistKind.Stamp, First = 10, Last = 12, Term = 4 });
+        Take(g, 0, new OutboxAction { Persist = PersistKind.Stamp, First = 10, Last = 12, Term = 4 });
         Assert.Equal(EntryRead.Here, fetch.Read(30, out var e));
         Assert.Equal("written again"u8, e.Payload);
         Assert.Equal(EntryRead.Later, fetch.Read(29, out _));
@@ -152,7 +152,7 @@ public class Section1Reads
             var g = new Ground(StorageLevel.Disk, simulated: true, seed: (ulong)cut + 1);
             g.Open();
             g.AppendTo(1, 1, 1, [.. Enumerable.Range(1, 3).Select(i => new Entry(EntryKind.Command, Payload.Of(System.Text.Encoding.UTF8.GetBytes("small " + i))))]);
-            Take(g, 1, new Verb { Persist = PersistKind.Stage, First = 4, Term = 2 }, new Entry(EntryKind.Command, Payload.Of("staged"u8.ToArray())));
+            Take(g, 1, new OutboxAction { Persist = PersistKind.Stage, First = 4, Term = 2 }, new Entry(EntryKind.Command, Payload.Of("staged"u8.ToArray())));
             Fill(g, 1, 26);
             g.LogBegin(24, 5, g.Snapshot(25, 5, "s").Identity);
             g.Settle();

@@ -60,7 +60,7 @@ public class Section1Records
         var bad = Scan(g).Found.Values.First(b => b.Header.Ops.Any(o => o.HasBytes && o.Partition != 0 && o.First == 3));
         g.Sim!.FlipBit(bad.Segment.Path, bad.Header.Offset + bad.Header.RegionOffset + 20);
         g.Open();
-        Assert.Contains("partition 0's records", Assert.Single(g.Store.Damage).What, StringComparison.Ordinal);
+        Assert.Contains("partition 0's records", Assert.Single(g.Store.Damage).Description, StringComparison.Ordinal);
         for (int i = 4; i <= 60; i++)
         {
             // The log goes on and its segments go round; what was lost stays lost.

@@ -136,10 +136,10 @@ public class Section1Recycling
         }
         // 1. in the first segment: entries 1 to 5, and 4 to 6 staged. 2. in the second: 6 to 8 behind them; then the switch cuts from 4 on and adopts 4 to 6.
         g.AppendTo(1, 1, 1, Of("1", "2", "3", "4", "5"));
-        Take(g, 1, new Verb { Persist = PersistKind.Stage, First = 4, Term = 2 }, Of("s4", "s5", "s6"));
+        Take(g, 1, new OutboxAction { Persist = PersistKind.Stage, First = 4, Term = 2 }, Of("s4", "s5", "s6"));
         Fill(1, 20);
         g.AppendTo(1, 6, 1, Of("6", "7", "8"));
-        Take(g, 1, new Verb { Persist = PersistKind.Switch });
+        Take(g, 1, new OutboxAction { Persist = PersistKind.Switch });
         g.Settle();
         // 3. the first segment goes, and what of it lives is written again; the second one is still needed.
         g.LogBegin(17, 5, g.Snapshot(18, 5, "s").Identity);
@@ -211,7 +211,7 @@ public class Section1Recycling
     public void What_is_moved_goes_under_its_newest_stamp()
     {
         var g = WithSmall(out var texts);
-        Take(g, 1, new Verb { Persist = PersistKind.Stamp, First = 1, Last = 2, Term = 9 });
+        Take(g, 1, new OutboxAction { Persist = PersistKind.Stamp, First = 1, Last = 2, Term = 9 });
         for (int i = 27; i <= 60; i++)
         {
             g.Append(i, 5, new string('v', 3_000));

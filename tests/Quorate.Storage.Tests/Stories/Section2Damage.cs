@@ -23,13 +23,13 @@ public class Section2Damage
         Assert.Null(g.Read(20));
         Assert.StartsWith("entry 19", g.Read(19), StringComparison.Ordinal);
         Assert.StartsWith("entry 40", g.Read(40), StringComparison.Ordinal);
-        Assert.Contains(bad.Segment.Path, g.Store.RefusalAlone(0)!.Message, StringComparison.Ordinal);
+        Assert.Contains(bad.Segment.Path, g.Store.SoleVoterRefusal(0)!.Message, StringComparison.Ordinal);
 
         // It stays in the mark over a restart, and a put (repair) takes it out, for good.
         g.KillAndOpen();
         Assert.Single(g.Log.Mark);
         var entry = new Entry(EntryKind.Command, Payload.Of("repaired"u8.ToArray()));
-        g.Log.Gather(new Verb { Kind = VerbKind.Persist, Persist = PersistKind.Put, First = 20, Term = 3, Ticket = new Ticket(1) }, [entry]);
+        g.Log.Gather(new OutboxAction { Kind = OutboxActionKind.Persist, Persist = PersistKind.Put, First = 20, Term = 3, Ticket = new Ticket(1) }, [entry]);
         Assert.Empty(g.Log.Mark);
         g.Settle();
         g.KillAndOpen();
@@ -152,7 +152,7 @@ public class Section2Damage
         var asked = new List<int>();
         g.Options = g.Options with
         {
-            MayBeginAnew = lost =>
+            MayResetDirectory = lost =>
             {
                 asked.AddRange(lost.Configurations.Where(static c => c.Configuration.VoterCount == 1).Select(static c => c.Partition));
                 return false;

@@ -33,7 +33,7 @@ public class Section4Snapshots
         Assert.Equal(new DamagedEntry(3, 25), r.Mark[0]);
         Assert.True(r.Snapshot.IsNone);
         Assert.Equal(path, g.Store.Damage[0].File);
-        Assert.Contains(path, g.Store.RefusalAlone(0)!.Message, StringComparison.Ordinal);
+        Assert.Contains(path, g.Store.SoleVoterRefusal(0)!.Message, StringComparison.Ordinal);
         var receiver = g.Store.Snapshots.BeginReceive(0, body.Snapshot, raw.Length);
         receiver.Append(raw);
         receiver.Finish();

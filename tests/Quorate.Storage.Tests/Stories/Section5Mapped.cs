@@ -164,7 +164,7 @@ public class Section5Mapped
         g.Kill();
         string former;
         using (MemberStore.Hold(g.Sim!, g.Options))
-        using (var untouched = new UntouchedDisk(g.Sim!))
+        using (var untouched = new OverlayDisk(g.Sim!))
         {
             using var read = MemberStore.OpenHeld(untouched, g.Options, g.Seed, g.Notes);
             Assert.Equal("former", Read(read));
@@ -172,7 +172,7 @@ public class Section5Mapped
             Write(g, "next", next);
             next.BeginClose();
             for (; !next.IsClosed; g.Now += 500) Pump(g, next);
-            former = MemberStore.Succeed(g.Sim!, g.Options);
+            former = MemberStore.ActivateSuccessor(g.Sim!, g.Options);
         }
         Assert.Equal("next", Read(g.Open()));
         g.Kill();
@@ -207,7 +207,7 @@ public class Section5Mapped
         var log = mapped.Journal.Partition(Partition);
         long seats = mapped.Assignments.Set(new ReplicaAssignment(Partition, AssignmentState.Begun, "cache", "raft", 1, ClusterConfiguration.None));
         var ticket = _box.PersistAppend(1, 1, [new Entry(EntryKind.Command, Payload.Of(System.Text.Encoding.UTF8.GetBytes(text)))]);
-        foreach (ref readonly var v in _box.Verbs) log.Gather(v, _box.EntriesOf(v));
+        foreach (ref readonly var v in _box.Actions) log.Gather(v, _box.EntriesOf(v));
         _box.Clear();
         for (int i = 0; log.Durable < ticket || mapped.Assignments.Saved < seats || mapped.Journal.Segments.Spare < 2; i++)
         {

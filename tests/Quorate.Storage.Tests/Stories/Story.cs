@@ -42,11 +42,11 @@ internal static class Story
     }
 
     /// <summary>Hands one record to a partition, with the next ticket.</summary>
-    public static void Take(Ground g, int partition, Verb verb, params Entry[] entries)
+    public static void Take(Ground g, int partition, OutboxAction verb, params Entry[] entries)
     {
         var box = g.Box(partition);
         box.LastTicket = new Ticket(box.LastTicket.Value + 1);
-        verb.Kind = VerbKind.Persist;
+        verb.Kind = OutboxActionKind.Persist;
         verb.Ticket = box.LastTicket;
         g.Store.Journal.Partition(partition).Gather(verb, entries);
     }

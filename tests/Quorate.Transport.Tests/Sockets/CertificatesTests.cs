@@ -16,23 +16,23 @@ public sealed class CertificatesTests : IDisposable
         string file = _authority.Give("first", file: "own.pem");
         var certificates = new Certificates(new TlsFiles(file), (_, text) => _said.Add(text));
         Looks(certificates);
-        Assert.Equal("CN=first", certificates.Present.Own!.Subject);
+        Assert.Equal("CN=first", certificates.Current.Certificate!.Subject);
         Assert.Empty(_said);
 
         File.WriteAllText(file, "-----BEGIN CERTIFICATE-----\n");
         Looks(certificates);
-        Assert.Equal("CN=first", certificates.Present.Own!.Subject);
+        Assert.Equal("CN=first", certificates.Current.Certificate!.Subject);
         Assert.StartsWith("a new certificate cannot be used, so the previous one stays in use: ", Assert.Single(_said),
             StringComparison.Ordinal);
 
         _authority.Give("second", file: "own.pem");
         Looks(certificates);
-        Assert.Equal("CN=second", certificates.Present.Own!.Subject);
+        Assert.Equal("CN=second", certificates.Current.Certificate!.Subject);
         Assert.Equal(2, _said.Count);
 
         _authority.Give("late", days: -2, file: "own.pem");
         Looks(certificates);
-        Assert.Equal("CN=second", certificates.Present.Own!.Subject);
+        Assert.Equal("CN=second", certificates.Current.Certificate!.Subject);
         Assert.Contains("this certificate expired on ", _said[2], StringComparison.Ordinal);
     }
 
@@ -47,7 +47,7 @@ public sealed class CertificatesTests : IDisposable
         File.WriteAllBytes(java, [0xfe, 0xed, 0xfe, 0xed, 0, 0, 0, 2]);
         Assert.Contains("keytool -importkeystore", Refusal(new TlsFiles(java, Password: "x")), StringComparison.Ordinal);
         Assert.Contains("keytool -importkeystore", Refusal(new TlsFiles("", Authority: java)), StringComparison.Ordinal);
-        Assert.NotNull(TlsIdentity.Read(new TlsFiles(both, Password: "right")).Own);
+        Assert.NotNull(TlsIdentity.Read(new TlsFiles(both, Password: "right")).Certificate);
     }
 
     private static string Refusal(TlsFiles files) => Assert.Throws<TlsException>(() => TlsIdentity.Read(files)).Message;
@@ -55,7 +55,7 @@ public sealed class CertificatesTests : IDisposable
     /// <summary>A change counts at the second look that finds the same.</summary>
     private static void Looks(Certificates certificates)
     {
-        certificates.Look();
-        certificates.Look();
+        certificates.CheckForChanges();
+        certificates.CheckForChanges();
     }
 }

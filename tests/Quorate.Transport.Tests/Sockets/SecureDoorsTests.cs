@@ -20,7 +20,7 @@ public sealed class SecureDoorsTests : IDisposable
         _foreign.Dispose();
     }
 
-    private static TlsNetwork Doors(Stage stage, TlsFiles files, AskedCertificate asked = AskedCertificate.None) =>
+    private static TlsNetwork Doors(Stage stage, TlsFiles files, ClientCertificatePolicy asked = ClientCertificatePolicy.None) =>
         new(stage.Network, new Certificates(files, (_, text) => stage.Notes.Log(LogEvent.Setting, 2, text)), asked,
             new HandshakeFailureLog(stage.Notes, areMembers: false));
 
@@ -137,7 +137,7 @@ public sealed class SecureDoorsTests : IDisposable
     {
         using var stage = new Stage("epoll");
         stage.Strand.Start();
-        var doors = Doors(stage, new TlsFiles(_authority.Give("server"), Authority: _authority.File), AskedCertificate.Need);
+        var doors = Doors(stage, new TlsFiles(_authority.Give("server"), Authority: _authority.File), ClientCertificatePolicy.Need);
         string address = stage.Ask(() => doors.Listen("127.0.0.1:0", _ => Owner.Echo()));
         using (var good = Connect(address, _authority.File, _authority.Give("good"))) Assert.True(Echoes(good, [1]));
         Refused(null, "it presented no certificate");
@@ -181,7 +181,7 @@ public sealed class SecureDoorsTests : IDisposable
     {
         using var stage = new Stage("epoll");
         stage.Strand.Start();
-        var doors = Doors(stage, new TlsFiles(_authority.Give("member"), Authority: _authority.File), AskedCertificate.Need);
+        var doors = Doors(stage, new TlsFiles(_authority.Give("member"), Authority: _authority.File), ClientCertificatePolicy.Need);
         string address = stage.Ask(() => doors.Listen("127.0.0.1:0", _ => Owner.Echo()));
         string got = "";
         stage.Ask(() => doors.Connect(address, new Owner
@@ -192,7 +192,7 @@ public sealed class SecureDoorsTests : IDisposable
         Stage.Until(() => Volatile.Read(ref got) == "hello", "no answer");
 
         var elsewhere =
-            Doors(stage, new TlsFiles(_authority.Give("wrong", host: "other.example"), Authority: _authority.File), AskedCertificate.Need);
+            Doors(stage, new TlsFiles(_authority.Give("wrong", host: "other.example"), Authority: _authority.File), ClientCertificatePolicy.Need);
         string wrong = stage.Ask(() => elsewhere.Listen("127.0.0.1:0", _ => Owner.Echo())), reason = "";
         stage.Ask(() => doors.Connect(wrong, new Owner { Closed = (_, why) => Volatile.Write(ref reason, why) }));
         Stage.Until(() => Volatile.Read(ref reason).Length > 0, "the dial did not end");

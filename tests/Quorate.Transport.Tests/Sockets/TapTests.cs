@@ -69,7 +69,7 @@ public sealed class TapTests
         public override void Flushed() => Most = Math.Max(Most, Sends);
         public override void Listening(Func<Connection, IConnectionOwner?> accept) { }
         public override void Accepted(Connection connection, Func<Connection, IConnectionOwner?> accept) { }
-        public override void Dialled(Connection connection) { }
+        public override void Dialed(Connection connection) { }
         public override void Connected(Connection connection) { }
         public override void Read(Connection connection, ReadOnlySpan<byte> fresh) { }
         public override void Again(Connection connection) { }

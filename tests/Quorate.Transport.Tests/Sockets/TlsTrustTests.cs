@@ -77,10 +77,10 @@ public sealed class TlsTrustTests : IDisposable
         {
             File.WriteAllText(file, content);
             File.SetLastWriteTimeUtc(file, written);
-            certificates.Look();
-            certificates.Look();
+            certificates.CheckForChanges();
+            certificates.CheckForChanges();
         }
-        Assert.Equal("CN=second", certificates.Present.Own!.Subject);
+        Assert.Equal("CN=second", certificates.Current.Certificate!.Subject);
     }
 
     private string WithChain(string file, Authority issuer)
@@ -99,7 +99,7 @@ public sealed class TlsTrustTests : IDisposable
         using var dialing = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await dialing.ConnectAsync(listener.LocalEndpoint, timeout.Token);
         using var accepted = await listener.AcceptSocketAsync(timeout.Token);
-        var accepting = FailureOfAsync(TlsHandshake.AcceptAsync(accepted, Of(server), AskedCertificate.Need, timeout.Token));
+        var accepting = FailureOfAsync(TlsHandshake.AcceptAsync(accepted, Of(server), ClientCertificatePolicy.Need, timeout.Token));
         var connecting = FailureOfAsync(TlsHandshake.ConnectAsync(dialing, "127.0.0.1", new TlsFileOptions(Of(client)), timeout.Token));
         return (await accepting, await connecting);
     }

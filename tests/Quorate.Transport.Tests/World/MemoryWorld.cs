@@ -249,7 +249,7 @@ internal sealed class MemoryMember : INetwork, IMeshHandler, IEventLog
 
     public string? Attendance { get; set; } = "";
 
-    public string? AttendanceWith(ReplicaId peer) => Attendance;
+    public string? DescribeQuorum(ReplicaId peer) => Attendance;
     public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link) => Heard.Add($"up {peer} {directory} run {run}");
     public void OnLinkDown(ReplicaId peer) => Heard.Add($"down {peer}");
     public ulong? OnlyAdmits { get; set; }

@@ -18,7 +18,7 @@ public class OperationTableTests
         [typeof(TransactionOperation)] = [Transaction],
         [typeof(CustomOperation)] = [Own],
         [typeof(GroupOperation)] = [Groups],
-        [typeof(PeerOperation)] = [PeerLine.Kind],
+        [typeof(PeerOperation)] = [PeerRecord.Kind],
         [typeof(MessageOperation)] = [MessageLimits.Kind],
     };
 

@@ -193,7 +193,7 @@ public class PermissionMatrixTests
             new DataChange { Action = DataAction.Set, Key = [1], Value = new byte[CountdownRow.Bytes] }.Write(w);
         }
         if (row.Kind == PrimitiveKind.WorkQueue && row.Code == (byte)QueueOperation.Add) w.Bytes(new byte[1 + 8 + 4]);
-        if (row.Path != RequestPath.Ask || row.Kind < PeerLine.Kind) return;
+        if (row.Path != RequestPath.Ask || row.Kind < PeerRecord.Kind) return;
         w.Bytes(row.Name switch // the connection ends if these cannot be decoded
         {
             "peers say" => [7, .. new byte[7 + 4 + 3 * 4 + 1]],

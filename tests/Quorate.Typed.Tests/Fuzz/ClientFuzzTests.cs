@@ -116,7 +116,7 @@ public class ClientFuzzTests
         client.Send((byte)ClientFrame.Ask, static w =>
         {
             w.Bytes(new byte[8 + 8 + 1]);
-            w.Byte((byte)PeerLine.Kind);
+            w.Byte((byte)PeerRecord.Kind);
             w.Text("peers");
             w.Byte((byte)PeerOperation.Say);
             w.UInt64(1 << 20);

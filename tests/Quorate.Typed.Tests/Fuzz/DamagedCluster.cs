@@ -68,7 +68,7 @@ internal sealed class DamagedCluster : IMemberWorld
         List<int> partitions = [0];
         if (Protocol is not ("totem" or "pbft"))
         {
-            var founder = new GroupFounder(Fabric, Servers, NewClock());
+            var founder = new GroupOperator(Fabric, Servers, NewClock());
             founder.Create("shop", groupProtocol, 1, replicas: 3);
             founder.Create("cache", "raft", 1, replicas: 2, GroupRow.Memory);
             RunUntil(() => _members[0].Member.Groups!.Catalog.Groups is [{ State: GroupState.Listed }, { State: GroupState.Listed }]);

@@ -119,7 +119,7 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
 {
     private const int EntryBytes = 256 * 1024;
     private readonly Door _peers, _clients;
-    private ClientShares? _shares;
+    private ClientResources? _shares;
     private Prng _chance;
 
     public FuzzedMember(Street street, byte id, int members, string protocol)

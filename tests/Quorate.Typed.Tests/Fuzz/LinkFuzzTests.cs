@@ -61,7 +61,7 @@ public class LinkFuzzTests
         const int serveMicrosAt = 1 + 3 * sizeof(long) + 1 + 5 * sizeof(long);
         var cluster = Started("pbft", "", 1);
         var (liar, honest, client) = (cluster.Members[3], cluster.Members[0].Member.Sessions, cluster.Clients[0]);
-        long session = client.CoreOf(0).Session;
+        long session = client.CoreOf(0).SessionId;
         Assert.NotNull(honest.Table.Find(session));
         cluster.Filter = frame => frame.From == liar && frame.Type == "Pulse" ? Overwritten(frame.Body, serveMicrosAt, serveMicros) : null;
         cluster.Run(1_000_000);

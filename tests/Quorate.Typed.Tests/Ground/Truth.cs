@@ -23,7 +23,7 @@ internal sealed class Truth : IRowWatcher
     {
         _next.Changed(change);
         if (change.Kind != PrimitiveKind.Map || !change.Name.SequenceEqual("M"u8)) return;
-        _changes.Add((change.Version, Encoding.UTF8.GetString(change.Key), change.IsThere ? Encoding.UTF8.GetString(change.Value) : null));
+        _changes.Add((change.Version, Encoding.UTF8.GetString(change.Key), change.Exists ? Encoding.UTF8.GetString(change.Value) : null));
     }
 
     /// <summary>The rows between two keys at this version, as text.</summary>
@@ -71,7 +71,7 @@ internal sealed class HeardFollow(string from, string to)
         else _rows.Remove(name);
     }
 
-    protected internal override void OnWhole(long version)
+    protected internal override void OnConsistent(long version)
     {
         _last = version;
         Wholes.Add((version, Truth.Shown(_rows)));

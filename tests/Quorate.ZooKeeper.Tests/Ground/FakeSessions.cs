@@ -147,7 +147,7 @@ internal sealed class FakeSessions(DataTree tree) : ISessions
     {
         var holder = _sessions[session].Holder;
         End(session);
-        holder?.HangUp("expired");
+        holder?.Disconnect("expired");
     }
 
     private void End(long session)
@@ -164,7 +164,7 @@ internal sealed class FakeSessions(DataTree tree) : ISessions
         if (right && s.Holder is { } older && !ReferenceEquals(older, n.Connection))
         {
             Gone(older);
-            older.HangUp("moved");
+            older.Disconnect("moved");
         }
         if (!waits) return;
         if (right) Welcome(n, n.Session, s.Password);

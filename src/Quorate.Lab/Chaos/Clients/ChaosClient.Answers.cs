@@ -16,18 +16,18 @@ internal sealed partial class ChaosClient
         {
             if (state == ClientState.Connected) _lastSession = client.Session;
             if (state == ClientState.Expired && _lastSession != 0) World.Ephemerals.Ended(_lastSession, World.NextOrder());
-            if (state == ClientState.Expired || (_habit == Habit.Kazoo && state == ClientState.Disconnected)) _watches.Forget();
+            if (state == ClientState.Expired || (_behavior == ClientBehavior.Kazoo && state == ClientState.Disconnected)) _watches.Forget();
             _lookAgainAt = 0;
-            for (int i = 0; i < ClientWorld.Locks; i++)
+            for (int i = 0; i < ChaosWorkload.Locks; i++)
             {
                 if (_holds[i].Session == 0) continue;
-                if (state == ClientState.Connected && _holds[i].Session == client.Session) World.LockOwners.Believes(i, Number, client.Session, _holds[i].Token);
-                else Doubt(i, forGood: state is ClientState.Connected or ClientState.Expired or ClientState.Closed);
+                if (state == ClientState.Connected && _holds[i].Session == client.Session) World.LockOwners.AssumeHeld(i, Number, client.Session, _holds[i].Token);
+                else InvalidateLocks(i, forGood: state is ClientState.Connected or ClientState.Expired or ClientState.Closed);
             }
         }
         catch (BreachException breach)
         {
-            World.Tally.Broke(breach);
+            World.Tally.RecordViolation(breach);
         }
     }
 
@@ -39,71 +39,71 @@ internal sealed partial class ChaosClient
         }
         catch (BreachException breach)
         {
-            World.Tally.Broke(breach);
+            World.Tally.RecordViolation(breach);
         }
     }
 
     public override void OnReply(ZooKeeperClient client, in ClientReply reply)
     {
-        if (!_asked.Remove(reply.Tag, out var asked)) return;
+        if (!_pending.Remove(reply.Tag, out var request)) return;
         bool unknown = reply.Error is ErrorCode.ConnectionLoss or ErrorCode.SessionExpired;
-        if (asked.Watch) _arming.Remove(asked.Path);
-        World.Tally.Answered(unknown, !unknown && reply.Error is not (ErrorCode.Ok or ErrorCode.BadVersion or ErrorCode.NoNode or ErrorCode.NodeExists));
+        if (request.Watch) _arming.Remove(request.Path);
+        World.Tally.RecordReply(unknown, !unknown && reply.Error is not (ErrorCode.Ok or ErrorCode.BadVersion or ErrorCode.NoNode or ErrorCode.NodeExists));
         try
         {
             if (!unknown)
             {
                 _session.Replied(reply.Zxid);
                 _watches.Replied(reply.Zxid);
-                if (asked.Session == client.Session) World.Ephemerals.Proved(asked.Session, asked.Called);
+                if (request.Session == client.Session) World.Ephemerals.Proved(request.Session, request.Called);
             }
-            Take(asked, reply, unknown);
+            HandleReply(request, reply, unknown);
         }
         catch (BreachException breach)
         {
-            World.Tally.Broke(breach);
+            World.Tally.RecordViolation(breach);
         }
     }
 
-    private void Take(in Asked asked, in ClientReply reply, bool unknown)
+    private void HandleReply(in PendingRequest request, in ClientReply reply, bool unknown)
     {
-        switch (asked.What)
+        switch (request.What)
         {
             case Doing.Write:
-                TakeWrite(asked, reply, unknown);
+                HandleWrite(request, reply, unknown);
                 break;
             case Doing.Read or Doing.SyncedRead:
-                TakeRead(asked, reply);
+                HandleRead(request, reply);
                 break;
             case Doing.Number:
-                TakeNumber(asked, reply, unknown);
+                HandleNumber(request, reply, unknown);
                 break;
             case Doing.Find:
-                TakeFound(asked.Key, reply);
+                HandleFound(request.Key, reply);
                 break;
             case Doing.Raise or Doing.Lower or Doing.LookAtFlag:
-                TakeFlag(asked, reply, unknown);
+                HandleFlag(request, reply, unknown);
                 break;
             case Doing.ListFlags:
                 if (!reply.Ok) break;
-                _watches.Shown(asked.Path, true, reply.Stat);
-                if (asked.Watch) _watches.ArmedChildren(asked.Path, reply.Zxid);
+                _watches.Shown(request.Path, true, reply.Stat);
+                if (request.Watch) _watches.ArmedChildren(request.Path, reply.Zxid);
                 break;
             case Doing.Lock or Doing.Unlock or Doing.LookAtLock:
-                TakeLock(asked, reply);
+                HandleLock(request, reply);
                 break;
             case Doing.LastLook:
-                if (reply.Ok || reply.Error == ErrorCode.NoNode) _watches.Shown(asked.Path, reply.Ok, reply.Ok ? reply.Stat : default);
-                if (!unknown && _finishing) Done = !_asked.Values.Any(a => a.What == Doing.LastLook);
+                if (reply.Ok || reply.Error == ErrorCode.NoNode) _watches.Shown(request.Path, reply.Ok, reply.Ok ? reply.Stat : default);
+                if (!unknown && _finishing) Done = !_pending.Values.Any(a => a.What == Doing.LastLook);
                 break;
             default:
                 break;
         }
     }
 
-    private void TakeWrite(in Asked asked, in ClientReply reply, bool unknown)
+    private void HandleWrite(in PendingRequest request, in ClientReply reply, bool unknown)
     {
-        var operation = asked.Operation!;
+        var operation = request.Operation!;
         if (unknown) World.RegisterHistory.Add(operation);
         if (unknown || reply.Error is not (ErrorCode.Ok or ErrorCode.BadVersion)) return; // refused before it had a number: it never was
         operation.Output = reply.Ok ? 1 : 0;
@@ -111,34 +111,34 @@ internal sealed partial class ChaosClient
         operation.Returned = World.NextOrder();
         World.RegisterHistory.Add(operation);
         if (!reply.Ok) return;
-        _lastVersion[asked.Key] = reply.Stat.Version;
-        _watches.Shown(asked.Path, true, reply.Stat);
-        _session.Saw(asked.Key, reply.Stat.Version, own: true);
+        _lastVersion[request.Key] = reply.Stat.Version;
+        _watches.Shown(request.Path, true, reply.Stat);
+        _session.Saw(request.Key, reply.Stat.Version, own: true);
     }
 
-    private void TakeRead(in Asked asked, in ClientReply reply)
+    private void HandleRead(in PendingRequest request, in ClientReply reply)
     {
         if (!reply.Ok) return;
-        _lastVersion[asked.Key] = reply.Stat.Version;
-        _watches.Shown(asked.Path, true, reply.Stat);
-        _session.Saw(asked.Key, reply.Stat.Version, own: false);
-        if (asked.Watch) _watches.Armed(asked.Path, true, reply.Zxid);
-        if (asked.Operation is not { } operation) return;
+        _lastVersion[request.Key] = reply.Stat.Version;
+        _watches.Shown(request.Path, true, reply.Stat);
+        _session.Saw(request.Key, reply.Stat.Version, own: false);
+        if (request.Watch) _watches.Armed(request.Path, true, reply.Zxid);
+        if (request.Operation is not { } operation) return;
         operation.Output = reply.Data.Length == 8 ? BinaryPrimitives.ReadInt64LittleEndian(reply.Data) : 0;
         operation.Output2 = reply.Stat.Version;
         operation.Returned = World.NextOrder();
         World.RegisterHistory.Add(operation);
     }
 
-    private void TakeNumber(in Asked asked, in ClientReply reply, bool unknown)
+    private void HandleNumber(in PendingRequest request, in ClientReply reply, bool unknown)
     {
-        long number = asked.Operation!.Key;
+        long number = request.Operation!.Key;
         if (reply.Ok) World.Once.Acknowledged(number, World.NextOrder());
         else if (!unknown) World.Once.Refused(number);
-        else if (_habit == Habit.Curator) _lost.Add((number, asked.Key));
+        else if (_behavior == ClientBehavior.Curator) _lost.Add((number, request.Key));
     }
 
-    private void TakeFound(int parent, in ClientReply reply)
+    private void HandleFound(int parent, in ClientReply reply)
     {
         _finding = false;
         if (!reply.Ok) return; // once more, on the next connection
@@ -152,7 +152,7 @@ internal sealed partial class ChaosClient
             else
             {
                 World.Once.AskedAgain(number);
-                AskForNumber(number, parent);
+                CreateSequential(number, parent);
             }
         }
     }
@@ -164,9 +164,9 @@ internal sealed partial class ChaosClient
         return (long.Parse(name.AsSpan(2, dot - 2), CultureInfo.InvariantCulture), long.Parse(name.AsSpan(dot + 1), CultureInfo.InvariantCulture));
     }
 
-    private void TakeFlag(in Asked asked, in ClientReply reply, bool unknown)
+    private void HandleFlag(in PendingRequest request, in ClientReply reply, bool unknown)
     {
-        var operation = asked.Operation!;
+        var operation = request.Operation!;
         if (unknown)
         {
             World.FlagHistory.Add(operation);
@@ -176,28 +176,28 @@ internal sealed partial class ChaosClient
         operation.Output = reply.Ok ? 1 : 0;
         operation.Returned = World.NextOrder();
         World.FlagHistory.Add(operation);
-        if (asked.What != Doing.LookAtFlag) return;
-        _watches.Shown(asked.Path, reply.Ok, reply.Ok ? reply.Stat : default);
-        if (asked.Watch) _watches.Armed(asked.Path, reply.Ok, reply.Zxid);
+        if (request.What != Doing.LookAtFlag) return;
+        _watches.Shown(request.Path, reply.Ok, reply.Ok ? reply.Stat : default);
+        if (request.Watch) _watches.Armed(request.Path, reply.Ok, reply.Zxid);
     }
 
-    private void TakeLock(in Asked asked, in ClientReply reply)
+    private void HandleLock(in PendingRequest request, in ClientReply reply)
     {
-        int number = asked.Key;
-        if (asked.What != Doing.LookAtLock) _lockAsked[number] = false;
-        if (asked.What == Doing.Unlock || !(reply.Ok || (reply.Error == ErrorCode.NoNode && asked.What == Doing.LookAtLock))) return;
+        int number = request.Key;
+        if (request.What != Doing.LookAtLock) _lockAsked[number] = false;
+        if (request.What == Doing.Unlock || !(reply.Ok || (reply.Error == ErrorCode.NoNode && request.What == Doing.LookAtLock))) return;
         var stat = reply.Ok ? reply.Stat : default;
-        _watches.Shown(asked.Path, reply.Ok, stat);
-        if (asked.Watch) _watches.Armed(asked.Path, reply.Ok, reply.Zxid);
-        if (asked.What == Doing.LookAtLock)
+        _watches.Shown(request.Path, reply.Ok, stat);
+        if (request.Watch) _watches.Armed(request.Path, reply.Ok, reply.Zxid);
+        if (request.What == Doing.LookAtLock)
         {
-            if (reply.Ok) World.Ephemerals.SawOwner(asked.Path, Number, stat.EphemeralOwner, asked.Operation!.Called);
-            else World.Ephemerals.SawNone(asked.Path, Number, asked.Operation!.Called, World.NextOrder());
+            if (reply.Ok) World.Ephemerals.SawOwner(request.Path, Number, stat.EphemeralOwner, request.Operation!.Called);
+            else World.Ephemerals.SawNone(request.Path, Number, request.Operation!.Called, World.NextOrder());
         }
         // Made just now; or found to be its own: the answer to its creation had been lost.
         if (!reply.Ok || stat.EphemeralOwner != Client.Session || _holds[number].Session != 0 || _lockAsked[number]) return;
         _holds[number] = (Client.Session, stat.Czxid);
-        World.Ephemerals.Made(asked.Path, Client.Session, World.NextOrder());
-        World.LockOwners.Believes(number, Number, Client.Session, stat.Czxid);
+        World.Ephemerals.Made(request.Path, Client.Session, World.NextOrder());
+        World.LockOwners.AssumeHeld(number, Number, Client.Session, stat.Czxid);
     }
 }

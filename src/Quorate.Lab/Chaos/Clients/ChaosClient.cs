@@ -8,7 +8,7 @@ using Quorate.ZooKeeper;
 namespace Quorate.Lab.Chaos.Clients;
 
 /// <summary>The client library whose behavior after a lost connection is imitated.</summary>
-internal enum Habit
+internal enum ClientBehavior
 {
     /// <summary>Java's own: watches come along with setWatches; what was lost is lost.</summary>
     Plain,
@@ -24,30 +24,30 @@ internal enum Habit
 /// A client of the mixed workload: versioned registers, node creation and deletion, sequential nodes, ephemeral locks and all three kinds
 /// of watches. This part sends the requests.
 /// </summary>
-internal sealed partial class ChaosClient : Actor
+internal sealed partial class ChaosClient : WorkloadClient
 {
     private enum Doing { Sync, Write, SyncedRead, Read, Number, Find, Raise, Lower, LookAtFlag, ListFlags, Lock, Unlock, LookAtLock, LastLook }
 
-    private readonly record struct Asked(Doing What, int Key, string Path, Operation? Operation, long Session, long Called, bool Watch);
+    private readonly record struct PendingRequest(Doing What, int Key, string Path, Operation? Operation, long Session, long Called, bool Watch);
 
     private const int Pipelined = 3, ThinkMicros = 6_000;
-    private readonly Habit _habit;
+    private readonly ClientBehavior _behavior;
     private readonly SessionChecker _session;
     private readonly WatchChecker _watches;
-    private readonly Dictionary<long, Asked> _asked = [];
+    private readonly Dictionary<long, PendingRequest> _pending = [];
     private readonly HashSet<string> _arming = new(StringComparer.Ordinal);
     private readonly Dictionary<int, int> _lastVersion = [];
-    private readonly (long Session, long Token)[] _holds = new (long, long)[ClientWorld.Locks];
-    private readonly bool[] _lockAsked = new bool[ClientWorld.Locks];
+    private readonly (long Session, long Token)[] _holds = new (long, long)[ChaosWorkload.Locks];
+    private readonly bool[] _lockAsked = new bool[ChaosWorkload.Locks];
     private readonly List<(long Number, int Parent)> _lost = [];
     private Prng _prng;
     private long _tag, _nextAt, _lastSession, _lookAgainAt;
     private bool _finding, _finishing;
 
-    public ChaosClient(ClientWorld world, int number, IReadOnlyList<string> servers, ulong seed) : base(world, OptionsOf(number, servers, seed))
+    public ChaosClient(ChaosWorkload world, int number, IReadOnlyList<string> servers, ulong seed) : base(world, OptionsOf(number, servers, seed))
     {
         Number = number;
-        _habit = HabitOf(number);
+        _behavior = BehaviorOf(number);
         _prng = new Prng(seed);
         _session = new SessionChecker(number, 16);
         _watches = new WatchChecker(number);
@@ -60,7 +60,7 @@ internal sealed partial class ChaosClient : Actor
 
     public long Events => _watches.Events;
 
-    public string Words => $"client {Number} ({_habit}) {Client.State} at {Client.Server}, session 0x{Client.Session:x}, {_asked.Count} unanswered, {_lost.Count} to find";
+    public string Description => $"client {Number} ({_behavior}) {Client.State} at {Client.Server}, session 0x{Client.Session:x}, {_pending.Count} unanswered, {_lost.Count} to find";
 
     public override long Act(long now)
     {
@@ -68,34 +68,34 @@ internal sealed partial class ChaosClient : Actor
         if (_lost.Count > 0 && !_finding) Find();
         if (_finishing)
         {
-            if (_asked.Count == 0 && _lost.Count == 0 && now >= _lookAgainAt) LookForTheLastTime(now);
+            if (_pending.Count == 0 && _lost.Count == 0 && now >= _lookAgainAt) SendFinalReads(now);
             return _lookAgainAt > now ? _lookAgainAt : Instant.Never;
         }
-        if (!World.Loaded || _asked.Count >= 2 * Pipelined) return Instant.Never;
+        if (!World.Loaded || _pending.Count >= 2 * Pipelined) return Instant.Never;
         if (now < _nextAt) return _nextAt;
-        for (long n = 1 + _prng.Below(Pipelined); n > 0; n--) AskSomething();
+        for (long n = 1 + _prng.Below(Pipelined); n > 0; n--) SendRandomRequest();
         return _nextAt = now + 500 + _prng.Below(2 * ThinkMicros);
     }
 
     public void Finish() => _finishing = true;
 
     /// <summary>Walks away without a word; its session dies of its time-out.</summary>
-    public void Vanish()
+    public void Abandon()
     {
-        for (int i = 0; i < ClientWorld.Locks; i++) Doubt(i, forGood: true);
+        for (int i = 0; i < ChaosWorkload.Locks; i++) InvalidateLocks(i, forGood: true);
         Done = true;
         Leave(orderly: false);
     }
 
-    private static Habit HabitOf(int number) => (Habit)(number % 3);
+    private static ClientBehavior BehaviorOf(int number) => (ClientBehavior)(number % 3);
 
     private static ClientOptions OptionsOf(int number, IReadOnlyList<string> servers, ulong seed) => new()
     {
-        Servers = servers, SessionTimeoutMillis = ClientWorld.SessionMillis, Seed = seed, ConnectMillis = 1_000,
-        KeepWatches = HabitOf(number) != Habit.Kazoo, LongestPauseMillis = HabitOf(number) == Habit.Kazoo ? 1_600 : 400,
+        Servers = servers, SessionTimeoutMillis = ChaosWorkload.SessionMillis, Seed = seed, ConnectMillis = 1_000,
+        KeepWatches = BehaviorOf(number) != ClientBehavior.Kazoo, LongestPauseMillis = BehaviorOf(number) == ClientBehavior.Kazoo ? 1_600 : 400,
     };
 
-    private void AskSomething()
+    private void SendRandomRequest()
     {
         switch (_prng.Below(24))
         {
@@ -111,13 +111,13 @@ internal sealed partial class ChaosClient : Actor
             case < 15:
                 long number = World.NextValue();
                 World.Once.Asked(number, Number);
-                AskForNumber(number, World.Parents.Take(ref _prng));
+                CreateSequential(number, World.Parents.Take(ref _prng));
                 break;
             case < 19:
-                AskOfFlag(World.Flags.Take(ref _prng));
+                SendFlagRequest(World.Flags.Take(ref _prng));
                 break;
             default:
-                AskOfLock((int)_prng.Below(ClientWorld.Locks));
+                SendLockRequest((int)_prng.Below(ChaosWorkload.Locks));
                 break;
         }
     }
@@ -127,29 +127,29 @@ internal sealed partial class ChaosClient : Actor
         long expected = _prng.Chance(0.3) ? _lastVersion.GetValueOrDefault(key, -1) : -1, value = World.NextValue();
         var bytes = new byte[8];
         BinaryPrimitives.WriteInt64LittleEndian(bytes, value);
-        string path = ClientWorld.RegisterPath(key);
-        Ask(Doing.Write, key, path, NewOperation(key, VersionedModel.Write, value, expected), tag => Client.SetData(Utf8(path), bytes, (int)expected, tag));
+        string path = ChaosWorkload.RegisterPath(key);
+        Send(Doing.Write, key, path, NewOperation(key, VersionedModel.Write, value, expected), tag => Client.SetData(Utf8(path), bytes, (int)expected, tag));
     }
 
     private void LookAt(int key)
     {
-        string path = ClientWorld.RegisterPath(key);
+        string path = ChaosWorkload.RegisterPath(key);
         var operation = NewOperation(key, VersionedModel.Read, 0, 0);
         Sync(path);
-        Ask(Doing.SyncedRead, key, path, operation, tag => Client.GetData(Utf8(path), false, tag));
+        Send(Doing.SyncedRead, key, path, operation, tag => Client.GetData(Utf8(path), false, tag));
     }
 
     private void Read(int key)
     {
-        string path = ClientWorld.RegisterPath(key);
+        string path = ChaosWorkload.RegisterPath(key);
         bool watch = MayWatch(path);
-        Ask(Doing.Read, key, path, null, tag => Client.GetData(Utf8(path), watch, tag), watch);
+        Send(Doing.Read, key, path, null, tag => Client.GetData(Utf8(path), watch, tag), watch);
     }
 
-    private void AskForNumber(long number, int parent)
+    private void CreateSequential(long number, int parent)
     {
-        string path = string.Create(CultureInfo.InvariantCulture, $"{ClientWorld.ParentPath(parent)}/n-{number}.");
-        Ask(Doing.Number, parent, path, new Operation { Client = Number, Key = number, Kind = 0, Called = 0 }, tag => Client.Create(path, default, 2, tag));
+        string path = string.Create(CultureInfo.InvariantCulture, $"{ChaosWorkload.ParentPath(parent)}/n-{number}.");
+        Send(Doing.Number, parent, path, new Operation { Client = Number, Key = number, Kind = 0, Called = 0 }, tag => Client.Create(path, default, 2, tag));
     }
 
     // Behind this session's attachment and a sync: what its earlier connections had sent took effect before, or never will (sessions.md §4, §5).
@@ -157,62 +157,62 @@ internal sealed partial class ChaosClient : Actor
     {
         _finding = true;
         int parent = _lost[0].Parent;
-        string path = ClientWorld.ParentPath(parent);
+        string path = ChaosWorkload.ParentPath(parent);
         Sync(path);
-        Ask(Doing.Find, parent, path, null, tag => Client.GetChildren(Utf8(path), false, tag));
+        Send(Doing.Find, parent, path, null, tag => Client.GetChildren(Utf8(path), false, tag));
     }
 
-    private void AskOfFlag(int key)
+    private void SendFlagRequest(int key)
     {
-        string path = ClientWorld.FlagPath(key), parent = ClientWorld.Root + "/flags";
+        string path = ChaosWorkload.FlagPath(key), parent = ChaosWorkload.Root + "/flags";
         switch (_prng.Below(8))
         {
             case < 3:
-                Ask(Doing.Raise, key, path, NewOperation(key, PresenceModel.Create, 0, 0), tag => Client.Create(path, default, 0, tag));
+                Send(Doing.Raise, key, path, NewOperation(key, PresenceModel.Create, 0, 0), tag => Client.Create(path, default, 0, tag));
                 break;
             case < 5:
-                Ask(Doing.Lower, key, path, NewOperation(key, PresenceModel.Delete, 0, 0), tag => Client.Delete(Utf8(path), -1, tag));
+                Send(Doing.Lower, key, path, NewOperation(key, PresenceModel.Delete, 0, 0), tag => Client.Delete(Utf8(path), -1, tag));
                 break;
             case < 7:
                 bool watch = MayWatch(path);
                 var operation = NewOperation(key, PresenceModel.Look, 0, 0);
                 Sync(path);
-                Ask(Doing.LookAtFlag, key, path, operation, tag => Client.Exists(Utf8(path), watch, tag), watch);
+                Send(Doing.LookAtFlag, key, path, operation, tag => Client.Exists(Utf8(path), watch, tag), watch);
                 break;
             default:
                 bool list = MayWatch(parent);
-                Ask(Doing.ListFlags, 0, parent, null, tag => Client.GetChildren2(Utf8(parent), list, tag), list);
+                Send(Doing.ListFlags, 0, parent, null, tag => Client.GetChildren2(Utf8(parent), list, tag), list);
                 break;
         }
     }
 
-    private void AskOfLock(int number)
+    private void SendLockRequest(int number)
     {
         if (_lockAsked[number]) return;
-        string path = ClientWorld.LockPath(number);
+        string path = ChaosWorkload.LockPath(number);
         if (_holds[number].Session != 0 && _prng.Chance(0.4))
         {
             World.Ephemerals.Leaving(path, _holds[number].Session, World.NextOrder());
-            Doubt(number, forGood: true);
+            InvalidateLocks(number, forGood: true);
             _lockAsked[number] = true;
-            Ask(Doing.Unlock, number, path, null, tag => Client.Delete(Utf8(path), -1, tag));
+            Send(Doing.Unlock, number, path, null, tag => Client.Delete(Utf8(path), -1, tag));
         }
         else if (_holds[number].Session == 0 && _prng.Chance(0.6))
         {
             _lockAsked[number] = true;
-            Ask(Doing.Lock, number, path, null, tag => Client.Create(Utf8(path), default, 1, tag, op: OpCode.Create2));
+            Send(Doing.Lock, number, path, null, tag => Client.Create(Utf8(path), default, 1, tag, op: OpCode.Create2));
         }
         else
         {
             bool watch = MayWatch(path);
             long called = World.NextOrder();
             Sync(path);
-            Ask(Doing.LookAtLock, number, path, new Operation { Client = Number, Key = number, Kind = 0, Called = called }, tag => Client.Exists(Utf8(path), watch, tag), watch);
+            Send(Doing.LookAtLock, number, path, new Operation { Client = Number, Key = number, Kind = 0, Called = called }, tag => Client.Exists(Utf8(path), watch, tag), watch);
         }
     }
 
     // A lost watch would show here as a change that nobody told of.
-    private void LookForTheLastTime(long now)
+    private void SendFinalReads(long now)
     {
         var watched = _watches.Watched;
         if (watched.Count == 0)
@@ -225,29 +225,29 @@ internal sealed partial class ChaosClient : Actor
         foreach (string path in watched)
         {
             string name = path;
-            bool children = name == ClientWorld.Root + "/flags";
-            Ask(Doing.LastLook, children ? 1 : 0, name, null, tag => _ = children ? Client.GetChildren2(Utf8(name), false, tag) : Client.Exists(Utf8(name), false, tag));
+            bool children = name == ChaosWorkload.Root + "/flags";
+            Send(Doing.LastLook, children ? 1 : 0, name, null, tag => _ = children ? Client.GetChildren2(Utf8(name), false, tag) : Client.Exists(Utf8(name), false, tag));
         }
     }
 
     private bool MayWatch(string path) => !_watches.Watches(path) && _arming.Add(path);
 
-    private void Sync(string path) => Ask(Doing.Sync, 0, path, null, tag => Client.Sync(Utf8(path), tag));
+    private void Sync(string path) => Send(Doing.Sync, 0, path, null, tag => Client.Sync(Utf8(path), tag));
 
     private Operation NewOperation(int key, int kind, long input, long input2) => new() { Client = Number, Key = key, Kind = kind, Input = input, Input2 = input2, Called = World.NextOrder() };
 
-    private void Ask(Doing what, int key, string path, Operation? operation, Action<long> send, bool watch = false)
+    private void Send(Doing what, int key, string path, Operation? operation, Action<long> send, bool watch = false)
     {
         long tag = ++_tag;
-        _asked.Add(tag, new Asked(what, key, path, operation, Client.Session, World.NextOrder(), watch));
+        _pending.Add(tag, new PendingRequest(what, key, path, operation, Client.Session, World.NextOrder(), watch));
         send(tag);
     }
 
     /// <summary>Nothing is believed any more; for good: not even when the session comes back.</summary>
-    private void Doubt(int number, bool forGood)
+    private void InvalidateLocks(int number, bool forGood)
     {
         if (forGood) _holds[number] = default;
-        World.LockOwners.Doubts(number, Number);
+        World.LockOwners.StopAssumingHeld(number, Number);
     }
 
     private static byte[] Utf8(string text) => Encoding.UTF8.GetBytes(text);

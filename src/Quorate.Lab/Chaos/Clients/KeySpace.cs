@@ -8,8 +8,8 @@ namespace Quorate.Lab.Chaos.Clients;
 /// <param name="width">Keys in use at once.</param>
 /// <param name="uses">How often each is used, about.</param>
 /// <param name="under">The parent path, with a slash, under which nodes are created in advance; null for none.</param>
-/// <param name="steward">Makes the nodes.</param>
-internal sealed class KeySpace(int width, int uses, string? under, Steward steward)
+/// <param name="creator">Makes the nodes.</param>
+internal sealed class KeySpace(int width, int uses, string? under, NodeCreator creator)
 {
     private const int Ahead = 64;
     private readonly int[] _keys = [.. Enumerable.Range(0, width)];
@@ -29,7 +29,7 @@ internal sealed class KeySpace(int width, int uses, string? under, Steward stewa
         for (; _wanted < _next + Ahead; _wanted++)
         {
             int key = _wanted;
-            steward.Want(ClientWorld.Root + under + key.ToString(CultureInfo.InvariantCulture), new byte[8], () => _ready.Add(key));
+            creator.Enqueue(ChaosWorkload.Root + under + key.ToString(CultureInfo.InvariantCulture), new byte[8], () => _ready.Add(key));
         }
     }
 

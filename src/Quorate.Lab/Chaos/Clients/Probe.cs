@@ -10,15 +10,15 @@ namespace Quorate.Lab.Chaos.Clients;
 /// Measures failover time by writing directly to one member until a write sent after the fault is acknowledged. It retries at once after an
 /// error, and reconnects to the same member.
 /// </summary>
-internal sealed class Probe(ClientWorld world, int index, string server)
-    : Actor(world, new ClientOptions { Servers = [server], SessionTimeoutMillis = 15_000, LongestPauseMillis = 16, ConnectMillis = 2_000 })
+internal sealed class Probe(ChaosWorkload world, int index, string server)
+    : WorkloadClient(world, new ClientOptions { Servers = [server], SessionTimeoutMillis = 15_000, LongestPauseMillis = 16, ConnectMillis = 2_000 })
 {
     private readonly byte[] _path = Encoding.UTF8.GetBytes(PathOf(index));
     private TaskCompletionSource<(double Millis, bool Reconnected)>? _found;
     private long _since, _sent, _tag;
     private bool _reconnected;
 
-    public static string PathOf(int index) => ClientWorld.Root + "/probe/" + index.ToString(CultureInfo.InvariantCulture);
+    public static string PathOf(int index) => ChaosWorkload.Root + "/probe/" + index.ToString(CultureInfo.InvariantCulture);
 
     public bool Ready => Client.State == ClientState.Connected;
 
@@ -26,7 +26,7 @@ internal sealed class Probe(ClientWorld world, int index, string server)
     public Task<(double Millis, bool Reconnected)> FirstAcknowledgementAfter(long since)
     {
         var found = new TaskCompletionSource<(double, bool)>(TaskCreationOptions.RunContinuationsAsynchronously);
-        World.Do(() =>
+        World.Post(() =>
         {
             (_found, _since, _reconnected) = (found, since, false);
             Write();

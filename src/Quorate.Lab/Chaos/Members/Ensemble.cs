@@ -28,10 +28,10 @@ internal abstract class Ensemble : IDisposable
     public abstract IReadOnlyList<Route> Routes { get; }
 
     /// <summary>How the proxy knows who dials; null: by the port.</summary>
-    public virtual Func<ReadOnlySpan<byte>, int>? WhoDials => null;
+    public virtual Func<ReadOnlySpan<byte>, int>? IdentifyCaller => null;
 
     /// <summary>Ours: it must live on a full disk, and its first breach ends the run.</summary>
-    public abstract bool IsOurs { get; }
+    public abstract bool IsQuorate { get; }
 
     protected int FirstPort { get; }
 
@@ -74,13 +74,13 @@ internal abstract class Ensemble : IDisposable
     public string RoleOf(int index)
     {
         if (!IsRunning(index)) return "";
-        string answer = Word.Ask(ClientOf(index), "srvr");
+        string answer = FourLetterClient.Send(ClientOf(index), "srvr");
         int at = answer.IndexOf("Mode: ", StringComparison.Ordinal);
         return at < 0 ? "" : answer[(at + 6)..].Split('\n')[0].Trim();
     }
 
     /// <summary>The end of what it wrote.</summary>
-    public string LastWordsOf(int index) => File.Exists(LogOf(index)) ? string.Join('\n', File.ReadLines(LogOf(index)).TakeLast(12)) : "";
+    public string LogTailOf(int index) => File.Exists(LogOf(index)) ? string.Join('\n', File.ReadLines(LogOf(index)).TakeLast(12)) : "";
 
     public void Dispose()
     {

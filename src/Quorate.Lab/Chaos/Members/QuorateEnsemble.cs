@@ -20,7 +20,7 @@ internal sealed class QuorateEnsemble : Ensemble
     public QuorateEnsemble(int count, string directory, string protocol) : base(count, directory, Runs * count)
     {
         _protocol = protocol;
-        if (LocalKeys.AreNeededBy(protocol)) LocalKeys.Make(Keys, count, "disk", DataOf, i => new Address("127.0.0.1", PortOf(3, i)));
+        if (LocalKeys.AreNeededBy(protocol)) LocalKeys.Create(Keys, count, "disk", DataOf, i => new Address("127.0.0.1", PortOf(3, i)));
         Routes = [.. Enumerable.Range(0, count).SelectMany(i => new[] { new Route(ProxiedClientOf(i).Port, 0, i + 1, ClientOf(i).Port), new Route(PortOf(3, i), -1, i + 1, PortOf(2, i)) })];
     }
 
@@ -28,9 +28,9 @@ internal sealed class QuorateEnsemble : Ensemble
 
     public override IReadOnlyList<Route> Routes { get; }
 
-    public override bool IsOurs => true;
+    public override bool IsQuorate => true;
 
-    public override Func<ReadOnlySpan<byte>, int> WhoDials => DiallerIn;
+    public override Func<ReadOnlySpan<byte>, int> IdentifyCaller => CallerIn;
 
     protected override IReadOnlyList<string> CommandOf(int index) =>
     [
@@ -49,7 +49,7 @@ internal sealed class QuorateEnsemble : Ensemble
     /// <summary>
     /// A member's first frame is its greeting: length, checksum and kind, then the magic "QRM1", format (2), cluster (8), its id; in a group with keys the greeting's length (4) stands before it. What dials and says anything else is nobody's.
     /// </summary>
-    private static int DiallerIn(ReadOnlySpan<byte> bytes)
+    private static int CallerIn(ReadOnlySpan<byte> bytes)
     {
         const int kind = 8, before = 4 + 2 + 8;
         if (bytes.Length <= kind) return -1;

@@ -42,7 +42,7 @@ internal sealed class ZooKeeperEnsemble : Ensemble
 
     public override IReadOnlyList<Route> Routes { get; }
 
-    public override bool IsOurs => false;
+    public override bool IsQuorate => false;
 
     /// <summary>Why it cannot run here, or null.</summary>
     public static string? Missing() =>

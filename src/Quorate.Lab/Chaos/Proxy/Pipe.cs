@@ -17,7 +17,7 @@ internal sealed class Pipe : IConnectionOwner
     private readonly Queue<(long Due, byte[] Bytes)>[] _ways = [new(), new()];
     private readonly int[] _bytes = new int[2];
     private readonly bool[] _ended = new bool[2];
-    private readonly Func<ReadOnlySpan<byte>, int>? _whoDials;
+    private readonly Func<ReadOnlySpan<byte>, int>? _identifyCaller;
 
     /// <param name="proxies">Theirs.</param>
     /// <param name="down">Who dialled.</param>
@@ -32,7 +32,7 @@ internal sealed class Pipe : IConnectionOwner
         _down = down;
         From = from;
         To = to;
-        _whoDials = whoDials;
+        _identifyCaller = whoDials;
         _target = target;
         _dialsUntil = dialsUntil;
         _up = proxies.Network.Connect(target, this);
@@ -49,7 +49,7 @@ internal sealed class Pipe : IConnectionOwner
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
         int way = ReferenceEquals(connection, _down) ? 0 : 1;
-        if (From < 0 && way == 0) From = _whoDials!(bytes);
+        if (From < 0 && way == 0) From = _identifyCaller!(bytes);
         var queue = _ways[way];
         long now = _proxies.Now, delay = _proxies.Links.DelayOf(FromOf(way), ToOf(way));
         if (queue.Count == 0 && delay == 0 && _reached && !Stalled(way, now)) Write(way, bytes);

@@ -19,12 +19,12 @@ internal sealed class Proxies : IPollable, IEventLog, IDisposable
 {
     private readonly List<Pipe> _pipes = [];
     private readonly EventLoop _eventLoop;
-    private readonly Func<ReadOnlySpan<byte>, int>? _whoDials;
+    private readonly Func<ReadOnlySpan<byte>, int>? _identifyCaller;
 
     public Proxies(int members, IReadOnlyList<Route> routes, Func<ReadOnlySpan<byte>, int>? whoDials)
     {
         Links = new LinkTable(members);
-        _whoDials = whoDials;
+        _identifyCaller = whoDials;
         var network = SocketNetwork.ForThisPlatform(this);
         Network = network;
         foreach (var route in routes) network.Listen(Text(route.Port), down => Accept(route, down));
@@ -42,7 +42,7 @@ internal sealed class Proxies : IPollable, IEventLog, IDisposable
     public Exception? Failure => _eventLoop.Failure;
 
     /// <summary>From any thread: at the beginning of the next turn.</summary>
-    public void Do(Action<LinkTable> change) => _eventLoop.Post(() => change(Links));
+    public void Post(Action<LinkTable> change) => _eventLoop.Post(() => change(Links));
 
     /// <summary>Cuts what stands between two places, both ways; a member's place against 0: all of its clients.</summary>
     public void Cut(int one, int other) => _eventLoop.Post(() =>
@@ -73,7 +73,7 @@ internal sealed class Proxies : IPollable, IEventLog, IDisposable
 
     private Pipe Accept(Route route, Connection down)
     {
-        var pipe = new Pipe(this, down, route.From, route.To, Text(route.Target), Now + route.DialsMillis * Instant.MicrosPerMilli, _whoDials);
+        var pipe = new Pipe(this, down, route.From, route.To, Text(route.Target), Now + route.DialsMillis * Instant.MicrosPerMilli, _identifyCaller);
         _pipes.Add(pipe);
         return pipe;
     }

@@ -18,7 +18,7 @@ internal sealed class RingGlobalInvariants
     private readonly record struct Place(RingId Ring, long Seq, int At, ReplicaId Origin, bool Safe, long BeforeSeq, int Before);
 
     /// <summary>What one member sent and delivered on one ring.</summary>
-    private sealed class Stay(RingId ring, MemberSet members)
+    private sealed class RingTenure(RingId ring, MemberSet members)
     {
         public readonly RingId Ring = ring;
         public readonly MemberSet Members = members;
@@ -36,8 +36,8 @@ internal sealed class RingGlobalInvariants
     private readonly Dictionary<RingId, MemberSet> _rings = [];
     private readonly Dictionary<(RingId From, RingId To), (MemberSet Together, ulong Digest, ReplicaId First)> _moves = [];
     private readonly Dictionary<RingId, List<(ulong Message, MemberSet Owed, ReplicaId By)>> _safe = [];
-    private readonly Dictionary<(RingId Ring, ReplicaId Member), Stay> _stays = [];
-    private readonly Stay?[] _now = new Stay?[256];
+    private readonly Dictionary<(RingId Ring, ReplicaId Member), RingTenure> _stays = [];
+    private readonly RingTenure?[] _now = new RingTenure?[256];
 
     /// <summary>Messages that were delivered anywhere, and of those in a transitional configuration.</summary>
     public long Deliveries { get; private set; }
@@ -57,56 +57,56 @@ internal sealed class RingGlobalInvariants
             return;
         }
         Invariant.That(m.Origin == from, "OneMessagePerRingAndSeq", $"{from} tells message {m.Seq} of {m.Ring} again, which {m.Origin} never told");
-        var stay = _now[from.Value] is { Over: false } s && s.Ring == m.Ring ? s : null;
+        var ringTenure = _now[from.Value] is { Over: false } s && s.Ring == m.Ring ? s : null;
         for (int i = 0; i < m.Entries.Length; i++)
         {
             ulong number = NumberOf(m.Entries[i].Payload.Span);
-            _places[number] = new Place(m.Ring, m.Seq, i, m.Origin, m.Safe, stay?.Last.Seq ?? 0, stay?.Seqs.Count ?? 0);
-            stay?.Own.Add(number);
+            _places[number] = new Place(m.Ring, m.Seq, i, m.Origin, m.Safe, ringTenure?.Last.Seq ?? 0, ringTenure?.Seqs.Count ?? 0);
+            ringTenure?.Own.Add(number);
         }
     }
 
     public void Delivered(ReplicaId id, ulong message)
     {
         Deliveries++;
-        var stay = _now[id.Value] ?? throw new InvariantException("BasicDelivery", $"{id} delivers before its first ring");
+        var ringTenure = _now[id.Value] ?? throw new InvariantException("BasicDelivery", $"{id} delivers before its first ring");
         if (!_places.TryGetValue(message, out var place))
         {
-            Invariant.That(stay.Members.Count == 1, "BasicDelivery", $"{id} delivers {message}, which nobody told");
+            Invariant.That(ringTenure.Members.Count == 1, "BasicDelivery", $"{id} delivers {message}, which nobody told");
             return;
         }
-        Invariant.That(place.Ring == stay.Ring, "BasicDelivery", $"{id} delivers a message of {place.Ring} on {stay.Ring}"); // EVS 1, 2
-        Invariant.That((place.Seq, place.At).CompareTo((stay.Last.Seq, stay.Last.At)) > 0 || stay.Delivered.Count == 0, "TotalOrder", $"{id} delivers {place.Seq} of {stay.Ring} behind {stay.Last.Seq}"); // EVS 4
-        int first = stay.Seqs.BinarySearch(place.BeforeSeq + 1);
+        Invariant.That(place.Ring == ringTenure.Ring, "BasicDelivery", $"{id} delivers a message of {place.Ring} on {ringTenure.Ring}"); // EVS 1, 2
+        Invariant.That((place.Seq, place.At).CompareTo((ringTenure.Last.Seq, ringTenure.Last.At)) > 0 || ringTenure.Delivered.Count == 0, "TotalOrder", $"{id} delivers {place.Seq} of {ringTenure.Ring} behind {ringTenure.Last.Seq}"); // EVS 4
+        int first = ringTenure.Seqs.BinarySearch(place.BeforeSeq + 1);
         if (first < 0) first = ~first;
-        while (first > 0 && stay.Seqs[first - 1] > place.BeforeSeq) first--; // several of one message have one place
+        while (first > 0 && ringTenure.Seqs[first - 1] > place.BeforeSeq) first--; // several of one message have one place
         Invariant.That(first >= place.Before, "CausalOrder", $"{id} delivers {message} of {place.Origin}, which had delivered {place.Before} messages up to {place.BeforeSeq}, and has {first} of them"); // EVS 4
-        stay.Last = place;
-        stay.Delivered.Add(message);
-        stay.Seqs.Add(place.Seq);
-        stay.Digest = (stay.Digest ^ message) * 0x9E3779B97F4A7C15;
-        if (stay.Transitional) TransitionalDeliveries++;
-        if (place.Safe) Owe(stay, message, stay.Transitional ? stay.Together : stay.Members, id);
+        ringTenure.Last = place;
+        ringTenure.Delivered.Add(message);
+        ringTenure.Seqs.Add(place.Seq);
+        ringTenure.Digest = (ringTenure.Digest ^ message) * 0x9E3779B97F4A7C15;
+        if (ringTenure.Transitional) TransitionalDeliveries++;
+        if (place.Safe) Owe(ringTenure, message, ringTenure.Transitional ? ringTenure.Together : ringTenure.Members, id);
     }
 
     /// <summary>EVS 5: whoever is in the configuration in which somebody delivers a safe message delivers it, too, unless it crashes.</summary>
-    private void Owe(Stay stay, ulong message, MemberSet owed, ReplicaId by)
+    private void Owe(RingTenure ringTenure, ulong message, MemberSet owed, ReplicaId by)
     {
-        if (!_safe.TryGetValue(stay.Ring, out var list)) _safe.Add(stay.Ring, list = []);
+        if (!_safe.TryGetValue(ringTenure.Ring, out var list)) _safe.Add(ringTenure.Ring, list = []);
         list.Add((message, owed, by));
         foreach (var other in owed)
-            if (_stays.TryGetValue((stay.Ring, other), out var theirs) && theirs is { Over: true, Crashed: false }) CheckSafe(other, theirs, message, by);
+            if (_stays.TryGetValue((ringTenure.Ring, other), out var theirs) && theirs is { Over: true, Crashed: false }) CheckSafe(other, theirs, message, by);
     }
 
-    private static void CheckSafe(ReplicaId id, Stay stay, ulong message, ReplicaId by) =>
-        Invariant.That(stay.Delivered.Contains(message), "SafeDeliveredImpliesAll", $"{by} delivered {message} of {stay.Ring} as safe, {id} left that ring without it");
+    private static void CheckSafe(ReplicaId id, RingTenure ringTenure, ulong message, ReplicaId by) =>
+        Invariant.That(ringTenure.Delivered.Contains(message), "SafeDeliveredImpliesAll", $"{by} delivered {message} of {ringTenure.Ring} as safe, {id} left that ring without it");
 
     public void Transitional(ReplicaId id, MemberSet together)
     {
-        var stay = _now[id.Value]!;
-        Invariant.That(together.Has(id) && together.IsWithin(stay.Members), "VirtualSynchrony", $"{id} goes from {stay.Members} with {together}");
-        stay.Transitional = true;
-        stay.Together = together;
+        var ringTenure = _now[id.Value]!;
+        Invariant.That(together.Has(id) && together.IsWithin(ringTenure.Members), "VirtualSynchrony", $"{id} goes from {ringTenure.Members} with {together}");
+        ringTenure.Transitional = true;
+        ringTenure.Together = together;
     }
 
     public void Installed(ReplicaId id, RingId ring, MemberSet members)
@@ -114,12 +114,12 @@ internal sealed class RingGlobalInvariants
         Invariant.That(members.Has(id), "OneRingPerId", $"{id} is on a ring of {members}");
         if (!_rings.TryAdd(ring, members)) Invariant.That(_rings[ring] == members, "OneRingPerId", $"{ring} is {_rings[ring]} and {members}");
         if (_now[id.Value] is { Over: false } old) LeaveFor(id, old, ring);
-        var stay = new Stay(ring, members);
-        _now[id.Value] = stay;
-        _stays[(ring, id)] = stay;
+        var ringTenure = new RingTenure(ring, members);
+        _now[id.Value] = ringTenure;
+        _stays[(ring, id)] = ringTenure;
     }
 
-    private void LeaveFor(ReplicaId id, Stay old, RingId next)
+    private void LeaveFor(ReplicaId id, RingTenure old, RingId next)
     {
         old.Over = true;
         foreach (ulong own in old.Own)
@@ -138,8 +138,8 @@ internal sealed class RingGlobalInvariants
     /// <summary>Its process ended: it owes nothing any more.</summary>
     public void Stopped(ReplicaId id)
     {
-        if (_now[id.Value] is not { } stay) return;
-        stay.Over = stay.Crashed = true;
+        if (_now[id.Value] is not { } ringTenure) return;
+        ringTenure.Over = ringTenure.Crashed = true;
         _now[id.Value] = null;
     }
 }

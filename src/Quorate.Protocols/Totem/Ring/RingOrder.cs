@@ -7,16 +7,16 @@ internal sealed class RingOrder
 {
     private List<Regular?> _received = []; // from Discarded + 1 on
 
-    public RingOrder(RingId id, Seat[] assignments)
+    public RingOrder(RingId id, RingMemberInfo[] assignments)
     {
         Id = id;
-        Seats = assignments;
+        MemberInfos = assignments;
         Marks = new long[assignments.Length];
         foreach (var assignment in assignments) Members |= assignment.Id;
     }
 
     public RingId Id { get; }
-    public Seat[] Seats { get; set; }
+    public RingMemberInfo[] MemberInfos { get; set; }
     public MemberSet Members { get; }
 
     // ---- Messages. Discarded <= Stable, Delivered; Delivered <= Aru <= High
@@ -37,7 +37,7 @@ internal sealed class RingOrder
     public long Stable;
     public long Discarded;
 
-    /// <summary>Whose messages are delivered behind a hole (<see cref="Seat.Obliged"/>).</summary>
+    /// <summary>Whose messages are delivered behind a hole (<see cref="RingMemberInfo.Obliged"/>).</summary>
     public MemberSet Obliged;
 
     // ---- Token
@@ -79,20 +79,20 @@ internal sealed class RingOrder
     /// <summary>While the ring forms: messages of the old one that this member has to tell again.</summary>
     public List<Regular> Exchange = [];
 
-    public bool Alone => Seats.Length == 1;
+    public bool Alone => MemberInfos.Length == 1;
 
     /// <summary>The message with this place, if it is kept here.</summary>
     public Regular? this[long seq] => seq > Discarded && seq - Discarded <= _received.Count ? _received[(int)(seq - Discarded) - 1] : null;
 
-    public int SeatOf(ReplicaId id)
+    public int IndexOf(ReplicaId id)
     {
-        for (int i = 0; i < Seats.Length; i++)
-            if (Seats[i].Id == id) return i;
+        for (int i = 0; i < MemberInfos.Length; i++)
+            if (MemberInfos[i].Id == id) return i;
         return -1;
     }
 
     /// <summary>The next higher member, round.</summary>
-    public ReplicaId Behind(ReplicaId id) => Seats[(SeatOf(id) + 1) % Seats.Length].Id;
+    public ReplicaId Successor(ReplicaId id) => MemberInfos[(IndexOf(id) + 1) % MemberInfos.Length].Id;
 
     /// <summary>False when it is here already, or too far ahead to be kept: it is asked for when its time comes.</summary>
     public bool Store(Regular message, int max)

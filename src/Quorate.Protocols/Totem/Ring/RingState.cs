@@ -41,8 +41,8 @@ internal sealed class RingPeer(ReplicaId id)
     public bool JoinedIn;
 
     /// <summary>Times that it fell off a ring of ours lately, and until when it waits for the next seat.</summary>
-    public int Falls;
-    public long FellAt;
+    public int Dropouts;
+    public long DroppedAt;
 
     public RingPeer Copy() => (RingPeer)MemberwiseClone();
 }
@@ -82,12 +82,12 @@ internal sealed class RingState
     public MemberSet Proposed;
     public MemberSet Failed;
     public long GatherSince;
-    public int FruitlessRounds;
+    public int FailedRounds;
     public long GreetingNumber;
     public MemberSet HeardSent;
 
     /// <summary>This member takes no seat for now; it is still heard of.</summary>
-    public bool Aside;
+    public bool IsWithdrawn;
 
     /// <summary>The highest ring number heard of.</summary>
     public ulong HighestNumber;
@@ -123,7 +123,7 @@ internal sealed class RingState
     public int Waiting => Queue.Count - QueueFirst;
 
     /// <summary>The ring whose token counts now.</summary>
-    public RingOrder? Turning => Phase switch { RingPhase.Operational => Settled, RingPhase.Recovery => Forming, _ => null };
+    public RingOrder? ActiveRing => Phase switch { RingPhase.Operational => Settled, RingPhase.Recovery => Forming, _ => null };
 
     public RingPeer? Peer(ReplicaId id)
     {

@@ -13,7 +13,7 @@ internal sealed partial class TotemRing
     {
         _out.Log("forming a new ring: " + reason, (long)S.Promise.Term);
         Rules.Reached(Rule.GatherEntered);
-        if (S.Turning is { } turning)
+        if (S.ActiveRing is { } turning)
         {
             turning.Holding = false;
             turning.Passed = null;
@@ -25,7 +25,7 @@ internal sealed partial class TotemRing
         S.Mark = 0; // it speaks of the ring that is left
         S.LossDeadline = S.RetransmitDeadline = S.RestDeadline = S.ProbeDeadline = Instant.Never;
         S.GatherSince = S.CountedNow;
-        S.FruitlessRounds = 0;
+        S.FailedRounds = 0;
         S.ConsensusDeadline = S.CountedNow + _options.ConsensusMicros;
         foreach (var p in S.Peers) p.JoinedIn = false;
         SendJoin();
@@ -42,10 +42,10 @@ internal sealed partial class TotemRing
     }
 
     /// <summary>Withdraws this member, so that new rings form without it.</summary>
-    public void StandAside(string reason)
+    public void Withdraw(string reason)
     {
-        if (S.Aside) return;
-        S.Aside = true;
+        if (S.IsWithdrawn) return;
+        S.IsWithdrawn = true;
         S.Proposed = MemberSet.Of(S.Self);
         S.Failed = default;
         EnterGather(reason);
@@ -69,7 +69,7 @@ internal sealed partial class TotemRing
             Voters = OwnVoters(),
             Quorate = IsQuorate(S.Proposed - S.Failed),
             Claim = S.Claim,
-            Aside = S.Aside,
+            Aside = S.IsWithdrawn,
         };
         S.HeardSent = heard;
         foreach (var p in S.Peers) _out.Send(p.Id, join);
@@ -96,7 +96,7 @@ internal sealed partial class TotemRing
                     S.Failed |= id;
                 }
         }
-        if (S.CountedNow - S.GatherSince >= _options.SilenceMicros) LeaveTheSilentOut();
+        if (S.CountedNow - S.GatherSince >= _options.SilenceMicros) ExcludeSilent();
         SendJoin();
         Agree();
     }
@@ -104,7 +104,7 @@ internal sealed partial class TotemRing
     /// <summary>
     /// Excludes members that have sent no Join, if the rest form a quorum. This extension shortens recovery from a pause (totem.md §17 H6).
     /// </summary>
-    private void LeaveTheSilentOut()
+    private void ExcludeSilent()
     {
         var ring = S.Proposed - S.Failed;
         var silent = default(MemberSet);
@@ -142,7 +142,7 @@ internal sealed partial class TotemRing
             EnterGather("a ring member sent a Join");
             Merge(peer, join);
         }
-        else if (S.Phase == RingPhase.Operational) Knocks(peer, join);
+        else if (S.Phase == RingPhase.Operational) OnForeignGreeting(peer, join);
     }
 
     /// <summary>Not so when it was said before the ring stood; nor does who excludes this member disturb a good ring: it will see for itself (race 14).</summary>
@@ -158,7 +158,7 @@ internal sealed partial class TotemRing
     private void Merge(RingPeer peer, Join join)
     {
         peer.JoinedIn = true;
-        if (S.Aside || S.Failed.Has(peer.Id)) return; // G2.3
+        if (S.IsWithdrawn || S.Failed.Has(peer.Id)) return; // G2.3
         var (proposed, failed) = (S.Proposed, S.Failed);
         if (join.Aside)
         {
@@ -185,7 +185,7 @@ internal sealed partial class TotemRing
         peer.Greeting = probe;
         S.HighestNumber = Math.Max(S.HighestNumber, probe.Ring.Number);
         if (S.Phase == RingPhase.Gather && !known) SendJoin(); // so that its ring hears at once that both hear each other
-        if (S.Phase == RingPhase.Operational && !S.Settled.Members.Has(peer.Id)) Knocks(peer, probe);
+        if (S.Phase == RingPhase.Operational && !S.Settled.Members.Has(peer.Id)) OnForeignGreeting(peer, probe);
         if (S.Phase == RingPhase.Gather && probe.Feeds) _events.Add(new RingEvent(RingEventKind.Offer, probe.Ring, Peer: peer.Id));
     }
 
@@ -195,7 +195,7 @@ internal sealed partial class TotemRing
     private void Agree()
     {
         var ring = S.Proposed - S.Failed;
-        if (S.Phase != RingPhase.Gather || ring.Lowest != S.Self || S.Aside) return;
+        if (S.Phase != RingPhase.Gather || ring.Lowest != S.Self || S.IsWithdrawn) return;
         foreach (var id in ring)
             if (id != S.Self && !Agrees(id, ring)) return;
         if (!MayForm(ring)) return;
@@ -220,14 +220,14 @@ internal sealed partial class TotemRing
     private void EndRound()
     {
         var best = S.Proposed - S.Failed;
-        S.FruitlessRounds++;
+        S.FailedRounds++;
 #if MUTANTS
         if (!Mutants.On(Mutant.OneWayLinksIgnored))
 #endif
         best = Clique.Best(S.Proposed, S.Self, HeardBy, IsQuorate);
         Rules.Reached(Rule.LeftOutByHearing, best != S.Proposed);
-        Rules.Reached(Rule.WentAlone, S.FruitlessRounds > MaxFailedRounds);
-        if (S.FruitlessRounds > MaxFailedRounds) best = MemberSet.Of(S.Self);
+        Rules.Reached(Rule.WentAlone, S.FailedRounds > MaxFailedRounds);
+        if (S.FailedRounds > MaxFailedRounds) best = MemberSet.Of(S.Self);
         S.Failed = S.Proposed - best;
         if (!MayForm(best)) BeginAnew();
         foreach (var p in S.Peers) p.JoinedIn &= Hears(p);
@@ -316,7 +316,7 @@ internal sealed partial class TotemRing
     // ---- Who is outside
 
     /// <summary>Reports a greeting from a non-member to the layer above, including whether merging would produce a better ring.</summary>
-    private void Knocks(RingPeer peer, Greeting handshake)
+    private void OnForeignGreeting(RingPeer peer, Greeting handshake)
     {
         var mine = S.Settled.Members;
         var theirs = handshake.Members;
@@ -325,7 +325,7 @@ internal sealed partial class TotemRing
         bool better = (mine.IsWithin(hears) && (looking || Clique.IsBetter(mine | peer.Id, theirs, IsQuorate)))
             || (theirs.IsWithin(Mutual()) && Clique.IsBetter(theirs | S.Self, mine, IsQuorate));
         Mutants.Swap(Mutant.OneWayLinksIgnored, ref better, true);
-        bool waits = peer.Falls > 1 && S.CountedNow - peer.FellAt < _options.TokenMicros << Math.Min(peer.Falls, 4);
+        bool waits = peer.Dropouts > 1 && S.CountedNow - peer.DroppedAt < _options.TokenMicros << Math.Min(peer.Dropouts, 4);
         Rules.Reached(Rule.NotHeardByAll, !better);
         Rules.Reached(Rule.FlappingMemberWaits, better && waits);
         _events.Add(new RingEvent(RingEventKind.Knock, Peer: peer.Id, Better: better && !waits && handshake is not Join { Aside: true }, Asks: looking || !handshake.Heard.Has(S.Self)));
@@ -360,7 +360,7 @@ internal sealed partial class TotemRing
         Number = ++S.GreetingNumber,
         Ring = S.Settled.Id,
         On = S.Settled.Members,
-        Heard = Heard(Acquaintance),
+        Heard = Heard(ForeignContactMicros),
         Mutual = Mutual(),
         Claim = S.Claim,
         Decided = S.Decided,

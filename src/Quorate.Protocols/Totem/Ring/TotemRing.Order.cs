@@ -11,7 +11,7 @@ internal sealed partial class TotemRing
     private void OnToken(Sender from, Token token)
     {
         RecordContact(from);
-        if (S.Turning is not { } ring || token.Ring != ring.Id || from.Old) return; // of a ring that is left, or from before a pause (totem.md §17 H7)
+        if (S.ActiveRing is not { } ring || token.Ring != ring.Id || from.Old) return; // of a ring that is left, or from before a pause (totem.md §17 H7)
         bool copy = token.Number <= ring.TokenNumber;
         Rules.Reached(Rule.TokenCopyDropped, copy);
         if (copy) return; // T1: it restarts nothing
@@ -182,15 +182,15 @@ internal sealed partial class TotemRing
         ring.OrderedLast = ring.Ordered;
         ring.Token.Waiting += Backlog;
         ring.WaitingLast = Backlog;
-        if (ring.HurryNext) ring.Token.Hurry = Math.Max(ring.Token.Hurry, ring.Seats.Length);
+        if (ring.HurryNext) ring.Token.Hurry = Math.Max(ring.Token.Hurry, ring.MemberInfos.Length);
         ring.HurryNext = ring.Wanted = false;
-        ring.Marks[ring.SeatOf(S.Self)] = S.Mark;
+        ring.Marks[ring.IndexOf(S.Self)] = S.Mark;
         ring.AruSent = ring.Token.Aru;
         ring.SeqSeen = ring.Token.Seq;
         ring.PassedAt = S.LastNow;
         ring.Passed = new Token(ring.Id, ++ring.TokenNumber, ring.Token, [.. ring.Requests], [.. ring.Marks]);
         ring.Holding = false;
-        _out.Send(ring.Behind(S.Self), ring.Passed);
+        _out.Send(ring.Successor(S.Self), ring.Passed);
         int rests = ring.Token.RestsAt == S.Self ? 0 : ring.Token.RestMicros;
         S.LossDeadline = S.CountedNow + _options.TokenMicros + rests;
         S.RetransmitDeadline = S.CountedNow + _options.RetransmitMicros + rests;
@@ -233,8 +233,8 @@ internal sealed partial class TotemRing
     private void Retransmit()
     {
         S.RetransmitDeadline = Instant.Never;
-        if (S.Turning is { Passed: { } token } turning) _out.Send(turning.Behind(S.Self), token);
-        else if (S.Committed is { } commit && S.Phase != RingPhase.Gather && (S.Forming ?? S.Settled) is { TokenNumber: 0 } ring) _out.Send(ring.Behind(S.Self), commit);
+        if (S.ActiveRing is { Passed: { } token } turning) _out.Send(turning.Successor(S.Self), token);
+        else if (S.Committed is { } commit && S.Phase != RingPhase.Gather && (S.Forming ?? S.Settled) is { TokenNumber: 0 } ring) _out.Send(ring.Successor(S.Self), commit);
         else return;
         Rules.Reached(Rule.TokenSentAgain);
         S.RetransmitDeadline = S.CountedNow + _options.RetransmitMicros;
@@ -281,7 +281,7 @@ internal sealed partial class TotemRing
     {
         RecordContact(from);
         if (m.Ring != S.Settled.Id || S.Phase != RingPhase.Operational) return;
-        int assignment = S.Settled.SeatOf(from.Id);
+        int assignment = S.Settled.IndexOf(from.Id);
         if (assignment >= 0) S.Settled.Marks[assignment] = Math.Max(S.Settled.Marks[assignment], m.Mark);
         S.Settled.Decided = Math.Max(S.Settled.Decided, m.Decided);
     }
@@ -293,7 +293,7 @@ internal sealed partial class TotemRing
     {
         if (S.Phase != RingPhase.Operational) return;
         S.Mark = mark;
-        S.Settled.Marks[S.Settled.SeatOf(S.Self)] = mark;
+        S.Settled.Marks[S.Settled.IndexOf(S.Self)] = mark;
         Held? held = null;
         foreach (var id in (to & S.Settled.Members) - S.Self) _out.Send(id, held ??= new Held(S.Settled.Id, mark, decided));
     }

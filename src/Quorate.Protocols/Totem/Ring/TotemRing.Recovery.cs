@@ -12,7 +12,7 @@ internal sealed partial class TotemRing
     private void MakeCommitToken(in MemberSet ring)
     {
         ulong number = Math.Max(S.Entered, S.HighestNumber) + 1;
-        EnterCommit(new CommitToken(new RingId(S.Self, S.Run, number), 0, [.. ring.Select(id => new Seat(id))]));
+        EnterCommit(new CommitToken(new RingId(S.Self, S.Run, number), 0, [.. ring.Select(id => new RingMemberInfo(id))]));
     }
 
     private void OnCommitToken(Sender from, CommitToken token)
@@ -23,8 +23,8 @@ internal sealed partial class TotemRing
         {
             // G8: the ring that this member proposes, too, and a number that it never entered.
             var ring = default(MemberSet);
-            foreach (var assignment in token.Seats) ring |= assignment.Id;
-            bool mine = !S.Aside && ring.Has(S.Self) && ring == S.Proposed - S.Failed && token.Hop < token.Seats.Length;
+            foreach (var assignment in token.MemberInfos) ring |= assignment.Id;
+            bool mine = !S.IsWithdrawn && ring.Has(S.Self) && ring == S.Proposed - S.Failed && token.Hop < token.MemberInfos.Length;
             bool newer = token.Ring.Number > S.Entered;
             Mutants.Swap(Mutant.RingNumberRollsBack, ref newer, token.Ring.Number > S.Settled.Id.Number);
             Rules.Reached(Rule.CommitTokenRefused, !mine || !newer);
@@ -37,7 +37,7 @@ internal sealed partial class TotemRing
 #endif
         Rules.Reached(Rule.CommitCopyDropped, known);
         if (known) return;
-        if (token.Hop == 2 * token.Seats.Length) MakeToken();
+        if (token.Hop == 2 * token.MemberInfos.Length) MakeToken();
         else if (S.Phase == RingPhase.Commit) EnterRecovery(token);
     }
 
@@ -52,10 +52,10 @@ internal sealed partial class TotemRing
         _out.PersistPromise(S.Promise);
         S.JoinDeadline = S.ConsensusDeadline = Instant.Never;
         Rules.Reached(Rule.RingEntered);
-        var assignments = (Seat[])token.Seats.Clone();
+        var assignments = (RingMemberInfo[])token.MemberInfos.Clone();
         int own = Array.FindIndex(assignments, s => s.Id == S.Self);
         var old = S.Settled;
-        assignments[own] = new Seat(S.Self) { Filled = true, Directory = S.Directory, Run = S.Run, Old = old.Id, Aru = old.Aru, High = old.High, Stable = old.Stable, Obliged = old.Obliged };
+        assignments[own] = new RingMemberInfo(S.Self) { Filled = true, Directory = S.Directory, Run = S.Run, Old = old.Id, Aru = old.Aru, High = old.High, Stable = old.Stable, Obliged = old.Obliged };
         S.Forming = new RingOrder(token.Ring, assignments);
         token = new CommitToken(token.Ring, token.Hop, assignments);
         if (assignments.Length == 1)
@@ -68,8 +68,8 @@ internal sealed partial class TotemRing
 
     private void Forward(CommitToken token)
     {
-        S.Committed = new CommitToken(token.Ring, token.Hop + 1, token.Seats);
-        _out.Send((S.Forming ?? S.Settled).Behind(S.Self), S.Committed);
+        S.Committed = new CommitToken(token.Ring, token.Hop + 1, token.MemberInfos);
+        _out.Send((S.Forming ?? S.Settled).Successor(S.Self), S.Committed);
         S.LossDeadline = S.CountedNow + _options.TokenMicros;
         S.RetransmitDeadline = S.CountedNow + _options.RetransmitMicros;
     }
@@ -80,14 +80,14 @@ internal sealed partial class TotemRing
     private void EnterRecovery(CommitToken token)
     {
         var ring = S.Forming!;
-        ring.Seats = token.Seats;
-        if (Uneven(token.Seats, out var rings))
+        ring.MemberInfos = token.MemberInfos;
+        if (Uneven(token.MemberInfos, out var rings))
         {
             S.Phase = RingPhase.Recovery;
             Rules.Reached(Rule.OldMessagesExchanged);
             if (rings.Contains(S.Settled.Id))
             {
-                long low = Together(ring.Seats).Min(s => s.Aru);
+                long low = Together(ring.MemberInfos).Min(s => s.Aru);
                 for (long seq = low + 1; seq <= S.Settled.High; seq++)
                     if (S.Settled[seq] is { } message) ring.Exchange.Add(message);
             }
@@ -97,10 +97,10 @@ internal sealed partial class TotemRing
     }
 
     /// <summary>Those who come from this member's old ring.</summary>
-    private IEnumerable<Seat> Together(Seat[] assignments) => assignments.Where(s => s.Old == S.Settled.Id);
+    private IEnumerable<RingMemberInfo> Together(RingMemberInfo[] assignments) => assignments.Where(s => s.Old == S.Settled.Id);
 
     /// <summary>Old rings of which somebody here has more than somebody else, or a hole. By all their numbers: a member does not know what it never heard of (race 18).</summary>
-    private static bool Uneven(Seat[] assignments, out List<RingId> rings)
+    private static bool Uneven(RingMemberInfo[] assignments, out List<RingId> rings)
     {
         rings = [];
         foreach (var assignment in assignments)
@@ -152,7 +152,7 @@ internal sealed partial class TotemRing
         {
             token.Complete |= S.Self;
             // From now on somebody may install the ring and deliver all of it to its users: so must this member, even if the ring breaks before it does (EVS 5).
-            foreach (var assignment in Together(ring.Seats)) S.Settled.Obliged |= assignment.Obliged | assignment.Id;
+            foreach (var assignment in Together(ring.MemberInfos)) S.Settled.Obliged |= assignment.Obliged | assignment.Id;
         }
         bool complete = ring.Members.IsWithin(token.Complete);
         Mutants.Swap(Mutant.InstalledBeforeAllTold, ref complete, true);
@@ -165,11 +165,11 @@ internal sealed partial class TotemRing
     private void Install(RingOrder ring)
     {
         var old = S.Settled;
-        if (!old.Id.IsNone) DeliverOld(old, ring.Seats);
-        _events.Add(new RingEvent(RingEventKind.Installed, ring.Id, ring.Seats));
+        if (!old.Id.IsNone) DeliverOld(old, ring.MemberInfos);
+        _events.Add(new RingEvent(RingEventKind.Installed, ring.Id, ring.MemberInfos));
         Rules.Reached(Rule.RingInstalled);
         foreach (var id in old.Members - ring.Members)
-            if (S.Peer(id) is { } peer) NoteFall(peer);
+            if (S.Peer(id) is { } peer) RecordDropout(peer);
         S.Settled = ring;
         S.Forming = null;
         S.Phase = RingPhase.Operational;
@@ -187,7 +187,7 @@ internal sealed partial class TotemRing
     /// 1 As on the old ring: everything in order, safe messages as far as somebody knows that all have them. 2 The transitional configuration: those of the old ring who are here. 3 The rest, which all of these have;
     /// behind a hole only from members that never had what is missing, for anybody else's message may rest on it (EVS 4, 5).
     /// </summary>
-    private void DeliverOld(RingOrder old, Seat[] assignments)
+    private void DeliverOld(RingOrder old, RingMemberInfo[] assignments)
     {
         long safe = 0;
         var obliged = old.Obliged;
@@ -216,16 +216,16 @@ internal sealed partial class TotemRing
     }
 
     /// <summary>Who falls off again and again waits longer for the next seat, so that links that come and go do not stop everybody (totem.md §8).</summary>
-    private void NoteFall(RingPeer peer)
+    private void RecordDropout(RingPeer peer)
     {
-        peer.Falls = S.CountedNow - peer.FellAt < 32 * _options.TokenMicros ? peer.Falls + 1 : 1;
-        peer.FellAt = S.CountedNow;
+        peer.Dropouts = S.CountedNow - peer.DroppedAt < 32 * _options.TokenMicros ? peer.Dropouts + 1 : 1;
+        peer.DroppedAt = S.CountedNow;
     }
 
     /// <summary>C4: the commit token came back for the second time, so everybody has seen every seat. The first token of the ring begins at its maker, once.</summary>
     private void MakeToken()
     {
-        var ring = S.Turning!;
+        var ring = S.ActiveRing!;
         if (ring.TokenNumber > 0)
         {
 #if MUTANTS

@@ -22,13 +22,13 @@ internal enum RingEventKind : byte
 /// <summary>An ordered event from the ring to the layer above. Only the fields that belong to its kind are valid.</summary>
 /// <param name="Kind">Which.</param>
 /// <param name="Ring">The ring that it belongs to.</param>
-/// <param name="Seats">Transitional, Installed: who.</param>
+/// <param name="Members">Transitional, Installed: who.</param>
 /// <param name="Message">Message: it.</param>
 /// <param name="BehindHole">Message: something before it is lost to everybody here.</param>
 /// <param name="Peer">Knock, Offer: who.</param>
 /// <param name="Better">Knock: with it the ring would be larger, and everybody hears everybody.</param>
 /// <param name="Asks">Knock: it does not know yet that it is heard here, or looks for a ring.</param>
-internal readonly record struct RingEvent(RingEventKind Kind, RingId Ring = default, Seat[]? Seats = null, Regular? Message = null, bool BehindHole = false, ReplicaId Peer = default, bool Better = false, bool Asks = false);
+internal readonly record struct RingEvent(RingEventKind Kind, RingId Ring = default, RingMemberInfo[]? Members = null, Regular? Message = null, bool BehindHole = false, ReplicaId Peer = default, bool Better = false, bool Asks = false);
 
 /// <summary>
 /// Implements the Totem single-ring protocol (T95) in memory: token-based total order, membership, recovery and extended virtual synchrony.
@@ -76,10 +76,10 @@ internal sealed partial class TotemRing
     }
 
     /// <summary>Who may be spoken to.</summary>
-    public void Knows(ClusterConfiguration members)
+    public void AddPeers(ClusterConfiguration members)
     {
         foreach (var m in members.Members)
-            if (m.Id != S.Self) Know(m.Id);
+            if (m.Id != S.Self) GetOrAddPeer(m.Id);
     }
 
     public void Enter(Instant now, Outbox outbox)
@@ -158,7 +158,7 @@ internal sealed partial class TotemRing
 
     // ---- Peers
 
-    private RingPeer Know(ReplicaId id)
+    private RingPeer GetOrAddPeer(ReplicaId id)
     {
         int at = 0;
         while (at < S.Peers.Count && S.Peers[at].Id < id) at++;
@@ -169,16 +169,16 @@ internal sealed partial class TotemRing
     /// <summary>A word of a peer that does not name its run.</summary>
     private void RecordContact(Sender from)
     {
-        var peer = Know(from.Id);
+        var peer = GetOrAddPeer(from.Id);
         if (!from.Old && peer.Directory == from.Directory) peer.LastContact = S.CountedNow;
     }
 
     /// <summary>A word of this very run of a peer; null when it is of an older one. Runs of one directory count up; another directory is believed when the link says so, or when the one before is silent.</summary>
     private RingPeer? RecordContact(Sender from, ulong run, bool linked = false)
     {
-        var peer = Know(from.Id);
+        var peer = GetOrAddPeer(from.Id);
         bool same = peer.Directory == from.Directory;
-        if (same ? run < peer.Run : !linked && peer.Run != 0 && S.CountedNow - peer.LastContact <= Acquaintance) return null;
+        if (same ? run < peer.Run : !linked && peer.Run != 0 && S.CountedNow - peer.LastContact <= ForeignContactMicros) return null;
         if (peer.Run != run || !same) BeginAnew(peer, from.Directory, run);
         if (from.Old) return peer;
         peer.LastContact = S.CountedNow;
@@ -196,7 +196,7 @@ internal sealed partial class TotemRing
         peer.JoinedIn = false;
         S.Failed -= peer.Id;
         var ring = S.Forming ?? S.Settled;
-        if (S.Phase != RingPhase.Gather && ring.SeatOf(peer.Id) is var at and >= 0 && ring.Seats[at] is { Filled: true } assignment
+        if (S.Phase != RingPhase.Gather && ring.IndexOf(peer.Id) is var at and >= 0 && ring.MemberInfos[at] is { Filled: true } assignment
             && (assignment.Run != run || assignment.Directory != directory)) EnterGather("a ring member restarted");
     }
 
@@ -212,7 +212,7 @@ internal sealed partial class TotemRing
     /// <summary>A hint, never a proof: the ring is asked to show that it turns, and the patience with it is short (totem.md §10.2).</summary>
     public void OnLinkDown(ReplicaId id)
     {
-        var peer = Know(id);
+        var peer = GetOrAddPeer(id);
         peer.Down = true;
         peer.DownAt = S.CountedNow;
         if (S.Phase == RingPhase.Gather)
@@ -220,7 +220,7 @@ internal sealed partial class TotemRing
             SendJoin();
             return;
         }
-        if (S.Turning is not { } ring || !ring.Members.Has(id)) return;
+        if (S.ActiveRing is not { } ring || !ring.Members.Has(id)) return;
         S.LossDeadline = Math.Min(S.LossDeadline, S.CountedNow + _options.HintMicros);
         Rules.Reached(Rule.RingHinted);
         HurryToken();
@@ -229,13 +229,13 @@ internal sealed partial class TotemRing
     /// <summary>Something for this peer is gone: missing messages are asked for by the token, the token itself is sent again.</summary>
     public void OnUndelivered(ReplicaId to)
     {
-        if (S.Turning is not { } ring || !ring.Members.Has(to)) return;
+        if (S.ActiveRing is not { } ring || !ring.Members.Has(to)) return;
         if (ring.Holding) S.RestDeadline = S.CountedNow;
-        else if (S.RetransmitDeadline != Instant.Never && ring.Behind(S.Self) == to) S.RetransmitDeadline = Math.Min(S.RetransmitDeadline, S.CountedNow + _options.HintMicros);
+        else if (S.RetransmitDeadline != Instant.Never && ring.Successor(S.Self) == to) S.RetransmitDeadline = Math.Min(S.RetransmitDeadline, S.CountedNow + _options.HintMicros);
     }
 
     /// <summary>Between rings greetings are seldom, so who is outside counts as heard for longer.</summary>
-    private long Acquaintance => 3 * _options.ProbeMicros;
+    private long ForeignContactMicros => 3 * _options.ProbeMicros;
 
     private MemberSet Heard() => Heard(_options.HeardMicros);
 
@@ -251,7 +251,7 @@ internal sealed partial class TotemRing
     {
         var mutual = MemberSet.Of(S.Self);
         foreach (var p in S.Peers)
-            if (S.CountedNow - p.LastContact <= Acquaintance && p.Greeting is { } g && g.Heard.Has(S.Self)) mutual |= p.Id;
+            if (S.CountedNow - p.LastContact <= ForeignContactMicros && p.Greeting is { } g && g.Heard.Has(S.Self)) mutual |= p.Id;
         return mutual;
     }
 
@@ -259,7 +259,7 @@ internal sealed partial class TotemRing
 
     private void Multicast(RingOrder ring, TotemMessage message)
     {
-        foreach (var assignment in ring.Seats)
+        foreach (var assignment in ring.MemberInfos)
             if (assignment.Id != S.Self) _out.Send(assignment.Id, message);
     }
 

@@ -8,38 +8,38 @@ namespace Quorate.Protocols.Zab;
 internal sealed class AuthFastLeaderElection : IElection
 {
     /// <summary>An unacknowledged vote. The challenge is 0 until the receiver has issued one.</summary>
-    private readonly record struct Letter(ReplicaId To, long Tag, VoterState Word, ulong Challenge, int Tries, long Deadline);
+    private readonly record struct PendingVote(ReplicaId To, long Tag, VoterState Word, ulong Challenge, int Tries, long Deadline);
 
     /// <summary>The challenge that a peer must present with its vote of this tag.</summary>
-    private readonly record struct Given(ReplicaId To, long Tag, ulong Number);
+    private readonly record struct IssuedChallenge(ReplicaId To, long Tag, ulong Number);
 
     private readonly ElectionOptions _options;
-    private readonly Outbox _said = new(); // of the election inside, within one step
+    private readonly Outbox _innerOutbox = new(); // of the election inside, within one step
     private IElection _votes;
-    private List<Letter> _letters = [];
-    private List<Given> _given = [];
+    private List<PendingVote> _pendingVotes = [];
+    private List<IssuedChallenge> _challenges = [];
     private Electorate? _electorate;
     private long _lastTag;
     private VoterState _own;
-    private Prng _chance;
+    private Prng _rng;
 
     public AuthFastLeaderElection(ElectionOptions options, ulong seed)
     {
         _options = options;
         _votes = new FastLeaderElection(options);
-        _chance = new Prng(seed);
+        _rng = new Prng(seed);
     }
 
     private AuthFastLeaderElection(AuthFastLeaderElection other)
     {
         _options = other._options;
         _votes = other._votes.Copy();
-        _letters = [.. other._letters];
-        _given = [.. other._given];
+        _pendingVotes = [.. other._pendingVotes];
+        _challenges = [.. other._challenges];
         _electorate = other._electorate;
         _lastTag = other._lastTag;
         _own = other._own;
-        _chance = other._chance;
+        _rng = other._rng;
     }
 
     public long NextWake
@@ -47,45 +47,45 @@ internal sealed class AuthFastLeaderElection : IElection
         get
         {
             long earliest = _votes.NextWake;
-            foreach (var letter in _letters) earliest = Math.Min(earliest, letter.Deadline);
+            foreach (var vote in _pendingVotes) earliest = Math.Min(earliest, vote.Deadline);
             return earliest;
         }
     }
 
-    public Vote Leaning => _votes.Leaning;
+    public Vote CurrentVote => _votes.CurrentVote;
 
-    public Vote Look(long now, in Vote own, Electorate electorate, Outbox outbox)
+    public Vote StartLooking(long now, in Vote own, Electorate electorate, Outbox outbox)
     {
         _electorate = electorate;
-        _letters.Clear();
-        return Post(now, _votes.Look(now, own, electorate, _said), outbox);
+        _pendingVotes.Clear();
+        return Post(now, _votes.StartLooking(now, own, electorate, _innerOutbox), outbox);
     }
 
-    public void Found(ReplicaId leader, ulong epoch, in LogEnd end)
+    public void OnLeaderFound(ReplicaId leader, ulong epoch, in LogEnd end)
     {
-        _votes.Found(leader, epoch, end);
+        _votes.OnLeaderFound(leader, epoch, end);
         _own = leader.IsNone ? default : new VoterState(leader == _electorate?.Self ? ElectionState.Leading : ElectionState.Following, new Vote(leader, end), _own.Round, epoch);
     }
 
-    public void Linked(ReplicaId peer, Outbox outbox)
+    public void OnLinkUp(ReplicaId peer, Outbox outbox)
     {
-        foreach (var letter in _letters)
-            if (letter.To == peer) Send(letter, outbox);
+        foreach (var vote in _pendingVotes)
+            if (vote.To == peer) Send(vote, outbox);
     }
 
     public Vote Wake(long now, Outbox outbox)
     {
         // Who has decided still owes its vote to the others, but not for ever.
-        _letters.RemoveAll(l => now >= l.Deadline && l.Tries >= 3 && _own.State != ElectionState.Looking);
-        for (int i = 0; i < _letters.Count; i++)
+        _pendingVotes.RemoveAll(l => now >= l.Deadline && l.Tries >= 3 && _own.State != ElectionState.Looking);
+        for (int i = 0; i < _pendingVotes.Count; i++)
         {
-            if (now < _letters[i].Deadline) continue;
-            int tries = Math.Min(_letters[i].Tries + 1, 5);
-            ulong challenge = tries < 3 ? _letters[i].Challenge : 0; // its addressee may have begun a new life, which gave out no number yet
-            _letters[i] = _letters[i] with { Tries = tries, Challenge = challenge, Deadline = now + (_options.AnswerMicros << tries) };
-            Send(_letters[i], outbox);
+            if (now < _pendingVotes[i].Deadline) continue;
+            int tries = Math.Min(_pendingVotes[i].Tries + 1, 5);
+            ulong challenge = tries < 3 ? _pendingVotes[i].Challenge : 0; // its addressee may have begun a new life, which gave out no number yet
+            _pendingVotes[i] = _pendingVotes[i] with { Tries = tries, Challenge = challenge, Deadline = now + (_options.AnswerMicros << tries) };
+            Send(_pendingVotes[i], outbox);
         }
-        return now >= _votes.NextWake ? Post(now, _votes.Wake(now, _said), outbox) : Vote.None;
+        return now >= _votes.NextWake ? Post(now, _votes.Wake(now, _innerOutbox), outbox) : Vote.None;
     }
 
     public Vote Receive(long now, in Sender from, ElectionMessage message, Outbox outbox)
@@ -93,7 +93,7 @@ internal sealed class AuthFastLeaderElection : IElection
         switch (message)
         {
             case ChallengeRequest m:
-                outbox.Send(from.Id, new Challenge(m.Tag, NumberFor(from.Id, m.Tag)));
+                outbox.Send(from.Id, new Challenge(m.Tag, ChallengeFor(from.Id, m.Tag)));
                 return Vote.None;
             case Challenge m:
                 TakeChallenge(now, from.Id, m, outbox);
@@ -101,45 +101,45 @@ internal sealed class AuthFastLeaderElection : IElection
             case ChallengedVote m:
                 return TakeVote(now, from, m, outbox);
             case VoteAck m:
-                int at = _letters.FindIndex(l => l.Tag == m.Tag);
-                if (at < 0 || _letters[at].To != from.Id) return Vote.None;
-                _letters.RemoveAt(at);
-                return Post(now, _votes.Receive(now, from, new Notification(m.Word), _said), outbox); // ZooKeeper leaves a looker's word out here, and who is in an older round learns of it by silence
+                int at = _pendingVotes.FindIndex(l => l.Tag == m.Tag);
+                if (at < 0 || _pendingVotes[at].To != from.Id) return Vote.None;
+                _pendingVotes.RemoveAt(at);
+                return Post(now, _votes.Receive(now, from, new Notification(m.Word), _innerOutbox), outbox); // ZooKeeper leaves a looker's word out here, and who is in an older round learns of it by silence
             default:
                 return Vote.None;
         }
     }
 
     /// <summary>The same number for the same letter, however often it is asked for; the newest letter of a peer counts.</summary>
-    private ulong NumberFor(ReplicaId peer, long tag)
+    private ulong ChallengeFor(ReplicaId peer, long tag)
     {
-        foreach (var given in _given)
-            if (given.To == peer && given.Tag == tag) return given.Number;
-        _given.RemoveAll(g => g.To == peer);
-        _given.Add(new Given(peer, tag, _chance.Next() | 1));
-        return _given[^1].Number;
+        foreach (var challenge in _challenges)
+            if (challenge.To == peer && challenge.Tag == tag) return challenge.Number;
+        _challenges.RemoveAll(g => g.To == peer);
+        _challenges.Add(new IssuedChallenge(peer, tag, _rng.Next() | 1));
+        return _challenges[^1].Number;
     }
 
     private void TakeChallenge(long now, ReplicaId from, Challenge m, Outbox outbox)
     {
-        for (int i = 0; i < _letters.Count; i++)
+        for (int i = 0; i < _pendingVotes.Count; i++)
         {
-            if (_letters[i].To != from || _letters[i].Tag != m.Tag || _letters[i].Challenge != 0) continue;
-            _letters[i] = _letters[i] with { Challenge = m.Number, Tries = 0, Deadline = now + _options.AnswerMicros };
-            Send(_letters[i], outbox);
+            if (_pendingVotes[i].To != from || _pendingVotes[i].Tag != m.Tag || _pendingVotes[i].Challenge != 0) continue;
+            _pendingVotes[i] = _pendingVotes[i] with { Challenge = m.Number, Tries = 0, Deadline = now + _options.AnswerMicros };
+            Send(_pendingVotes[i], outbox);
         }
     }
 
     private Vote TakeVote(long now, in Sender from, ChallengedVote m, Outbox outbox)
     {
-        bool shown = _given.Contains(new Given(from.Id, m.Tag, m.Challenge));
+        bool shown = _challenges.Contains(new IssuedChallenge(from.Id, m.Tag, m.Challenge));
         Mutants.Swap(Mutant.ElectionChallengeUnchecked, ref shown, true);
         if (!shown)
         {
             Rules.Reached(Rule.ZabVoteUnchallenged);
             return Vote.None;
         }
-        var decided = Post(now, _votes.Receive(now, from, new Notification(m.Word), _said), outbox);
+        var decided = Post(now, _votes.Receive(now, from, new Notification(m.Word), _innerOutbox), outbox);
         outbox.Send(from.Id, new VoteAck(m.Tag, _own));
         return decided;
     }
@@ -147,33 +147,33 @@ internal sealed class AuthFastLeaderElection : IElection
     /// <summary>Puts what the votes want said into letters. One that says the same and is on its way stays: begun anew each time, it would never arrive on a slow link.</summary>
     private Vote Post(long now, Vote decided, Outbox outbox)
     {
-        foreach (ref readonly var v in _said.Verbs)
+        foreach (ref readonly var v in _innerOutbox.Actions)
         {
-            if (v.Kind != VerbKind.Send || v.Message is not Notification { Word: var voterState }) continue;
+            if (v.Kind != OutboxActionKind.Send || v.Message is not Notification { Word: var voterState }) continue;
             _own = voterState;
             var to = v.To;
-            if (voterState.State != ElectionState.Looking || _letters.Exists(l => l.To == to && l.Word == _own)) continue; // who leads is said in the acknowledgement
-            _letters.RemoveAll(l => l.To == to);
-            _letters.Add(new Letter(to, ++_lastTag, voterState, 0, 0, now + _options.AnswerMicros));
-            Send(_letters[^1], outbox);
+            if (voterState.State != ElectionState.Looking || _pendingVotes.Exists(l => l.To == to && l.Word == _own)) continue; // who leads is said in the acknowledgement
+            _pendingVotes.RemoveAll(l => l.To == to);
+            _pendingVotes.Add(new PendingVote(to, ++_lastTag, voterState, 0, 0, now + _options.AnswerMicros));
+            Send(_pendingVotes[^1], outbox);
         }
-        _said.Clear();
+        _innerOutbox.Clear();
         return decided;
     }
 
-    private static void Send(in Letter letter, Outbox outbox) =>
-        outbox.Send(letter.To, letter.Challenge == 0 ? new ChallengeRequest(letter.Tag) : new ChallengedVote(letter.Tag, letter.Challenge, letter.Word));
+    private static void Send(in PendingVote vote, Outbox outbox) =>
+        outbox.Send(vote.To, vote.Challenge == 0 ? new ChallengeRequest(vote.Tag) : new ChallengedVote(vote.Tag, vote.Challenge, vote.Word));
 
     public IElection Copy() => new AuthFastLeaderElection(this);
 
     public void AddTo(ref Fingerprint print)
     {
         _votes.AddTo(ref print);
-        foreach (var letter in _letters)
+        foreach (var vote in _pendingVotes)
         {
-            print.Add((ulong)letter.To.Value);
-            print.Add(letter.Challenge != 0);
-            ReceivedVotes.Add(ref print, letter.Word.Vote);
+            print.Add((ulong)vote.To.Value);
+            print.Add(vote.Challenge != 0);
+            ReceivedVotes.Add(ref print, vote.Word.Vote);
         }
     }
 }

@@ -21,11 +21,11 @@ internal sealed class FastLeaderElection : IElection
 
     public long NextWake => Math.Min(_decideAt, _repeatAt);
 
-    public Vote Leaning => _looking ? _proposal : Vote.None;
+    public Vote CurrentVote => _looking ? _proposal : Vote.None;
 
     private VoterState Own => _looking ? new VoterState(ElectionState.Looking, _proposal, _round, 0) : _leader;
 
-    public Vote Look(long now, in Vote own, Electorate electorate, Outbox outbox)
+    public Vote StartLooking(long now, in Vote own, Electorate electorate, Outbox outbox)
     {
         _electorate = electorate;
         _looking = true;
@@ -41,14 +41,14 @@ internal sealed class FastLeaderElection : IElection
         return Count(now);
     }
 
-    public void Found(ReplicaId leader, ulong epoch, in LogEnd end)
+    public void OnLeaderFound(ReplicaId leader, ulong epoch, in LogEnd end)
     {
         _looking = false;
         _decideAt = _repeatAt = Instant.Never;
         _leader = leader.IsNone ? default : new VoterState(leader == _electorate?.Self ? ElectionState.Leading : ElectionState.Following, new Vote(leader, end), _round, epoch);
     }
 
-    public void Linked(ReplicaId peer, Outbox outbox)
+    public void OnLinkUp(ReplicaId peer, Outbox outbox)
     {
         if (_looking && _electorate!.Asks(peer)) outbox.Send(peer, new Notification(Own));
     }
@@ -98,7 +98,7 @@ internal sealed class FastLeaderElection : IElection
             _proposed.Clear();
             _proposal = _own;
         }
-        if (voterState.Vote.Beats(_proposal) && _electorate!.MayLead(voterState.Vote.Leader) && (voterState.Vote.Leader != _electorate.Self || !_own.Leader.IsNone))
+        if (voterState.Vote.Outranks(_proposal) && _electorate!.MayLead(voterState.Vote.Leader) && (voterState.Vote.Leader != _electorate.Self || !_own.Leader.IsNone))
         {
             Rules.Reached(Rule.ZabBetterVoteAdopted);
             _proposal = voterState.Vote;
@@ -148,7 +148,7 @@ internal sealed class FastLeaderElection : IElection
     private Vote Decide(in Vote vote)
     {
         Rules.Reached(Rule.ZabDecided);
-        Found(vote.Leader, 0, vote.End);
+        OnLeaderFound(vote.Leader, 0, vote.End);
         return vote;
     }
 

@@ -21,20 +21,20 @@ internal enum ElectionKind : byte
 internal interface IElection
 {
     /// <summary>A new round. <paramref name="own"/> is what this member proposes of itself; <see cref="Vote.None"/> when it does not stand (an observer, a member that is marked or about to stop).</summary>
-    Vote Look(long now, in Vote own, Electorate electorate, Outbox outbox);
+    Vote StartLooking(long now, in Vote own, Electorate electorate, Outbox outbox);
 
     Vote Receive(long now, in Sender from, ElectionMessage message, Outbox outbox);
 
     Vote Wake(long now, Outbox outbox);
 
     /// <summary>A leader was found, by this election or by its own call: lookers are answered with it from now on. The epoch is 0 until it is known.</summary>
-    void Found(ReplicaId leader, ulong epoch, in LogEnd end);
+    void OnLeaderFound(ReplicaId leader, ulong epoch, in LogEnd end);
 
     /// <summary>The link to a voter is new: what was said last may be lost, and is said again.</summary>
-    void Linked(ReplicaId peer, Outbox outbox);
+    void OnLinkUp(ReplicaId peer, Outbox outbox);
 
     /// <summary>Whom it would name now, though no quorum does; none when it does not look.</summary>
-    Vote Leaning { get; }
+    Vote CurrentVote { get; }
 
     long NextWake { get; }
 
@@ -52,7 +52,7 @@ internal readonly record struct Vote(ReplicaId Leader, LogEnd End)
     public static Vote None => default;
 
     /// <summary>(current epoch, last index, id), greater first. Never the last zxid alone, never the accepted epoch (zab.md §1.1).</summary>
-    public bool Beats(in Vote other)
+    public bool Outranks(in Vote other)
     {
 #if MUTANTS
         if (Mutants.On(Mutant.ZabRankedByLength) && !Leader.IsNone && !other.Leader.IsNone) return End.Index != other.End.Index ? End.Index > other.End.Index : Leader > other.Leader;

@@ -22,11 +22,11 @@ internal sealed class LeaderElection : IElection
 
     public long NextWake => _deadline;
 
-    public Vote Leaning => _looking ? _vote : Vote.None;
+    public Vote CurrentVote => _looking ? _vote : Vote.None;
 
     private VoterState Own => _looking ? new VoterState(ElectionState.Looking, _vote, _election, 0) : _leader;
 
-    public Vote Look(long now, in Vote own, Electorate electorate, Outbox outbox)
+    public Vote StartLooking(long now, in Vote own, Electorate electorate, Outbox outbox)
     {
         Rules.Reached(Rule.ZabLooked);
         _electorate = electorate;
@@ -37,14 +37,14 @@ internal sealed class LeaderElection : IElection
         return BeginRound(now, outbox);
     }
 
-    public void Found(ReplicaId leader, ulong epoch, in LogEnd end)
+    public void OnLeaderFound(ReplicaId leader, ulong epoch, in LogEnd end)
     {
         _looking = false;
         _deadline = Instant.Never;
         _leader = leader.IsNone ? default : new VoterState(leader == _electorate?.Self ? ElectionState.Leading : ElectionState.Following, new Vote(leader, end), _election, epoch);
     }
 
-    public void Linked(ReplicaId peer, Outbox outbox)
+    public void OnLinkUp(ReplicaId peer, Outbox outbox)
     {
         if (_looking && _asked < _electorate!.Voters.Length && _electorate.Voters[_asked] == peer) outbox.Send(peer, new VoteQuery(_election));
     }
@@ -96,8 +96,8 @@ internal sealed class LeaderElection : IElection
         {
             var vote = h.Word.Vote;
             if (vote.Leader.IsNone || Declines(vote) || !_electorate!.MayLead(vote.Leader)) continue;
-            if (_electorate.IsQuorum(new Namers(_heard, vote.Leader))) return Decide(vote);
-            if (vote.Beats(best)) best = vote;
+            if (_electorate.IsQuorum(new VotesFor(_heard, vote.Leader))) return Decide(vote);
+            if (vote.Outranks(best)) best = vote;
         }
 #if MUTANTS
         if (Mutants.On(Mutant.ElectionVoteKept) && best.Leader.IsNone) best = _vote;
@@ -110,12 +110,12 @@ internal sealed class LeaderElection : IElection
 
     /// <summary>It did not answer; or it looks itself and names another, though none that is better: it does not stand.</summary>
     private bool Declines(in Vote vote) =>
-        _heard.Of(vote.Leader) is not { } w || (vote.Leader == _electorate!.Self ? _own.Leader.IsNone : w.State == ElectionState.Looking && w.Vote.Leader != vote.Leader && !w.Vote.Beats(vote));
+        _heard.Of(vote.Leader) is not { } w || (vote.Leader == _electorate!.Self ? _own.Leader.IsNone : w.State == ElectionState.Looking && w.Vote.Leader != vote.Leader && !w.Vote.Outranks(vote));
 
     private Vote Decide(in Vote vote)
     {
         Rules.Reached(Rule.ZabDecided);
-        Found(vote.Leader, 0, vote.End);
+        OnLeaderFound(vote.Leader, 0, vote.End);
         return vote;
     }
 
@@ -137,7 +137,7 @@ internal sealed class LeaderElection : IElection
     }
 
     /// <summary>Supplies 1 for each voter that names this candidate, ignoring the log end, which varies over time (zab.md §3.3).</summary>
-    private readonly struct Namers(ReceivedVotes heard, ReplicaId leader) : Quorums.IVoterValues
+    private readonly struct VotesFor(ReceivedVotes heard, ReplicaId leader) : Quorums.IVoterValues
     {
         public long ValueOf(ConfiguredMember voter) => heard.Of(voter.Id, voter.Directory) is { } w && w.Vote.Leader == leader ? 1 : 0;
     }

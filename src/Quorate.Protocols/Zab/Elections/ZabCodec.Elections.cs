@@ -46,13 +46,13 @@ internal sealed partial class ZabCodec
 
     private static ElectionMessage? ReadElection(ref ByteReader r, Kind kind) => kind switch
     {
-        Kind.Notification => new Notification(ReadWord(ref r)),
+        Kind.Notification => new Notification(ReadVoterState(ref r)),
         Kind.VoteQuery => new VoteQuery(r.Int64()),
-        Kind.VoteReply => new VoteReply(r.Int64(), ReadWord(ref r)),
+        Kind.VoteReply => new VoteReply(r.Int64(), ReadVoterState(ref r)),
         Kind.ChallengeRequest => new ChallengeRequest(r.Int64()),
         Kind.Challenge => new Challenge(r.Int64(), r.UInt64()),
-        Kind.ChallengedVote => new ChallengedVote(r.Int64(), r.UInt64(), ReadWord(ref r)),
-        Kind.VoteAck => new VoteAck(r.Int64(), ReadWord(ref r)),
+        Kind.ChallengedVote => new ChallengedVote(r.Int64(), r.UInt64(), ReadVoterState(ref r)),
+        Kind.VoteAck => new VoteAck(r.Int64(), ReadVoterState(ref r)),
         _ => null,
     };
 
@@ -65,7 +65,7 @@ internal sealed partial class ZabCodec
         w.UInt64(voterState.Epoch);
     }
 
-    private static VoterState ReadWord(ref ByteReader r)
+    private static VoterState ReadVoterState(ref ByteReader r)
     {
         var state = (ElectionState)r.Byte();
         if (state > ElectionState.Leading) r.Fail();

@@ -8,7 +8,7 @@ namespace Quorate.Runtime.Recorder.Capture;
 /// </summary>
 internal static class RecordKeys
 {
-    private const string PlaceName = "key-place";
+    private const string LocationFileName = "key-place";
 
     public static byte[] OpenOrCreate(string file)
     {
@@ -40,15 +40,15 @@ internal static class RecordKeys
     }
 
     /// <summary>Returns the recorded location of the key for this directory, or <see langword="null"/>.</summary>
-    public static string? PlaceOf(string directory)
+    public static string? LocationOf(string directory)
     {
-        string file = Path.Join(directory, PlaceName);
+        string file = Path.Join(directory, LocationFileName);
         return File.Exists(file) ? File.ReadAllText(file).Trim() : null;
     }
 
-    internal static void WritePlace(string directory, string keyFile)
+    internal static void WriteLocation(string directory, string keyFile)
     {
-        using var file = RecordRing.Create(Path.Join(directory, PlaceName));
+        using var file = RecordRing.Create(Path.Join(directory, LocationFileName));
         file.Write(System.Text.Encoding.UTF8.GetBytes(Path.GetFullPath(keyFile) + "\n"));
     }
 }

@@ -121,7 +121,7 @@ internal sealed class RecordRing : IDisposable
 
     private void Loop()
     {
-        Niceness.StepBack();
+        Niceness.LowerPriority();
         while (TryNext(out var given))
         {
             if (!_failed) Guarded(() => Do(given));

@@ -51,7 +51,7 @@ internal sealed class Recording : NetworkTap, IDisposable
     private Member? _root;
     private Func<IConnectionOwner, bool> _isClient = static _ => false;
     private ByteWriter _events = new();
-    private OutputPrint _print;
+    private OutputChecksum _checksum;
     private long _now, _handedAt, _segmentBytes, _openingBytes, _retryAt, _openedAt;
     private int _sends; // in this turn: which of them left something
     private bool _on, _continues, _ended;
@@ -65,7 +65,7 @@ internal sealed class Recording : NetworkTap, IDisposable
     {
         _options = options;
         _ring = new RecordRing(options.Directory, RecordKeys.OpenOrCreate(options.KeyFile), options.Bytes, options.Version, options.Log);
-        RecordKeys.WritePlace(options.Directory, options.KeyFile);
+        RecordKeys.WriteLocation(options.Directory, options.KeyFile);
         _externals = new ImageExternals();
         _image = new ImageWriter(_externals, static c => SocketNetwork.TryState(c, out _));
     }
@@ -151,7 +151,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         return digest;
     }
 
-    public long Figure(long figure)
+    public long Metric(long figure)
     {
         Begin(RecordEvent.Figure)?.Int64(figure);
         return figure;
@@ -163,7 +163,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         if (_ended) return;
         _ended = true;
         Begin(RecordEvent.End)?.Text(reason);
-        if (_on) Hand();
+        if (_on) FlushEvents();
         _on = false;
         _ring.Dispose();
     }
@@ -181,7 +181,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         e.Var(_listeners.IndexOf(accept));
     }
 
-    public override void Dialled(Connection connection)
+    public override void Dialed(Connection connection)
     {
         Remember(connection);
         if (Begin(RecordEvent.Dialled) is not { } e) return;
@@ -223,7 +223,7 @@ internal sealed class Recording : NetworkTap, IDisposable
     public override void Output(Connection connection, ReadOnlySpan<byte> fresh)
     {
         _sends++;
-        if (_on) _print.Add(connection.Number, fresh);
+        if (_on) _checksum.Add(connection.Number, fresh);
     }
 
     public override void Left(Connection connection, int length, int unsent) => Sent(RecordEvent.Left, connection, length, unsent);
@@ -235,8 +235,8 @@ internal sealed class Recording : NetworkTap, IDisposable
     {
         if (_on)
         {
-            _print.Write(Begin(RecordEvent.TurnEnd)!.Take(OutputPrint.Bytes));
-            if (_events.Length >= PieceBytes || _now - _handedAt >= FlushMicros) Hand();
+            _checksum.Write(Begin(RecordEvent.TurnEnd)!.Take(OutputChecksum.Bytes));
+            if (_events.Length >= PieceBytes || _now - _handedAt >= FlushMicros) FlushEvents();
             if (_ring.Waiting > WaitingBytes + _openingBytes) Gap($"the disk of {_options.Directory} is too slow: {_ring.Waiting >> 20} "
                 + "MiB of the record are pending. This segment ends here, and recording pauses until they are written");
         }
@@ -303,7 +303,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         masked.Mask.Apply(copy);
     }
 
-    private void Hand()
+    private void FlushEvents()
     {
         _handedAt = _now;
         if (_events.Length == 0) return;
@@ -314,7 +314,7 @@ internal sealed class Recording : NetworkTap, IDisposable
 
     private void Gap(string reason)
     {
-        Hand();
+        FlushEvents();
         _on = _continues = false;
         Gaps++;
         _options.Log(2, reason);
@@ -327,9 +327,9 @@ internal sealed class Recording : NetworkTap, IDisposable
         if (_on)
         {
             Begin(RecordEvent.SegmentEnd);
-            Hand();
+            FlushEvents();
         }
-        _root!.Lighten();
+        _root!.TrimCaches();
         _disk!.Opening++;
         ForgetClosed();
         _ring.Begin(_continues && _on);
@@ -356,7 +356,7 @@ internal sealed class Recording : NetworkTap, IDisposable
             _options.Log(2, $"cannot capture the member's state for the record: {no.Message}; retrying in {RetryMicros / 1_000_000} s");
             return;
         }
-        _print = default;
+        _checksum = default;
         _segmentBytes = _openingBytes;
         _handedAt = _now;
         (_on, _continues) = (true, true);

@@ -99,11 +99,11 @@ internal sealed class Replay
         }
         catch (InvariantException broken)
         {
-            _outcome.Breach = Place() + ": " + broken.Message;
+            _outcome.Breach = DescribePosition() + ": " + broken.Message;
         }
         catch (ReplayDifference other)
         {
-            _outcome.Difference = Place() + ": " + other.Message;
+            _outcome.Difference = DescribePosition() + ": " + other.Message;
         }
         catch (RecordException bad)
         {
@@ -112,7 +112,7 @@ internal sealed class Replay
         catch (Exception broken) when (broken is not OutOfMemoryException)
         {
             // Any other exception stops the event loop, like a violated invariant (DESIGN §9.6).
-            _outcome.Breach = Place() + ": " + broken;
+            _outcome.Breach = DescribePosition() + ": " + broken;
         }
         _outcome.Segments = _record.Segments;
         _outcome.Torn = _record.Torn;
@@ -120,7 +120,7 @@ internal sealed class Replay
         return _outcome;
     }
 
-    private string Place() => string.Create(CultureInfo.InvariantCulture, $"turn {_outcome.Turns}, "
+    private string DescribePosition() => string.Create(CultureInfo.InvariantCulture, $"turn {_outcome.Turns}, "
         + $"{DateTimeOffset.FromUnixTimeMilliseconds(_now.WallMillis):HH:mm:ss.fff} UTC, {_record.File}, chunk at offset {_record.Offset}");
 
     private Member ReadOpening(ImageReader image)
@@ -195,9 +195,9 @@ internal sealed class Replay
             case RecordEvent.Ask: Ask(); break;
             case RecordEvent.SegmentEnd:
                 Trace("the next segment");
-                _member.Lighten(); // as its recorder did before the opening
+                _member.TrimCaches(); // as its recorder did before the opening
                 if (!_record.NextSegment()) _ended = true;
-                else _network.Print = default;
+                else _network.Checksum = default;
                 break;
             case RecordEvent.End:
                 _outcome.Ended = _record.Text();
@@ -223,10 +223,10 @@ internal sealed class Replay
 
     private void EndTurn()
     {
-        var recorded = _record.Span(OutputPrint.Bytes).ToArray();
+        var recorded = _record.Span(OutputChecksum.Bytes).ToArray();
         _network.Flush();
-        Span<byte> print = stackalloc byte[OutputPrint.Bytes];
-        _network.Print.Write(print);
+        Span<byte> print = stackalloc byte[OutputChecksum.Bytes];
+        _network.Checksum.Write(print);
         if (!print.SequenceEqual(recorded))
             throw new ReplayDifference("the output up to the end of this turn differs from the recorded output");
     }

@@ -8,7 +8,7 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : I
 {
     private readonly Dictionary<long, ReplayConnection> _connections = [];
     private readonly List<ReplayConnection> _dirty = [], _urgent = [];
-    private OutputPrint _print;
+    private OutputChecksum _checksum;
 
     public List<Func<Connection, IConnectionOwner?>> Listeners { get; } = [];
 
@@ -18,7 +18,7 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : I
     /// <summary>Sends of this turn.</summary>
     public int Sends { get; set; }
 
-    public ref OutputPrint Print => ref _print;
+    public ref OutputChecksum Checksum => ref _checksum;
 
     public ReplayConnection this[long number] => _connections.TryGetValue(number, out var connection)
         ? connection
@@ -69,7 +69,7 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : I
         var fresh = connection.Fresh;
         Sends++;
         Sent += fresh.Length;
-        _print.Add(connection.Number, fresh);
+        _checksum.Add(connection.Number, fresh);
     }
 
     private void SendAll(List<ReplayConnection> marked)

@@ -8,25 +8,25 @@ internal sealed class ClientKeys : IDisposable
 {
     private readonly KnownKeys _known = new();
     private readonly ThreadKeys _keys;
-    private readonly LinkCard _card;
+    private readonly SignedLinkKey _card;
     private readonly Digest _domain;
 
     public ClientKeys(KeyedGroup group)
     {
-        var own = MemberKey.Fresh();
+        var own = MemberKey.CreateEphemeral();
         Public = own.Public;
         foreach (var m in group.Latest.Members) _known.Add(new Signer(m.Id, m.Directory), m.Key);
         _keys = new ThreadKeys(own, new Signer(default, Public.Number), _known, new VerifiedClaims());
-        _card = new LinkCard(_keys, group.Domain(KeyedGroup.Links));
+        _card = new SignedLinkKey(_keys, group.Domain(KeyedGroup.Links));
         _domain = group.Domain(0);
     }
 
     public PublicKey Public { get; }
 
     /// <summary>Gets the signed link key that the client presents on every link.</summary>
-    public ReadOnlySpan<byte> Card => _card.Shown.Span;
+    public ReadOnlySpan<byte> Card => _card.Encoded.Span;
 
-    public Envelope Sign(Envelope envelope) => Claims.Sign(envelope, _domain, digest => _keys.Sign(digest));
+    public Envelope Sign(Envelope envelope) => SignatureClaims.Sign(envelope, _domain, digest => _keys.Sign(digest));
 
     /// <summary>Derives the secret shared with a member, or returns <see langword="null"/> if no member signed the link key.</summary>
     public byte[]? SecretWith(CardQuery answerer) => _card.SecretWith(answerer);

@@ -24,7 +24,7 @@ internal sealed class MemberKey
     public PublicKey Public { get; }
 
     /// <summary>Creates a key pair that is never stored, for a direct client.</summary>
-    public static MemberKey Fresh()
+    public static MemberKey CreateEphemeral()
     {
         using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         return new MemberKey(pair.ExportPkcs8PrivateKeyPem());
@@ -50,7 +50,7 @@ internal sealed class MemberKey
         try
         {
             PrivateFiles.CreateDirectory(Path.GetDirectoryName(path)!);
-            using (var file = new FileStream(part, ForMeAlone()))
+            using (var file = new FileStream(part, OwnerOnlyOptions()))
             {
                 file.Write(System.Text.Encoding.ASCII.GetBytes(pem));
                 DurableSync.File(file);
@@ -135,7 +135,7 @@ internal sealed class MemberKey
         return PublicKey.Of([.. q.X!, .. q.Y!]);
     }
 
-    private static FileStreamOptions ForMeAlone()
+    private static FileStreamOptions OwnerOnlyOptions()
     {
         var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;

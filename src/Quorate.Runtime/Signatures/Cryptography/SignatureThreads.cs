@@ -6,7 +6,7 @@ namespace Quorate.Runtime.Signatures.Cryptography;
 /// <summary>Signs and verifies on worker threads. Each has its own key handles, and all share a cache of verified signatures.</summary>
 internal sealed class SignatureThreads : ISignatures, IDisposable
 {
-    private readonly OrderedWorks<SignatureWork, ThreadKeys> _works;
+    private readonly OrderedWorkerPool<SignatureWork, ThreadKeys> _works;
 
     /// <summary>Starts the threads.</summary>
     /// <param name="own">The member's key pair.</param>
@@ -17,12 +17,12 @@ internal sealed class SignatureThreads : ISignatures, IDisposable
     {
         var verified = new VerifiedClaims();
         Known.Add(self, own.Public);
-        _works = new OrderedWorks<SignatureWork, ThreadKeys>("quorate-signatures", threads > 0 ? threads : Math.Clamp(Environment.ProcessorCount, 1, 4), () => new ThreadKeys(own, self, Known, verified), static (work, keys) => work.Run(keys), wakeup);
+        _works = new OrderedWorkerPool<SignatureWork, ThreadKeys>("quorate-signatures", threads > 0 ? threads : Math.Clamp(Environment.ProcessorCount, 1, 4), () => new ThreadKeys(own, self, Known, verified), static (work, keys) => work.Run(keys), wakeup);
     }
 
     internal KnownKeys Known { get; } = new();
 
-    public void Know(Signer signer, PublicKey key) => Known.Add(signer, key);
+    public void AddKey(Signer signer, PublicKey key) => Known.Add(signer, key);
 
     public void Forget(Signer signer) => Known.Remove(signer);
 
@@ -30,11 +30,11 @@ internal sealed class SignatureThreads : ISignatures, IDisposable
     /// Gets or sets how many small work items may still run on the event loop. It is set in turns with little input, like
     /// <see cref="Quorate.Storage.FileSystem.FileDisk.MaySyncHere"/>.
     /// </summary>
-    public int MayDoHere { get; set; }
+    public int InlineBudget { get; set; }
 
     public void Submit(SignatureWork work)
     {
-        if (MayDoHere > 0 && work.IsSmall && _works.TryHere(work)) MayDoHere--;
+        if (InlineBudget > 0 && work.IsSmall && _works.TryRunInline(work)) InlineBudget--;
         else _works.Submit(work);
     }
 
@@ -59,13 +59,13 @@ internal sealed class ThreadKeys(MemberKey own, Signer self, KnownKeys known, Ve
         Span<byte> hash = stackalloc byte[Digest.Bytes];
         signed.CopyTo(hash);
         byte[] signature = _own.SignHash(hash, DSASignatureFormat.IeeeP1363FixedFieldConcatenation);
-        verified.Add(own.Public, new Claim(self, signed, signature)); // it comes back in batches and certificates
+        verified.Add(own.Public, new SignatureClaim(self, signed, signature)); // it comes back in batches and certificates
         return signature;
     }
 
-    public bool Verify(in Claim claim) => known.Of(claim.By) is { IsNone: false } key && Verify(claim, key);
+    public bool Verify(in SignatureClaim claim) => known.Of(claim.By) is { IsNone: false } key && Verify(claim, key);
 
-    public bool Verify(in Claim claim, in PublicKey key)
+    public bool Verify(in SignatureClaim claim, in PublicKey key)
     {
         if (claim.Signature.Length != SignatureBytes) return false;
         if (verified.Contains(key, claim)) return true;

@@ -55,11 +55,11 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
         };
     }
 
-    public override MessageBook Book => MultiPaxosMessageBook.Instance;
+    public override MessageClassifier Classifier => MultiPaxosMessageClassifier.Instance;
 
     public override bool EntriesAreVotes => true;
 
-    public override IProtocolCore MakeCore() => new MultiPaxosCore(_options);
+    public override IProtocolCore CreateCore() => new MultiPaxosCore(_options);
 
     public override IProtocolCodec CodecOf(CoreNode node) => _codec;
 
@@ -86,26 +86,26 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
         }
     }
 
-    public override void Persisted(CoreNode node, in Verb verb, ReadOnlySpan<Entry> entries, ulong termBefore)
+    public override void Persisted(CoreNode node, in OutboxAction action, ReadOnlySpan<Entry> entries, ulong termBefore)
     {
         var seen = _seen[node.Number];
-        switch (verb.Persist)
+        switch (action.Persist)
         {
             case PersistKind.Append or PersistKind.Put:
                 for (int i = 0; i < entries.Length; i++)
                 {
-                    _all.Written(node.Self, verb.First + i, verb.Term, entries[i].Kind, entries[i].Payload.Checksum);
-                    seen.Stamp(verb.First + i, verb.Term);
+                    _all.Written(node.Self, action.First + i, action.Term, entries[i].Kind, entries[i].Payload.Checksum);
+                    seen.Stamp(action.First + i, action.Term);
                 }
-                seen.Writes.Enqueue(new Written(verb.Ticket, verb.First, verb.First + entries.Length - 1, verb.Term));
+                seen.Writes.Enqueue(new Written(action.Ticket, action.First, action.First + entries.Length - 1, action.Term));
                 break;
             case PersistKind.Stamp:
-                for (long slot = verb.First; slot <= verb.Last; slot++)
+                for (long slot = action.First; slot <= action.Last; slot++)
                 {
-                    _all.Restamped(node.Self, slot, seen.Stamps[slot], verb.Term);
-                    seen.Stamp(slot, verb.Term);
+                    _all.Restamped(node.Self, slot, seen.Stamps[slot], action.Term);
+                    seen.Stamp(slot, action.Term);
                 }
-                seen.Writes.Enqueue(new Written(verb.Ticket, verb.First, verb.Last, verb.Term));
+                seen.Writes.Enqueue(new Written(action.Ticket, action.First, action.Last, action.Term));
                 break;
             default: break;
         }
@@ -120,11 +120,11 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
             seen.Writes.Dequeue();
             for (long slot = written.First; slot <= written.Last; slot++) _all.Voted(node.Self, node.Directory, slot, written.Ballot);
         }
-        if (state.Mark.Count != seen.Marked.Length)
+        if (state.Damaged.Count != seen.Marked.Length)
         {
             foreach (var d in seen.Marked)
-                if (!state.Mark.Contains(d)) MultiPaxosGlobalInvariants.Unmarked(node.Self, state.Log, d);
-            seen.Marked = [.. state.Mark];
+                if (!state.Damaged.Contains(d)) MultiPaxosGlobalInvariants.OnDamageCleared(node.Self, state.Log, d);
+            seen.Marked = [.. state.Damaged];
         }
         if (state.MayServeUntil > seen.Permitted)
         {
@@ -149,7 +149,7 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
     private void Permitted(CoreNode node, Ballot ballot, long sentAt)
     {
         long sent = node.Clock.WorldOf(sentAt) - 5;
-        for (int i = _led.Count - 1; i >= 0 && _led[i].Ballot > ballot; i--) MultiPaxosGlobalInvariants.Permitted(node.Self, ballot, sent, _led[i].Ballot, _led[i].At);
+        for (int i = _led.Count - 1; i >= 0 && _led[i].Ballot > ballot; i--) MultiPaxosGlobalInvariants.OnServePermitted(node.Self, ballot, sent, _led[i].Ballot, _led[i].At);
     }
 
     // ---- What all of them did
@@ -179,7 +179,7 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
         public long ValueOf(ConfiguredMember voter)
         {
             foreach (var node in nodes)
-                if (node.Self == voter.Id && node.Directory == voter.Directory) return node.Alive && Of(node).Mark.Count == 0 ? 1 : 0;
+                if (node.Self == voter.Id && node.Directory == voter.Directory) return node.Alive && Of(node).Damaged.Count == 0 ? 1 : 0;
             return 0;
         }
     }
@@ -188,5 +188,5 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
 
     Promise IMultiPaxosWitness.DurablePromise(ReplicaId id) => World.NodeAt(id.Value)!.Shadow.Promise;
 
-    public override string Describe(ProtocolMessage message) => MultiPaxosMessageBook.Words(message);
+    public override string Describe(ProtocolMessage message) => MultiPaxosMessageClassifier.Format(message);
 }

@@ -45,9 +45,9 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
         };
     }
 
-    public override MessageBook Book => PrimaryBackupMessageBook.Instance;
+    public override MessageClassifier Classifier => PrimaryBackupMessageClassifier.Instance;
 
-    public override IProtocolCore MakeCore() => new PrimaryBackupCore(_options);
+    public override IProtocolCore CreateCore() => new PrimaryBackupCore(_options);
 
     public override IProtocolCodec CodecOf(CoreNode node) => _codec;
 
@@ -68,7 +68,7 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
     private void Found()
     {
         var assignments = Enumerable.Range(1, World.Plan.Members).Select(i => new ReplicaIncarnation(World.NodeAt(i)!.Self, World.NodeAt(i)!.Directory, 0));
-        var founded = View.Founded(assignments, _minInSync);
+        var founded = View.CreateInitial(assignments, _minInSync);
         _all = new PrimaryBackupGlobalInvariants(this, founded);
         _catalog = new SimCatalog(World, founded, _all.Ruled, _seed ^ 0xCA7A);
     }
@@ -83,7 +83,7 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
             seen.Permitted = s.MayServeUntil;
             Permitted(node, s.Term, seen.Permitted - _options.ServeWithoutLeaderMicros);
         }
-        if (!s.Leads) return;
+        if (!s.IsPrimary) return;
         if (s.Term != seen.Ordered)
         {
             (seen.Ordered, seen.Commit) = (s.Term, s.Commit);
@@ -130,16 +130,16 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
     {
         long sent = node.Clock.WorldOf(sentAt) - 5;
         for (int i = _answered.Count - 1; i >= 0 && _answered[i].Term > term; i--)
-            PrimaryBackupGlobalInvariants.Permitted(node.Self, term, sent, _answered[i].Term, _answered[i].At);
+            PrimaryBackupGlobalInvariants.OnServePermitted(node.Self, term, sent, _answered[i].Term, _answered[i].At);
     }
 
-    public override void Persisted(CoreNode node, in Verb verb, ReadOnlySpan<Entry> entries, ulong termBefore)
+    public override void Persisted(CoreNode node, in OutboxAction action, ReadOnlySpan<Entry> entries, ulong termBefore)
     {
-        if (verb.Persist != PersistKind.Append) return;
+        if (action.Persist != PersistKind.Append) return;
         for (int i = 0; i < entries.Length; i++)
         {
-            _all.Appended(verb.First + i, verb.Term, termBefore, entries[i].Kind, entries[i].Payload.Checksum);
-            termBefore = verb.Term;
+            _all.Appended(action.First + i, action.Term, termBefore, entries[i].Kind, entries[i].Payload.Checksum);
+            termBefore = action.Term;
         }
     }
 
@@ -162,9 +162,9 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
     LogMap? IPrimaryBackupWitness.LogOfPrimary(ulong term)
     {
         for (int i = 1; i <= World.NodeCount; i++)
-            if (World.NodeAt(i) is { Alive: true } node && Of(node).State is { Leads: true } s && s.Term == term) return s.Log;
+            if (World.NodeAt(i) is { Alive: true } node && Of(node).State is { IsPrimary: true } s && s.Term == term) return s.Log;
         return null;
     }
 
-    public override string Describe(ProtocolMessage message) => PrimaryBackupMessageBook.Words(message);
+    public override string Describe(ProtocolMessage message) => PrimaryBackupMessageClassifier.Format(message);
 }

@@ -42,13 +42,13 @@ internal abstract class ProtocolUnderTest(CoreWorld world)
     public virtual void Asked(CoreNode node, in Payload query) { }
 
     /// <summary>Creates the core for a starting node.</summary>
-    public abstract IProtocolCore MakeCore();
+    public abstract IProtocolCore CreateCore();
 
     /// <summary>Returns the codec that a node uses.</summary>
     public abstract IProtocolCodec CodecOf(CoreNode node);
 
     /// <summary>The message classifier for the coverage report.</summary>
-    public abstract MessageBook Book { get; }
+    public abstract MessageClassifier Classifier { get; }
 
     /// <summary>Formats a message for the trace.</summary>
     public abstract string Describe(ProtocolMessage message);
@@ -65,7 +65,7 @@ internal abstract class ProtocolUnderTest(CoreWorld world)
     /// <summary>
     /// Called when entries or promises are submitted to the disk. <paramref name="termBefore"/> is the term of the preceding entry.
     /// </summary>
-    public virtual void Persisted(CoreNode node, in Verb verb, ReadOnlySpan<Entry> entries, ulong termBefore) { }
+    public virtual void Persisted(CoreNode node, in OutboxAction action, ReadOnlySpan<Entry> entries, ulong termBefore) { }
 
     /// <summary>Called when a message is sent. Checks that its claims would survive a crash at this moment.</summary>
     public abstract void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message);

@@ -40,11 +40,11 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
         };
     }
 
-    public override MessageBook Book => RaftMessageBook.Instance;
+    public override MessageClassifier Classifier => RaftMessageClassifier.Instance;
 
-    public override IProtocolCore MakeCore() => new RaftCore(_options);
+    public override IProtocolCore CreateCore() => new RaftCore(_options);
 
-    public override IProtocolCodec CodecOf(CoreNode node) => node.SpeaksV010 ? _frozen[node.Number] : _codec;
+    public override IProtocolCodec CodecOf(CoreNode node) => node.UsesV010 ? _frozen[node.Number] : _codec;
 
     private static RaftState Of(CoreNode node) => ((RaftCore)node.Core).State;
 
@@ -66,11 +66,11 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
     {
         var state = Of(node);
         ref var seen = ref _seen[node.Number];
-        if (state.Mark.Count != seen.Marked.Length)
+        if (state.Damaged.Count != seen.Marked.Length)
         {
             foreach (var d in seen.Marked)
-                if (!state.Mark.Contains(d)) _all.Unmarked(node.Self, state.Log, d);
-            seen.Marked = [.. state.Mark];
+                if (!state.Damaged.Contains(d)) _all.OnDamageCleared(node.Self, state.Log, d);
+            seen.Marked = [.. state.Damaged];
         }
         if (state.Latest.Index != seen.Ruling)
         {
@@ -95,13 +95,13 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
         _all.Committed(state);
     }
 
-    public override void Persisted(CoreNode node, in Verb verb, ReadOnlySpan<Entry> entries, ulong termBefore)
+    public override void Persisted(CoreNode node, in OutboxAction action, ReadOnlySpan<Entry> entries, ulong termBefore)
     {
-        if (verb.Persist != PersistKind.Append) return;
+        if (action.Persist != PersistKind.Append) return;
         for (int i = 0; i < entries.Length; i++)
         {
-            _all.Appended(verb.First + i, verb.Term, termBefore, entries[i].Kind, entries[i].Payload.Checksum);
-            termBefore = verb.Term;
+            _all.Appended(action.First + i, action.Term, termBefore, entries[i].Kind, entries[i].Payload.Checksum);
+            termBefore = action.Term;
         }
     }
 
@@ -125,7 +125,7 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
     {
         int members = World.Plan.Members;
         var here = nodes.Where(n => n.Number <= members && n.Alive).ToList();
-        var whole = here.FindAll(n => Of(n).Mark.Count == 0);
+        var whole = here.FindAll(n => Of(n).Damaged.Count == 0);
         // Who lost what its log begins on claims nothing until a snapshot at that begin or above comes; without a majority that claims, nobody can make one (core world, seed 5059).
         var baseless = here.FindAll(n => Of(n).BaseLost);
         if (here.Count - baseless.Count <= members / 2 && !here.Exists(n => !Of(n).BaseLost && Of(n).Snapshot.Index >= baseless.Min(b => Of(b).Log.BeginIndex))) return true;
@@ -141,7 +141,7 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
     private void Permitted(CoreNode node, ulong term, long sentAt)
     {
         long sent = node.Clock.WorldOf(sentAt) - 5;
-        for (int i = _led.Count - 1; i >= 0 && _led[i].Term > term; i--) RaftGlobalInvariants.Permitted(node.Self, term, sent, _led[i].Term, _led[i].At);
+        for (int i = _led.Count - 1; i >= 0 && _led[i].Term > term; i--) RaftGlobalInvariants.OnServePermitted(node.Self, term, sent, _led[i].Term, _led[i].At);
     }
 
     private void OnLed(ulong term)
@@ -162,12 +162,12 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
         return null;
     }
 
-    bool IRaftWitness.IsMarked(ReplicaId id, long index) => World.NodeAt(id.Value) is { Alive: true } node && Of(node).IsMarked(index);
+    bool IRaftWitness.IsDamaged(ReplicaId id, long index) => World.NodeAt(id.Value) is { Alive: true } node && Of(node).IsDamaged(index);
 
-    public override string Describe(ProtocolMessage message) => Words(message);
+    public override string Describe(ProtocolMessage message) => Format(message);
 
     /// <summary>For whoever finds one on a cable, too.</summary>
-    internal static string Words(ProtocolMessage message) => message switch
+    internal static string Format(ProtocolMessage message) => message switch
     {
         Append a => $"Append t{a.Term} prev {a.PrevIndex}/{a.PrevTerm} last {a.Last} commit {a.Commit}",
         AppendReply r => r.Ok ? $"AppendReply t{r.Term} match {r.Match}" : $"AppendReply t{r.Term} no at {r.RejectedPrev}, hint {r.HintIndex}/{r.HintTerm}",

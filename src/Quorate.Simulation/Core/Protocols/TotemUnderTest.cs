@@ -43,9 +43,9 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
         };
     }
 
-    public override MessageBook Book => TotemMessageBook.Instance;
+    public override MessageClassifier Classifier => TotemMessageClassifier.Instance;
 
-    public override IProtocolCore MakeCore() => new TotemCore(_options);
+    public override IProtocolCore CreateCore() => new TotemCore(_options);
 
     public override IProtocolCodec CodecOf(CoreNode node) => _codec;
 
@@ -93,18 +93,18 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
     }
 
     /// <summary>What is staged follows what was staged before it, and not the log.</summary>
-    public override void Persisted(CoreNode node, in Verb verb, ReadOnlySpan<Entry> entries, ulong termBefore)
+    public override void Persisted(CoreNode node, in OutboxAction action, ReadOnlySpan<Entry> entries, ulong termBefore)
     {
-        if (verb.Persist is not (PersistKind.Append or PersistKind.Stage)) return;
+        if (action.Persist is not (PersistKind.Append or PersistKind.Stage)) return;
         var staged = _seen[node.Number].Staged;
-        bool stages = verb.Persist == PersistKind.Stage;
+        bool stages = action.Persist == PersistKind.Stage;
         if (stages && entries.Length == 0) staged.Clear();
-        if (stages && staged.TryGetValue(verb.First - 1, out ulong before)) termBefore = before;
+        if (stages && staged.TryGetValue(action.First - 1, out ulong before)) termBefore = before;
         for (int i = 0; i < entries.Length; i++)
         {
-            _all.Appended(verb.First + i, verb.Term, termBefore, entries[i].Kind, entries[i].Payload.Checksum);
-            termBefore = verb.Term;
-            if (stages) staged[verb.First + i] = verb.Term;
+            _all.Appended(action.First + i, action.Term, termBefore, entries[i].Kind, entries[i].Payload.Checksum);
+            termBefore = action.Term;
+            if (stages) staged[action.First + i] = action.Term;
         }
     }
 
@@ -127,11 +127,11 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
 
     Promise ITotemWitness.DurablePromise(ReplicaId id) => World.NodeAt(id.Value)!.Shadow.Promise;
 
-    bool ITotemWitness.IsMarked(ReplicaId id, long index) => World.NodeAt(id.Value) is { Alive: true } node && Of(node).State.Mark.Exists(d => d.Index == index);
+    bool ITotemWitness.IsDamaged(ReplicaId id, long index) => World.NodeAt(id.Value) is { Alive: true } node && Of(node).State.Mark.Exists(d => d.Index == index);
 
-    public override string Describe(ProtocolMessage message) => Words(message);
+    public override string Describe(ProtocolMessage message) => Format(message);
 
-    internal static string Words(ProtocolMessage message) => message switch
+    internal static string Format(ProtocolMessage message) => message switch
     {
         Regular { Content: RingContent.Old } m => $"Regular {m.Ring} {m.Seq}: old {m.Old!.Ring} {m.Old.Seq}",
         Regular m => $"Regular {m.Ring} {m.Seq}: {(m.Content == RingContent.LogWord ? "of its log" : $"{m.Entries.Length} entries")}",

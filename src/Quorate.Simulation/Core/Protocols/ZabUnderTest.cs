@@ -36,9 +36,9 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         };
     }
 
-    public override MessageBook Book => ZabMessageBook.Instance;
+    public override MessageClassifier Classifier => ZabMessageClassifier.Instance;
 
-    public override IProtocolCore MakeCore() => new ZabCore(_options);
+    public override IProtocolCore CreateCore() => new ZabCore(_options);
 
     public override IProtocolCodec CodecOf(CoreNode node) => _codec;
 
@@ -57,18 +57,18 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         var state = Of(node);
         _seen[node.Number].Marked = [.. recovered.Mark];
         Invariant.That(state.Accepted >= recovered.Promise.Term, "Z-EPOCH-ORDER", $"accepted {recovered.Promise.Term} before the restart, {state.Accepted} behind it"); // DSN'11, Alg. 1
-        Invariant.That(state.Accepted > recovered.Promise.Term || state.GivenTo.Value == recovered.Promise.Vote, "Z-EPOCH-ONE", $"{recovered.Promise} is forgotten");
+        Invariant.That(state.Accepted > recovered.Promise.Term || state.PromisedTo.Value == recovered.Promise.Vote, "Z-EPOCH-ONE", $"{recovered.Promise} is forgotten");
     }
 
     public override void Stepped(CoreNode node)
     {
         var state = Of(node);
         ref var seen = ref _seen[node.Number];
-        if (state.Mark.Count != seen.Marked.Length)
+        if (state.Damaged.Count != seen.Marked.Length)
         {
             foreach (var d in seen.Marked)
-                if (!state.Mark.Contains(d)) _all.Unmarked(state, d);
-            seen.Marked = [.. state.Mark];
+                if (!state.Damaged.Contains(d)) _all.OnDamageCleared(state, d);
+            seen.Marked = [.. state.Damaged];
         }
         if (state.Latest.Index != seen.Ruling)
         {
@@ -103,13 +103,13 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         }
     }
 
-    public override void Persisted(CoreNode node, in Verb verb, ReadOnlySpan<Entry> entries, ulong termBefore)
+    public override void Persisted(CoreNode node, in OutboxAction action, ReadOnlySpan<Entry> entries, ulong termBefore)
     {
-        if (verb.Persist != PersistKind.Append) return;
+        if (action.Persist != PersistKind.Append) return;
         for (int i = 0; i < entries.Length; i++)
         {
-            _all.Appended(verb.First + i, verb.Term, termBefore, entries[i].Kind, entries[i].Payload.Checksum);
-            termBefore = verb.Term;
+            _all.Appended(action.First + i, action.Term, termBefore, entries[i].Kind, entries[i].Payload.Checksum);
+            termBefore = action.Term;
         }
     }
 
@@ -139,10 +139,10 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
     {
         int members = World.Plan.Members;
         var here = nodes.Where(n => n.Number <= members && n.Alive).ToList();
-        var whole = here.FindAll(n => Of(n).Mark.Count == 0);
+        var whole = here.FindAll(n => Of(n).Damaged.Count == 0);
         if (whole.Count > members / 2) return false;
         foreach (var node in whole)
-            if (here.Count(n => !Of(node).End.IsBehind(Of(n).End) && !Of(node).End.IsBehind(Of(n).MarkEnd)) > members / 2) return false;
+            if (here.Count(n => !Of(node).End.IsBehind(Of(n).End) && !Of(node).End.IsBehind(Of(n).DamagedEnd)) > members / 2) return false;
         return true;
     }
 
@@ -150,7 +150,7 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
     private void Permitted(CoreNode node, ulong epoch, long sentAt)
     {
         long sent = node.Clock.WorldOf(sentAt) - 5;
-        for (int i = _led.Count - 1; i >= 0 && _led[i].Epoch > epoch; i--) ZabGlobalInvariants.Permitted(node.Self, epoch, sent, _led[i].Epoch, _led[i].At);
+        for (int i = _led.Count - 1; i >= 0 && _led[i].Epoch > epoch; i--) ZabGlobalInvariants.OnServePermitted(node.Self, epoch, sent, _led[i].Epoch, _led[i].At);
     }
 
     private void OnLed(ulong epoch)
@@ -171,12 +171,12 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         return null;
     }
 
-    bool IZabWitness.IsMarked(ReplicaId id, long index) => World.NodeAt(id.Value) is { Alive: true } node && Of(node).IsMarked(index);
+    bool IZabWitness.IsDamaged(ReplicaId id, long index) => World.NodeAt(id.Value) is { Alive: true } node && Of(node).IsDamaged(index);
 
-    public override string Describe(ProtocolMessage message) => Words(message);
+    public override string Describe(ProtocolMessage message) => Format(message);
 
     /// <summary>For the explorer's traces, too.</summary>
-    internal static string Words(ProtocolMessage message) => message switch
+    internal static string Format(ProtocolMessage message) => message switch
     {
         Propose m => $"Propose e{m.Epoch} behind {m.PrevIndex}/{m.PrevEpoch} to {m.Last}, commit {m.Commit}",
         Ping m => $"Ping e{m.Epoch} commit {m.Commit}, round {m.Round}",

@@ -38,7 +38,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         _listens = _answers = true;
         if (Done) return; // it goes on answering the others
         if (_open < MaxOpen) client.Core.Queries.Submit(new Publish(this, ++_published));
-        if (_open < MaxOpen && (_finishing || _prng.Chance(0.3))) client.Core.Queries.Submit(new Asking(this, world.NextValue()));
+        if (_open < MaxOpen && (_finishing || _prng.Chance(0.3))) client.Core.Queries.Submit(new RequestOperation(this, world.NextValue()));
     }
 
     public void Finish()
@@ -52,7 +52,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         // It says nothing any more.
     }
 
-    public void Judge()
+    public void Verify()
     {
         // Whoever was done heard itself.
     }
@@ -79,9 +79,9 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
     }
 
     /// <summary>The base class of operations on the topic.</summary>
-    private abstract class Said : Query
+    private abstract class TopicOperation : Query
     {
-        protected Said(MessageUser user, MessageOperation operation) : base(MessageLimits.Kind, s_topic, (byte)operation)
+        protected TopicOperation(MessageUser user, MessageOperation operation) : base(MessageLimits.Kind, s_topic, (byte)operation)
         {
             (User, IsLinearizable, WaitsIndefinitely) = (user, false, true);
             if (operation != MessageOperation.Take) user._open++;
@@ -109,7 +109,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
     }
 
     /// <summary>Publishes a message.</summary>
-    private sealed class Publish(MessageUser user, long number) : Said(user, MessageOperation.Publish)
+    private sealed class Publish(MessageUser user, long number) : TopicOperation(user, MessageOperation.Publish)
     {
         protected internal override void Write(ByteWriter into)
         {
@@ -120,7 +120,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
     }
 
     /// <summary>Sends a request and checks its reply.</summary>
-    private sealed class Asking(MessageUser user, long value) : Said(user, MessageOperation.Ask)
+    private sealed class RequestOperation(MessageUser user, long value) : TopicOperation(user, MessageOperation.Ask)
     {
         protected internal override void Write(ByteWriter into)
         {
@@ -143,7 +143,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
     }
 
     /// <summary>Responds to a request.</summary>
-    private sealed class Reply(MessageUser user, ulong ticket, long value) : Said(user, MessageOperation.Reply)
+    private sealed class Reply(MessageUser user, ulong ticket, long value) : TopicOperation(user, MessageOperation.Reply)
     {
         protected internal override void Write(ByteWriter into)
         {
@@ -154,7 +154,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
     }
 
     /// <summary>Repeatedly fetches the next messages, sometimes after a delay.</summary>
-    private sealed class Take(MessageUser user, TopicRole role, long number) : Said(user, MessageOperation.Take)
+    private sealed class Take(MessageUser user, TopicRole role, long number) : TopicOperation(user, MessageOperation.Take)
     {
         protected internal override bool IsUnrepeatable => false;
 

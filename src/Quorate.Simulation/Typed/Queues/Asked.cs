@@ -16,10 +16,10 @@ internal enum Outcome
 /// <param name="outcome">Only what was answered has the rest.</param>
 /// <param name="code">The answer's.</param>
 /// <param name="rest">What stands behind it.</param>
-internal delegate void Told(Outcome outcome, AnswerCode code, ref ByteReader rest);
+internal delegate void CommandCallback(Outcome outcome, AnswerCode code, ref ByteReader rest);
 
 /// <summary>A command with a completion callback.</summary>
-internal sealed class AskedCommand(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, Told told)
+internal sealed class CallbackCommand(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, CommandCallback callback)
     : Command(kind, name, operation)
 {
     private bool _isOver;
@@ -48,12 +48,12 @@ internal sealed class AskedCommand(PrimitiveKind kind, byte[] name, byte operati
     {
         if (_isOver) return;
         _isOver = true;
-        told(outcome, code, ref rest);
+        callback(outcome, code, ref rest);
     }
 }
 
 /// <summary>A query with a completion callback.</summary>
-internal sealed class CallbackQuery(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, Told told)
+internal sealed class CallbackQuery(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, CommandCallback callback)
     : Query(kind, name, operation)
 {
     protected internal override void Write(ByteWriter into) => arguments(into);
@@ -62,12 +62,12 @@ internal sealed class CallbackQuery(PrimitiveKind kind, byte[] name, byte operat
     {
         if (code is not (AnswerCode.Done or AnswerCode.No))
             throw new BreachException("AnswersFit", $"a question to {Kind} is answered {code}: {rest.Text()}");
-        told(Outcome.Answered, code, ref rest);
+        callback(Outcome.Answered, code, ref rest);
     }
 
     protected internal override void OnUnavailable(string reason)
     {
         var nothing = default(ByteReader);
-        told(Outcome.Never, default, ref nothing);
+        callback(Outcome.Never, default, ref nothing);
     }
 }

@@ -16,12 +16,12 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
 
     protected override void Ask()
     {
-        _arrival = new Arrival(this, World.NextOrder()) { IsUnrepeatable = true, WaitsIndefinitely = IsPatient };
-        Wait(Chance.Chance(0.3) ? Chance.Below(5_000) : Chance.Below(3_000_000));
+        _arrival = new Arrival(this, World.NextOrder()) { IsUnrepeatable = true, WaitsIndefinitely = WaitsIndefinitely };
+        Wait(Random.Chance(0.3) ? Random.Below(5_000) : Random.Below(3_000_000));
         Client.Enter(_arrival);
     }
 
-    protected override void AskFinal()
+    protected override void SendFinalRequest()
     {
         // Who comes last would wait for ever.
     }
@@ -38,7 +38,7 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
     {
         if (arrival != _arrival) return;
         _arrival = null;
-        Work.Barrier.InVain();
+        Work.Barrier.OnAbandoned();
         Over();
     }
 
@@ -52,7 +52,7 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
             user.Client.TraceLine($"goes on in phase 0x{Token:x}");
             if (user._arrival != this) return;
             user._arrival = null;
-            user.Work.Barrier.WentOn(Token, called, user.World.NextOrder());
+            user.Work.Barrier.OnReleased(Token, called, user.World.NextOrder());
             user.Client.Core.Waiters.Leave(this);
             user.Over();
         }
@@ -77,7 +77,7 @@ internal sealed class BarrierChecker(WorkStats sights)
 {
     private readonly SortedDictionary<long, List<(long Called, long Returned)>> _phases = [];
 
-    public void WentOn(long phase, long called, long returned)
+    public void OnReleased(long phase, long called, long returned)
     {
         if (!_phases.TryGetValue(phase, out var those)) _phases.Add(phase, those = []);
         those.Add((called, returned));
@@ -87,7 +87,7 @@ internal sealed class BarrierChecker(WorkStats sights)
     }
 
     /// <summary>Somebody gave up or lost its session. It may have been counted.</summary>
-    public void InVain() => sights.Alone++;
+    public void OnAbandoned() => sights.Alone++;
 
     public void Check()
     {

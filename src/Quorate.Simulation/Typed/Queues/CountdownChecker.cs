@@ -4,7 +4,7 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Typed.Queues;
 
 /// <summary>A signal or a reset of the countdown.</summary>
-internal sealed class AskedCount
+internal sealed class SimCountdownOperation
 {
     /// <summary>Null: it counts down by one. Else so many are left from then on.</summary>
     public long? Reset { get; init; }
@@ -28,12 +28,12 @@ internal sealed class AskedCount
 internal sealed class CountdownChecker
 {
     private readonly List<(long Version, long Left)> _states = [(0, CountdownUser.Initial)];
-    private readonly List<AskedCount> _asked = [];
+    private readonly List<SimCountdownOperation> _asked = [];
 
     /// <summary>Changes whose request nobody was told yet: the number before, and after.</summary>
     private readonly SortedDictionary<long, (long Before, long After)> _unexplained = [];
 
-    public void Asked(AskedCount asked) => _asked.Add(asked);
+    public void Asked(SimCountdownOperation asked) => _asked.Add(asked);
 
     public void Applied(in RowChange change)
     {
@@ -47,7 +47,7 @@ internal sealed class CountdownChecker
     /// <param name="asked">The signal or the reset.</param>
     /// <param name="left">The answer.</param>
     /// <param name="version">At which it took effect; below 0: at or before the version without the sign.</param>
-    public void Told(AskedCount asked, long left, long version)
+    public void Told(SimCountdownOperation asked, long left, long version)
     {
         asked.Left = left;
         if (asked.Reset is { } count && count != left) throw new BreachException("AnswersFit", $"{asked} left {left}");

@@ -18,12 +18,12 @@ internal sealed class CountdownUser(ServedWorld world, TypedClient client, ulong
 
     protected override void Ask()
     {
-        if (Chance.Chance(0.5)) Change(CountdownOperation.Signal, Initial, _ => { });
-        else if (Chance.Chance(0.3)) Change(CountdownOperation.Reset, Chance.Between(1, 4), _ => { });
-        else Await(Chance.Below(3_000_000));
+        if (Random.Chance(0.5)) Change(CountdownOperation.Signal, Initial, _ => { });
+        else if (Random.Chance(0.3)) Change(CountdownOperation.Reset, Random.Between(1, 4), _ => { });
+        else Await(Random.Below(3_000_000));
     }
 
-    protected override void AskFinal()
+    protected override void SendFinalRequest()
     {
         if (_next == 0) Change(CountdownOperation.Reset, 0, done => _next += done ? 1 : 0);
         else Await(Instant.Never);
@@ -38,9 +38,9 @@ internal sealed class CountdownUser(ServedWorld world, TypedClient client, ulong
 
     private void Change(CountdownOperation operation, long count, Action<bool> then)
     {
-        var asked = new AskedCount { Reset = operation == CountdownOperation.Reset ? count : null };
+        var asked = new SimCountdownOperation { Reset = operation == CountdownOperation.Reset ? count : null };
         Work.Countdown.Asked(asked);
-        AskedCommand? command = null;
+        CallbackCommand? command = null;
         command = Do(PrimitiveKind.Countdown, s_name, (byte)operation, w =>
         {
             default(FenceMark).Write(w);
@@ -55,7 +55,7 @@ internal sealed class CountdownUser(ServedWorld world, TypedClient client, ulong
 
     private void Await(long timeout)
     {
-        _waiting = new Waiting(this, Client.Core.Zxid) { WaitsIndefinitely = IsPatient };
+        _waiting = new Waiting(this, Client.Core.Zxid) { WaitsIndefinitely = WaitsIndefinitely };
         Wait(timeout);
         Client.Core.Follows.Begin(_waiting);
     }
@@ -71,16 +71,16 @@ internal sealed class CountdownUser(ServedWorld world, TypedClient client, ulong
     /// <summary>One wait for the count to reach zero.</summary>
     private sealed class Waiting(CountdownUser user, long seen) : Follow(PrimitiveKind.Countdown, s_name, [], [])
     {
-        private readonly CountdownSight _sight = new(Initial);
+        private readonly CountdownTracker _sight = new(Initial);
         private readonly ByteWriter _news = new();
         private long _begun;
 
         protected internal override void OnChange(ReadOnlySpan<byte> key, long version, bool isThere, ReadOnlySpan<byte> value) =>
-            new RowNews { Kind = isThere ? RowNewsKind.There : RowNewsKind.Gone, Key = key, Value = value }.Write(_news);
+            new RowEvent { Kind = isThere ? RowEventKind.Present : RowEventKind.Removed, Key = key, Value = value }.Write(_news);
 
-        protected internal override void OnWhole(long version)
+        protected internal override void OnConsistent(long version)
         {
-            new RowNews { Kind = RowNewsKind.Whole }.Write(_news);
+            new RowEvent { Kind = RowEventKind.Complete }.Write(_news);
             bool isZero = _sight.HasEnded(_news);
             _news.Clear();
             if (_begun == 0) _begun = version;

@@ -15,7 +15,7 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
     public static readonly byte[] Name = "jobs"u8.ToArray();
     public static readonly PrimitiveKind[] Kinds = [PrimitiveKind.WorkQueue, PrimitiveKind.Queue];
 
-    private WantedItem? _item, _completing;
+    private SimTakeRequest? _item, _completing;
     private SimCapacityRequest? _room;
     private int _next;
     private bool _hasAdded;
@@ -31,14 +31,14 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
     }
 
     /// <summary>The item is this caller's, for a while.</summary>
-    public void Granted(WantedItem item)
+    public void Granted(SimTakeRequest item)
     {
         if (item != _item) return;
         if (item.IsLate) OnTimeout(); // little of its time may be left
-        else Wait(IsFinishing ? Chance.Below(2_000) : Chance.Below(Chance.Chance(0.2) ? World.Plan.LongestRest : 50_000));
+        else Wait(IsFinishing ? Random.Below(2_000) : Random.Below(Random.Chance(0.2) ? World.Plan.LongestRest : 50_000));
     }
 
-    public void Over(WantedItem item)
+    public void Over(SimTakeRequest item)
     {
         if (item != _item) return;
         _item = null;
@@ -54,13 +54,13 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
 
     protected override void Ask()
     {
-        var kind = Kinds[Chance.Below(2)];
-        if (!Chance.Chance(0.45)) Take(kind, Instant.Never);
+        var kind = Kinds[Random.Below(2)];
+        if (!Random.Chance(0.45)) Take(kind, Instant.Never);
         else if (kind == PrimitiveKind.WorkQueue) Add(_ => { });
-        else AddWhereLittleFits();
+        else AddToBoundedQueue();
     }
 
-    protected override void AskFinal()
+    protected override void SendFinalRequest()
     {
         if (!_hasAdded)
         {
@@ -91,29 +91,29 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
         }
         if (_item is not { } item) return;
         _item = null;
-        if (item.State == WaiterState.Held && !item.IsLate && (IsFinishing || Chance.Chance(0.7)))
+        if (item.State == WaiterState.Held && !item.IsLate && (IsFinishing || Random.Chance(0.7)))
         {
             Complete(item);
             return;
         }
-        item.GiveBack(hasFailed: Chance.Chance(0.5));
+        item.Release(hasFailed: Random.Chance(0.5));
         Over();
     }
 
     private void Take(PrimitiveKind kind, long until)
     {
-        int millis = Chance.Chance(0.3) ? (int)Chance.Between(200, 2_000) : 0;
+        int millis = Random.Chance(0.3) ? (int)Random.Between(200, 2_000) : 0;
         long life = millis == 0 ? 0 : ItemWaiter.ReservationMillis(TimeSpan.FromMilliseconds(millis));
-        _item = new WantedItem(World, Client, this, kind, Name, new TakeTerms(QueuePart.Items, life, int.MaxValue, Chance.Below(2)))
+        _item = new SimTakeRequest(World, Client, this, kind, Name, new TakeTerms(QueuePart.Items, life, int.MaxValue, Random.Below(2)))
         {
             WaitDeadline = until, MaxHoldMicros = millis == 0 ? Instant.Never : millis * Instant.MicrosPerMilli,
-            ReassignAfterMicros = life * Instant.MicrosPerMilli, WaitsIndefinitely = IsPatient,
+            ReassignAfterMicros = life * Instant.MicrosPerMilli, WaitsIndefinitely = WaitsIndefinitely,
         };
-        Wait(IsFinishing ? Instant.Never : Chance.Below(2_000_000));
+        Wait(IsFinishing ? Instant.Never : Random.Below(2_000_000));
         Client.Enter(_item);
     }
 
-    private void Complete(WantedItem item)
+    private void Complete(SimTakeRequest item)
     {
         _completing = item;
         Do(item.Kind, Name, (byte)QueueOperation.Complete, w =>
@@ -124,7 +124,7 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
         }, (Outcome outcome, AnswerCode code, ref ByteReader _) => Completed(item, outcome, code));
     }
 
-    private void Completed(WantedItem item, Outcome outcome, AnswerCode code)
+    private void Completed(SimTakeRequest item, Outcome outcome, AnswerCode code)
     {
         _completing = null;
         if (outcome == Outcome.Unknown) Work.Items.MayBeCompleted(item.Value);
@@ -136,7 +136,7 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
             return;
         }
         if (outcome == Outcome.Answered) Work.Items.Refused(item.Value, item.Holding!);
-        item.GiveBack(hasFailed: true);
+        item.Release(hasFailed: true);
     }
 
     private void Add(Action<bool> then)
@@ -147,7 +147,7 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
         {
             default(FenceMark).Write(w);
             w.Byte((byte)QueuePart.Items);
-            w.Int64(Chance.Chance(0.3) && !IsFinishing ? 20 : 0);
+            w.Int64(Random.Chance(0.3) && !IsFinishing ? 20 : 0);
             w.Sized(DataRows.Bytes(value));
         }, (Outcome outcome, AnswerCode _, ref ByteReader _) =>
         {
@@ -157,12 +157,12 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
         });
     }
 
-    private void AddWhereLittleFits()
+    private void AddToBoundedQueue()
     {
         long value = World.NextValue();
         Work.Items.Asked(value);
-        _room = new SimCapacityRequest(World, Client, this, Name, Capacity, value) { IsUnrepeatable = true, WaitsIndefinitely = IsPatient };
-        Wait(Chance.Below(2_000_000));
+        _room = new SimCapacityRequest(World, Client, this, Name, Capacity, value) { IsUnrepeatable = true, WaitsIndefinitely = WaitsIndefinitely };
+        Wait(Random.Below(2_000_000));
         Client.Enter(_room);
     }
 }

@@ -1,7 +1,7 @@
 namespace Quorate.Simulation.Typed.Queues;
 
 /// <summary>A record that was submitted to a log or a topic.</summary>
-internal sealed class AskedRecord
+internal sealed class SubmittedRecord
 {
     public required long Value { get; init; }
 
@@ -20,19 +20,19 @@ internal sealed class AskedRecord
 /// </summary>
 internal sealed class RecordChecker(string what)
 {
-    private readonly SortedDictionary<long, AskedRecord> _byValue = [], _byPosition = [];
+    private readonly SortedDictionary<long, SubmittedRecord> _byValue = [], _byPosition = [];
 
     /// <summary>The last position that a client was told.</summary>
     public long LastTold { get; private set; }
 
-    public AskedRecord Ask(long value, long order)
+    public SubmittedRecord Ask(long value, long order)
     {
-        var asked = new AskedRecord { Value = value, Called = order };
+        var asked = new SubmittedRecord { Value = value, Called = order };
         _byValue.Add(value, asked);
         return asked;
     }
 
-    public void Told(AskedRecord asked, long position, long order)
+    public void Told(SubmittedRecord asked, long position, long order)
     {
         asked.Returned = order;
         LastTold = Math.Max(LastTold, position);

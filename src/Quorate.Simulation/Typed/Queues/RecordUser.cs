@@ -17,11 +17,11 @@ internal sealed class RecordUser(ServedWorld world, TypedClient client, ulong se
 
     protected override void Ask()
     {
-        if (Chance.Chance(0.2)) Read(_ => { });
-        else Append(Chance.Chance(0.5) ? PrimitiveKind.Log : PrimitiveKind.Topic, _ => { });
+        if (Random.Chance(0.2)) Read(_ => { });
+        else Append(Random.Chance(0.5) ? PrimitiveKind.Log : PrimitiveKind.Topic, _ => { });
     }
 
-    protected override void AskFinal()
+    protected override void SendFinalRequest()
     {
         void Then(bool done) => _next += done ? 1 : 0;
         if (_next == 0) Append(PrimitiveKind.Log, Then);
@@ -59,7 +59,7 @@ internal sealed class RecordUser(ServedWorld world, TypedClient client, ulong se
             w.Sized([2]);
             w.Bool(false);
             w.Bool(true);
-            w.Int32(1 + (int)Chance.Below(200));
+            w.Int32(1 + (int)Random.Below(200));
         }, (Outcome outcome, AnswerCode _, ref ByteReader rest) =>
         {
             if (outcome != Outcome.Answered)

@@ -28,7 +28,7 @@ internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong
         if (_follow is null)
         {
             (_isPaused, _hasMissed) = (false, true); // from now on
-            _follow = new Listening(this) { IsListed = false, WaitsIndefinitely = _finishing || _prng.Chance(0.7) };
+            _follow = new Listening(this) { IsListable = false, WaitsIndefinitely = _finishing || _prng.Chance(0.7) };
             client.Core.Follows.Begin(_follow);
         }
         else if (_isPaused || (!_finishing && _prng.Chance(0.3)))
@@ -50,7 +50,7 @@ internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong
         // It listens to nothing any more.
     }
 
-    public void Judge()
+    public void Verify()
     {
         if (!Done) throw new BreachException("SeesEnough", $"client {client.Number} {this} at the end");
     }
@@ -70,7 +70,7 @@ internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong
         protected internal override void OnChange(ReadOnlySpan<byte> key, long version, bool isThere, ReadOnlySpan<byte> value) =>
             user.Receive(DataRows.Number(value), DataRows.Number(value[(2 * sizeof(long))..]));
 
-        protected internal override void OnWhole(long version)
+        protected internal override void OnConsistent(long version)
         {
             // One message a version: each is whole.
         }

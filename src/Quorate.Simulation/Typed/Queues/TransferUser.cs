@@ -14,7 +14,7 @@ internal sealed class TransferUser(ServedWorld world, TypedClient client, ulong 
 
     protected override void Ask() => Read(0);
 
-    protected override void AskFinal() => Read(0);
+    protected override void SendFinalRequest() => Read(0);
 
     private void Read(int account) => Look(PrimitiveKind.Map, TransferChecker.Names[account], (byte)DataOperation.Get, w =>
     {
@@ -26,7 +26,7 @@ internal sealed class TransferUser(ServedWorld world, TypedClient client, ulong 
         long version = code == AnswerCode.Done ? rest.Int64() : 0;
         _seen[account] = (code == AnswerCode.Done ? DataRows.Number(rest.Sized()) : TransferChecker.Each, version);
         if (account == 0) Read(1);
-        else Move((int)Chance.Below(2));
+        else Move((int)Random.Below(2));
     });
 
     private void Move(int from)

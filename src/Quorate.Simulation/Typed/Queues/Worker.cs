@@ -15,7 +15,7 @@ internal abstract class Worker(ServedWorld world, TypedClient client, ulong seed
     protected ServedWorld World => world;
     protected TypedClient Client => client;
     protected WorkChecker Work => world.Work;
-    protected ref Prng Chance => ref _prng;
+    protected ref Prng Random => ref _prng;
 
     /// <summary>The faults are over: from now on only what it is to have at the end.</summary>
     protected bool IsFinishing { get; private set; }
@@ -33,7 +33,7 @@ internal abstract class Worker(ServedWorld world, TypedClient client, ulong seed
             return;
         }
         if (Done) return;
-        if (IsFinishing) AskFinal();
+        if (IsFinishing) SendFinalRequest();
         else if (world.Loaded && client.Draw() is { } own)
         {
             _prng = own;
@@ -53,7 +53,7 @@ internal abstract class Worker(ServedWorld world, TypedClient client, ulong seed
         // What it had asked for stays without an answer.
     }
 
-    public virtual void Judge()
+    public virtual void Verify()
     {
         // The world counts what everybody saw.
     }
@@ -62,7 +62,7 @@ internal abstract class Worker(ServedWorld world, TypedClient client, ulong seed
     protected abstract void Ask();
 
     /// <summary>The next thing that it is to have at the end.</summary>
-    protected abstract void AskFinal();
+    protected abstract void SendFinalRequest();
 
     /// <summary>The time is over that <see cref="Wait"/> named, or the faults are.</summary>
     protected virtual void OnTimeout()
@@ -83,26 +83,26 @@ internal abstract class Worker(ServedWorld world, TypedClient client, ulong seed
         Think();
     }
 
-    protected AskedCommand Do(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, Told told)
+    protected CallbackCommand Do(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, CommandCallback callback)
     {
         Wait();
-        var command = new AskedCommand(kind, name, operation, arguments, AndThink(told)) { WaitsIndefinitely = IsPatient };
+        var command = new CallbackCommand(kind, name, operation, arguments, AndThink(callback)) { WaitsIndefinitely = WaitsIndefinitely };
         client.Core.Commands.Submit(command);
         return command;
     }
 
-    protected void Look(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, Told told)
+    protected void Look(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, CommandCallback callback)
     {
         Wait();
-        client.Core.Queries.Submit(new CallbackQuery(kind, name, operation, arguments, AndThink(told)) { WaitsIndefinitely = IsPatient });
+        client.Core.Queries.Submit(new CallbackQuery(kind, name, operation, arguments, AndThink(callback)) { WaitsIndefinitely = WaitsIndefinitely });
     }
 
-    protected bool IsPatient => IsFinishing || _prng.Chance(0.5);
+    protected bool WaitsIndefinitely => IsFinishing || _prng.Chance(0.5);
 
-    private Told AndThink(Told told) => (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
+    private CommandCallback AndThink(CommandCallback callback) => (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
     {
         Over();
-        told(outcome, code, ref rest);
+        callback(outcome, code, ref rest);
     };
 
     private void Think() => ActsAt = Done ? Instant.Never

@@ -16,7 +16,7 @@ internal sealed class SharedLockChecker
     public SharedLockChecker(LockStats sights)
     {
         Stats = sights;
-        _waitQueue = new SharedWaitQueueModel(LetIn);
+        _waitQueue = new SharedWaitQueueModel(Admit);
     }
 
     private LockStats Stats { get; }
@@ -26,7 +26,7 @@ internal sealed class SharedLockChecker
 
     public void Granted(Holding holding)
     {
-        LetIn(holding.Entry, holding.IsShared);
+        Admit(holding.Entry, holding.IsShared);
         if (holding.Token <= _highestTold && !holding.IsShared)
             throw new BreachException("FencingGrows", $"{holding} writes, and 0x{_highestTold:x} was told before");
         _highestTold = Math.Max(_highestTold, holding.Token);
@@ -45,7 +45,7 @@ internal sealed class SharedLockChecker
     }
 
     /// <summary>A member has answered that.</summary>
-    public void ToldShared(Holding reader)
+    public void OnShared(Holding reader)
     {
         ThrowIfOtherwise(reader);
         Stats.Downgrades++;
@@ -62,7 +62,7 @@ internal sealed class SharedLockChecker
             throw new BreachException("AnswersFit", $"{told} {(told.IsShared ? "reads" : "writes")} as it is told; its entry is {entry}");
     }
 
-    private void LetIn(SimWaiterId entry, bool isShared)
+    private void Admit(SimWaiterId entry, bool isShared)
     {
         _holdings.RemoveAll(static h => !h.IsHeld());
         foreach (var other in _holdings)

@@ -12,27 +12,27 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
 {
     private static readonly byte[] s_name = "shared"u8.ToArray();
 
-    private SharedWaiter? _place;
+    private SharedWaiter? _waiter;
     private bool _hasShared;
 
     protected override bool HasFinished => _hasShared;
 
-    public override void Vanish() => _place?.Forget();
+    public override void Vanish() => _waiter?.Forget();
 
-    protected override void Ask() => Enter(isShared: Chance.Chance(0.4));
+    protected override void Ask() => Enter(isShared: Random.Chance(0.4));
 
-    protected override void AskFinal() => Enter(isShared: false);
+    protected override void SendFinalRequest() => Enter(isShared: false);
 
     /// <summary>It waited long enough, or held it long enough.</summary>
     protected override void OnTimeout()
     {
-        if (_place is not { } place) return;
-        if (place is { IsHeld: true, IsShared: false } && (IsFinishing || Chance.Chance(0.7)))
+        if (_waiter is not { } place) return;
+        if (place is { IsHeld: true, IsShared: false } && (IsFinishing || Random.Chance(0.7)))
         {
-            _place = new SharedWaiter(this, isShared: true) { IsUnrepeatable = true, WaitsIndefinitely = true };
+            _waiter = new SharedWaiter(this, isShared: true) { IsUnrepeatable = true, WaitsIndefinitely = true };
             // Its caller may give it back before a member has answered.
-            Wait(IsFinishing ? Instant.Never : Chance.Chance(0.3) ? Chance.Below(3_000) : HoldMicros());
-            place.Become(_place);
+            Wait(IsFinishing ? Instant.Never : Random.Chance(0.3) ? Random.Below(3_000) : HoldMicros());
+            place.Become(_waiter);
             return;
         }
         place.Forget();
@@ -42,28 +42,28 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
 
     private void Enter(bool isShared)
     {
-        bool tries = !IsFinishing && Chance.Chance(0.2);
-        _place = new SharedWaiter(this, isShared) { WaitDeadline = tries ? 0 : Instant.Never, WaitsIndefinitely = IsPatient };
-        Wait(IsFinishing ? Instant.Never : Chance.Chance(0.2) ? Chance.Below(3_000) : Chance.Below(3_000_000));
-        Client.Enter(_place);
+        bool tries = !IsFinishing && Random.Chance(0.2);
+        _waiter = new SharedWaiter(this, isShared) { WaitDeadline = tries ? 0 : Instant.Never, WaitsIndefinitely = WaitsIndefinitely };
+        Wait(IsFinishing ? Instant.Never : Random.Chance(0.2) ? Random.Below(3_000) : Random.Below(3_000_000));
+        Client.Enter(_waiter);
     }
 
     private void Granted(SharedWaiter place)
     {
-        if (place != _place) return;
+        if (place != _waiter) return;
         _hasShared |= IsFinishing && place.WasWriter;
         Wait(HoldMicros());
     }
 
     private void End(SharedWaiter place)
     {
-        if (place != _place) return;
-        _place = null;
+        if (place != _waiter) return;
+        _waiter = null;
         Over();
     }
 
-    private long HoldMicros() => IsFinishing ? Chance.Below(2_000)
-        : Chance.Chance(0.03) ? Chance.Below(World.Plan.LongestRest) : Chance.Below(20_000);
+    private long HoldMicros() => IsFinishing ? Random.Below(2_000)
+        : Random.Chance(0.03) ? Random.Below(World.Plan.LongestRest) : Random.Below(20_000);
 
     /// <summary>The caller's waiter, from request to release. It remains the same across a downgrade.</summary>
     private sealed class SharedWaiter : Waiter
@@ -83,7 +83,7 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
         /// <summary>What the client says, by its machine's clock.</summary>
         public bool IsHeld => State == WaiterState.Held && _user.Client.Now.Micros < _user.Client.Core.LostAt;
 
-        private SimWaiterId Entry => new(_user.Client.Core.Session, JoinNumber);
+        private SimWaiterId Entry => new(_user.Client.Core.SessionId, JoinNumber);
 
         /// <summary>From now on the reader holds it, though no member has said so: no writer may come in between.</summary>
         public void Become(SharedWaiter reader)
@@ -103,7 +103,7 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
 
         protected internal override void OnGranted()
         {
-            if (WasWriter) _user.World.Shared.ToldShared(_holding!);
+            if (WasWriter) _user.World.Shared.OnShared(_holding!);
             else
             {
                 _holding = new Holding(_user.Client.Number, Entry, Token, () => IsHeld) { IsShared = IsShared };

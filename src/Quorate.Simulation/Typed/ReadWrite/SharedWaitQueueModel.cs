@@ -32,12 +32,12 @@ internal sealed class SharedWaitQueueModel(Action<SimWaiterId, bool> letIn)
         if (change.Key.Length == WaitQueueKeys.PositionBytes)
         {
             long came = WaitQueueKeys.PositionOf(change.Key);
-            if (change.IsThere) _places[came] = NameOf(change.Value);
+            if (change.Exists) _places[came] = NameOf(change.Value);
             else _places.Remove(came);
         }
         if (change.Key.Length != WaitQueueKeys.EntryBytes) return;
         var name = NameOf(change.Key);
-        if (change.IsThere) Change(name, change);
+        if (change.Exists) Change(name, change);
         else _gone.Add(name);
     }
 

@@ -18,17 +18,17 @@ internal sealed class DataApi
 
     public DataApi(MemberClient member, MemoryLimits memory)
     {
-        var answers = new DataAnswers(MaxConcurrentRequests);
-        var maps = new MapApi(member, answers, new MapWatch(member, new DataAnswers(memory.HttpStreams)));
-        var mapAnswer = new Uploads(memory.HttpBodies).Before(maps.AnswerAsync, MapApi.MaxBodyBytes);
-        var locks = new LockApi(member, answers, new DataAnswers(MaxLockWaits));
+        var answers = new DataRequestRunner(MaxConcurrentRequests);
+        var maps = new MapApi(member, answers, new MapWatch(member, new DataRequestRunner(memory.HttpStreams)));
+        var mapAnswer = new Uploads(memory.HttpBodies).Wrap(maps.HandleAsync, MapApi.MaxBodyBytes);
+        var locks = new LockApi(member, answers, new DataRequestRunner(MaxLockWaits));
         Routes =
         [
-            new("/api/maps/" + HttpRoute.CatchAll, mapAnswer) { Named = "/api/maps/NAME/KEY" },
-            new("/api/counters/" + HttpRoute.CatchAll, answers.Of(context => CountAsync(context, member))) { Named = "/api/counters/NAME" },
-            new("/api/locks/" + HttpRoute.CatchAll, locks.AnswerAsync) { Named = "/api/locks/NAME" },
-            new("/api/groups", answers.Of(context => ListGroupsAsync(context, member))),
-            new(OpenApi.Path, OpenApi.AnswerAsync),
+            new("/api/maps/" + HttpRoute.CatchAll, mapAnswer) { DisplayPathOverride = "/api/maps/NAME/KEY" },
+            new("/api/counters/" + HttpRoute.CatchAll, answers.Wrap(context => CountAsync(context, member))) { DisplayPathOverride = "/api/counters/NAME" },
+            new("/api/locks/" + HttpRoute.CatchAll, locks.HandleAsync) { DisplayPathOverride = "/api/locks/NAME" },
+            new("/api/groups", answers.Wrap(context => ListGroupsAsync(context, member))),
+            new(OpenApi.Path, OpenApi.HandleAsync),
         ];
     }
 

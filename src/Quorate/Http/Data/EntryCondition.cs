@@ -22,13 +22,13 @@ internal readonly record struct EntryCondition(string[] Match, string[] NoneMatc
     public long? Version => NoneMatch is [] && Match is [var tag] ? VersionIn(tag) : null;
 
     /// <summary>Reads the conditions of a read. A tag that is not a version matches no entry.</summary>
-    public static EntryCondition OfRead(HttpRequest request) =>
+    public static EntryCondition ForRead(HttpRequest request) =>
         new(Tags(request.Headers.IfMatch.ToString()), Tags(request.Headers.IfNoneMatch.ToString()));
 
     /// <summary>Reads the conditions of a change. Throws <see cref="FormatException"/> for a tag that is not a version.</summary>
-    public static EntryCondition OfChange(HttpRequest request)
+    public static EntryCondition ForChange(HttpRequest request)
     {
-        var condition = OfRead(request);
+        var condition = ForRead(request);
         Check("If-Match", condition.Match);
         Check("If-None-Match", condition.NoneMatch);
         return condition;

@@ -14,7 +14,7 @@ internal static class EntryJson
     public static byte[] Line(Action<Utf8JsonWriter> content)
     {
         using var bytes = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(bytes, JsonText.Writing))
+        using (var writer = new Utf8JsonWriter(bytes, JsonText.WriterOptions))
         {
             writer.WriteStartObject();
             content(writer);

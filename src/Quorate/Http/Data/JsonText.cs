@@ -11,7 +11,7 @@ namespace Quorate.Http.Data;
 internal static class JsonText
 {
     /// <summary>Uses minimal escaping, which is safe because the output is never embedded in HTML.</summary>
-    public static readonly JsonWriterOptions Writing = new()
+    public static readonly JsonWriterOptions WriterOptions = new()
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true,
     };
@@ -38,7 +38,7 @@ internal static class JsonText
     public static byte[] Of(string typed)
     {
         byte[] bytes = Encoding.UTF8.GetBytes(typed);
-        return IsJson(bytes) ? bytes : OfText(typed);
+        return IsJson(bytes) ? bytes : EncodeString(typed);
     }
 
     /// <summary>Returns the content of a JSON string, or null for any other value.</summary>
@@ -77,10 +77,10 @@ internal static class JsonText
         writer.WriteRawValue(OneLine(value), skipInputValidation: true);
     }
 
-    private static byte[] OfText(string text)
+    private static byte[] EncodeString(string text)
     {
         using var bytes = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(bytes, Writing)) writer.WriteStringValue(text);
+        using (var writer = new Utf8JsonWriter(bytes, WriterOptions)) writer.WriteStringValue(text);
         return bytes.ToArray();
     }
 }

@@ -8,30 +8,30 @@ namespace Quorate.Http.Data;
 /// The HTTP API for locks (docs/http.md). POST acquires a lease and returns a fencing token, with which PUT renews and DELETE releases it.
 /// The lease is replicated, so any member can handle each request.
 /// </summary>
-internal sealed class LockApi(MemberClient member, DataAnswers answers, DataAnswers waits)
+internal sealed class LockApi(MemberClient member, DataRequestRunner answers, DataRequestRunner waits)
 {
-    private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(30), s_maxWait = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_defaultLease = TimeSpan.FromSeconds(30), s_maxWait = TimeSpan.FromMinutes(1);
 
     /// <summary>Dispatches a request. Acquisitions may wait, so they have a separate concurrency limit.</summary>
-    public Task AnswerAsync(HttpContext context) =>
-        HttpMethods.IsPost(context.Request.Method) ? waits.RunAsync(context, TakeAsync) : answers.RunAsync(context, AnswerNowAsync);
+    public Task HandleAsync(HttpContext context) =>
+        HttpMethods.IsPost(context.Request.Method) ? waits.RunAsync(context, AcquireAsync) : answers.RunAsync(context, HandleImmediateAsync);
 
-    private async Task TakeAsync(HttpContext context)
+    private async Task AcquireAsync(HttpContext context)
     {
         var query = context.Request.Query;
         var wait = query["wait"].ToString() is { Length: > 0 } text && Durations.ParseSeconds(text) != 0
-            ? Spans.Parse("wait", text) : TimeSpan.Zero;
+            ? QueryDurations.Parse("wait", text) : TimeSpan.Zero;
         if (wait > s_maxWait)
             throw new FormatException($"wait: the maximum is {s_maxWait.TotalSeconds} s; repeat the request to wait longer");
         var lease = LeaseOf(context);
         string? who = query["holder"].ToString() is { Length: > 0 } named ? named : null;
-        var wanted = new LeasedLock(member.GroupOf(context).Of(NameOf(context)), NameOf(context));
+        var wanted = new LeasedLock(member.GroupOf(context).PartitionOf(NameOf(context)), NameOf(context));
         if (await wanted.TryAcquireAsync(who, wait, lease, context.RequestAborted).ConfigureAwait(false) is { } fence)
             await SendLeaseAsync(context, fence, lease).ConfigureAwait(false);
-        else await Reply.RefuseAsync(context, 409, "the lock is held by another client").ConfigureAwait(false);
+        else await Reply.ErrorAsync(context, 409, "the lock is held by another client").ConfigureAwait(false);
     }
 
-    private async Task AnswerNowAsync(HttpContext context)
+    private async Task HandleImmediateAsync(HttpContext context)
     {
         string name = NameOf(context), method = context.Request.Method;
         var group = member.GroupOf(context);
@@ -41,18 +41,18 @@ internal sealed class LockApi(MemberClient member, DataAnswers answers, DataAnsw
             return;
         }
         long fence = FenceOf(context);
-        var held = new LeasedLock(group.Of(name), name);
+        var held = new LeasedLock(group.PartitionOf(name), name);
         bool renews = HttpMethods.IsPut(method);
         var lease = renews ? LeaseOf(context) : default;
         bool done = await (renews ? held.RenewAsync(fence, lease) : held.ReleaseAsync(fence)).ConfigureAwait(false);
-        if (!done) await Reply.RefuseAsync(context, 404, "the lock is not held by this fence: its lease has ended").ConfigureAwait(false);
+        if (!done) await Reply.ErrorAsync(context, 404, "the lock is not held by this fence: its lease has ended").ConfigureAwait(false);
         else if (renews) await SendLeaseAsync(context, fence, lease).ConfigureAwait(false);
         else context.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
     private static Task SendHolderAsync(HttpContext context, Holder? holder)
     {
-        if (holder is null) return Reply.RefuseAsync(context, 404, "the lock is not held");
+        if (holder is null) return Reply.ErrorAsync(context, 404, "the lock is not held");
         return MapApi.SendAsync(context, json =>
         {
             json.WriteString("holder", holder.Name);
@@ -74,7 +74,7 @@ internal sealed class LockApi(MemberClient member, DataAnswers answers, DataAnsw
     }
 
     private static TimeSpan LeaseOf(HttpContext context) =>
-        context.Request.Query["lease"].ToString() is { Length: > 0 } text ? Spans.Parse("lease", text) : s_lease;
+        context.Request.Query["lease"].ToString() is { Length: > 0 } text ? QueryDurations.Parse("lease", text) : s_defaultLease;
 
     private static long FenceOf(HttpContext context)
     {

@@ -8,25 +8,25 @@ namespace Quorate.Http.Data;
 /// The HTTP API for maps (docs/http.md). /api/maps/NAME returns a page of entries, or a change stream for Accept: text/event-stream.
 /// /api/maps/NAME/KEY is an entry, whose version is its ETag.
 /// </summary>
-internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch watch)
+internal sealed class MapApi(MemberClient member, DataRequestRunner answers, MapWatch watch)
 {
     public const int MaxBodyBytes = 1024 * 1024;
-    private const int UsualEntries = 100, MaxEntries = 1000, PageBytes = 1024 * 1024;
+    private const int DefaultPageSize = 100, MaxEntries = 1000, PageBytes = 1024 * 1024;
     private const string Bytes = "application/octet-stream", Json = "application/json";
 
-    public Task AnswerAsync(HttpContext context)
+    public Task HandleAsync(HttpContext context)
     {
         // Watches are long-lived, so they have a separate concurrency limit.
         bool watches = context.Request.Headers.Accept.ToString().Contains(MapWatch.ContentType, StringComparison.OrdinalIgnoreCase);
-        return watches && HttpMethods.IsGet(context.Request.Method) ? watch.AnswerAsync(context)
-            : answers.RunAsync(context, AnswerNowAsync);
+        return watches && HttpMethods.IsGet(context.Request.Method) ? watch.HandleAsync(context)
+            : answers.RunAsync(context, HandleImmediateAsync);
     }
 
     /// <summary>Opens the map that a request names. Without the request's token, this fails when no member answers.</summary>
     public static Task<TextMap> OpenAsync(HttpContext context, MemberClient member, string name) =>
         TextMap.OpenAsync(member.GroupOf(context), name, context.Request.Query["keyType"].ToString(), "keyType", CancellationToken.None);
 
-    private async Task AnswerNowAsync(HttpContext context)
+    private async Task HandleImmediateAsync(HttpContext context)
     {
         var path = DataPath.Of(context);
         bool reads = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
@@ -45,32 +45,32 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
     {
         if (await map.GetAsync(key).ConfigureAwait(false) is not { } entry)
         {
-            await NoneAsync(context).ConfigureAwait(false);
+            await NotFoundAsync(context).ConfigureAwait(false);
             return;
         }
         string tag = EntryCondition.TagOf(entry.Version);
         context.Response.Headers.ETag = tag;
         context.Response.Headers.CacheControl = "no-cache";
-        var condition = EntryCondition.OfRead(context.Request);
-        if (!condition.MatchHolds(entry.Version)) await Reply.RefuseAsync(context, 412, Changed).ConfigureAwait(false);
+        var condition = EntryCondition.ForRead(context.Request);
+        if (!condition.MatchHolds(entry.Version)) await Reply.ErrorAsync(context, 412, Changed).ConfigureAwait(false);
         else if (!condition.NoneMatchHolds(entry.Version)) context.Response.StatusCode = StatusCodes.Status304NotModified;
         else await Reply.BytesAsync(context, 200, entry.Value, JsonText.IsJson(entry.Value) ? Json : Bytes).ConfigureAwait(false);
     }
 
     private static async Task PutAsync(HttpContext context, QuorateMap<string, byte[]> map, string key)
     {
-        var condition = EntryCondition.OfChange(context.Request);
+        var condition = EntryCondition.ForChange(context.Request);
         byte[] value = await RequestBody.ReadAsync(context, MaxBodyBytes).ConfigureAwait(false);
         bool isBytes = context.Request.ContentType?.StartsWith(Bytes, StringComparison.OrdinalIgnoreCase) ?? false;
         if (!isBytes) value = JsonIn(value);
-        TimeSpan? life = context.Request.Query["ttl"].ToString() is { Length: > 0 } ttl ? Spans.Parse("ttl", ttl) : null;
+        TimeSpan? life = context.Request.Query["ttl"].ToString() is { Length: > 0 } ttl ? QueryDurations.Parse("ttl", ttl) : null;
         long? version = await new EntryChange(map, key, condition).SetAsync(value, life).ConfigureAwait(false);
         if (version is { } made)
         {
             context.Response.Headers.ETag = EntryCondition.TagOf(made);
             await SendAsync(context, json => json.WriteString("version", EntryJson.VersionOf(made))).ConfigureAwait(false);
         }
-        else await Reply.RefuseAsync(context, 412, condition.IsAbsent ? "the entry already exists" : Changed).ConfigureAwait(false);
+        else await Reply.ErrorAsync(context, 412, condition.IsAbsent ? "the entry already exists" : Changed).ConfigureAwait(false);
     }
 
     /// <summary>Returns the body without a byte order mark. Throws <see cref="FormatException"/> if it is not JSON.</summary>
@@ -85,17 +85,17 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
 
     private static async Task DeleteAsync(HttpContext context, QuorateMap<string, byte[]> map, string key)
     {
-        var condition = EntryCondition.OfChange(context.Request);
+        var condition = EntryCondition.ForChange(context.Request);
         if (condition.IsAbsent) throw new FormatException("If-None-Match: * cannot be used with DELETE");
         bool removed = await new EntryChange(map, key, condition).RemoveAsync().ConfigureAwait(false);
         if (removed) context.Response.StatusCode = StatusCodes.Status204NoContent;
-        else if (condition.IsNone) await NoneAsync(context).ConfigureAwait(false);
-        else await Reply.RefuseAsync(context, 412, Changed).ConfigureAwait(false);
+        else if (condition.IsNone) await NotFoundAsync(context).ConfigureAwait(false);
+        else await Reply.ErrorAsync(context, 412, Changed).ConfigureAwait(false);
     }
 
     private const string Changed = "the entry was changed or removed: read it again";
 
-    private static Task NoneAsync(HttpContext context) => Reply.RefuseAsync(context, 404, "there is no such entry");
+    private static Task NotFoundAsync(HttpContext context) => Reply.ErrorAsync(context, 404, "there is no such entry");
 
     // ---- Many entries
 
@@ -105,7 +105,7 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
         int max = LimitOf(query["limit"].ToString());
         var part = map.Part(query["prefix"].ToString(), query["from"].ToString());
         using var bytes = new MemoryStream();
-        using var json = new Utf8JsonWriter(bytes, JsonText.Writing);
+        using var json = new Utf8JsonWriter(bytes, JsonText.WriterOptions);
         string? next = null;
         int count = 0, unreadable = 0;
         json.WriteStartObject();
@@ -132,7 +132,7 @@ internal sealed class MapApi(MemberClient member, DataAnswers answers, MapWatch 
 
     private static int LimitOf(string text)
     {
-        if (text.Length == 0) return UsualEntries;
+        if (text.Length == 0) return DefaultPageSize;
         bool isNumber = int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int max);
         return isNumber && max is > 0 and <= MaxEntries ? max
             : throw new FormatException($"limit: '{text}' is not allowed; it must be a number from 1 to {MaxEntries}");

@@ -11,7 +11,7 @@ namespace Quorate.Http.Data;
 /// Streams a map's changes as server-sent events: "put" and "remove" for entries, and "whole" whenever the events so far form a consistent
 /// snapshot. Existing entries come first, so a client that reconnects can tell at the first "whole" which entries were removed.
 /// </summary>
-internal sealed class MapWatch(MemberClient member, DataAnswers answers)
+internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
 {
     public const string ContentType = "text/event-stream";
 
@@ -21,7 +21,7 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
     /// <summary>The keep-alive interval. Without it, a silently broken connection would never be detected.</summary>
     private static readonly TimeSpan s_keepAliveInterval = TimeSpan.FromSeconds(15);
 
-    public Task AnswerAsync(HttpContext context) => answers.RunAsync(context, StreamAsync, SendRetryAsync);
+    public Task HandleAsync(HttpContext context) => answers.RunAsync(context, StreamAsync, SendRetryAsync);
 
     /// <summary>An EventSource gives up for good after any status but 200. After a stream that ends it connects again.</summary>
     private static Task SendRetryAsync(HttpContext context, string reason)
@@ -84,7 +84,7 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
         using var events = new MemoryStream();
         for (var r = new ByteReader(news.Written); !r.AtEnd;)
         {
-            var one = RowNews.Read(ref r);
+            var one = RowEvent.Read(ref r);
             string version = EntryJson.VersionOf(one.Version);
             events.Write(Encoding.UTF8.GetBytes($"id: {version}\nevent: {NameOf(one.Kind)}\ndata: "));
             events.Write(DataOf(map, one, version));
@@ -93,19 +93,19 @@ internal sealed class MapWatch(MemberClient member, DataAnswers answers)
         return events.ToArray();
     }
 
-    private static string NameOf(RowNewsKind kind) => kind switch
+    private static string NameOf(RowEventKind kind) => kind switch
     {
-        RowNewsKind.There => "put",
-        RowNewsKind.Gone => "remove",
+        RowEventKind.Present => "put",
+        RowEventKind.Removed => "remove",
         _ => "whole",
     };
 
-    private static byte[] DataOf(TextMap map, in RowNews news, string version)
+    private static byte[] DataOf(TextMap map, in RowEvent news, string version)
     {
         string? key = null, field = "key";
-        if (news.Kind is RowNewsKind.There or RowNewsKind.Gone && !map.Rows.ReadKey(map.Keys, news.Key).TryGet(out key))
+        if (news.Kind is RowEventKind.Present or RowEventKind.Removed && !map.Rows.ReadKey(map.Keys, news.Key).TryGet(out key))
             (field, key) = ("keyBytes", Convert.ToHexString(news.Key));
-        byte[]? value = news.Kind == RowNewsKind.There ? news.Value.ToArray() : null;
+        byte[]? value = news.Kind == RowEventKind.Present ? news.Value.ToArray() : null;
         return EntryJson.Line(json =>
         {
             if (key is not null) json.WriteString(field, key);

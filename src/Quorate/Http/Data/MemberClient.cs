@@ -23,8 +23,8 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
             if (member.ZooKeeper.Length == 0 || member.Ended.IsCompleted)
                 throw new QuorateUnavailableException("this member is not running");
             string name = "HTTP of " + member.ZooKeeper;
-            var options = new QuorateClientOptions { ConnectionString = Near(member.ZooKeeper), ClientName = name, IsHidden = true };
-            if (member.OwnPassword is { } password) (options.User, options.Password) = (UsersFile.Member, password);
+            var options = new QuorateClientOptions { ConnectionString = ToConnectAddress(member.ZooKeeper), ClientName = name, IsHidden = true };
+            if (member.InternalPassword is { } password) (options.User, options.Password) = (UsersFile.Member, password);
             _client = new ConnectedClient(ConnectionString.Apply(options));
             member.Ended.ContinueWith(_ => DisposeAsync().AsTask(), CancellationToken.None, TaskContinuationOptions.None,
                 TaskScheduler.Default);
@@ -36,13 +36,13 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
     public ConnectedGroup GroupOf(HttpContext context)
     {
         string name = context.Request.Query["group"].ToString().Trim();
-        return Open().GetGroup(name.Length == 0 ? GroupRow.DefaultName : name) as ConnectedGroup ?? Open().Own;
+        return Open().GetGroup(name.Length == 0 ? GroupRow.DefaultName : name) as ConnectedGroup ?? Open().DefaultGroup;
     }
 
     public ValueTask DisposeAsync() => _client?.DisposeAsync() ?? default;
 
     /// <summary>Replaces a wildcard listen address with the loopback address.</summary>
-    private static string Near(string bound) => Address.Parse(bound, out _) switch
+    private static string ToConnectAddress(string bound) => Address.Parse(bound, out _) switch
     {
         { Host: "0.0.0.0" } all => (all with { Host = "127.0.0.1" }).ToString(),
         { Host: "::" } all => (all with { Host = "::1" }).ToString(),

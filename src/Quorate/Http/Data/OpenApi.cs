@@ -7,7 +7,7 @@ internal static class OpenApi
 {
     public const string Path = "/api/openapi.json";
 
-    public static Task AnswerAsync(HttpContext context)
+    public static Task HandleAsync(HttpContext context)
     {
         string asked = (context.Request.PathBase + context.Request.Path).ToUriComponent();
         string prefix = asked[..Math.Max(0, asked.LastIndexOf(Path, StringComparison.OrdinalIgnoreCase))];

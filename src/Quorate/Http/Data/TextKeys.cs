@@ -48,7 +48,7 @@ internal sealed class TextKeys(KeyFamily family) : KeyFormat<string>(family)
         for (int i = 0; i < texts.Length; i++) texts[i] = Format(_formats[i].ReadBoxed(ref key, isLast: i == texts.Length - 1));
         if (texts is [var only]) return only;
         var elements = texts.Select((text, i) =>
-            _parts[i] == KeyPart.Integer ? text : $"\"{JsonEncodedText.Encode(text, JsonText.Writing.Encoder)}\"");
+            _parts[i] == KeyPart.Integer ? text : $"\"{JsonEncodedText.Encode(text, JsonText.WriterOptions.Encoder)}\"");
         return $"[{string.Join(',', elements)}]";
     }
 

@@ -18,7 +18,7 @@ internal sealed record TextMap(DataRows Rows, KeyFormat<string> Keys)
     public static async Task<TextMap> OpenAsync(
         QuorateGroup group, string name, string keyType, string option, CancellationToken cancellationToken)
     {
-        var rows = (group as ConnectedGroup ?? ((ConnectedClient)group).Own).RowsOf(PrimitiveKind.Map, name);
+        var rows = (group as ConnectedGroup ?? ((ConnectedClient)group).DefaultGroup).RowsOf(PrimitiveKind.Map, name);
         var named = keyType.Length > 0 ? TextKeys.Of(keyType) : null;
         var (recorded, isText) = await QueryKeyFamilyAsync(rows, cancellationToken).ConfigureAwait(false);
         if (named is { Family.IsKnown: true } && recorded.IsKnown && named.Family != recorded)
@@ -31,7 +31,7 @@ internal sealed record TextMap(DataRows Rows, KeyFormat<string> Keys)
 
     /// <summary>Gets the keys that begin with a prefix, which only strings and bytes have.</summary>
     public KeyRange RangeOf(string prefix) => prefix.Length == 0 ? KeyRange.All
-        : Keys is not TextKeys ? KeyRange.Under(Keys.BytesOf(prefix))
+        : Keys is not TextKeys ? KeyRange.WithPrefix(Keys.BytesOf(prefix))
         : throw new FormatException($"a prefix needs keys that are strings, and those of {Rows} are of type {Keys.Family}");
 
     /// <summary>Gets the view of the keys that begin with a prefix, from a first key on. Either may be empty.</summary>

@@ -13,12 +13,12 @@ internal sealed class Uploads(long budgetBytes)
     public const int MaxConcurrentUploads = 128;
 
     private static readonly TimeSpan s_idleTimeout = TimeSpan.FromSeconds(10);
-    private readonly DataAnswers _places = new(MaxConcurrentUploads);
+    private readonly DataRequestRunner _runner = new(MaxConcurrentUploads);
     private long _bytes;
 
     /// <summary>Wraps a handler that accepts bodies of up to <paramref name="max"/> bytes, and itself rejects a longer one.</summary>
-    public RequestDelegate Before(RequestDelegate answer, int max) => context =>
-        HttpMethods.IsPut(context.Request.Method) ? _places.RunAsync(context, put => RunAsync(put, answer, max)) : answer(context);
+    public RequestDelegate Wrap(RequestDelegate answer, int max) => context =>
+        HttpMethods.IsPut(context.Request.Method) ? _runner.RunAsync(context, put => RunAsync(put, answer, max)) : answer(context);
 
     private async Task RunAsync(HttpContext context, RequestDelegate answer, int max)
     {

@@ -23,7 +23,7 @@ public sealed class CatalogueRecoveryTests
         var (first, second) = (_ground.Group("orders").Partitions[0], _ground.Group("orders").Partitions[1]);
         Assert.Equal((1, GroupState.Listed, 22ul), (first.Number, first.State, first.Present.Members.Single().Directory));
         Assert.Equal(made.EpochOf(made.Partitions[0]), _ground.Group("orders").EpochOf(first));
-        Assert.Equal((2, GroupState.Leaving, true), (second.Number, second.State, second.IsLeft));
+        Assert.Equal((2, GroupState.Leaving, true), (second.Number, second.State, second.HasEnded));
         Assert.Equal(AnswerCode.Done, Renew(2).Code);
         var next = _ground.Group("orders").Partitions[1];
         Assert.True(next.Number > 2 + 5 && next.Epoch > 900 + Unknown, $"partition {next.Number} in epoch {next.Epoch}");

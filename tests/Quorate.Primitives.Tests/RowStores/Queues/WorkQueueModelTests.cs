@@ -148,7 +148,7 @@ public sealed class WorkQueueModelTests
                 var r = answer.Fields;
                 Assert.Equal(taker.Token, r.Int64());
                 r.Sized();
-                if (taker.Token != 0) Compare(taker, TakenItem.ReadBehind(taker.Token, ref r));
+                if (taker.Token != 0) Compare(taker, TakenItem.ReadAfterToken(taker.Token, ref r));
                 Assert.True(r.Ok && r.AtEnd);
                 Saw(taker.Token != 0 ? "given" : "waited");
                 _takes.Add((taker.Session, taker.Number));

@@ -1,0 +1,33 @@
+using System.Text;
+using System.Text.Json;
+using Quorate.Http.Data;
+
+namespace Quorate.Cli.Data;
+
+/// <summary>Formats the output of the data commands.</summary>
+internal static class DataOutput
+{
+    public static void WriteLine(Action<Utf8JsonWriter> content) => WriteLine(EntryJson.Line(content));
+
+    /// <summary>Prints a string without quotes, and any other value as stored. Redirected output is not sanitized.</summary>
+    public static void WriteValue(byte[] value)
+    {
+        byte[] plain = JsonText.TextIn(value) is { } text ? Encoding.UTF8.GetBytes(text) : value;
+        if (Console.IsOutputRedirected) WriteLine(plain);
+        else Console.WriteLine(Sanitize(Encoding.UTF8.GetString(plain), "\n\t"));
+    }
+
+    /// <summary>An entry on one line.</summary>
+    public static string FormatEntry(Entry<string, byte[]> entry) =>
+        $"{Sanitize(entry.Key)}\t{Sanitize(JsonText.TextIn(entry.Value) ?? Encoding.UTF8.GetString(entry.Value))}";
+
+    /// <summary>Replaces control characters, so that stored data cannot control the terminal or forge a line.</summary>
+    public static string Sanitize(string text, string kept = "") =>
+        string.Concat(text.Select(c => char.IsControl(c) && !kept.Contains(c, StringComparison.Ordinal) ? '·' : c));
+
+    private static void WriteLine(byte[] bytes)
+    {
+        using var output = Console.OpenStandardOutput();
+        output.Write([.. bytes, (byte)'\n']);
+    }
+}

@@ -1,0 +1,198 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Microsoft.AspNetCore.Builder;
+using Quorate.Commands;
+using Quorate.Http;
+using Quorate.Wire.Tls;
+
+namespace Quorate.Cli.Operate;
+
+/// <summary>
+/// A client of the members' HTTP API. Requests that need the leader follow the leader address in the response. Further addresses are tried
+/// if a member is down.
+/// </summary>
+internal static class MemberHttpClient
+{
+    /// <summary>Parses what --http was given.</summary>
+    public static IReadOnlyList<HttpEndpoint> Parse(string text) =>
+        [.. text.Split(',').Select(part =>
+            HttpEndpoint.Parse(part.Trim(), out string reason) ?? throw new CommandException($"--http: '{part}': {reason}"))];
+
+    /// <summary>Gets a member's status and its raw JSON. Throws <see cref="CommandException"/> if the member does not respond.</summary>
+    public static async Task<(MemberStatus Status, string Json)> StatusAsync(HttpTargets targets, HttpEndpoint place)
+    {
+        var found = await FindAsync(targets, place).ConfigureAwait(false);
+        return found.Status is { } status ? (status, found.Body) : throw new CommandException($"{found.Place}: {ErrorOf(found.Body)}", 1);
+    }
+
+    /// <summary>Posts to each member in turn, following leader hints, until one succeeds. Throws the last error otherwise.</summary>
+    public static async Task PostToLeaderAsync(HttpTargets targets, string path)
+    {
+        var asked = new HashSet<HttpEndpoint>();
+        var toAsk = new LinkedList<HttpEndpoint>(targets.Addresses);
+        string last = "";
+        while (toAsk.First is { Value: var given })
+        {
+            toAsk.RemoveFirst();
+            if (!asked.Add(given)) continue;
+            try
+            {
+                // What is posted may change things: it goes to a member only, never to another service at a mistyped address.
+                var place = (await FindAsync(targets, given).ConfigureAwait(false)).Place;
+                asked.Add(place);
+                var (code, body) = await PostAsync(targets, place, path).ConfigureAwait(false);
+                if (code == HttpStatusCode.OK) return;
+                last = $"{place}: {ErrorOf(body)}";
+                if (LeaderOf(body) is { } leader) toAsk.AddFirst(leader);
+            }
+            catch (CommandException unreachable) when (toAsk.Count > 0)
+            {
+                last = unreachable.Message; // another one may do it
+            }
+        }
+        throw new CommandException(last, 1);
+    }
+
+    /// <summary>Returns the response of the first member that responds successfully.</summary>
+    public static async Task<string> ReadAsync(HttpTargets targets, string path)
+    {
+        string last = "";
+        foreach (var given in targets.Addresses)
+        {
+            try
+            {
+                var place = (await FindAsync(targets, given).ConfigureAwait(false)).Place;
+                var (code, body) = await SendAsync(targets, HttpMethod.Get, place, path, null).ConfigureAwait(false);
+                if (code == HttpStatusCode.OK) return body;
+                last = code == HttpStatusCode.NotFound
+                    ? $"{place}: {path} was not found: the member runs an older release, a standalone ring or a register group"
+                    : $"{place}: {ErrorOf(body)}";
+            }
+            catch (CommandException unreachable)
+            {
+                last = unreachable.Message; // another one may answer
+            }
+        }
+        throw new CommandException(last, 1);
+    }
+
+    /// <summary>Posts to every member, and returns each response and whether it succeeded.</summary>
+    public static async Task<IReadOnlyList<(HttpEndpoint Member, bool Done, string Said)>> PostToEachAsync(HttpTargets targets, string path)
+    {
+        var said = new List<(HttpEndpoint, bool, string)>();
+        foreach (var given in targets.Addresses)
+        {
+            try
+            {
+                var place = (await FindAsync(targets, given).ConfigureAwait(false)).Place;
+                var (code, body) = await PostAsync(targets, place, path).ConfigureAwait(false);
+                said.Add((given, code == HttpStatusCode.OK, code == HttpStatusCode.OK ? body.Trim() : ErrorOf(body)));
+            }
+            catch (CommandException unreachable)
+            {
+                said.Add((given, false, unreachable.Message));
+            }
+        }
+        return said;
+    }
+
+    /// <summary>Probes an address for a member. Without a prefix, it also tries the default prefix of embedded members.</summary>
+    private static async Task<(HttpEndpoint Place, MemberStatus? Status, string Body)> FindAsync(HttpTargets targets, HttpEndpoint given)
+    {
+        string said = "";
+        HttpEndpoint[] places = given.Prefix.Length > 0 ? [given] : [given, given with { Prefix = QuorateEndpoints.DefaultPrefix }];
+        foreach (var place in places)
+        {
+            var (code, body) = await SendAsync(targets, HttpMethod.Get, place, "/api/status", null).ConfigureAwait(false);
+            if (code == HttpStatusCode.OK && Read(body, ApiJson.Default.MemberStatus) is { } status) return (place, status, body);
+            if (code == HttpStatusCode.ServiceUnavailable && Read(body, ApiJson.Default.ApiError) is { Error.Length: > 0 })
+                return (place, null, body);
+            if (code is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
+                throw new CommandException($"{place}: {(int)code}: the application requires authorization (see --header)", 1);
+            if (said.Length == 0) said = $"{(int)code}{(code == HttpStatusCode.OK ? " and no status" : "")}";
+        }
+        string elsewhere = given.Prefix.Length > 0 ? ""
+            : "; a member that is embedded in an application may have a prefix: --http HOST:PORT/PREFIX";
+        throw new CommandException($"{given}: not the HTTP address of a member: {said}{elsewhere}", 1);
+    }
+
+    /// <summary>Posts a request, and retries with the operator key if the member requires it and the key file is readable.</summary>
+    private static async Task<(HttpStatusCode Code, string Body)> PostAsync(HttpTargets targets, HttpEndpoint place, string path)
+    {
+        var answer = await SendAsync(targets, HttpMethod.Post, place, path, null).ConfigureAwait(false);
+        if (RequiredOperatorKey(answer.Code, answer.Body) is not { } key) return answer;
+        return await SendAsync(targets, HttpMethod.Post, place, path, key).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the operator's key if the response asks for it and this process can read it; otherwise null.</summary>
+    public static string? RequiredOperatorKey(HttpStatusCode code, string body) =>
+        code == HttpStatusCode.Forbidden && Read(body, ApiJson.Default.ApiError)?.KeyFile is { } file ? ReadKeyFile(file) : null;
+
+    /// <summary>Reads the operator key. The server chooses the path, so both the file name and the content are validated.</summary>
+    private static string? ReadKeyFile(string file)
+    {
+        try
+        {
+            if (Path.GetFileName(file) != OperatorKey.FileName || !File.Exists(file)) return null;
+            string text = File.ReadAllText(file).Trim();
+            return OperatorKey.IsKey(text) ? text : null;
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            return null; // the member's answer says what is needed
+        }
+    }
+
+    private static async Task<(HttpStatusCode Code, string Body)> SendAsync(
+        HttpTargets targets, HttpMethod method, HttpEndpoint place, string path, string? key)
+    {
+        var timeout = TimeSpan.FromSeconds(3);
+        using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, ConnectTimeout = timeout, SslOptions = targets.Tls };
+        using var client = new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(15) };
+        using var request = new HttpRequestMessage(method, place.UriOf(path));
+        targets.AddHeaders(request);
+        if (key is not null) request.Headers.Add(OperatorKey.Header, key);
+        try
+        {
+            using var response = await client.SendAsync(request).ConfigureAwait(false);
+            if (response.Headers.Location is { } elsewhere && (int)response.StatusCode is >= 300 and < 400)
+                throw new CommandException($"{place}: the request was redirected to {elsewhere}: use that address, or see --header", 1);
+            return (response.StatusCode, await response.Content.ReadAsStringAsync().ConfigureAwait(false));
+        }
+        catch (HttpRequestException error)
+        {
+            if (error.InnerException is AuthenticationException no)
+            {
+                string refusal = (targets.Tls as TlsFileOptions)?.LastRefusal ?? TlsErrors.Of(no);
+                throw new CommandException($"{place}: {refusal} (see --tls-authority)", 1);
+            }
+            string reason = (error.InnerException as SocketException)?.Message ?? error.Message;
+            throw new CommandException($"{place}: {reason} (is a member running there? see --http)", 1);
+        }
+        catch (TaskCanceledException)
+        {
+            throw new CommandException($"{place}: the request timed out", 1);
+        }
+    }
+
+    private static string ErrorOf(string body) =>
+        Read(body, ApiJson.Default.ApiError) is { Error: { Length: > 0 } text } ? text : body.Trim();
+
+    private static HttpEndpoint? LeaderOf(string body) =>
+        Read(body, ApiJson.Default.ApiError) is { LeaderHttp: { Length: > 0 } where } ? HttpEndpoint.Parse(where, out _) : null;
+
+    private static T? Read<T>(string body, JsonTypeInfo<T> type) where T : class
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(body, type);
+        }
+        catch (JsonException)
+        {
+            return null; // another server answers there
+        }
+    }
+}

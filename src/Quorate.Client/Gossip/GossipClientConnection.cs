@@ -1,0 +1,156 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using Quorate.Client.Core;
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>Runs the <see cref="GossipCore"/> of one group on a client loop, and lets any thread send requests through it.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The loop's thread disposes the network when the line ends.")]
+internal sealed class GossipClientConnection : ILoopClient
+{
+    private readonly ConnectedClient _client;
+    private readonly string _group;
+    private readonly ConcurrentQueue<Action> _posted = new();
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _ending = new();
+    private readonly ClientNetwork _network;
+    private readonly GossipCore _core;
+    private readonly ClientLoop _loop;
+    private volatile bool _hasEnded;
+    private Exception? _failure;
+    private bool _isReady;
+
+    public GossipClientConnection(ConnectedClient client, QuorateClientOptions options, ClientSettings settings, string group)
+    {
+        (_client, _group, WatchMillis) = (client, group, settings.SessionTimeoutMillis / 6);
+        _network = new ClientNetwork(Post, options.Tls);
+        _core = new GossipCore(options.WrapNetwork?.Invoke(_network, Post) ?? _network, settings, group);
+        _loop = ClientLoop.Reserve();
+        _loop.Join(this);
+    }
+
+    /// <summary>Gets how long a member may wait for a change: half of the time after which it counts as hanging.</summary>
+    public int WatchMillis { get; }
+
+    public bool HasEnded => _hasEnded;
+
+    /// <summary>Sends a request, and returns its answer without the code. Any code but Done is thrown.</summary>
+    /// <param name="kind">The request.</param>
+    /// <param name="arguments">Its arguments.</param>
+    /// <param name="isWatching">
+    /// Whether it is part of a watch. The operation timeout does not apply then, and with a token it waits through outages.
+    /// </param>
+    /// <param name="cancellationToken">The caller's token.</param>
+    public async Task<byte[]> SendAsync(GossipFrame kind, byte[] arguments, bool isWatching, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        if (1 + sizeof(long) + arguments.Length is > TypedFrames.MaxBytes and var bytes)
+            throw new InvalidOperationException($"The request has {bytes} bytes. A gossip value must be smaller than 1 MiB.");
+        var timeout = isWatching ? null : _client.OperationTimeout;
+        var call = new Request(this, kind, arguments) { WaitsIndefinitely = isWatching ? cancellationToken.CanBeCanceled : timeout is not null };
+        Post(() => _core.Submit(call));
+        using var deadline = Deadline.After(timeout);
+        using var expiring = deadline?.Token.UnsafeRegister(_ => Post(() => call.Expire(timeout!.Value)), null);
+        using var canceling = cancellationToken.UnsafeRegister((_, token) => Post(() => call.Cancel(token)), null);
+        return await call.Answer.ConfigureAwait(false);
+    }
+
+    public Task CloseAsync()
+    {
+        Post(_core.Close);
+        return _ended.Task;
+    }
+
+    long ILoopClient.PrepareWait(PolledSockets sockets) => _network.PrepareWait(sockets) ? _core.NextWake : 0;
+
+    void ILoopClient.Receive(Instant now, PolledSockets sockets) => _isReady = _network.IsReady(sockets);
+
+    void ILoopClient.Process(Instant now)
+    {
+        if (!_isReady && _core.NextWake > now.Micros && _posted.IsEmpty) return;
+        try
+        {
+            _core.BeginTurn(now);
+            _network.Read();
+            RunPosted();
+            _core.Poll(now);
+            _network.Flush();
+        }
+        catch (Exception broken)
+        {
+            _failure = broken; // every caller receives it
+            _core.Close();
+        }
+        if (_core.IsClosed) End();
+    }
+
+    /// <summary>Runs work exactly once: on the loop's thread, or after the end on the calling thread against the closed core.</summary>
+    private void Post(Action work)
+    {
+        _posted.Enqueue(work);
+        _loop.OnWorkPosted();
+        if (!_hasEnded) return;
+        lock (_ending) RunPosted();
+    }
+
+    private void RunPosted()
+    {
+        while (_posted.TryDequeue(out var work)) work();
+    }
+
+    private void End()
+    {
+        lock (_ending)
+        {
+            _hasEnded = true;
+            Interlocked.MemoryBarrier(); // either Post sees the end, or its work is seen here
+            RunPosted();
+        }
+        _network.Dispose();
+        _ended.TrySetResult();
+    }
+
+    private Exception Unavailable(string reason, TimeSpan waited) => _failure is { } failure ? ConnectedClient.InternalError(failure)
+        : _core.IsClosed ? _client.Closed() : _client.NoAnswer($"the group \"{_group}\"", waited, reason);
+
+    /// <summary>A gossip request and the task that its caller awaits.</summary>
+    private sealed class Request(GossipClientConnection line, GossipFrame kind, byte[] arguments) : GossipCall(kind, arguments)
+    {
+        private readonly TaskCompletionSource<byte[]> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task<byte[]> Answer => _answer.Task;
+
+        public void Cancel(CancellationToken cancellationToken)
+        {
+            line._core.Cancel(this);
+            _answer.TrySetCanceled(cancellationToken);
+        }
+
+        public void Expire(TimeSpan timeout)
+        {
+            if (line._core.Cancel(this) && !MayRepeat) OnOutcomeUnknown("the operation timeout passed");
+            else _answer.TrySetException(line.Unavailable(line._core.LastError, timeout));
+        }
+
+        protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
+        {
+            if (code == AnswerCode.Done) _answer.TrySetResult(rest.Bytes(rest.Remaining).ToArray());
+            else _answer.TrySetException(RefusalOf(code, rest.Text()));
+        }
+
+        protected internal override void OnUnavailable(string reason) =>
+            _answer.TrySetException(line.Unavailable(reason, line._client.SessionTimeout));
+
+        protected internal override void OnOutcomeUnknown(string reason) => _answer.TrySetException(
+            new QuorateOutcomeUnknownException($"An addition was not answered, so it was counted once or not at all: {reason}."));
+
+        private static Exception RefusalOf(AnswerCode code, string reason) => code switch
+        {
+            AnswerCode.NotAllowed => new QuorateNotAllowedException(reason),
+            AnswerCode.NoRoom => CapacityErrors.Of(reason),
+            AnswerCode.No => new QuorateException(reason),
+            _ => new InvalidOperationException(reason),
+        };
+    }
+}

@@ -1,0 +1,89 @@
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// Registers a fence with a partition before its first operation there (primitives.md §4). From then on, the members reject earlier holders
+/// of that lock.
+/// </summary>
+internal sealed class FenceRegistration
+{
+    private readonly Fence _fence;
+    private readonly PrimitiveKind _kind;
+    private readonly string _lockName;
+    private readonly byte[] _name;
+    private readonly SharedWork _registering;
+    private volatile DataRows? _first;
+
+    /// <summary>The session of the partition that confirmed the fence. A group that was deleted and recreated does not know it.</summary>
+    private volatile PartitionSession? _registeredAt;
+
+    public FenceRegistration(Fence fence, int generation)
+    {
+        (_fence, Generation) = (fence, generation);
+        (_kind, _lockName, _name) = FenceNames.Read(fence);
+        _registering = new SharedWork(SendAsync);
+    }
+
+    public Fence Fence => _fence;
+
+    /// <summary>Gets the generation of the cluster in which the fence was first used. Its token means nothing in a later one.</summary>
+    public int Generation { get; }
+
+    public bool IsRegistered => _registeredAt is { HasEnded: false };
+
+    public FenceMark Mark => new() { Kind = _kind, Name = _name, Token = _fence.Token };
+
+    public bool IsOf(Fence fence) => FenceNames.AreOfOneLock(fence, _fence);
+
+    public bool Is(Fence fence) => fence.Token == _fence.Token && fence.Waiter == _fence.Waiter && IsOf(fence);
+
+    public Task RegisterAsync(DataRows rows, CancellationToken cancellationToken)
+    {
+        _first ??= rows.WithoutTimeout();
+        return _registering.RunAsync(rows, cancellationToken);
+    }
+
+    /// <summary>Determines whether the fence is known to be lost. It reads the clock if this process holds the grant.</summary>
+    public bool IsLost(PartitionClient client) => _fence.Waiter is { IsHeld: false } || Generation != client.Generation;
+
+    /// <summary>Gets a token that is canceled when this process's own grant is over.</summary>
+    public CancellationToken Ended => _fence.Waiter?.Ended ?? default;
+
+    public void ThrowIfLost(DataRows rows)
+    {
+        if (IsLost(rows.Client)) throw Lost(rows);
+    }
+
+    public QuorateLostException Lost(DataRows rows) => new(
+        $"Cannot use {rows}: it is fenced by a grant of the {_kind} \"{_lockName}\" that is no longer held. Nothing was changed.");
+
+    private async Task SendAsync()
+    {
+        if (IsRegistered) return; // registered since the caller checked
+        var rows = _first!;
+        var call = rows.Begin();
+        call.Generation = Generation;
+        await call.Start(DataOperation.Mark, "fence", default).ConfigureAwait(false);
+        _registeredAt = call.Session;
+        call.Recycle();
+    }
+}
+
+/// <summary>Caches the fences of a partition client. An evicted fence is simply registered again.</summary>
+internal sealed class FenceRegistrations
+{
+    private const int MaxEntries = 1024;
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, FenceRegistration> _newest = [];
+
+    public FenceRegistration Get(Fence fence, int generation)
+    {
+        lock (_gate)
+        {
+            if (_newest.TryGetValue(fence.Name, out var known) && known.Is(fence) && known.Generation == generation) return known;
+            if (_newest.Count >= MaxEntries) _newest.Clear();
+            return _newest[fence.Name] = new FenceRegistration(fence, generation);
+        }
+    }
+}

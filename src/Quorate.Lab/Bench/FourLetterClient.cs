@@ -1,0 +1,26 @@
+using System.Net.Sockets;
+using System.Text;
+
+namespace Quorate.Lab.Bench;
+
+/// <summary>Sends a ZooKeeper four-letter word. The response is empty if the server is unreachable.</summary>
+internal static class FourLetterClient
+{
+    public static string Send(Address server, string word)
+    {
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { SendTimeout = 1000, ReceiveTimeout = 1000 };
+        try
+        {
+            socket.Connect(server.Host, server.Port);
+            socket.Send(Encoding.ASCII.GetBytes(word));
+            var answer = new StringBuilder();
+            byte[] buffer = new byte[4096];
+            for (int n; (n = socket.Receive(buffer)) > 0;) answer.Append(Encoding.UTF8.GetString(buffer, 0, n));
+            return answer.ToString();
+        }
+        catch (SocketException)
+        {
+            return "";
+        }
+    }
+}

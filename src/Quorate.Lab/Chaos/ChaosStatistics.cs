@@ -1,0 +1,73 @@
+using Quorate.Simulation;
+
+namespace Quorate.Lab.Chaos;
+
+/// <summary>The time from a signal to the leader until another member acknowledges a later write.</summary>
+/// <param name="What">kill or pause.</param>
+/// <param name="Calm">Whether no other fault was active.</param>
+/// <param name="Millis">How long.</param>
+/// <param name="Reconnected">Whether the client had to reconnect.</param>
+internal readonly record struct FailoverTime(string What, bool Calm, double Millis, bool Reconnected);
+
+/// <summary>Thread-safe counts of the faults, requests and violations of a run.</summary>
+internal sealed class ChaosStatistics
+{
+    private readonly Lock _lock = new();
+    private readonly SortedDictionary<string, int> _faults = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, (int Count, string First)> _breaches = new(StringComparer.Ordinal);
+    private readonly List<FailoverTime> _failovers = [];
+    private long _acknowledged, _unknown, _refused;
+
+    public long Acknowledged => Volatile.Read(ref _acknowledged);
+    public long Unknown => Volatile.Read(ref _unknown);
+    public long Refused => Volatile.Read(ref _refused);
+
+    /// <summary>Each promise with what was judged by it.</summary>
+    public List<(string Promise, string Judged)> Checked { get; } = [];
+
+    public IReadOnlyList<(string What, int Count)> Faults
+    {
+        get
+        {
+            lock (_lock) return [.. _faults.Select(f => (f.Key, f.Value))];
+        }
+    }
+
+    public IReadOnlyList<FailoverTime> Failovers
+    {
+        get
+        {
+            lock (_lock) return [.. _failovers];
+        }
+    }
+
+    public IReadOnlyList<(string Promise, int Count, string First)> Violations
+    {
+        get
+        {
+            lock (_lock) return [.. _breaches.Select(b => (b.Key, b.Value.Count, b.Value.First))];
+        }
+    }
+
+    public void RecordFault(string what)
+    {
+        lock (_lock) _faults[what] = _faults.GetValueOrDefault(what) + 1;
+    }
+
+    public void RecordFailover(FailoverTime time)
+    {
+        lock (_lock) _failovers.Add(time);
+    }
+
+    public void RecordViolation(BreachException breach)
+    {
+        lock (_lock) _breaches[breach.Promise] = _breaches.TryGetValue(breach.Promise, out var before) ? (before.Count + 1, before.First) : (1, breach.Message);
+    }
+
+    public void RecordReply(bool unknown, bool refused)
+    {
+        if (unknown) Interlocked.Increment(ref _unknown);
+        else if (refused) Interlocked.Increment(ref _refused);
+        else Interlocked.Increment(ref _acknowledged);
+    }
+}

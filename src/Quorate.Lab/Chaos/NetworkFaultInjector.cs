@@ -1,0 +1,194 @@
+using System.Globalization;
+using Quorate.Lab.Chaos.Clients;
+using Quorate.Lab.Chaos.Proxy;
+
+namespace Quorate.Lab.Chaos;
+
+/// <summary>
+/// Injects network and client faults from its own thread. Stalled bytes are delivered only within a third of the session timeout; a longer
+/// stall cuts the connection. A client measures its session from the receipt of a reply, so a later reply would make it overestimate its
+/// session.
+/// </summary>
+internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload clients, ChaosStatistics statistics, ulong seed) : IDisposable
+{
+    private const int HeldMillis = ChaosWorkload.SessionMillis / 4;
+    private readonly Lock _lock = new();
+    private readonly ManualResetEventSlim _mayInject = new(true);
+    private readonly CancellationTokenSource _ending = new();
+    private readonly List<Thread> _threads = [];
+    private Prng _prng = new(seed);
+
+    public void Start() => Begin("weather", Run);
+
+    /// <summary>Nothing is wrong with any link from now on.</summary>
+    public void Calm()
+    {
+        _mayInject.Reset();
+        lock (_lock) proxies.Post(links => links.Heal());
+    }
+
+    public void Resume() => _mayInject.Set();
+
+    public void Dispose()
+    {
+        _ending.Cancel();
+        while (NextAlive() is { } thread) thread.Join(); // the first may begin others until it ends
+        _ending.Dispose();
+        _mayInject.Dispose();
+    }
+
+    private void Run()
+    {
+        try
+        {
+            while (!_ending.IsCancellationRequested)
+            {
+                _mayInject.Wait(_ending.Token);
+                Wait(_prng.Between(150, 900));
+                int lasts;
+                lock (_lock)
+                {
+                    if (!_mayInject.IsSet) continue;
+                    lasts = Inject();
+                }
+                if (lasts == 0) continue;
+                for (long until = Environment.TickCount64 + lasts; Environment.TickCount64 < until && _mayInject.IsSet;) Wait(20);
+                lock (_lock) proxies.Post(links => links.Heal());
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            proxies.Post(links => links.Heal());
+        }
+    }
+
+    private void Wait(long millis)
+    {
+        if (_ending.Token.WaitHandle.WaitOne((int)millis)) throw new OperationCanceledException();
+    }
+
+    /// <summary>How many milliseconds it lasts; 0: it is done already.</summary>
+    private int Inject()
+    {
+        int members = proxies.Links.Members, one = 1 + (int)_prng.Below(members), other = 1 + (int)_prng.Below(members - 1);
+        if (other >= one) other++;
+        switch (_prng.Below(11))
+        {
+            case 0:
+                return Cut("members' connections cut", one, other);
+            case 1:
+                return Cut("a member's clients cut off once", 0, one);
+            case 2:
+                return Slow("a slow link between members", one, other);
+            case 3:
+                return Slow("a member's clients slow", 0, one);
+            case 4:
+                return Hold("one way between members stalled", one, other);
+            case 5:
+                return Hold("both ways between members stalled", one, other, both: true);
+            case 6:
+                return Hold(_prng.Chance(0.5) ? "client requests stalled" : "client replies stalled", 0, one, turned: _prng.Chance(0.5));
+            case 7:
+                return Isolate(one);
+            case 8:
+                statistics.RecordFault("a client's connection dropped");
+                clients.Post(() => clients.Any()?.Client.Drop());
+                return 0;
+            case 9:
+                statistics.RecordFault("a client abandoned and replaced");
+                clients.Post(() =>
+                {
+                    clients.Any()?.Abandon();
+                    clients.AddClient();
+                });
+                return 0;
+            default:
+                return Flap(one, other);
+        }
+    }
+
+    private int Cut(string what, int one, int other)
+    {
+        statistics.RecordFault(what);
+        proxies.Cut(one, other);
+        return 0;
+    }
+
+    private int Slow(string what, int one, int other)
+    {
+        statistics.RecordFault(what);
+        long there = _prng.Between(1_000, 60_000), back = _prng.Between(1_000, 60_000);
+        proxies.Post(links =>
+        {
+            links.Delay(one, other, there);
+            links.Delay(other, one, back);
+        });
+        return (int)_prng.Between(200, 1_500);
+    }
+
+    private int Hold(string what, int one, int other, bool both = false, bool turned = false)
+    {
+        statistics.RecordFault(what);
+        if (turned) (one, other) = (other, one);
+        int millis = (int)_prng.Between(50, 2_500);
+        proxies.Post(links => HoldNow(links, one, other, millis, both));
+        if (millis <= HeldMillis) return millis;
+        Later(millis, () => proxies.Cut(one, other));
+        return millis + 20;
+    }
+
+    private void HoldNow(LinkTable links, int one, int other, int millis, bool both)
+    {
+        // What is to be cut stays held until then.
+        long until = proxies.Now + ((millis + (millis > HeldMillis ? 200 : 0)) * 1_000L);
+        links.Stall(one, other, until);
+        if (both) links.Stall(other, one, until);
+    }
+
+    /// <summary>A member with its clients hears nobody else, and nobody else hears it.</summary>
+    private int Isolate(int member)
+    {
+        statistics.RecordFault("a member with its clients cut off from the others");
+        int millis = (int)_prng.Between(100, 3_000), members = proxies.Links.Members;
+        proxies.Post(links =>
+        {
+            for (int other = 1; other <= members; other++)
+                if (other != member) HoldNow(links, member, other, millis, both: true);
+        });
+        if (millis <= HeldMillis) return millis;
+        Later(millis, () =>
+        {
+            for (int other = 1; other <= members; other++)
+                if (other != member) proxies.Cut(member, other);
+        });
+        return millis + 20;
+    }
+
+    private int Flap(int one, int other)
+    {
+        statistics.RecordFault("a flapping link between members");
+        for (int i = 1; i <= 5; i++) Later(i * 60, () => proxies.Cut(one, other));
+        return 320;
+    }
+
+    private void Later(int millis, Action action) => Begin("weather in " + millis.ToString(CultureInfo.InvariantCulture) + " ms", () =>
+    {
+        if (!_ending.Token.WaitHandle.WaitOne(millis)) action();
+    });
+
+    private Thread? NextAlive()
+    {
+        lock (_threads) return _threads.Find(t => t.IsAlive);
+    }
+
+    private void Begin(string name, Action work)
+    {
+        var thread = new Thread(() => work()) { IsBackground = true, Name = name };
+        lock (_threads)
+        {
+            _threads.RemoveAll(t => !t.IsAlive);
+            _threads.Add(thread);
+            thread.Start();
+        }
+    }
+}

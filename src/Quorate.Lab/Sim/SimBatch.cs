@@ -1,0 +1,95 @@
+using System.Diagnostics;
+using System.Globalization;
+using Quorate.Simulation;
+using Quorate.Simulation.Faults;
+
+namespace Quorate.Lab.Sim;
+
+/// <summary>
+/// Runs a range of seeds in parallel and aggregates the results. A worker shrinks its own failure while the others continue.
+/// </summary>
+internal sealed class SimBatch(ulong from, ulong to, SimWorlds worlds, SimOptions options, SimFailures failures, CancellationToken cancelled)
+{
+    private readonly Lock _lock = new();
+    private readonly Queue<string> _lines = [];
+    private readonly FaultTally _faultsByKind = new();
+    private readonly long _start = Stopwatch.GetTimestamp();
+    private readonly ulong _to = to, _wanted = to - from;
+    private ulong _next = from, _worlds, _broken, _hash;
+    private long _operations, _faults, _undecided, _micros;
+    private string _doing = "";
+
+    /// <summary>Runs one world; tests put others in its place.</summary>
+    internal Func<ulong, SimOptions, SimOutcome> RunOne { get; init; } = SimRun.Run;
+
+    public readonly record struct Metrics(ulong Worlds, ulong Wanted, ulong Broken, long Operations, long Faults, long Undecided, long Micros, ulong Hash, double Seconds, string Doing, IReadOnlyList<(string Kind, long Count)> FaultsByKind);
+
+    public bool Cancelled => cancelled.IsCancellationRequested;
+
+    public Metrics Now
+    {
+        get
+        {
+            lock (_lock)
+                return new Metrics(_worlds, _wanted, _broken, _operations, _faults, _undecided, _micros, _hash, Stopwatch.GetElapsedTime(_start).TotalSeconds, _doing,
+                    [.. FaultTally.Kinds.Where(k => _faultsByKind[k] > 0).OrderByDescending(k => _faultsByKind[k]).ThenBy(k => k).Select(k => (FaultTally.NameOf(k), _faultsByKind[k]))]);
+        }
+    }
+
+    /// <summary>What is to be told, once, in order.</summary>
+    public List<string> TakeLines()
+    {
+        lock (_lock)
+        {
+            var taken = _lines.ToList();
+            _lines.Clear();
+            return taken;
+        }
+    }
+
+    /// <summary>Runs all of them; <paramref name="watch"/> is called on this thread with what says whether they are done.</summary>
+    public void Run(int workers, Action<Func<bool>> watch)
+    {
+        var threads = new List<Thread>();
+        for (int i = 0; i < workers; i++)
+        {
+            var thread = new Thread(Work, 16 * 1024 * 1024) { Name = "world " + i.ToString(CultureInfo.InvariantCulture) };
+            thread.Start();
+            threads.Add(thread);
+        }
+        watch(() => threads.TrueForAll(t => !t.IsAlive));
+        foreach (var thread in threads) thread.Join();
+    }
+
+    private void Work()
+    {
+        ulong seed;
+        while (!cancelled.IsCancellationRequested && (seed = Interlocked.Increment(ref _next) - 1) < _to)
+        {
+            var mine = worlds.Of(seed, options);
+            var outcome = RunOne(seed, mine);
+            Add(outcome);
+            if (outcome.Broken is not null) failures.Report(outcome, mine, AddLine, doing => { lock (_lock) _doing = doing; });
+        }
+    }
+
+    private void AddLine(string line)
+    {
+        lock (_lock) _lines.Enqueue(line);
+    }
+
+    private void Add(SimOutcome outcome)
+    {
+        lock (_lock)
+        {
+            _worlds++;
+            if (outcome.Broken is not null) _broken++;
+            _operations += outcome.Operations;
+            _faults += outcome.Faults;
+            _undecided += outcome.Undecided;
+            _micros += outcome.SimulatedMicros;
+            _hash = unchecked(_hash + outcome.Hash);
+            _faultsByKind.Add(outcome.FaultsByKind);
+        }
+    }
+}

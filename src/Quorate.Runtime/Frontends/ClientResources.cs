@@ -1,0 +1,149 @@
+using Quorate.Runtime.Memory;
+
+namespace Quorate.Runtime.Frontends;
+
+/// <summary>
+/// The resources that all clients of a member share across frontends: memory for unread output, the work budget of a turn, connection
+/// counts per address, and the log of disconnects. Its owner polls it once per turn.
+/// </summary>
+internal sealed class ClientResources
+{
+    private readonly IEventLog _eventLog;
+    private readonly Dictionary<string, int> _byAddress = [];
+    private readonly Queue<(IAdmittedClient Client, long Deadline)> _fresh = new();
+    private readonly List<IAdmittedClient> _newest = [];
+    private readonly List<PacedConnection> _awaitingWindow = [], _awaitingProof = [];
+
+    public ClientResources(ServingLimits limits, IEventLog eventLog)
+    {
+        Limits = limits;
+        _eventLog = eventLog;
+        Backlog = new OutputBacklog(limits);
+        Turns = new TurnBudget(limits);
+        Memory = new ClientMemory(limits.Memory);
+        Disconnects = new DisconnectLog(eventLog);
+    }
+
+    /// <summary>Connections refused since the start: too many of one address, or too many in all.</summary>
+    public long Rejected { get; private set; }
+
+    internal ServingLimits Limits { get; }
+    internal DisconnectLog Disconnects { get; }
+
+    /// <summary>What clients have not read yet.</summary>
+    internal OutputBacklog Backlog { get; }
+    internal TurnBudget Turns { get; }
+    internal ClientMemory Memory { get; }
+    internal long Turn { get; private set; }
+
+    /// <summary>Gets the time of the last poll. Clients may connect before bootstrap, when the sessions have no clock yet.</summary>
+    internal long Now { get; private set; }
+
+    internal long NextWake
+    {
+        get
+        {
+            if (Turns.HasWork) return 0;
+            long wake = _fresh.Count > 0 ? _fresh.Peek().Deadline : Instant.Never;
+            return Math.Min(wake, Math.Min(Backlog.NextWake, Disconnects.NextWake));
+        }
+    }
+
+    /// <summary>Connections whose next write or handshake waits for the stream's window.</summary>
+    internal int AwaitingWindow => _awaitingWindow.Count;
+
+    /// <summary>A client connected. Returns false if its address has too many connections, or the member has no memory for it.</summary>
+    internal bool Admit(IAdmittedClient client)
+    {
+        int others = _byAddress.GetValueOrDefault(client.Address);
+        if (Limits.MaxClientCnxns > 0 && others >= Limits.MaxClientCnxns)
+        {
+            Rejected++;
+            _eventLog.Log(LogEvent.ConnectionRefused, 2,
+                $"too many connections from {client.Address}: the limit is {Limits.MaxClientCnxns} (maxClientCnxns)");
+            return false;
+        }
+        if (!Memory.TryAddConnection(client.IsSecure, ClientAddress.IsLocal(client.Address)))
+        {
+            Rejected++;
+            Disconnects.Add(2, ClientMemory.ConnectionsFull, client.Address, 0, "");
+            return false;
+        }
+        if (Limits.MaxClientCnxns > 0) _byAddress[client.Address] = others + 1;
+        _newest.Add(client);
+        return true;
+    }
+
+    internal void Forget(IAdmittedClient client)
+    {
+        if (client is PacedConnection { Awaiting: >= 0 } paced) StopAwaiting(paced);
+        Memory.RemoveConnection(client.IsSecure);
+        if (Limits.MaxClientCnxns <= 0) return;
+        _byAddress.TryGetValue(client.Address, out int left);
+        if (left > 1) _byAddress[client.Address] = left - 1;
+        else _byAddress.Remove(client.Address);
+    }
+
+    internal void Poll(Instant now)
+    {
+        Now = now.Micros;
+        ResumeAfterProof();
+        Backlog.Poll(now);
+        Turns.Poll();
+        Turn++;
+        foreach (var client in _newest) _fresh.Enqueue((client, now.Micros + Limits.HandshakeMillis * Instant.MicrosPerMilli));
+        _newest.Clear();
+        while (_fresh.Count > 0 && (_fresh.Peek().Deadline <= now.Micros || !_fresh.Peek().Client.IsFresh))
+        {
+            var (client, deadline) = _fresh.Dequeue();
+            if (client.IsFresh && deadline <= now.Micros) client.EndHandshake();
+        }
+        if (_fresh.Count > 1024 + 2 * Memory.Connections / ClientMemory.ConnectionBytes) DropHandshaken();
+        Disconnects.Poll(now);
+    }
+
+    /// <summary>Keeps a silent connection at the head of the queue from holding every closed one behind it in memory.</summary>
+    private void DropHandshaken()
+    {
+        for (int left = _fresh.Count; left > 0; left--)
+            if (_fresh.Dequeue() is { Client.IsFresh: true } waiting) _fresh.Enqueue(waiting);
+    }
+
+    /// <summary>Resumes the clients that wait for capacity in the write window or the log.</summary>
+    internal void WindowOpened()
+    {
+        if (_awaitingWindow.Count == 0) return;
+        foreach (var client in _awaitingWindow)
+        {
+            client.Awaiting = -1;
+            client.Resume();
+        }
+        _awaitingWindow.Clear();
+    }
+
+    /// <summary>Queues a client until the member knows whether it may serve (sessions.md §6.2).</summary>
+    internal void AwaitProof(PacedConnection client) => _awaitingProof.Add(client);
+
+    /// <summary>Resumes the waiting clients. They share one member, so the result for the first applies to all.</summary>
+    private void ResumeAfterProof()
+    {
+        if (_awaitingProof.Count == 0 || !_awaitingProof[0].ResumeAfterProof()) return;
+        foreach (var client in _awaitingProof) client.ResumeAfterProof();
+        _awaitingProof.Clear();
+    }
+
+    internal void AwaitWindow(PacedConnection client)
+    {
+        client.Awaiting = _awaitingWindow.Count;
+        _awaitingWindow.Add(client);
+    }
+
+    private void StopAwaiting(PacedConnection client)
+    {
+        var last = _awaitingWindow[^1];
+        _awaitingWindow[client.Awaiting] = last;
+        last.Awaiting = client.Awaiting;
+        _awaitingWindow.RemoveAt(_awaitingWindow.Count - 1);
+        client.Awaiting = -1;
+    }
+}

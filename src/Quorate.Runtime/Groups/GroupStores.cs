@@ -1,0 +1,116 @@
+using Quorate.Storage;
+using Quorate.Wire;
+
+namespace Quorate.Runtime.Groups;
+
+/// <summary>
+/// Manages the store of each storage level (storage.md §5). Level disk uses the member's own store. The levels mapped and memory each have
+/// a separate store that is opened on first use: the same journal, without syncs or over in-memory files.
+/// <code>
+/// 1. Such a store can lose its promises in a reboot or restart. Its directory id is therefore derived from the member's directory id
+///    and run (DirectoryIds), which peers know from the link handshake.
+/// 2. A store that lost its data has a new id and no assignments. Its replicas regain their votes like those of any member that lost its
+///    data (partitions.md §4.5).
+/// </code>
+/// </summary>
+internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO doors)
+{
+    private MemberStore? _memory; // null: no group of level memory was ever held here
+    private bool _isClosed, _isRefused;
+
+    public static bool Knows(string storage) => storage is GroupRow.Disk or GroupRow.Mapped or GroupRow.Memory;
+
+    /// <summary>Gets a counter that grows whenever an assignment is persisted at any level.</summary>
+    public long SavedAssignments => member.Store.Assignments.Saved + (Mapped?.Assignments.Saved ?? 0) + (_memory?.Assignments.Saved ?? 0);
+
+    public IEnumerable<ReplicaAssignment> Assignments => member.Store.Assignments.All.Concat(Mapped?.Assignments.All ?? []).Concat(_memory?.Assignments.All ?? []);
+
+    /// <summary>Gets a value indicating whether a mapped or in-memory store is open.</summary>
+    public bool HasVolatile => Mapped is not null || _memory is not null;
+
+    public MemberStore? Memory => _memory;
+
+    private MemberStore? Mapped => member.Store.Mapped;
+
+    private IdentityFile Own => member.Store.Identity;
+
+    /// <summary>Finds the assignment of a partition at any level.</summary>
+    public ReplicaAssignment? FindAssignment(int partition) =>
+        member.Store.Assignments.Find(partition) ?? Mapped?.Assignments.Find(partition) ?? _memory?.Assignments.Find(partition);
+
+    /// <summary>Gets the store that holds an assigned partition.</summary>
+    public MemberStore StoreOf(int partition) => Mapped?.Assignments.Find(partition) is not null ? Mapped
+        : _memory?.Assignments.Find(partition) is not null ? _memory : member.Store;
+
+    /// <summary>
+    /// Gets or opens the store of a group. If that fails, logs the error and returns <see langword="null"/>; the caller may retry.
+    /// </summary>
+    public MemberStore? FindStore(GroupRow group)
+    {
+        if (group.Storage == GroupRow.Memory) return _memory ??= OpenMemory();
+        if (group.Storage != GroupRow.Mapped) return member.Store;
+        try
+        {
+            return member.Store.OpenMapped();
+        }
+        catch (Exception no) when (no is DiskException or StorageRefusal)
+        {
+            if (!_isRefused) doors.Notes.Log(LogEvent.DiskFailed, 3,
+                $"group {group.Name}: cannot open the store for storage level mapped: {no.Message}. Retrying");
+            _isRefused = true;
+            return null;
+        }
+    }
+
+    /// <summary>Determines whether a store survives a restart of the process.</summary>
+    public bool SurvivesRestart(MemberStore store) => store != _memory;
+
+    /// <summary>Determines whether a store can lose its data, and so change its directory id, in a restart or reboot.</summary>
+    public bool IsVolatile(MemberStore store) => store != member.Store;
+
+    /// <summary>Gets the directory ids of the peers at a store's level.</summary>
+    public PeerRuns LinkedOf(MemberStore store) => store == member.Store ? linked : store == _memory ? linked.InMemory! : linked.Mapped!;
+
+    public ulong DirectoryOf(GroupRow group) => LinkedAt(group).NameOf(Own.Directory, Own.Run);
+
+    /// <summary>Gets the root's members, with their directory ids at the group's storage level where these are known.</summary>
+    public ClusterConfiguration MembersFor(GroupRow group)
+    {
+        var (root, at) = (member.Sessions.Configuration, LinkedAt(group));
+        if (at == linked) return root;
+        return new ClusterConfiguration(root.Members.Select(m => m with
+        {
+            Directory = m.Id == Own.Self ? DirectoryOf(group) : at.DirectoryOf(m.Id) is not 0 and var known ? known : m.Directory,
+        }));
+    }
+
+    public long NextWake => _isClosed ? Instant.Never : _memory?.NextWake ?? Instant.Never;
+
+    /// <summary>Polls the in-memory store. The mapped store is polled with the member's own store.</summary>
+    public void Poll(Instant now)
+    {
+        if (!_isClosed) _memory?.Poll(now);
+    }
+
+    /// <summary>The member stops. What it held can still be looked up.</summary>
+    public void Close()
+    {
+        if (_isClosed) return;
+        _isClosed = true;
+        _memory?.Dispose();
+    }
+
+    private PeerRuns LinkedAt(GroupRow group) => group.Storage switch
+    {
+        GroupRow.Memory => linked.InMemory!,
+        GroupRow.Mapped => linked.Mapped!,
+        _ => linked,
+    };
+
+    private MemberStore OpenMemory() =>
+        MemberStore.Open(member.Disk, member.Store.Journal.Options with
+        {
+            Level = StorageLevel.Memory, DerivedIdentity = (DirectoryIds.InMemory(Own.Directory, Own.Run), Own.Run), Prepared = false,
+            HasUnreplicatedRecords = false,
+        }, doors.Seed, doors.Notes);
+}

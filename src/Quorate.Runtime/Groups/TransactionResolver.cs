@@ -1,0 +1,185 @@
+using Quorate.Wire;
+
+namespace Quorate.Runtime.Groups;
+
+/// <summary>
+/// Finishes cross-partition transactions that their clients have abandoned (transactions.md §4).
+/// <code>
+/// 1. A partition's leader queries the root about each transaction that has been prepared for a while. The answer is final: an undecided
+///    transaction is aborted.
+/// 2. The leader finishes the transactions that the root lists as decided but unfinished in its partition, and reports that.
+/// 3. The root's leader does this for partitions that are not in the catalog, because they are gone or never existed.
+/// </code>
+/// </summary>
+internal sealed class TransactionResolver(Member member, ICatalog catalog, InternalClient root)
+{
+    private const long CheckIntervalMicros = 50_000;
+
+    /// <summary>The pause before a partition's next batch, if the last one has not finished its first transaction.</summary>
+    private const long RetryMicros = 200_000;
+
+    /// <summary>
+    /// A transaction that has been prepared for this long has lost its client, or its client is slow. Aborting it too early costs the
+    /// client another attempt. Two looks later at most, the members begin, which leaves 0.7 of the two seconds that are documented.
+    /// </summary>
+    private const long AbandonedMicros = 1_200_000;
+
+    /// <summary>The interval between scans of the root's decisions. No lock waits for a scan, and each takes up to a millisecond.</summary>
+    private const long ScanMicros = 1_000_000;
+
+    private readonly SortedDictionary<int, Led> _led = [];
+    private readonly SortedDictionary<int, VersionHistory> _histories = [];
+    private readonly List<TransactionId> _prepared = [];
+    private readonly List<Decided> _decided = [];
+    private long _next, _nextScan, _rootSeen, _lastFinished;
+    private bool _hasPrepared;
+    private TransactionId _reported;
+
+    public long NextWake
+    {
+        get
+        {
+            long wake = _hasPrepared ? _next : Instant.Never;
+            if (_led.Count == 0) return wake; // to walk over them costs an object
+            foreach (var led in _led.Values) wake = Math.Min(wake, led.Client.NextWake);
+            return wake;
+        }
+    }
+
+    public void Poll(Instant now, IReadOnlyList<Partition> here)
+    {
+        if (now.Micros >= _next) Check(now, here);
+        _hasPrepared = false;
+        for (int i = 0; i < here.Count; i++)
+        {
+            _hasPrepared |= MachineOf(here[i]).HasPrepared;
+            if (_led.Count > 0 && _led.TryGetValue(here[i].Number, out var led))
+                here[i].Guarded((led.Client, now), static (_, say) => say.Client.Poll(say.now));
+        }
+    }
+
+    private void Check(Instant now, IReadOnlyList<Partition> here)
+    {
+        _next = now.Micros + CheckIntervalMicros;
+        _decided.Clear();
+        if (now.Micros >= _nextScan && !root.IsPending(_lastFinished)) Scan(now, here);
+        if (_led.Count > 0 || _histories.Count > here.Count) ForgetAbsent(here);
+        for (int i = 0; i < here.Count; i++)
+        {
+            // Followers keep a history too. Otherwise, each change of leaders would restart the wait.
+            if (!_histories.TryGetValue(here[i].Number, out var history))
+                _histories.Add(here[i].Number, history = new VersionHistory(AbandonedMicros));
+            history.Record(now, here[i].Sessions.LastZxid);
+            if (Leads(here[i])) here[i].Guarded((Watch: this, now), static (p, look) => look.Watch.Check(look.now, p));
+        }
+    }
+
+    private void Scan(Instant now, IReadOnlyList<Partition> here)
+    {
+        _nextScan = now.Micros + ScanMicros;
+        bool leadsRoot = member.Sessions is { Leading: true, Serving: true };
+        if (leadsRoot || here.Count > 0) catalog.CollectDecided(_rootSeen, _decided);
+        _rootSeen = member.Sessions.LastZxid;
+        if (leadsRoot && _decided.Count > 0) ReportUnlisted();
+    }
+
+    /// <summary>A decision comes after the catalog has its partitions. One report removes all unlisted partitions from it.</summary>
+    private void ReportUnlisted()
+    {
+        HashSet<int> listed = [.. catalog.Groups.SelectMany(static group => group.Partitions).Select(static p => p.Number)];
+        TransactionId? last = null;
+        foreach (var (id, partition) in _decided)
+        {
+            if (id == last || listed.Contains(partition)) continue;
+            ReportFinished(id, partition);
+            last = id;
+        }
+    }
+
+    private void ForgetAbsent(IReadOnlyList<Partition> here)
+    {
+        foreach (int gone in _led.Keys.Where(n => !here.Any(p => p.Number == n && Leads(p))).ToArray()) _led.Remove(gone);
+        foreach (int gone in _histories.Keys.Where(n => !here.Any(p => p.Number == n)).ToArray()) _histories.Remove(gone);
+    }
+
+    private static bool Leads(Partition partition) => partition.Sessions is { Leading: true, Serving: true };
+
+    private static IPreparingMachine MachineOf(Partition partition) => (IPreparingMachine)partition.Sessions.Machine;
+
+    /// <summary>Starts a batch, unless the partition's last one is under way. No partition waits for the batch of another.</summary>
+    private void Check(Instant now, Partition partition)
+    {
+        var machine = MachineOf(partition);
+        var led = _led.GetValueOrDefault(partition.Number);
+        bool isBusy = led is not null && (led.Client.IsBusy || root.IsPending(led.LastAsk));
+        _prepared.Clear();
+        if (!isBusy) machine.CollectPrepared(_histories[partition.Number].Old, _prepared);
+        foreach (var (id, number) in _decided)
+        {
+            if (number != partition.Number) continue;
+            if (!machine.IsPrepared(id)) ReportFinished(id, number);
+            else if (!isBusy) Resolve(partition, id, happens: true);
+        }
+        if (_prepared.Count == 0) return;
+        led = LedOf(partition);
+        if (_prepared[0] == led.First && now.Micros < led.RetryAt) return;
+        (led.First, led.RetryAt) = (_prepared[0], now.Micros + RetryMicros);
+        foreach (var id in _prepared) led.LastAsk = Ask(partition, id);
+    }
+
+    private long Ask(Partition partition, TransactionId id)
+    {
+#if MUTANTS
+        if (Mutants.On(Mutant.GivenUpUnasked) && !_decided.Contains(new Decided(id, partition.Number))) Resolve(partition, id, false);
+#endif
+        return root.Enqueue(TransactionOperation.Ask, id.Write, code =>
+        {
+            if (code is AnswerCode.Done or AnswerCode.No) Resolve(partition, id, code == AnswerCode.Done);
+        });
+    }
+
+    private void ReportFinished(TransactionId id, int partition) => _lastFinished = root.Enqueue(TransactionOperation.Finished, w =>
+    {
+        id.Write(w);
+        w.Int32(partition);
+    });
+
+    private Led LedOf(Partition partition)
+    {
+        if (!_led.TryGetValue(partition.Number, out var led))
+            _led.Add(partition.Number, led = new Led(new InternalClient(partition.Sessions, member.Rules)));
+        return led;
+    }
+
+    private void Resolve(Partition partition, TransactionId id, bool happens) =>
+        LedOf(partition).Client.Enqueue(TransactionOperation.Resolve, w =>
+        {
+            id.Write(w);
+            w.Bool(happens);
+        }, code =>
+        {
+            if (code == AnswerCode.Invalid) ReportStuck(partition.Number, id);
+        });
+
+    private void ReportStuck(int partition, TransactionId id)
+    {
+        if (id == _reported) return;
+        _reported = id;
+        member.Notes.Log(LogEvent.TransactionStuck, 2, $"partition {partition} cannot finish transaction {id}, whose rows stay locked. "
+            + "A very large transaction is finished once all members run release 0.2.0 or later: complete the upgrade");
+    }
+
+    /// <summary>The work in a partition that this member leads.</summary>
+    private sealed class Led(InternalClient client)
+    {
+        public InternalClient Client => client;
+
+        /// <summary>Gets or sets the number of the last question of the latest batch, in the root's client.</summary>
+        public long LastAsk { get; set; }
+
+        /// <summary>Gets or sets the first transaction of the latest batch.</summary>
+        public TransactionId First { get; set; }
+
+        public long RetryAt { get; set; }
+    }
+}

@@ -1,0 +1,23 @@
+namespace Quorate.Runtime.Membership;
+
+/// <summary>Derives the address at which clients can reach a member.</summary>
+internal static class ClientEndpoints
+{
+    /// <summary>
+    /// Returns the address for clients on other machines, or an empty string if there is none. A member's own loopback address is valid for
+    /// its own clients, because they have already reached it.
+    /// </summary>
+    /// <param name="client">The bound HOST:PORT of the member's client port.</param>
+    /// <param name="address">The HOST:PORT at which its peers dial it.</param>
+    /// <param name="isSelf">Whether the member is the one that the client is connected to.</param>
+    public static string Reachable(string client, string address, bool isSelf)
+    {
+        int colon = client.LastIndexOf(':'), peerColon = address.LastIndexOf(':');
+        if (colon < 1 || peerColon < 1) return "";
+        string host = client[..colon], dialled = address[..peerColon];
+        if (host is "0.0.0.0" or "[::]") return dialled + client[colon..];
+        return IsLoopback(host) && !IsLoopback(dialled) && !isSelf ? "" : client;
+    }
+
+    private static bool IsLoopback(string host) => host is "[::1]" or "localhost" || host.StartsWith("127.", StringComparison.Ordinal);
+}

@@ -1,0 +1,49 @@
+namespace Quorate.Runtime.Membership;
+
+/// <summary>Determines the level of replicated rules that this member may use (primitives.md §12).</summary>
+internal sealed class RulesMonitor(Member member)
+{
+    /// <summary>Gets the highest level that is already in use, or that every member has announced over a link that is up.</summary>
+    public RulesLevel Level
+    {
+        get
+        {
+            var level = InUse;
+            while (level < RulesLevel.Latest && FirstUnconfirmed(level + 1) is null) level++;
+            return level;
+        }
+    }
+
+    /// <summary>Gets the highest level that a partition at this member has reached.</summary>
+    public RulesLevel InUse => member.Store.RulesInUse;
+
+    /// <summary>Explains why a level cannot be used yet and what to do.</summary>
+    /// <returns>The message, or <see langword="null"/> if the level can be used.</returns>
+    public string? Validate(RulesLevel level)
+    {
+        if (Level >= level || FirstUnconfirmed(level) is not { } id) return null;
+        return member.Facts.IsLinked(id)
+            ? $"this needs release 0.2.0 at every member, and member {id.Value} runs an older release: upgrade it"
+            : $"this needs release 0.2.0 at every member, and member {id.Value} is unreachable and may run an older release: " +
+              "start it, or remove it from the cluster";
+    }
+
+    /// <summary>Records the level that a partition has applied, so that older releases refuse this data directory.</summary>
+    public void OnApplied(RulesLevel level) => member.Store.UseRules(level);
+
+    /// <summary>Determines whether another member has announced a level.</summary>
+    public bool HasAnnounced(ReplicaId id, RulesLevel level) =>
+        level == RulesLevel.Initial || member.Facts.Has(id, MemberFeatures.Of(level));
+
+    // An earlier announcement of an unreachable member does not count: its operator may be installing the older release again.
+    private ReplicaId? FirstUnconfirmed(RulesLevel level)
+    {
+        var members = member.Sessions.Configuration.Members;
+        if (members.Length == 0) return member.Options.Self;
+        foreach (var m in members)
+        {
+            if (m.Id != member.Options.Self && !(member.Facts.IsLinked(m.Id) && HasAnnounced(m.Id, level))) return m.Id;
+        }
+        return null;
+    }
+}

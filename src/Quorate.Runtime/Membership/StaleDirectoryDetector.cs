@@ -1,0 +1,291 @@
+using System.Globalization;
+using Quorate.Protocols.Quorums;
+using Quorate.Runtime.Replica;
+using Quorate.Runtime.Sessions;
+using Quorate.Storage;
+
+namespace Quorate.Runtime.Membership;
+
+/// <summary>
+/// Detects a stale data directory: a restored backup of one member, a rolled-back disk, or a disk that lost synced writes (storage.md
+/// §6.3). Such a member has lost promises that others rely on. A stale copy goes undetected only if it starts while every member that saw
+/// the newer directory is unreachable.
+/// <code>
+/// 1. Each member announces its directory's run number, its process nonce, and its journal position at startup and now.
+/// 2. Peers persist and acknowledge this. A peer that has seen a later state reports the directory as stale and ignores the member.
+/// 3. A starting member does not participate until every quorum that includes it has a peer that acknowledged it, or until the start
+///    timeout expires.
+/// 4. A stale member does not participate. If the others form a quorum, it discards its directory. Otherwise it waits and logs what the
+///    operator can do.
+/// </code>
+/// </summary>
+internal sealed class StaleDirectoryDetector
+{
+    /// <summary>How long a starting member waits for unreachable peers.</summary>
+    private const long StartTimeoutMicros = 300_000;
+
+    /// <summary>The interval at which a growing journal position is announced.</summary>
+    private const long AnnounceIntervalMicros = 1_000_000;
+
+    /// <summary>The interval at which a peer's journal position is persisted.</summary>
+    private const long SaveMicros = 10_000_000;
+
+    /// <summary>How long a stale member waits before discarding its directory, so that it learns whether others are stale too.</summary>
+    private const long ConfirmMicros = 1_000_000;
+
+    /// <summary>How long a stale member waits for a quorum before it logs advice.</summary>
+    private const long AdviceDelayMicros = 5_000_000;
+
+    private readonly SessionHost? _sessions;
+    private readonly ReplicaId _self;
+    private readonly MemberStore _store;
+    private readonly IRandomSource _source;
+    private readonly PeerFacts _facts;
+    private readonly IEventLog _eventLog;
+    private readonly ulong _nonce, _writtenAtStart;
+    private readonly Peer[] _peers = new Peer[256];
+    private long _began = Instant.Never, _nextAnnounce, _olderSince = Instant.Never, _now;
+    private ulong _announced;
+    private bool _changed, _staleLogged, _adviceLogged, _discards, _votes;
+
+    private enum AckState : byte { None, Known, Older }
+
+    private struct Peer
+    {
+        /// <summary>The peer's assessment of this member's directory.</summary>
+        public AckState OfThis;
+
+        /// <summary>Whether the peer's directory is known to be stale.</summary>
+        public bool IsOlder;
+
+        /// <summary>The peer's process nonce at the last check.</summary>
+        public ulong ProcessNonce;
+
+        /// <summary>The version that must be durable before the peer is acknowledged, or 0 after the acknowledgment.</summary>
+        public long Owed;
+
+        /// <summary>The time at which the peer's position was last persisted.</summary>
+        public long SavedAt;
+    }
+
+    /// <summary>Creates the detector. Register groups have no <paramref name="sessions"/>.</summary>
+    public StaleDirectoryDetector(SessionHost? sessions, MemberStore store, IRandomSource source, PeerFacts facts, IEventLog eventLog, ulong life)
+    {
+        (_sessions, _store, _source, _facts, _eventLog, _nonce) = (sessions, store, source, facts, eventLog, life);
+        _self = store.Identity.Self;
+        _writtenAtStart = _announced = store.Written;
+    }
+
+    /// <summary>
+    /// Gets a value indicating whether the directory id is part of the member's identity, so that it cannot rejoin with a new one
+    /// automatically.
+    /// </summary>
+    public bool KnownByDirectory { get; init; }
+
+    /// <summary>Gets a value indicating whether enough peers have checked the directory for the core to start.</summary>
+    public bool MayBegin { get; private set; }
+
+    public long NextWake =>
+        _changed ? 0
+        : _olderSince != Instant.Never ? _now + AnnounceIntervalMicros / 4
+        : !MayBegin ? (_began == Instant.Never ? 0 : _began + StartTimeoutMicros)
+        : _store.Written != _announced ? _nextAnnounce : Instant.Never;
+
+    /// <summary>Determines whether a peer's directory is stale, in which case its messages are ignored.</summary>
+    public bool IsOlder(ReplicaId peer) => _votes && _peers[peer.Value].IsOlder;
+
+    /// <summary>Skips the check, because a member that was bootstrapped in this run has no history.</summary>
+    public void BeginAtOnce() => MayBegin = true;
+
+    /// <summary>
+    /// Records whether this member votes. Only voters reject stale peers, because a learner would otherwise have no source for its data.
+    /// </summary>
+    public void Know(ClusterConfiguration configuration) => _votes = configuration.IsVoter(_self, _store.Identity.Directory);
+
+    /// <summary>Gets the facts that this member announces about its directory.</summary>
+    public DirectoryFact Own => new(_store.Identity.Run, _writtenAtStart, _store.Written, MayBegin, _olderSince != Instant.Never);
+
+    /// <summary>Gets the acknowledgment for a peer. It is empty until the peer's facts are durable.</summary>
+    public DirectoryAck AckFor(ReplicaId peer)
+    {
+        ref var p = ref _peers[peer.Value];
+        if (_facts.Of(peer) is not { Directory.Run: not 0 } theirs || (!p.IsOlder && _store.Identity.Seen.Saved < p.Owed)) return default;
+        p.Owed = 0;
+        return new DirectoryAck(theirs.Directory.Run, theirs.ProcessNonce, IsOlder(peer));
+    }
+
+    /// <summary>Processes a peer's facts and its acknowledgment of this member.</summary>
+    public void OnFacts(in Sender from, Instant now)
+    {
+        if (_facts.Of(from.Id) is not { Directory.Run: not 0 } fact) return; // release 0.1.0 sends no directory facts
+        CheckPeer(from, fact.Directory, fact.ProcessNonce, now);
+        if (fact.Ack.ProcessNonce != _nonce || fact.Ack.Run != _store.Identity.Run) return; // absent, or meant for an earlier process
+        _peers[from.Id.Value].OfThis = fact.Ack.IsOlder ? AckState.Older : AckState.Known;
+    }
+
+    /// <summary>
+    /// Announces changes, and starts the core once the directory is known to be current. If it is stale and the others form a quorum,
+    /// discards it and returns the error that stops the member.
+    /// </summary>
+    public DiskException? Poll(Instant now, ReplicaHost host, ClusterConfiguration configuration)
+    {
+        _now = now.Micros;
+        if (_began == Instant.Never) _began = now.Micros;
+        Know(configuration);
+        bool begun = MayBegin, older = _olderSince != Instant.Never;
+        if (CheckSelf(now, configuration) && !MayBegin) MayBegin = HasAsked(now, configuration);
+        _changed |= begun != MayBegin || older != (_olderSince != Instant.Never);
+        Announce(now, configuration);
+        if (_discards) return DiscardDirectory();
+        if (!host.Held || !MayBegin) return null;
+        host.Held = false;
+        host.BeginNow(now);
+        return null;
+    }
+
+    private void Announce(Instant now, ClusterConfiguration configuration)
+    {
+        if (_store.Written != _announced && now.Micros >= _nextAnnounce) _changed = true;
+        if (_changed)
+        {
+            _changed = false;
+            _announced = _store.Written;
+            _nextAnnounce = now.Micros + AnnounceIntervalMicros;
+            _facts.Announce();
+        }
+        foreach (var m in configuration.Members)
+            if (_peers[m.Id.Value].Owed is var owed && owed != 0 && _store.Identity.Seen.Saved >= owed) _facts.Announce(m.Id);
+    }
+
+    /// <summary>
+    /// Discards the directory, so that the member rejoins empty (storage.md §6.3). In a keyed group, operators must replace the member
+    /// instead.
+    /// </summary>
+    private DiskException? DiscardDirectory()
+    {
+        if (!KnownByDirectory && !_store.TryAbandonDirectory(_source)) return null; // something is being written: next turn
+        string line = $"{_store.DataDirectory} was an older copy of this member's data directory. " + (KnownByDirectory
+            ? "It has lost later votes, so this identity cannot be used again: create a new key in an empty directory, and replace the "
+                + "member with `quorate members approve`"
+            : "The other members continue without it. After a restart, this member starts with an empty directory "
+                + "and copies the data from them");
+        _eventLog.Log(LogEvent.OlderCopy, 3, line);
+        return new DiskException(KnownByDirectory ? DiskFailure.Broken : DiskFailure.OlderCopy, line);
+    }
+
+    private void CheckPeer(in Sender from, in DirectoryFact fact, ulong life, Instant now)
+    {
+        ref var p = ref _peers[from.Id.Value];
+        var known = _store.Identity.Seen.Of(from.Id);
+        bool same = known is { } k && k.Directory == from.Directory, sameLife = same && known!.Value.Run == fact.Run
+            && known.Value.Incarnation == life;
+        var applied = _sessions?.Table.PositionOf(from.Id.Value) ?? default; // covers starts that happened while this member was down
+        bool older = _votes && ((applied.Directory == from.Directory && applied.Run > fact.Run)
+            || (same && !sameLife && IsBehind(fact, known!.Value)));
+#if MUTANTS
+        if (Mutants.On(Mutant.OlderCopyBelieved)) older = false;
+        if (Mutants.On(Mutant.CopiesKnownByRunsAlone)) older = same && fact.Run < known!.Value.Run;
+#endif
+        bool isNew = older != p.IsOlder || life != p.ProcessNonce;
+        if (older != p.IsOlder) LogStaleChange(from.Id, older);
+        (p.IsOlder, p.ProcessNonce) = (older, life);
+        if (older)
+        {
+            if (isNew) _facts.Announce(from.Id); // only once, or two stale members would answer each other forever
+            return;
+        }
+        bool save = !sameLife || (known!.Value.Written != fact.Written && now.Micros - p.SavedAt >= SaveMicros);
+        if (save) p.SavedAt = now.Micros;
+        _store.Identity.Seen.Set(new SeenDirectory(from.Id, from.Directory, fact.Run, life, fact.Written), save);
+        if (!sameLife) p.Owed = _store.Identity.Seen.Version;
+    }
+
+    /// <summary>
+    /// Determines whether a start is stale. A valid start has a higher run number and everything that was durable before.
+    /// </summary>
+    private static bool IsBehind(in DirectoryFact fact, in SeenDirectory known) => fact.Run <= known.Run || fact.WrittenAtStart < known.Written;
+
+    private void LogStaleChange(ReplicaId peer, bool older) => _eventLog.Log(LogEvent.OlderCopy, older ? 3 : 1, older
+        ? $"the data directory of member {peer.Value} is an older copy: it has lost later votes, so its messages are ignored. Start that "
+            + "member with an empty directory, or restore all members together"
+        : $"the data directory of member {peer.Value} is no longer an older copy");
+
+    /// <summary>Returns false while this member's directory is stale.</summary>
+    private bool CheckSelf(Instant now, ClusterConfiguration configuration)
+    {
+        var (count, witness) = Witnesses(configuration);
+        if (count < QuorumSystem.Witnesses(configuration))
+        {
+            _olderSince = Instant.Never;
+            return true;
+        }
+        if (_olderSince == Instant.Never) _olderSince = now.Micros;
+        if (!_staleLogged) _eventLog.Log(LogEvent.OlderCopy, 3,
+            $"{_store.DataDirectory} is an older copy of this member's data directory: member {witness.Value} has seen a newer one. This "
+                + "member has lost later votes, so it does not participate in the cluster");
+        _staleLogged = true;
+        if (now.Micros - _olderSince < ConfirmMicros) return false;
+        if (Membership.HasQuorum(configuration, new IntactPeers(this))) _discards = true;
+        else if (now.Micros - _olderSince >= AdviceDelayMicros && !_adviceLogged)
+        {
+            _adviceLogged = true;
+            _eventLog.Log(LogEvent.OlderCopy, 3, string.Create(CultureInfo.InvariantCulture,
+                $"the other members are not a quorum, so {_store.DataDirectory} is not discarded automatically. Start the missing members, "
+                    + $"restore the newest copy of this directory, restore older copies at all members, or form a new cluster from the "
+                    + $"data of member {witness.Value}: quorate recover"));
+        }
+        return false;
+    }
+
+    /// <summary>
+    /// Counts the voters that have seen a newer directory of this member. A voter that is itself stale does not count, because all members
+    /// may have been restored together.
+    /// </summary>
+    private (int Count, ReplicaId First) Witnesses(ClusterConfiguration configuration)
+    {
+        var found = (Count: 0, First: ReplicaId.None);
+        foreach (var m in configuration.Members)
+        {
+            if (!m.Voter || m.Id == _self || _peers[m.Id.Value] is not { OfThis: AckState.Older, IsOlder: false }) continue;
+            if (found.Count++ == 0) found.First = m.Id;
+        }
+        return found;
+    }
+
+    /// <summary>
+    /// Determines whether the start check is complete: this member is a learner or a quorum by itself, every quorum with it includes a peer
+    /// that has answered, or the timeout has expired.
+    /// </summary>
+    private bool HasAsked(Instant now, ClusterConfiguration configuration)
+    {
+#if MUTANTS
+        if (Mutants.On(Mutant.BeganUnasked)) return true;
+#endif
+        if (!_votes || now.Micros - _began >= StartTimeoutMicros) return true;
+        return QuorumSystem.Reached(configuration, QuorumPhase.Election, new OnlyThis(this)) >= 1
+            || !HoldsQuorum(configuration, new NotAsked(this));
+    }
+
+    private static bool HoldsQuorum<T>(ClusterConfiguration configuration, in T some) where T : struct, IVoterValues =>
+        QuorumSystem.Reached(configuration, QuorumPhase.Election, some) >= 1
+        || QuorumSystem.Reached(configuration, QuorumPhase.Write, some) >= 1;
+
+    private readonly struct OnlyThis(StaleDirectoryDetector watch) : IVoterValues
+    {
+        public long ValueOf(ConfiguredMember voter) => voter.Id == watch._self ? 1 : 0;
+    }
+
+    private readonly struct NotAsked(StaleDirectoryDetector watch) : IVoterValues
+    {
+        public long ValueOf(ConfiguredMember voter) => voter.Id == watch._self
+            || watch._peers[voter.Id.Value].OfThis == AckState.None ? 1 : 0;
+    }
+
+    /// <summary>Selects the peers that are linked, participating and not stale.</summary>
+    private readonly struct IntactPeers(StaleDirectoryDetector watch) : IVoterValues
+    {
+        public long ValueOf(ConfiguredMember voter) =>
+            voter.Id != watch._self && !watch._peers[voter.Id.Value].IsOlder && watch._facts.IsLinked(voter.Id)
+            && watch._facts.Of(voter.Id) is { Directory: { Begun: true, IsOlder: false } } ? 1 : 0;
+    }
+}

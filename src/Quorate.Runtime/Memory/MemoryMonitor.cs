@@ -1,0 +1,169 @@
+using Quorate.Runtime.Replica;
+using Quorate.Runtime.Sessions;
+using Quorate.Wire;
+
+namespace Quorate.Runtime.Memory;
+
+/// <summary>
+/// Measures the data of a member against its budget, exchanges the level with the other members, and decides which new writes are refused
+/// (sessions.md §4.5). Only admission consults it: apply, recovery and gossip merges never do.
+/// </summary>
+internal sealed class MemoryMonitor(Member member)
+{
+    /// <summary>The pause between two measurements, for each partition that a measurement visits besides the root.</summary>
+    private const long MicrosPerPartition = 20;
+
+    /// <summary>At storage level memory, the log and up to two snapshots of a state are in the heap as well.</summary>
+    private const int CopiesInMemory = 3;
+
+    /// <summary>Above the budget, each turn runs one more step of compaction for so many bytes of growth, up to a limit.</summary>
+    private const int GrowthPerStep = 64 * 1024, MaxSteps = 32;
+
+    private readonly ReplayLimit _replay = new(member);
+    private readonly MemoryGauge _gauge = new(member.Options.Memory);
+    private readonly MemoryLevel[] _reported = new MemoryLevel[256];
+    private int _fullPeers;
+    private long _measureAt, _held;
+    private bool _isCompacting;
+
+    public MemoryLimits Limits => member.Options.Memory;
+
+    /// <summary>Bytes that count against the budget of this member.</summary>
+    public long Used => _gauge.Used;
+
+    public MemoryLevel Level => _gauge.Level;
+
+    public bool IsAnyFull => _fullPeers > 0 || Level >= MemoryLevel.Full;
+
+    /// <summary>The number of writes that this member has refused since it started.</summary>
+    public long Refused { get; private set; }
+
+    /// <summary>Only compaction needs turns of its own: usage changes in turns that happen anyway.</summary>
+    public long NextWake => _isCompacting ? _measureAt : Instant.Never;
+
+    /// <summary>Gets the level of a member. A member that is unreachable, or whose release has no budget, counts as normal.</summary>
+    public MemoryLevel LevelOf(ReplicaId id) => id == member.Options.Self ? Level
+        : _reported[id.Value] is not MemoryLevel.Normal and var level && member.Mesh.IsUp(id) ? level : MemoryLevel.Normal;
+
+    /// <summary>Decides whether a new write may be accepted, and counts it if not.</summary>
+    /// <param name="need">What the write needs.</param>
+    /// <param name="replicas">The members that would store it.</param>
+    /// <returns>The error message, or <see langword="null"/> if the write is accepted.</returns>
+    public string? Refuse(CapacityNeed need, ClusterConfiguration replicas)
+    {
+        var full = FullReplica(need, replicas);
+        if (full.IsNone) return null;
+        Refused++;
+        return need == CapacityNeed.Data
+            ? $"the memory budget of member {full.Value} is used up, so writes that add data are refused: delete data or raise memoryBudget"
+            : $"the memory budget of member {full.Value} and its reserve are used up: release locks, delete data or raise memoryBudget";
+    }
+
+    /// <summary>Finds a reachable replica that has no memory for such a write. Returns none if all have.</summary>
+    public ReplicaId FullReplica(CapacityNeed need, ClusterConfiguration replicas)
+    {
+        if (need == CapacityNeed.None || !IsAnyFull) return ReplicaId.None;
+        var refusing = need == CapacityNeed.Data ? MemoryLevel.Full : MemoryLevel.Exhausted;
+        Mutants.Swap(Mutant.MemoryHasNoReserve, ref refusing, MemoryLevel.Full);
+        if (Level >= refusing) return member.Options.Self;
+        // In a Byzantine group, the reports of faulty members alone must not stop writes.
+        int doubted = member.Options.Group is null ? 0 : (replicas.VoterCount - 1) / 3;
+        Mutants.Swap(Mutant.MemoryOfPeersIgnored, ref doubted, int.MaxValue);
+        foreach (var replica in replicas.Members)
+            if (LevelOf(replica.Id) >= refusing && doubted-- == 0) return replica.Id;
+        return ReplicaId.None;
+    }
+
+    /// <summary>Describes each member whose budget is nearly or completely used up, for the status.</summary>
+    public IEnumerable<string> Warnings()
+    {
+        foreach (var m in member.Sessions.Configuration.Members)
+        {
+            var level = LevelOf(m.Id);
+            if (level == MemoryLevel.Normal) continue;
+            string usage = m.Id == member.Options.Self ? $" ({MemoryLimits.Text(Used)} of {MemoryLimits.Text(Limits.Data)})" : "";
+            yield return $"the memory budget of member {m.Id.Value} is {(level == MemoryLevel.High ? "nearly " : "")}used up{usage}: "
+                + EffectOf(level);
+        }
+    }
+
+    private static string EffectOf(MemoryLevel level) => level switch
+    {
+        MemoryLevel.High => "writes that add data will be refused at the limit",
+        MemoryLevel.Full => "writes that add data are refused",
+        _ => "the reserve is used up too, so new locks and queue takes are refused as well",
+    };
+
+    /// <summary>Records the level that another member has announced. A link that goes down resets it to normal.</summary>
+    public void OnReport(ReplicaId peer, MemoryLevel level)
+    {
+        _fullPeers += (level >= MemoryLevel.Full ? 1 : 0) - (_reported[peer.Value] >= MemoryLevel.Full ? 1 : 0);
+        _reported[peer.Value] = level;
+    }
+
+    /// <summary>Runs once per turn, after entries were applied.</summary>
+    public void Poll(Instant now)
+    {
+        if (now.Micros < _measureAt) return;
+        _measureAt = now.Micros + (member.Groups?.All.Count ?? 0) * MicrosPerPartition;
+        var use = Measure();
+        _isCompacting |= use.Held > Limits.Data / 2;
+        long steps = use.Held > Limits.Data ? Math.Clamp((use.Held - _held) / GrowthPerStep, 1, MaxSteps) : 1;
+        for (_held = use.Held; steps > 0 && _isCompacting; steps--) _isCompacting = Compact();
+        use = _replay.Check(use);
+        var before = Level;
+        if (!_gauge.Update(use)) return;
+        Log(before);
+        member.Facts.Announce(Level);
+    }
+
+    private MemoryUse Measure()
+    {
+        long logs = member.Store.Journal.ExcessBytes + (member.Groups?.ExcessLogBytes ?? 0);
+        var use = Measure(member.Sessions, member.Host!, member.Store.Journal.IsInMemory) + new MemoryUse(logs, logs, 0);
+        if (member.Groups is not { } groups) return use;
+        for (int i = 0; i < groups.All.Count; i++)
+            use += Measure(groups.All[i].Sessions, groups.All[i].Host!, groups.IsInMemory(groups.All[i]));
+        return groups.Gossip is { } gossip ? use + gossip.Memory : use;
+    }
+
+    private MemoryUse Measure(SessionHost sessions, ReplicaHost host, bool isInMemory)
+    {
+        sessions.Memory = this;
+        long table = (long)sessions.SessionCount * MemoryLimits.SessionBytes;
+        long files = isInMemory ? CopiesInMemory * sessions.Machine.EncodedBytes : 0;
+        var use = new MemoryUse(table + files, table + files, table);
+        if (sessions.Machine is IMeasuredState state) use += state.Memory;
+        host.Peak.Observe(use.Live);
+        return use;
+    }
+
+    /// <summary>Runs one step in the first state that needs one.</summary>
+    private bool Compact()
+    {
+#if MUTANTS
+        if (Mutants.On(Mutant.MemoryNeverCompacted)) return false;
+#endif
+        if (Compact(member.Sessions)) return true;
+        if (member.Groups is not { } groups) return false;
+        for (int i = 0; i < groups.All.Count; i++)
+            if (groups.All[i].Guarded(0, static (partition, _) => Compact(partition.Sessions), false)) return true;
+        return groups.Gossip?.Compact() == true;
+    }
+
+    private static bool Compact(SessionHost sessions) => sessions.Machine is IMeasuredState state && state.Compact();
+
+    private void Log(MemoryLevel before)
+    {
+        string usage = $"data uses {MemoryLimits.Text(Used)} of the memory budget of {MemoryLimits.Text(Limits.Data)}";
+        if (Level < before)
+        {
+            string accepted = before < MemoryLevel.Full ? "" : Level == MemoryLevel.Full ? ": locks are granted again"
+                : ": this member has memory for writes again";
+            member.Notes.Log(LogEvent.MemoryAgain, 1, usage + accepted);
+            return;
+        }
+        member.Notes.Log(LogEvent.NoMemory, Level == MemoryLevel.High ? 2 : 3,
+            $"{usage}: {EffectOf(Level)}. Delete data or raise memoryBudget");
+    }
+}

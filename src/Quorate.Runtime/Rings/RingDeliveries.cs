@@ -1,0 +1,133 @@
+using Quorate.Runtime.Replica;
+
+namespace Quorate.Runtime.Rings;
+
+/// <summary>
+/// Passes the deliveries of a standalone ring to its listeners, and stores nothing. Each message carries its sender and sequence number, so
+/// that the sender recognizes its own.
+/// </summary>
+internal sealed class RingDeliveries(ReplicaId self) : IReplicaState
+{
+    private const int HeadBytes = 1 + 8;
+    private readonly SortedDictionary<long, Action<bool>> _waiting = [];
+    private readonly List<Action<RingDelivery>> _listeners = [];
+    private long _lastMessage;
+    private RingDelivery? _transitional;
+
+    /// <summary>Gets the configuration of the current ring, or <see langword="null"/> before the first one.</summary>
+    public RingDelivery? Ring { get; private set; }
+
+    /// <summary>Messages delivered, and configurations.</summary>
+    public long Messages { get; private set; }
+    public long Configurations { get; private set; }
+    public int Waiting => _waiting.Count;
+
+    public long AppliedIndex { get; private set; }
+    public ulong AppliedTerm { get; private set; }
+    public List<Proposal> Proposals { get; } = [];
+    public long AnsweredUpTo => 0;
+    public bool LowSpace { get; set; }
+    public bool MayPrepare { get; set; } = true;
+    public long NextWake => Instant.Never;
+
+    /// <summary>
+    /// Submits a message. The answer is true once it is delivered here, or false if it was refused because too many are pending.
+    /// </summary>
+    public void Send(ReadOnlySpan<byte> message, Action<bool> answer)
+    {
+        var w = new ByteWriter(HeadBytes + message.Length);
+        w.Byte(self.Value);
+        w.Int64(++_lastMessage);
+        w.Bytes(message);
+        _waiting.Add(_lastMessage, answer);
+        Proposals.Add(new Proposal(-_lastMessage, ProposalKind.Command, Payload.Of(w.Written.ToArray())));
+    }
+
+    /// <summary>Adds a listener, and immediately sends it the current configuration.</summary>
+    public void Listen(Action<RingDelivery> listener)
+    {
+        _listeners.Add(listener);
+        if (Ring is { } ring) listener(ring);
+        if (_transitional is { } goingOn) listener(goingOn);
+    }
+
+    public void Leave(Action<RingDelivery> listener) => _listeners.Remove(listener);
+
+    public void Apply(in EntryView entry)
+    {
+        Invariant.That(entry.Index == AppliedIndex + 1, "ApplyInOrder", $"delivery {entry.Index} after {AppliedIndex}");
+        (AppliedIndex, AppliedTerm) = (entry.Index, entry.Term);
+        if (entry.Kind == EntryKind.Configuration) Change(entry);
+        else if (entry.Payload.Length >= HeadBytes) Deliver(entry.Payload);
+    }
+
+    public void OnAnswer(long proposal, AnswerKind answer, long position, in Payload result)
+    {
+        if (_waiting.Remove(-proposal, out var waiting)) waiting(false);
+    }
+
+    private void Change(in EntryView entry)
+    {
+        var present = ClusterConfiguration.Decode(entry.Payload)!;
+        var members = present.Members.Select(m => m.Id).ToArray();
+        Configurations++;
+        if (present.Outgoing.Length > 0)
+        {
+            Notify(_transitional = new RingDelivery(DeliveryKind.Transitional, Ring!.Ring, members));
+            return;
+        }
+        _transitional = null;
+        Ring = new RingDelivery(DeliveryKind.Ring, new RingName(members[0], present.Members[0].Directory, entry.Term), members);
+        Notify(Ring);
+    }
+
+    private void Deliver(ReadOnlySpan<byte> payload)
+    {
+        var r = new ByteReader(payload);
+        var from = new ReplicaId(r.Byte());
+        long number = r.Int64();
+        Messages++;
+        if (_listeners.Count > 0) Notify(new RingDelivery(DeliveryKind.Message, Ring!.Ring, [], from, payload[HeadBytes..].ToArray()));
+        if (from == self && _waiting.Remove(number, out var answer)) answer(true);
+    }
+
+    private void Notify(RingDelivery delivery)
+    {
+        foreach (var listener in _listeners) listener(delivery);
+    }
+
+    public void Begin(ClusterConfiguration formed) { }
+
+    public void OnStatus(in ReplicaStatus standing) { }
+
+    public void TakeProposals() { }
+
+    public void EndApply() { }
+
+    public void EndTurn() { }
+
+    // A ring alone remembers nothing: what the host asks for its snapshots is empty.
+
+    public bool HasApplied(ReplicaId member, long index) => true;
+
+    public IReadOnlyList<Payload>? Records => null;
+    public ulong Digest => 0;
+    public long EncodedBytes => 0;
+    public long RowCount => 0;
+
+    public void BeginSnapshot(ByteWriter first, ByteWriter second) { }
+
+    public bool WriteSnapshotSlice(int bytes, ByteWriter into) => true;
+
+    public void AbandonSnapshot() { }
+
+    public void BeginInstall() { }
+
+    public void BeginRestore() { }
+
+    public bool RestoreSlice(ReadOnlySpan<byte> slice, ref ConfigurationAt? configuration) => true;
+
+    public bool EndRestore() => true;
+
+    public void EndInstall(in SnapshotIdentity snapshot, ConfigurationAt configuration) { }
+}

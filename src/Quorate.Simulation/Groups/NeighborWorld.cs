@@ -1,0 +1,285 @@
+using Quorate.Runtime;
+using Quorate.Runtime.Membership;
+using Quorate.Simulation.Checkers;
+using Quorate.Simulation.Network;
+using Quorate.Simulation.Served;
+using Quorate.Simulation.Time;
+using Quorate.Wire;
+
+namespace Quorate.Simulation.Groups;
+
+/// <summary>
+/// Tests isolation between partitions. A few members share a group's partitions, each with a writing client. The only faults are those that
+/// a test injects into one partition, and the others must keep serving (partitions.md §5). The common member and state checks also apply.
+/// </summary>
+internal sealed class NeighborWorld : IMemberWorld
+{
+    /// <summary>The rule that a planted breach names.</summary>
+    public const string Planted = "PlantedHere";
+
+    private const string Name = "shop";
+    private const long Timeout = 60_000_000;
+    private readonly List<SimMember> _members = [];
+    private readonly List<Neighbor> _clients = [];
+    private readonly MemberChecker _checker;
+    private readonly SortedDictionary<int, DigestChecker> _digests = [];
+    private readonly HashSet<(int Member, int Partition)> _breaks = [];
+    private IReadOnlyList<(ReplicaId Id, string Address)> _listed;
+    private Prng _seeds;
+    private GroupOperator? _operator;
+
+    public NeighborWorld(int members, ulong seed = 1, Action<string>? line = null)
+    {
+        var trace = new Trace(line);
+        _seeds = new Prng(seed);
+        Fabric = new SimFabric(Schedule, seed, trace);
+        _checker = new MemberChecker(trace, Digests);
+        for (int i = 1; i <= members; i++) _members.Add(new SimMember(this, i, NewClock(), new SimDisk(_seeds.Next()), _seeds.Next()));
+        _listed = _members.ConvertAll(m => (new ReplicaId((byte)m.Number), m.PeerAddress));
+    }
+
+    public Schedule Schedule { get; } = new();
+    public SimFabric Fabric { get; }
+    public DigestChecker Digests { get; } = new();
+    public long SnapshotBytes { get; init; } = 64 * 1024;
+    public long TrailingBytes { get; init; } = 32 * 1024;
+    public long RecentBytes { get; init; } = 128 * 1024;
+
+    public IReadOnlyList<SimMember> Members => _members;
+
+    /// <summary>One for each partition, in their order.</summary>
+    public IReadOnlyList<Neighbor> Clients => _clients;
+
+    /// <summary>To which member a client is connected.</summary>
+    public SimMember MemberOf(Neighbor client) => _members.Find(m => m.ClientAddress == client.Server)!;
+
+    /// <summary>What members said, each line behind the member's number.</summary>
+    public List<string> Notes { get; } = [];
+
+    /// <summary>What the member knows that has the newest state of the root.</summary>
+    public GroupRow? Group => _members.Where(static m => m is { Alive: true, Member.Groups: not null })
+        .Select(static m => m.Member.Groups!.Catalog).MaxBy(static c => c.Version) is { Groups: [var group, ..] } ? group : null;
+
+    /// <summary>Gets the operator's client, which exists after <see cref="Start"/>.</summary>
+    public GroupOperator Operator => _operator!;
+
+    /// <summary>Creates the machine of a client that knows the present members.</summary>
+    public ScriptedCaller NewCaller(string name) =>
+        new(Fabric, _members.ConvertAll(static m => m.ClientAddress), NewClock(), name, _seeds.Next());
+
+    /// <summary>Starts all members and the operator's client.</summary>
+    public void Start()
+    {
+        foreach (var member in _members) member.Start();
+        _operator = new GroupOperator(Fabric, _members.ConvertAll(static m => m.ClientAddress), NewClock());
+    }
+
+    /// <summary>The root forms, and the group with a client in each of its partitions; returns when all have written.</summary>
+    public void Form(int partitions, string protocol = "raft", int replicas = 0, string storage = GroupRow.Disk)
+    {
+        Start();
+        var servers = _members.ConvertAll(static m => m.ClientAddress);
+        Operator.Create(Name, protocol, partitions, replicas, storage);
+        Until(() => Group is { State: GroupState.Listed }, "the group is there");
+        foreach (var p in Group!.Partitions) _clients.Add(new Neighbor(Fabric, servers, NewClock(), p.Number) { AtOnce = 1 });
+        Until(() => _clients.TrueForAll(static c => c.Written > 0), "every partition serves");
+    }
+
+    public void Delete() => _operator!.Delete(Name);
+
+    /// <summary>The group goes with all that it has, and another one gets its name.</summary>
+    public void Recreate()
+    {
+        long before = Group!.Partitions[^1].Number;
+        Delete();
+        Until(() => Group is null, "its name is free");
+        _operator!.Create(Name, "raft", 1);
+        Until(() => Group is { State: GroupState.Listed } next && next.Partitions[0].Number > before, "the next group is there");
+    }
+
+    /// <summary>
+    /// All members restart, and the root's entry that made the group is damaged at most of them. An operator accepts that it is lost, and
+    /// everything above it goes, too. No snapshot may have been taken since.
+    /// </summary>
+    public void LoseCatalog()
+    {
+        foreach (var client in _clients) client.AtOnce = 0;
+        Run(500_000); // a batch that is the last one could be a torn write
+        foreach (var member in _members) member.Kill();
+        _checker.Reset(); // other entries come to the positions of those that are lost
+        var damaged = _members.GetRange(0, _members.Count / 2 + 1);
+        foreach (var member in damaged)
+        {
+            string path = member.Disk.Paths.First(p => p.EndsWith(".segment", StringComparison.Ordinal)
+                && member.Disk.Peek(p).AsSpan().IndexOf("shop"u8) >= 0);
+            member.Disk.FlipBit(path, member.Disk.Peek(path).AsSpan().IndexOf("shop"u8));
+            member.Start();
+        }
+        Until(() => damaged.TrueForAll(static m => m.Marked > 0), "the damage is known");
+        foreach (var member in damaged)
+        {
+            long[] lost = [.. member.Store!.Damage.Where(static d => d.Partition == 0).SelectMany(static d => Indexes(d.First, d.Last))];
+            member.Member.Host!.AcceptLoss(member.Now, lost, static (_, _) => { });
+            member.WakeAfter(1);
+        }
+        Until(() => damaged.Exists(static m => m.Member.Sessions.Leading), "the root goes on");
+        foreach (var member in _members.Except(damaged)) member.Start();
+        Until(() => _members.TrueForAll(static m => m.Member.Sessions.Serving && m.Member.Groups!.Catalog.Groups.Count == 0),
+            "all have forgotten the group");
+        _operator = new GroupOperator(Fabric, _members.ConvertAll(static m => m.ClientAddress), NewClock());
+        foreach (var client in _clients) (client.AtOnce, client.PauseMicros) = (1, 50_000);
+    }
+
+    /// <summary>An operator removes this member from the cluster, and says so again until it is done.</summary>
+    public void Remove(SimMember gone)
+    {
+        var id = new ReplicaId((byte)gone.Number);
+        bool isDone = false;
+        Until(() =>
+        {
+            if (_members.Find(static m => m.Alive && m.Member.Sessions.Leading) is not { } leader) return false;
+            if (leader.Member.Groups!.Drains.DrainForRemoval(id) is null)
+                leader.Member.Membership.Change(MembershipChange.Remove, id, "", reason => isDone |= reason is null);
+            leader.WakeAfter(1);
+            return isDone;
+        }, $"n{gone.Number} is removed");
+    }
+
+    /// <summary>Starts a new member, adds it to the cluster and gives it its vote.</summary>
+    public SimMember Add()
+    {
+        var added = AddLearner();
+        Until(() => Ask(MembershipChange.Promote, added) is null, $"n{added.Number} votes");
+        return added;
+    }
+
+    /// <summary>Starts a new member and adds it to the cluster without a vote.</summary>
+    /// <param name="configure">Runs before the member's first start.</param>
+    public SimMember AddLearner(Action<SimMember>? configure = null)
+    {
+        var added = new SimMember(this, _members.Count + 1, NewClock(), new SimDisk(_seeds.Next()), _seeds.Next());
+        _members.Add(added);
+        _listed = _members.ConvertAll(m => (new ReplicaId((byte)m.Number), m.PeerAddress));
+        Until(() => Ask(MembershipChange.Add, added) is null, $"n{added.Number} is added");
+        configure?.Invoke(added);
+        added.Start();
+        return added;
+    }
+
+    /// <summary>Asks the root's leader for a change of the members, and runs until it answers.</summary>
+    /// <returns>The refusal, or <see langword="null"/> if the change is done.</returns>
+    public string? Ask(MembershipChange change, SimMember of)
+    {
+        Until(() => _members.Exists(Leads), "the root has a leader");
+        var leader = _members.Find(Leads)!;
+        (bool IsThere, string? Text) answer = default;
+        leader.Member.Change(change, new ReplicaId((byte)of.Number), of.PeerAddress, reason => answer = (true, reason));
+        leader.WakeAfter(1);
+        Until(() => answer.IsThere, "the leader answers");
+        return answer.Text;
+        static bool Leads(SimMember m) => m.Alive && m.Member.Sessions.Leading;
+    }
+
+    private static IEnumerable<long> Indexes(long first, long last)
+    {
+        for (long i = first; i <= last; i++) yield return i;
+    }
+
+    /// <summary>A group with this name begins, or cannot.</summary>
+    public GroupRow Make(string name)
+    {
+        _operator!.Create(name, "raft", 1);
+        Until(() => Group is { } group && group.Name == name && (group.State == GroupState.Listed || group.Trouble.Length > 0),
+            "it is made");
+        return Group!;
+    }
+
+    /// <summary>One bit flips in the newest record of this partition, at a member that is down.</summary>
+    public static void Damage(SimMember member, int partition)
+    {
+        foreach (string path in member.Disk.Paths.Where(static p => p.EndsWith(".segment", StringComparison.Ordinal)))
+        {
+            int at = member.Disk.Peek(path).AsSpan().LastIndexOf(Neighbor.NameOf(partition));
+            if (at < 0) continue;
+            member.Disk.FlipBit(path, at);
+            return;
+        }
+        throw new BreachException("SeesEnough", $"n{member.Number} has no record of partition {partition}");
+    }
+
+    /// <summary>The client of this partition.</summary>
+    public Neighbor ClientOf(int partition) => _clients.Find(c => c.Partition == partition)!;
+
+    public SimMember LeaderOf(int partition) =>
+        _members.Find(m => m.Alive && m.Member.Groups!.Find(partition) is { Status.Role: Role.Leader })
+        ?? throw new BreachException("SomebodyLeads", $"partition {partition}");
+
+    /// <summary>The next entry that this member applies there breaks a rule, and so in each of its lives until it is mended.</summary>
+    public void Break(SimMember member, int partition) => _breaks.Add((member.Number, partition));
+
+    public void Repair(SimMember member, int partition) => _breaks.Remove((member.Number, partition));
+
+    public void Run(long micros)
+    {
+        long until = Schedule.NowMicros + micros;
+        while (Schedule.Step(until))
+        {
+        }
+    }
+
+    public void Until(Func<bool> isSo, string what, long stepMicros = 5_000)
+    {
+        long deadline = Schedule.NowMicros + Timeout;
+        while (!isSo())
+        {
+            if (Schedule.NowMicros >= deadline) throw new BreachException("Progress", $"it never came to that: {what}; {Describe()}");
+            Run(stepMicros);
+        }
+    }
+
+    /// <summary>All partitions but these acknowledge so many writes more.</summary>
+    public void OthersWrite(int writes, params int[] but)
+    {
+        var others = _clients.FindAll(c => !but.Contains(c.Partition));
+        var from = others.ConvertAll(static c => c.Written);
+        Until(() => !others.Where((c, i) => c.Written < from[i] + writes).Any(), $"all partitions but {string.Join(", ", but)} write");
+    }
+
+    public IReadOnlyList<(ReplicaId Id, string Address)> ListedFor(SimMember member) => _listed;
+
+    public DigestChecker DigestsOf(int partition)
+    {
+        if (!_digests.TryGetValue(partition, out var digests)) _digests.Add(partition, digests = new DigestChecker());
+        return digests;
+    }
+
+    public void OnLogged(SimMember member, int level, string text)
+    {
+        if (Fabric.Trace.Verbose) Fabric.Trace.Line(Schedule.NowMicros, "n" + member.Number, text);
+        if (level > 0) Notes.Add($"n{member.Number} {text}");
+    }
+
+    public void OnApplied(SimMember member, int partition, long index)
+    {
+        if (_breaks.Contains((member.Number, partition))) throw new InvariantException(Planted, $"at index {index}");
+    }
+
+    public void OnBroken(SimMember member, int partition, Exception broken)
+    {
+        if (broken is not InvariantException { Name: Planted }) System.Runtime.ExceptionServices.ExceptionDispatchInfo.Throw(broken);
+    }
+
+    public void OnTurn(SimMember member) => _checker.After(member, Schedule.NowMicros);
+
+    public void OnStopped(SimMember member) => member.Kill();
+
+    private SimClock NewClock() => new(_seeds.Below(1L << 40), 0, 1_700_000_000_000);
+
+    private string Describe() => string.Join("; ", _clients.Select(static c => $"{c.Partition}: {c.Written} written"))
+        + string.Concat(_members.Where(static m => m.Alive).Select(static m =>
+            $"; n{m.Number} {m.Disk.UsedBytes} bytes, {m.Store!.Journal.Segments}, " +
+            string.Join(", ", m.Member.Groups!.All.Select(Describe))));
+
+    private static string Describe(Partition p) =>
+        $"{p.Number} {p.Status.Role} t{p.Status.Term} applied {p.Sessions.AppliedIndex}{(p.Sessions.Serving ? ", serving" : "")}";
+}

@@ -1,0 +1,106 @@
+#if MUTANTS
+using System.Globalization;
+using Quorate.Simulation.Explore;
+using Quorate.Simulation.Scenarios;
+
+namespace Quorate.Simulation.Planted;
+
+/// <summary>The result of trying to detect a planted bug.</summary>
+/// <param name="Bug">Which.</param>
+/// <param name="By">The way that caught it, or null.</param>
+/// <param name="Broken">The promise that broke, or what a play said.</param>
+/// <param name="Seed">The seed that caught it; 0 for a play.</param>
+/// <param name="Seeds">Seeds that were needed; 1 for a play.</param>
+/// <param name="Honest">What the true code broke in the very same world: null, or the hunt says nothing.</param>
+internal sealed record DetectionResult(PlantedBug Bug, DetectionMethod? By, string? Broken, ulong Seed, int Seeds, string? Honest);
+
+/// <summary>Verifies that a planted bug is detected: a simulation or scenario must fail with the bug and pass without it.</summary>
+internal static class MutantDetector
+{
+    /// <summary>The default options, with the usual length of the fault phase.</summary>
+    public static SimOptions Options { get; } = new();
+
+    /// <summary>
+    /// Tries the detection methods in order until one succeeds. With <paramref name="seenFirst"/>, the recorded seed is tried first.
+    /// </summary>
+    public static DetectionResult Run(PlantedBug bug, bool seenFirst, Func<bool> stopped)
+    {
+        var mutant = Enum.Parse<Mutant>(bug.Name);
+        foreach (var method in bug.Methods)
+        {
+            var caught = method.Tool switch
+            {
+                DetectionTool.Core => Seeds(bug, method, mutant, Options with { World = WorldKind.Core }, seenFirst, stopped),
+                DetectionTool.Served => Seeds(bug, method, mutant, Options with { World = WorldKind.Served }, seenFirst, stopped),
+                DetectionTool.Typed => Seeds(bug, method, mutant, Typed(method.Name), seenFirst, stopped),
+                DetectionTool.Queues =>
+                    Seeds(bug, method, mutant, Options with { World = WorldKind.Queues, FaultMicros = 6_000_000 }, seenFirst, stopped),
+                DetectionTool.Groups =>
+                    Seeds(bug, method, mutant, Options with { World = WorldKind.Groups, FaultMicros = 6_000_000 }, seenFirst, stopped),
+                DetectionTool.Cas => Seeds(bug, method, mutant, Options with { World = WorldKind.Cas, FaultMicros = 2_000_000 }, seenFirst, stopped),
+                DetectionTool.Pbft => Seeds(bug, method, mutant, Options with { World = WorldKind.Pbft }, seenFirst, stopped),
+                DetectionTool.Backup => Seeds(bug, method, mutant, Options with { Protocol = "primary-backup" }, seenFirst, stopped),
+                DetectionTool.Swim => Seeds(bug, method, mutant, Options with { World = WorldKind.Swim }, seenFirst, stopped),
+                DetectionTool.Commit => Seeds(bug, method, mutant, Commit(method.Name), seenFirst, stopped),
+                DetectionTool.Convergent => Seeds(bug, method, mutant, Options with { World = WorldKind.Convergent }, seenFirst, stopped),
+                DetectionTool.Tree => Seeds(bug, method, mutant, Options with { World = WorldKind.Tree }, seenFirst, stopped),
+                DetectionTool.Play => RunScenario(bug, method, mutant),
+                DetectionTool.Explorer => Explore(bug, method, mutant),
+                _ => null,
+            };
+            if (caught is not null) return caught;
+            if (stopped()) break;
+        }
+        return new DetectionResult(bug, null, null, 0, 0, null);
+    }
+
+    private static SimOptions Commit(string protocol) => Options with { World = WorldKind.Commit, Protocol = protocol };
+
+    private static SimOptions Typed(string protocol) => Options with
+    {
+        World = WorldKind.Typed, FaultMicros = 8_000_000, Protocol = protocol.Length > 0 ? protocol : Options.Protocol,
+    };
+
+    private static DetectionResult? Seeds(PlantedBug bug, DetectionMethod method, Mutant mutant, SimOptions options, bool seenFirst, Func<bool> stopped)
+    {
+        bool seen = seenFirst && method.Seen > 0;
+        for (int i = seen ? 0 : 1; i <= method.Bound && !stopped(); i++)
+        {
+            ulong seed = (ulong)(i == 0 ? method.Seen : i);
+            if (SimRun.Run(seed, options with { Mutant = mutant }).Broken is not { } broken) continue;
+            return new DetectionResult(bug, method, broken, seed, Math.Max(i, 1), i == 0 ? null : Honest(seed, options));
+        }
+        return null;
+    }
+
+    /// <summary>
+    /// Returns the invariant that fails without the planted bug, if any. Recorded seeds skip this check, because they have already passed
+    /// it.
+    /// </summary>
+    private static string? Honest(ulong seed, SimOptions options)
+    {
+        var honest = SimRun.Run(seed, options);
+        return honest.Broken is null ? null : $"{honest.Broken}: {honest.Detail}";
+    }
+
+    private static DetectionResult? RunScenario(PlantedBug bug, DetectionMethod method, Mutant mutant)
+    {
+        string script = PlantedBugCatalog.Text($"plays/{method.Name}.txt");
+        Mutants.Planted = mutant;
+        var (_, broken) = Scenario.Run(script);
+        Mutants.Planted = Mutant.None;
+        if (broken is null) return null;
+        var (_, honest) = Scenario.Run(script);
+        return new DetectionResult(bug, method, broken.Split('\n')[0], 0, 1, honest);
+    }
+
+    private static DetectionResult? Explore(PlantedBug bug, DetectionMethod method, Mutant mutant)
+    {
+        var bounds = new ExploreBounds { Proposals = method.Bound, Timeouts = method.Seen, States = 400_000 };
+        var found = new Explorer(bounds) { Mutant = mutant }.Run();
+        if (found.Broken is null) return null;
+        var honest = new Explorer(bounds with { Depth = found.Reached.Depth }).Run();
+        return new DetectionResult(bug, method, string.Create(CultureInfo.InvariantCulture, $"{found.Broken} at depth {found.Trace.Count}"), 0, 1, honest.Detail);
+    }
+}
+#endif

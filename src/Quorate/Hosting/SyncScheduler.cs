@@ -1,0 +1,34 @@
+using Quorate.Runtime;
+using Quorate.Runtime.Signatures.Cryptography;
+using Quorate.Storage.FileSystem;
+
+namespace Quorate.Hosting;
+
+/// <summary>
+/// Chooses the thread that syncs a batch. After a turn with one or two requests the event loop syncs, which avoids waking another thread.
+/// Under load the journal's thread syncs one batch while the next accumulates (DESIGN §4).
+/// </summary>
+/// <param name="member">The member.</param>
+/// <param name="frontends">The frontends, which count requests.</param>
+/// <param name="disk">The disk.</param>
+/// <param name="signatures">The signing threads, to which the same choice applies; null in groups without keys.</param>
+internal sealed class SyncScheduler(Member member, MemberFrontends frontends, FileDisk disk, SignatureThreads? signatures)
+{
+    private const int MaxInlineSignatures = 6, MaxInlineWindowBytes = 1024;
+    private long _requests, _frames;
+
+    /// <summary>Called once per turn, before the member is polled.</summary>
+    public void Choose()
+    {
+        long requests = frontends.Received, frames = member.Mesh.FramesReceived;
+        disk.MaySyncHere = requests - _requests <= 2 && frames - _frames <= 4;
+        if (signatures is not null)
+        {
+            // PBFT needs several consecutive syncs per decision, so the event loop must not block on them while more than a few writes
+            // wait.
+            disk.MaySyncHere &= member.Sessions.WindowBytes <= MaxInlineWindowBytes;
+            signatures.InlineBudget = disk.MaySyncHere ? MaxInlineSignatures : 0;
+        }
+        (_requests, _frames) = (requests, frames);
+    }
+}

@@ -1,0 +1,60 @@
+using Microsoft.AspNetCore.Http;
+using Quorate.Client;
+
+namespace Quorate.Http.Data;
+
+/// <summary>Runs data request handlers with a concurrency limit, which bounds their memory, and maps exceptions to status codes.</summary>
+/// <param name="max">The maximum number of concurrent requests.</param>
+internal sealed class DataRequestRunner(int max)
+{
+    private int _running;
+
+    public RequestDelegate Wrap(RequestDelegate answer) => context => RunAsync(context, answer);
+
+    /// <param name="context">The request.</param>
+    /// <param name="answer">The handler.</param>
+    /// <param name="unavailable">Sends a response with the reason instead of a 503; null to send the 503.</param>
+    public async Task RunAsync(HttpContext context, RequestDelegate answer, Func<HttpContext, string, Task>? unavailable = null)
+    {
+        try
+        {
+            if (Interlocked.Increment(ref _running) <= max) await answer(context).ConfigureAwait(false);
+            else await RefuseAsync(context, 503, $"too many concurrent requests (limit {max}): nothing happened; try again", unavailable)
+                .ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
+        {
+            context.Abort(); // the caller has disconnected
+        }
+        catch (Exception error) when (StatusCodeOf(error) is { } code)
+        {
+            await RefuseAsync(context, code, error.Message.ReplaceLineEndings(" "), unavailable).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _running);
+        }
+    }
+
+    /// <summary>Returns null for an unexpected exception, which is left to the HTTP server.</summary>
+    private static int? StatusCodeOf(Exception error) => error switch
+    {
+        BadHttpRequestException bad => bad.StatusCode,
+        ObjectDisposedException or QuorateUnavailableException => 503,
+        QuorateNotAllowedException => 503, // a member of an older release does not accept this member's login
+        NoGroupException => 404,
+        GossipGroupException => 400,
+        QuorateOutcomeUnknownException => 504,
+        QuorateException => 502,
+        FormatException or ArgumentException or InvalidOperationException => 400,
+        _ => null,
+    };
+
+    private static Task RefuseAsync(HttpContext context, int code, string reason, Func<HttpContext, string, Task>? unavailable)
+    {
+        if (!context.Response.HasStarted)
+            return code == 503 && unavailable is not null ? unavailable(context, reason) : Reply.ErrorAsync(context, code, reason);
+        context.Abort(); // the response has started, so aborting is the only way to report the failure
+        return Task.CompletedTask;
+    }
+}
