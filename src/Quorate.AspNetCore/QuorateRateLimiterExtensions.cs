@@ -48,7 +48,8 @@ public static class QuorateRateLimiterExtensions
             QueueLimit = options.QueueLimit, QueueProcessingOrder = options.QueueProcessingOrder,
         };
         var map = group.GetMap<string, byte[]>(Map);
-        return new SharedRateLimiter((map as ConnectedMap<string, byte[]>)?.FailingFast(BlockingMap.DefaultTimeout) ?? map, name, copy, outage);
+        return new SharedRateLimiter((map as ConnectedMap<string, byte[]>)?.FailingFast(BlockingMap.DefaultTimeout) ?? map, name, copy,
+            outage);
     }
 }
 

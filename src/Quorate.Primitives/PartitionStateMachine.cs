@@ -19,7 +19,8 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
     /// <param name="own">Functions of users' own primitives, by their kind.</param>
     /// <param name="views">Of the protocol primary-backup.</param>
     /// <param name="limits">The limits of the row store; by default those of the product.</param>
-    public PartitionStateMachine(TreeOptions? options = null, IEventLog? eventLog = null, IReadOnlyDictionary<string, CustomFunction>? own = null,
+    public PartitionStateMachine(TreeOptions? options = null, IEventLog? eventLog = null,
+        IReadOnlyDictionary<string, CustomFunction>? own = null,
         IViewRules? views = null, RowStoreLimits? limits = null)
         : this(new DataTree(options, eventLog), new RowStore(PrimitiveKinds.All(own, views), limits))
     {

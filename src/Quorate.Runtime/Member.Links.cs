@@ -39,7 +39,8 @@ internal sealed partial class Member : IMeshHandler
                 _memory?.OnReport(from.Id, fact.Memory);
                 _kind.OnFacts(from.Id, fact);
                 return true;
-            case FrameKind.Protocol or FrameKind.Session or FrameKind.Partition when _staleDirectories?.IsOlder(from.Id) == true: return true;
+            case FrameKind.Protocol or FrameKind.Session or FrameKind.Partition when _staleDirectories?.IsOlder(from.Id) == true:
+                return true;
             default: return _kind.OnFrame(_now, from, kind, body);
         }
     }

@@ -126,7 +126,8 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     private void StartFacts(PeerFact own)
     {
         _facts = new PeerFacts(_mesh!, own with { Labels = _options.Labels, HttpLogin = _options.HttpLogin });
-        _facts.StaleDirectories = _staleDirectories = new StaleDirectoryDetector(_kind.State as SessionHost, _store!, Seed, _facts, Notes, own.ProcessNonce)
+        _facts.StaleDirectories = _staleDirectories = new StaleDirectoryDetector(_kind.State as SessionHost, _store!, Seed, _facts, Notes,
+            own.ProcessNonce)
         {
             KnownByDirectory = _options.Storage.Prepared,
         };

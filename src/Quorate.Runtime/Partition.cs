@@ -9,7 +9,8 @@ namespace Quorate.Runtime;
 /// One replicated log at one member, with its replica, its client sessions and their frontend. A member holds the root, which is partition
 /// 0, and partitions of groups. The owner polls each partition and does the work that they share.
 /// </summary>
-internal sealed partial class Partition(int number, SessionHost sessions, IFrontend frontend, Membership.Membership membership, PeerRuns linked)
+internal sealed partial class Partition(int number, SessionHost sessions, IFrontend frontend, Membership.Membership membership,
+    PeerRuns linked)
 {
     /// <summary>
     /// Gets the interval to which the timers of all led partitions are aligned, so that their heartbeats share one packet (partitions.md

@@ -78,7 +78,8 @@ internal sealed partial class MemberStore
         string path = StorePaths.Identity(MappedRoot), assignments = StorePaths.Assignments(MappedFolder);
         var identity = (_disk.Exists(path) ? IdentityFile.Open(disk, path) : null)
             ?? throw new StorageRefusal($"{path} is missing or damaged");
-        string? missing = identity.Directory != Identity.Mapped ? $"{path} belongs to another directory id" : _disk.Exists(assignments) ? null
+        string? missing = identity.Directory != Identity.Mapped ? $"{path} belongs to another directory id" : _disk.Exists(assignments)
+            ? null
             : $"{assignments} is missing";
         if (identity.Begun && missing is null) return identity;
         bool isBegun = identity.Begun;

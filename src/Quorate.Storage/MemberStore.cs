@@ -183,7 +183,8 @@ internal sealed partial class MemberStore : IDisposable
     }
 
     private static StorageRefusal SoleReplicaError(StorageDamage d) =>
-        new($"{d.Description}: file {d.File}, offset {d.Offset}. No other member has this partition. Delete its group and create it again, " +
+        new($"{d.Description}: file {d.File}, offset {d.Offset}. No other member has this partition. Delete its group and create it again, "
+            +
             "or restore this member's entire data directory from a backup");
 
     private static StorageRefusal SoleVoterError(StorageDamage d) =>
@@ -389,7 +390,8 @@ internal sealed partial class MemberStore : IDisposable
         var assignments = recovery.Assignments.All;
         Mutants.Swap(Mutant.FirstListForgotten, ref assignments, []);
         foreach (var assignment in assignments)
-            if (assignment.State != AssignmentState.Over && !known.Exists(k => k.Item1 == assignment.Partition)) known.Add((assignment.Partition, assignment.Formed));
+            if (assignment.State != AssignmentState.Over && !known.Exists(k => k.Item1 == assignment.Partition))
+                known.Add((assignment.Partition, assignment.Formed));
         return known;
     }
 }

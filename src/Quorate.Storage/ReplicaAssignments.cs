@@ -20,7 +20,8 @@ internal enum AssignmentState : byte
 /// <param name="Protocol">The protocol's name, as in the settings.</param>
 /// <param name="Epoch">The epoch in which its versions start.</param>
 /// <param name="Formed">The initial configuration, at index 0 of its log. A replica that has lost it must not vote.</param>
-internal sealed record ReplicaAssignment(int Partition, AssignmentState State, string Group, string Protocol, uint Epoch, ClusterConfiguration Formed)
+internal sealed record ReplicaAssignment(int Partition, AssignmentState State, string Group, string Protocol, uint Epoch,
+    ClusterConfiguration Formed)
 {
     /// <summary>As <see cref="StorageOptions.EntriesAreVotes"/>, for its log.</summary>
     public bool EntriesAreVotes { get; init; }
@@ -141,7 +142,8 @@ internal sealed class ReplicaAssignments
 }
 
 /// <summary>Writes one version of the replica assignments.</summary>
-internal sealed class SaveAssignmentsWork(string folder, byte[] bytes, long version) : ReplaceFileWork(folder, StorePaths.Assignments(folder), bytes)
+internal sealed class SaveAssignmentsWork(string folder, byte[] bytes, long version)
+    : ReplaceFileWork(folder, StorePaths.Assignments(folder), bytes)
 {
     public long Version { get; } = version;
 }

@@ -73,7 +73,8 @@ internal sealed partial class Mesh
     {
         if (peer.Out is { Stage: LinkStage.Connecting or LinkStage.Handshaking } dial && _now >= dial.Deadline)
         {
-            SetDownReason(peer, dial.Stage == LinkStage.Connecting ? LinkReasons.NoAnswer : "it accepts the connection but does not answer");
+            SetDownReason(peer,
+                dial.Stage == LinkStage.Connecting ? LinkReasons.NoAnswer : "it accepts the connection but does not answer");
             DropOutgoing(peer);
             ScheduleRedial(peer);
         }

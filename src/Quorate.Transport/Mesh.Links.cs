@@ -40,12 +40,14 @@ internal sealed partial class Mesh
     {
         int at = Array.IndexOf(peer.Listed, peer.Address);
         if (at + 1 < peer.Listed.Length) return peer.Listed[at + 1];
-        return AdvertisedAddress(peer) is { } told && Array.IndexOf(peer.Listed, told) < 0 ? told : peer.Listed.Length == 0 ? null : peer.Listed[0];
+        return AdvertisedAddress(peer) is { } told && Array.IndexOf(peer.Listed, told) < 0 ? told : peer.Listed.Length == 0 ? null
+            : peer.Listed[0];
     }
 
     /// <summary>Gets the address that a connected peer of this cluster advertises, or null.</summary>
     private string? AdvertisedAddress(Peer peer) =>
-        peer.In?.RemoteHandshake is { Cluster: not 0, Address.Length: > 0 } theirs && theirs.Cluster == _identity.ClusterId ? theirs.Address : null;
+        peer.In?.RemoteHandshake is { Cluster: not 0, Address.Length: > 0 } theirs && theirs.Cluster == _identity.ClusterId ? theirs.Address
+            : null;
 
     internal void SendHello(OutgoingLink link, Connection connection)
     {

@@ -78,7 +78,8 @@ internal sealed partial class Mesh
     internal void OnSealedWelcome(OutgoingLink link, ReadOnlySpan<byte> body)
     {
         int read = ReadSealed(body, out var handshake, out var card);
-        if (_keys is null || read != body.Length - ProofBytes || !HandshakeMessage.TryRead(handshake, _identity.FormatNumber, out var theirs))
+        if (_keys is null || read != body.Length - ProofBytes
+            || !HandshakeMessage.TryRead(handshake, _identity.FormatNumber, out var theirs))
             Reject(link, "sent an invalid handshake response");
         else if (IsExpected(link.Peer, theirs))
         {

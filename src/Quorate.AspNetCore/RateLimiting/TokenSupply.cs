@@ -87,7 +87,8 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
         int[] others;
         lock (_gate)
         {
-            _prefetch = now - _fetchedAt < PrefetchLifetime.TotalMicroseconds / 2 ? Math.Min(2 * _prefetch + 1, options.TokenLimit) : _prefetch / 4;
+            _prefetch = now - _fetchedAt < PrefetchLifetime.TotalMicroseconds / 2 ? Math.Min(2 * _prefetch + 1, options.TokenLimit)
+                : _prefetch / 4;
             (own, _held, ahead, others, _fetchedAt) = (_held, 0, _prefetch, [.. _wanted], now);
         }
         try

@@ -66,7 +66,8 @@ internal sealed class ClientCommandOptions
     {
         try
         {
-            if (SharedClient is { } kept && parsed.GetResult(_servers) is null or { Implicit: true }) return await work(kept).ConfigureAwait(false);
+            if (SharedClient is { } kept && parsed.GetResult(_servers) is null or { Implicit: true })
+                return await work(kept).ConfigureAwait(false);
             // What others see as the holder of a lock: which process on which machine.
             string name = string.Create(CultureInfo.InvariantCulture, $"{Environment.MachineName}, process {Environment.ProcessId}");
             var options =

@@ -124,7 +124,8 @@ internal static class GroupsCommand
         return Labels.Parse(text, isChoice: true, out string reason) is null ? throw new CommandException("--label: " + reason) : text;
     }
 
-    private const string DataLossWarning = "warning: with asynchronous replication, a primary failure may lose up to 10,000 acknowledged writes, "
+    private const string DataLossWarning =
+        "warning: with asynchronous replication, a primary failure may lose up to 10,000 acknowledged writes, "
         + "and loses every lock and session of that partition. Two clients may then briefly hold the same lock: use fencing tokens, which "
         + "are never reused";
 

@@ -27,7 +27,8 @@ internal static class GroupsSetCommand
             // A call with a token waits through any outage, so an unreachable cluster must be reported first.
             await client.ConnectAsync(CancellationToken.None).WaitAsync(cancelled).ConfigureAwait(false);
             var change = client.Groups.SetReplicasAsync(group, count, cancelled);
-            await GroupsCommand.ReportWhileAsync(change, () => DescribeProgressAsync(client, group, cancelled), cancelled).ConfigureAwait(false);
+            await GroupsCommand.ReportWhileAsync(change, () => DescribeProgressAsync(client, group, cancelled),
+                cancelled).ConfigureAwait(false);
             if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteNumber("replicas", count));
             else if (count == 0) Console.WriteLine($"the group {group} follows the cluster size, up to 3 replicas");
             else Console.WriteLine($"the group {group} has {count} {(count == 1 ? "replica" : "replicas")}");
@@ -43,6 +44,7 @@ internal static class GroupsSetCommand
     private static async Task<string> DescribeProgressAsync(QuorateClient client, string name, CancellationToken cancelled)
     {
         var group = (await client.Groups.ListAsync(cancelled).ConfigureAwait(false)).FirstOrDefault(g => g.Name == name);
-        return $"waiting for the partitions of {name}" + (group is { Trouble.Length: > 0 } ? ": " + DataOutput.Sanitize(group.Trouble) : "");
+        return $"waiting for the partitions of {name}"
+            + (group is { Trouble.Length: > 0 } ? ": " + DataOutput.Sanitize(group.Trouble) : "");
     }
 }

@@ -143,7 +143,8 @@ internal static class MapCommand
     /// <param name="command">Gets the options and what it does.</param>
     /// <param name="name">Which map.</param>
     /// <param name="work">Answers with the exit code.</param>
-    private static Command WithAction(Command command, Argument<string> name, Func<TextMap, ParseResult, bool, CancellationToken, Task<int>> work)
+    private static Command WithAction(Command command, Argument<string> name,
+        Func<TextMap, ParseResult, bool, CancellationToken, Task<int>> work)
     {
         var options = new ClientCommandOptions(command, hasGroup: true);
         var keyType = AddKeyType(command, RecordedType);

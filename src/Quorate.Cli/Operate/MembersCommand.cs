@@ -28,7 +28,8 @@ internal static class MembersCommand
         command.Subcommands.Add(Add(http));
         command.Subcommands.Add(CommandWithId("promote", "Promote a learner that has caught up to a voter.", http));
         command.Subcommands.Add(Remove(http));
-        command.Subcommands.Add(CommandWithId("keep", "Cancel a removal that is still moving replicas. The member can hold replicas again.", http));
+        command.Subcommands.Add(
+            CommandWithId("keep", "Cancel a removal that is still moving replicas. The member can hold replicas again.", http));
         command.Subcommands.Add(Voters(http));
         command.Subcommands.Add(Approve(http));
         command.Subcommands.Add(Keys(http));

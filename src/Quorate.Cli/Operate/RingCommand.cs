@@ -23,7 +23,8 @@ internal static class RingCommand
                 { http, json };
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
-            if (MemberHttpClient.Parse(parsed.GetValue(http)!) is not [var member]) throw new CommandException("--http: specify exactly one member");
+            if (MemberHttpClient.Parse(parsed.GetValue(http)!) is not [var member])
+                throw new CommandException("--http: specify exactly one member");
             var handler = new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(3) };
             using var client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
             var where = member.UriOf("/ring");
@@ -80,7 +81,8 @@ internal static class RingCommand
             while (Console.In.ReadLine() is { } line)
             {
                 var (code, body) = Post(client, where, line, key);
-                if (key is null && (key = MemberHttpClient.RequiredOperatorKey(code, body)) is not null) (code, body) = Post(client, where, line, key);
+                if (key is null && (key = MemberHttpClient.RequiredOperatorKey(code, body)) is not null)
+                    (code, body) = Post(client, where, line, key);
                 if (code != HttpStatusCode.OK) Program.Fail($"not sent: {body.Trim()}");
             }
         }

@@ -70,7 +70,8 @@ internal static class ShellCommand
     /// <summary>Creates the shell's command tree, which contains only commands that contact a running cluster.</summary>
     private static Command Root() => Program.WithExamples(new Command("quorate", "Commands for a running cluster.")
     {
-        new System.CommandLine.Help.HelpOption(), MapCommand.Create(), CounterCommand.Create(), LockCommand.Create(), HolderCommand.Create(),
+        new System.CommandLine.Help.HelpOption(), MapCommand.Create(), CounterCommand.Create(), LockCommand.Create(),
+            HolderCommand.Create(),
         MessageCommands.Publish(), MessageCommands.Subscribe(),
         StatusCommand.Create(), MembersCommand.Create(), GroupsCommand.Create(), RingCommand.Create(), TransferCommand.Create(),
     }, ExamplesOf);

@@ -33,8 +33,10 @@ internal static class PartitionChoice
         foreach (var partition in all.Where(p => numbers.Length == 0 || numbers.Contains(p.Row.Number)))
         {
             string head = string.Create(CultureInfo.InvariantCulture, $"partition {partition.Row.Number} of {name}");
-            string? reason = LostQuorum.Validate(survivor, partition) ?? (numbers.Length == 0 ? ValidateLastCopy(survivor, partition) : null);
-            if (reason is not null && numbers.Length > 0) throw new CommandException($"{head} is not recovered: {reason}. Nothing was changed");
+            string? reason = LostQuorum.Validate(survivor, partition)
+                ?? (numbers.Length == 0 ? ValidateLastCopy(survivor, partition) : null);
+            if (reason is not null && numbers.Length > 0)
+                throw new CommandException($"{head} is not recovered: {reason}. Nothing was changed");
             if (reason is null) chosen.Add(partition);
             Console.WriteLine(reason is not null ? $"{head} stays as it is: {reason}"
                 : $"{head} has lost its quorum; last write here: {RecoverText.Time(partition.Copy!.Sessions.Table.LogTimeMillis)}");

@@ -61,7 +61,8 @@ internal static class RecoverCommand
             if (parsed.GetValue(storage) is { } level) CommandException.ThrowIfNotAllowed(["disk", "mapped"], "--storage", level);
             long token = parsed.GetValue(above);
             CheckAbove(token, parsed.GetValue(high));
-            var request = new RecoveryRequest(Path.GetFullPath(parsed.GetValue(data)!), [.. parsed.GetValue(also)!.Select(Path.GetFullPath)],
+            var request = new RecoveryRequest(Path.GetFullPath(parsed.GetValue(data)!),
+                [.. parsed.GetValue(also)!.Select(Path.GetFullPath)],
                 parsed.GetValue(storage) is { } named ? Enum.Parse<StorageLevel>(named, ignoreCase: true) : null,
                 parsed.GetValue(damage), parsed.GetValue(empty), parsed.GetValue(yes), token)
             {

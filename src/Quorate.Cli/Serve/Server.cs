@@ -50,7 +50,8 @@ internal static class Server
         var http = options.Http is "" or "none" ? (HttpEndpoint?)null : HttpEndpoint.Parse(options.Http, out _);
         if (http is { } address && Listening.Refusal("http", address.Address) is { } refusal) throw new CommandException(refusal);
         var certificates = http is { Tls: true } ? ReadCertificates(options) : null;
-        using var look = certificates is null ? null : new Timer(_ => certificates.CheckForChanges(), null, s_reloadInterval, s_reloadInterval);
+        using var look = certificates is null ? null
+            : new Timer(_ => certificates.CheckForChanges(), null, s_reloadInterval, s_reloadInterval);
         var log = new ServeLog(options);
         var member = Create(options, log);
         var (life, notes) = (MemberRunner.Of(member).Lifecycle, MemberRunner.Of(member).EventLog);
@@ -58,7 +59,8 @@ internal static class Server
         await using var stopping = asked.Register(() => life.Stopping(interrupt.Reason));
         using var pid = PidFile.Write(options.PidFile);
         // The HTTP server starts in parallel with the member.
-        var opening = http is { } at ? Task.Run(() => HttpServer.StartAsync(at, answer, certificates, notes), CancellationToken.None) : null;
+        var opening = http is { } at ? Task.Run(() => HttpServer.StartAsync(at, answer, certificates, notes), CancellationToken.None)
+            : null;
         HttpServer? side = null;
         Exception? ended;
         try

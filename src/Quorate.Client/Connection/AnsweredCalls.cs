@@ -16,7 +16,8 @@ internal sealed class AnsweredCalls(ClientLoop loop)
     private AnsweredTurn? _turn;
 
     /// <summary>When <see cref="Dispatch"/> must be called at the latest.</summary>
-    public long NextWake => _turn is not null ? 0 : _dispatched.TryPeek(out var oldest) ? oldest.DispatchedAt + MaxDelayMicros : Instant.Never;
+    public long NextWake =>
+        _turn is not null ? 0 : _dispatched.TryPeek(out var oldest) ? oldest.DispatchedAt + MaxDelayMicros : Instant.Never;
 
     public void Add(IThreadPoolWorkItem call)
     {

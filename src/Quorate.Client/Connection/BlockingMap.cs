@@ -22,7 +22,8 @@ internal sealed class BlockingMap
     {
         var connected = client as ConnectedClient ?? throw new NotSupportedException(
             $"{client.GetType()} does not support synchronous calls. In tests, use QuorateInMemory.Start() instead.");
-        _rows = (connected.GetGroup(group) as ConnectedGroup ?? connected.DefaultGroup).RowsOf(PrimitiveKind.Map, name).FailingFast(timeout);
+        _rows = (connected.GetGroup(group) as ConnectedGroup ?? connected.DefaultGroup).RowsOf(PrimitiveKind.Map,
+            name).FailingFast(timeout);
     }
 
     /// <summary>Begins a call whose bytes start with the key. What is written after it is the value.</summary>

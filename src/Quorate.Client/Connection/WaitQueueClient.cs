@@ -9,7 +9,8 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
     private static readonly Func<GrantWaiter, Grant> s_shared = static place => new SharedGrant(place);
     private static readonly Func<GrantWaiter, Grant> s_leadership = static place => new HeldLeadership(place);
 
-    private readonly string _acquire = operations + ".acquire", _holders = operations + ".get_holders", _downgrade = operations + ".downgrade";
+    private readonly string _acquire = operations + ".acquire", _holders = operations + ".get_holders",
+        _downgrade = operations + ".downgrade";
 
     public string Name => name;
 
@@ -51,7 +52,8 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
         if (writer.Fence.Waiter is not { } held || held.Kind != kind || held.NameText != name)
             throw new ArgumentException($"The grant is not a write lock of \"{name}\" that this process holds.", nameof(writer));
         if (!held.TryHandOver(client)) throw new QuorateLostException($"The write lock \"{name}\" is no longer held.");
-        var place = new DowngradeWaiter(client, held) { CreateGrant = s_shared, IsShared = true, IsUnrepeatable = true, WaitsIndefinitely = true };
+        var place = new DowngradeWaiter(client, held) { CreateGrant = s_shared, IsShared = true, IsUnrepeatable = true,
+            WaitsIndefinitely = true };
         return (await place.EnterAsync(_downgrade, cancellationToken).ConfigureAwait(false))!;
     }
 
@@ -78,7 +80,8 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
         var place = new GrantWaiter(client, kind, name)
         {
             WaitDeadline = until, WaitsIndefinitely = isPatient, IsShared = isShared, Capacity = Capacity, Description = HolderName,
-            CreateGrant = kind == PrimitiveKind.Election ? s_leadership : isShared || kind == PrimitiveKind.Semaphore ? s_shared : s_exclusive,
+            CreateGrant = kind == PrimitiveKind.Election ? s_leadership : isShared || kind == PrimitiveKind.Semaphore ? s_shared
+                : s_exclusive,
         };
         return await place.EnterAsync(_acquire, cancellationToken).ConfigureAwait(false);
     }

@@ -145,7 +145,8 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
         if (r.Failed) return false;
         channel.Observe(version);
         if (!_follows.TryGetValue(id, out var follow)) return true;
-        (follow.IsConfirmed, follow.WasAnswered, follow.ReplyVersionAtConfirmation, follow.CompleteVersion) = (true, true, LastReplyVersion, version);
+        (follow.IsConfirmed, follow.WasAnswered, follow.ReplyVersionAtConfirmation, follow.CompleteVersion) = (true, true, LastReplyVersion,
+            version);
 #if MUTANTS
         if (Mutants.On(Mutant.FollowListsFirst)) continues = true;
 #endif

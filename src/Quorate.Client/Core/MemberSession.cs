@@ -299,7 +299,8 @@ internal sealed class MemberSession(
         LoginError = result == HandshakeResult.NotAllowed ? reason : "";
         Disconnect(reason.Length > 0 ? reason : result switch
         {
-            HandshakeResult.OtherVersion => $"the member does not support protocol version {TypedFrames.Version}; upgrade the member or the client",
+            HandshakeResult.OtherVersion =>
+                $"the member does not support protocol version {TypedFrames.Version}; upgrade the member or the client",
             HandshakeResult.NotYet => "a member of the cluster runs a release without typed primitives; upgrade all members",
             _ => "the member is not serving clients at the moment",
         });

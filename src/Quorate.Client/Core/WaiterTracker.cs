@@ -341,7 +341,8 @@ internal sealed class WaiterTracker(
     }
 
     /// <summary>Turns an exclusive entry into a shared one. It is dropped once the entry is released or lost.</summary>
-    private sealed class ShareCommand(WaiterTracker tracker, Waiter reader) : Command(reader.Kind, reader.Name, (byte)WaitQueueOperation.Share)
+    private sealed class ShareCommand(WaiterTracker tracker, Waiter reader)
+        : Command(reader.Kind, reader.Name, (byte)WaitQueueOperation.Share)
     {
         internal override bool IsWanted => reader.State == WaiterState.Held;
 

@@ -48,7 +48,8 @@ internal sealed class GossipClientConnection : ILoopClient
         if (1 + sizeof(long) + arguments.Length is > TypedFrames.MaxBytes and var bytes)
             throw new InvalidOperationException($"The request has {bytes} bytes. A gossip value must be smaller than 1 MiB.");
         var timeout = isWatching ? null : _client.OperationTimeout;
-        var call = new Request(this, kind, arguments) { WaitsIndefinitely = isWatching ? cancellationToken.CanBeCanceled : timeout is not null };
+        var call = new Request(this, kind,
+            arguments) { WaitsIndefinitely = isWatching ? cancellationToken.CanBeCanceled : timeout is not null };
         Post(() => _core.Submit(call));
         using var deadline = Deadline.After(timeout);
         using var expiring = deadline?.Token.UnsafeRegister(_ => Post(() => call.Expire(timeout!.Value)), null);

@@ -42,11 +42,13 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     public override QuorateSemaphore GetSemaphore(string name, int permits)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(permits);
-        return new ConnectedSemaphore(new WaitQueueClient(PartitionOf(name), PrimitiveKind.Semaphore, name, "semaphore") { Capacity = permits });
+        return new ConnectedSemaphore(
+            new WaitQueueClient(PartitionOf(name), PrimitiveKind.Semaphore, name, "semaphore") { Capacity = permits });
     }
 
     public override QuorateElection GetElection(string name, string? candidate = null) =>
-        new ConnectedElection(PartitionOf(name), new WaitQueueClient(PartitionOf(name), PrimitiveKind.Election, name, "election") { HolderName = candidate });
+        new ConnectedElection(PartitionOf(name),
+            new WaitQueueClient(PartitionOf(name), PrimitiveKind.Election, name, "election") { HolderName = candidate });
 
     public override QuorateMap<TKey, TValue> GetMap<TKey, TValue>(string name) =>
         new ConnectedMap<TKey, TValue>(PartitionOf(name), RowsOf(PrimitiveKind.Map, name), KeyFormats.Of<TKey>(), KeyRange.All);
@@ -99,7 +101,8 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     public override QuorateTopic<T> GetTopic<T>(string name, TopicKind kind) => kind switch
     {
         TopicKind.Ordered => GetTopic<T>(name),
-        TopicKind.Quick => new QuickTopic<T>(new ConnectedMessages(_client), ValidateName(Route is null ? name : $"{Name}/{ValidateName(name)}")),
+        TopicKind.Quick =>
+            new QuickTopic<T>(new ConnectedMessages(_client), ValidateName(Route is null ? name : $"{Name}/{ValidateName(name)}")),
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "Use Ordered or Quick."),
     };
 
@@ -140,7 +143,8 @@ internal sealed partial class ConnectedGroup : QuorateGroup
         ArgumentException.ThrowIfNullOrEmpty(name);
         int bytes = Encoding.UTF8.GetByteCount(name);
         if (bytes > PrimitiveRequest.MaxNameBytes)
-            throw new ArgumentException($"The name has {bytes} bytes in UTF-8. The limit is {PrimitiveRequest.MaxNameBytes}.", nameof(name));
+            throw new ArgumentException($"The name has {bytes} bytes in UTF-8. The limit is {PrimitiveRequest.MaxNameBytes}.",
+                nameof(name));
         return name;
     }
 }

@@ -11,7 +11,8 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
     /// <summary>The polling interval for a group that is being created or deleted.</summary>
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(ClientLimits.RouteRetryMicros / 1000.0);
 
-    private readonly DataRows _rows = new(client.DefaultGroup.PartitionOf(GroupRow.CatalogName), PrimitiveKind.Groups, GroupRow.CatalogName);
+    private readonly DataRows _rows = new(client.DefaultGroup.PartitionOf(GroupRow.CatalogName), PrimitiveKind.Groups,
+        GroupRow.CatalogName);
 
     public override async Task CreateAsync(string name, QuorateGroupOptions options, CancellationToken cancellationToken = default)
     {
@@ -20,7 +21,8 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         ArgumentException.ThrowIfNullOrEmpty(options.Protocol, nameof(options));
         ArgumentException.ThrowIfNullOrEmpty(options.Storage, nameof(options));
         ArgumentNullException.ThrowIfNull(options.Labels, nameof(options));
-        var labels = Labels.Parse(options.Labels, isChoice: true, out string reason) ?? throw new ArgumentException(reason, nameof(options));
+        var labels = Labels.Parse(options.Labels, isChoice: true, out string reason)
+            ?? throw new ArgumentException(reason, nameof(options));
         long until = Deadline(cancellationToken);
         await WaitWhileAsync(name, static g => g.State == GroupState.Leaving, until, cancellationToken).ConfigureAwait(false);
         var call = _rows.Client.Calls.Begin(_rows);

@@ -78,7 +78,8 @@ internal sealed class LeaderTracker
         if (r.Failed || entry.Token < _highest || entry.Token == 0) return; // a waiter, or older than the queried leader
         _highest = entry.Token;
         _key = key.ToArray();
-        _leader = new Holder(Encoding.UTF8.GetString(entry.Description), entry.Token, DateTimeOffset.FromUnixTimeMilliseconds(entry.SinceMillis));
+        _leader = new Holder(Encoding.UTF8.GetString(entry.Description), entry.Token,
+            DateTimeOffset.FromUnixTimeMilliseconds(entry.SinceMillis));
     }
 
     private bool IsChanged(Holder? leader)

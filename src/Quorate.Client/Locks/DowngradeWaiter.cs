@@ -3,7 +3,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>The waiter that downgrades a write lock. It is granted when the lock admits other readers.</summary>
-internal sealed class DowngradeWaiter(PartitionClient client, GrantWaiter writer) : GrantWaiter(client, PrimitiveKind.ReaderWriterLock, writer.NameText)
+internal sealed class DowngradeWaiter(PartitionClient client, GrantWaiter writer)
+    : GrantWaiter(client, PrimitiveKind.ReaderWriterLock, writer.NameText)
 {
     /// <summary>Takes over the writer's grant even if the call was canceled, because this waiter must then release it.</summary>
     protected override void Begin(PartitionSession at) => at.Core.Waiters.Share(writer, this);

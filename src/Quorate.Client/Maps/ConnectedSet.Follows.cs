@@ -72,5 +72,6 @@ internal sealed partial class ConnectedSet<T>
 internal sealed partial class ConnectedTree<T>
 {
     public override IAsyncEnumerable<MapChange<string, T>> WatchAsync(string path, CancellationToken cancellationToken = default) =>
-        new ConnectedMap<string, T>(client, rows, PathKeys.Instance, KeyRange.WithPrefix(PathKeys.Bytes(path))).WatchAsync(cancellationToken);
+        new ConnectedMap<string, T>(client, rows, PathKeys.Instance,
+            KeyRange.WithPrefix(PathKeys.Bytes(path))).WatchAsync(cancellationToken);
 }

@@ -12,7 +12,8 @@ internal sealed class ConnectedMembers(ConnectedClient client) : QuorateMembers
 {
     public override async Task<IReadOnlyList<QuoratePeer>> ListAsync(CancellationToken cancellationToken = default)
     {
-        var news = await client.DefaultGroup.PartitionOf(client.Name).WithTimeoutAsync("", token => AskAsync(0, 0, token), cancellationToken)
+        var news = await client.DefaultGroup.PartitionOf(client.Name).WithTimeoutAsync("", token => AskAsync(0, 0, token),
+            cancellationToken)
             .ConfigureAwait(false);
         return [.. news.Peers.OrderBy(static l => !l.IsMember).ThenBy(static l => l.Name, StringComparer.Ordinal)
             .ThenBy(static l => l.Id).Select(View)];

@@ -13,7 +13,8 @@ internal sealed class ConnectedBarrier(PartitionClient client, string name, int 
     {
         var place = new BarrierWaiter(client, name, participants)
         {
-            CreateGrant = static arrived => new SharedGrant(arrived), IsUnrepeatable = true, WaitsIndefinitely = cancellationToken.CanBeCanceled,
+            CreateGrant = static arrived => new SharedGrant(arrived), IsUnrepeatable = true,
+                WaitsIndefinitely = cancellationToken.CanBeCanceled,
         };
         var gone = await place.EnterAsync("barrier.signal_and_wait", cancellationToken).ConfigureAwait(false);
         _ = gone!.DisposeAsync().AsTask(); // removes the arrival; this never throws, and the caller need not wait for it
@@ -22,7 +23,8 @@ internal sealed class ConnectedBarrier(PartitionClient client, string name, int 
 }
 
 /// <summary>An arrival at a barrier. It is granted when the barrier opens.</summary>
-internal sealed class BarrierWaiter(PartitionClient client, string name, int participants) : GrantWaiter(client, PrimitiveKind.Barrier, name)
+internal sealed class BarrierWaiter(PartitionClient client, string name, int participants)
+    : GrantWaiter(client, PrimitiveKind.Barrier, name)
 {
     protected internal override void WriteJoin(ByteWriter into, string client) => into.Int32(participants);
 

@@ -40,7 +40,8 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
         await rows.WithoutTimeout().RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
         var place = new EnqueueWaiter(client, rows, capacity, value)
         {
-            View = rows, CreateGrant = static put => new SharedGrant(put), IsUnrepeatable = true, WaitsIndefinitely = cancellationToken.CanBeCanceled,
+            View = rows, CreateGrant = static put => new SharedGrant(put), IsUnrepeatable = true,
+                WaitsIndefinitely = cancellationToken.CanBeCanceled,
         };
         var room = await place.EnterAsync(rows.OperationName("enqueue"), cancellationToken).ConfigureAwait(false);
         if (room is null) return; // the item was added just before its wait was ended
@@ -71,7 +72,8 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
 }
 
 /// <summary>A producer that waits for capacity in a queue, with its item.</summary>
-internal sealed class EnqueueWaiter(PartitionClient client, DataRows rows, int capacity, byte[] value) : GrantWaiter(client, rows.Kind, rows.Name)
+internal sealed class EnqueueWaiter(PartitionClient client, DataRows rows, int capacity, byte[] value)
+    : GrantWaiter(client, rows.Kind, rows.Name)
 {
     /// <summary>Whether the item had been added when the waiter left, or null if that is unknown.</summary>
     private bool? _wasAdded;

@@ -132,7 +132,8 @@ internal sealed partial class ConnectedWorkQueue<T>
             if (item.Waiter.IsDone) return;
             if (item.Waiter.IsLost || either.IsCancellationRequested)
             {
-                client.LogWork(2, $"the work on item {item.Id} of {rows} returned after its token was canceled, so the item is not completed");
+                client.LogWork(2,
+                    $"the work on item {item.Id} of {rows} returned after its token was canceled, so the item is not completed");
                 stopping.ThrowIfCancellationRequested();
                 return;
             }

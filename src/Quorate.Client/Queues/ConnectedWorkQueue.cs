@@ -7,7 +7,8 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     : QuorateWorkQueue<T>
 {
     private readonly TakeTerms _terms =
-        new(part, ItemWaiter.ReservationMillis(options.MaxDuration), options.MaxAttempts, (long)Math.Ceiling(options.RetryDelay.TotalMilliseconds));
+        new(part, ItemWaiter.ReservationMillis(options.MaxDuration), options.MaxAttempts,
+            (long)Math.Ceiling(options.RetryDelay.TotalMilliseconds));
 
     public override string Name => rows.Name;
 
@@ -75,7 +76,8 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
             {
                 MaxHoldMicros = _terms.TtlMillis == 0 ? Instant.Never : (long)options.MaxDuration.TotalMicroseconds,
                 ReassignAfterMicros = _terms.TtlMillis * Instant.MicrosPerMilli,
-                View = rows, CreateGrant = taken => new HeldItem<T>(this, (ItemWaiter)taken), WaitsIndefinitely = cancellationToken.CanBeCanceled,
+                View = rows, CreateGrant = taken => new HeldItem<T>(this, (ItemWaiter)taken),
+                    WaitsIndefinitely = cancellationToken.CanBeCanceled,
             };
             var item = (HeldItem<T>)(await place.EnterAsync(rows.OperationName("take"), cancellationToken).ConfigureAwait(false))!;
             try

@@ -124,7 +124,8 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     {
         if (Fence is not { } fence) return call.Start(operation, told, cancellationToken);
         fence.ThrowIfLost(this);
-        return fence.IsRegistered ? call.Start(operation, told, cancellationToken) : RegisterFenceFirstAsync(call, operation, told, cancellationToken);
+        return fence.IsRegistered ? call.Start(operation, told, cancellationToken)
+            : RegisterFenceFirstAsync(call, operation, told, cancellationToken);
     }
 
     /// <summary>Gets whether the view is fenced by a grant that this process no longer holds.</summary>

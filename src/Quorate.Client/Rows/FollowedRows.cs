@@ -142,12 +142,15 @@ internal sealed class FollowedRows : IDisposable
         protected internal override void OnChange(ReadOnlySpan<byte> key, long version, bool isThere, ReadOnlySpan<byte> value) =>
             Rows.Receive(new RowEvent
             {
-                Kind = isThere ? RowEventKind.Present : RowEventKind.Removed, IsExisting = !HasBegun, Version = version, Key = key, Value = value,
+                Kind = isThere ? RowEventKind.Present
+                    : RowEventKind.Removed, IsExisting = !HasBegun, Version = version, Key = key, Value = value,
             });
 
-        protected internal override void OnConsistent(long version) => Rows.Receive(new RowEvent { Kind = RowEventKind.Complete, Version = version });
+        protected internal override void OnConsistent(long version) =>
+            Rows.Receive(new RowEvent { Kind = RowEventKind.Complete, Version = version });
 
-        protected internal override void OnMissed(long version) => Rows.Receive(new RowEvent { Kind = RowEventKind.Missed, Version = version });
+        protected internal override void OnMissed(long version) =>
+            Rows.Receive(new RowEvent { Kind = RowEventKind.Missed, Version = version });
 
         protected internal override void OnRefused(string reason) =>
             Rows.End(new InvalidOperationException($"The cluster rejected the watch: {reason}"));

@@ -69,7 +69,8 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
     }
 
     protected internal override void OnDelayed(string reason) =>
-        client.LogEntryLost($"a registered entry of {rows} expired with its session, and is restored when the members have space: {reason}");
+        client.LogEntryLost(
+            $"a registered entry of {rows} expired with its session, and is restored when the members have space: {reason}");
 
     protected internal override void OnEnded()
     {

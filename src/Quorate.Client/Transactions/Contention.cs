@@ -64,7 +64,8 @@ internal sealed class Contention(ReservationGate gate)
     public void Release()
     {
         if (Ticket != 0)
-            foreach (var share in _reserved) CrossPartitionTransactions.Observe(SendAsync(share, TransactionOperation.Release, Ticket, default));
+            foreach (var share in _reserved)
+                CrossPartitionTransactions.Observe(SendAsync(share, TransactionOperation.Release, Ticket, default));
         (Ticket, _ticketAttempts, _reserved) = (0, 0, []);
         _rows?.Clear();
     }

@@ -152,7 +152,8 @@ internal sealed class DirectLoad : IDisposable
             if (v.Kind == OutboxActionKind.Answer) answer = v.Result.Span.ToArray();
             if (v.Kind != OutboxActionKind.Send) continue;
             var to = v.To;
-            _members.Find(m => m.Identity.Id == to)?.Send(v.Message is ClientRequest request ? Signed(loadClient, request) : (PbftMessage)v.Message!);
+            _members.Find(m => m.Identity.Id == to)?.Send(v.Message is ClientRequest request ? Signed(loadClient, request)
+                : (PbftMessage)v.Message!);
         }
         loadClient.Outbox.Clear();
         if (loadClient.Core.IsBehind)

@@ -130,7 +130,8 @@ internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> tell)
         return new Loaded(rate, (after.Syncs - before.Syncs) / span, 1e6 * (after.Worked - before.Worked) / span / rate);
 
         async Task<(double Syncs, double Worked, long At)> CountAsync() =>
-            ((await members.MetricAsync(LocalBenchCluster.Syncs, cancelled).ConfigureAwait(false)).Average(), members.ProcessorSeconds().Sum(),
+            ((await members.MetricAsync(LocalBenchCluster.Syncs, cancelled).ConfigureAwait(false)).Average(),
+                members.ProcessorSeconds().Sum(),
                 Stopwatch.GetTimestamp());
     }
 

@@ -8,7 +8,8 @@ namespace Quorate.Lab.Sim;
 /// <summary>
 /// Runs a range of seeds in parallel and aggregates the results. A worker shrinks its own failure while the others continue.
 /// </summary>
-internal sealed class SimBatch(ulong from, ulong to, SimWorlds worlds, SimOptions options, SimFailures failures, CancellationToken cancelled)
+internal sealed class SimBatch(ulong from, ulong to, SimWorlds worlds, SimOptions options, SimFailures failures,
+    CancellationToken cancelled)
 {
     private readonly Lock _lock = new();
     private readonly Queue<string> _lines = [];

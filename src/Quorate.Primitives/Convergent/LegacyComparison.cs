@@ -130,7 +130,8 @@ internal sealed class LegacyComparison(ConvergentCore core, PeerState peer) : Pe
             var theirs = new SortedDictionary<ulong, uint>();
             for (int left = r.Count(sizeof(ulong) + sizeof(uint)); left > 0; left--) theirs[r.UInt64()] = r.UInt32();
             for (var entries = State.EntriesOf(leaf, []); entries.MoveNext();)
-                if (!theirs.Remove(entries.Hash, out uint print) || print != (uint)ConvergentState.FingerprintOf(entries.Hash, entries.Siblings))
+                if (!theirs.Remove(entries.Hash, out uint print)
+                    || print != (uint)ConvergentState.FingerprintOf(entries.Hash, entries.Siblings))
                     _differing.Enqueue(entries.Hash);
             foreach (ulong hash in theirs.Keys) _differing.Enqueue(hash);
         }

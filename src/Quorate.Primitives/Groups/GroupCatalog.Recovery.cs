@@ -33,7 +33,8 @@ internal sealed partial class GroupCatalog
         if (r.Failed) return AnswerCode.Invalid;
         Change(rows, group.State switch
         {
-            GroupState.Listed => group with { Trouble = "", Partitions = [.. group.Partitions.Select(p => RecoverPartition(rows, group, p, kept))] },
+            GroupState.Listed =>
+                group with { Trouble = "", Partitions = [.. group.Partitions.Select(p => RecoverPartition(rows, group, p, kept))] },
             GroupState.Leaving => group with { Partitions = [.. group.Partitions.Select(static p => p.Abandoned)] },
             _ => group with { Epoch = CatalogRows.HighestEpoch(rows, name) + 1 },
         });
@@ -58,7 +59,8 @@ internal sealed partial class GroupCatalog
         return AnswerCode.Done;
     }
 
-    private GroupPartition RecoverPartition(Rows rows, GroupRow group, GroupPartition at, Dictionary<int, (ClusterConfiguration, ulong)> kept)
+    private GroupPartition RecoverPartition(Rows rows, GroupRow group, GroupPartition at, Dictionary<int, (ClusterConfiguration,
+        ulong)> kept)
     {
         if (at.State == GroupState.Offered) return at with { Epoch = CatalogRows.HighestEpoch(rows, group.Name) + 1 };
         if (at.State != GroupState.Listed || !kept.TryGetValue(at.Number, out var copy)) return at.Abandoned;

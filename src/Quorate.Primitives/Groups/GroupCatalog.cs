@@ -230,7 +230,8 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
         if (group.Partitions[CatalogRows.IndexOf(group, partition)].StateIn(group) != GroupState.Leaving)
             throw new FunctionException($"partition {partition} belongs to the group \"{group.Name}\", which was not deleted");
         if (epoch > MaxEpoch) throw new FunctionException($"{epoch} is no epoch");
-        if ((RecordReport(group, partition, member, directory) ?? RecordEmptied(group, partition, member)) is not { } said) return AnswerCode.No;
+        if ((RecordReport(group, partition, member, directory) ?? RecordEmptied(group, partition, member)) is not { } said)
+            return AnswerCode.No;
         uint highest = CatalogRows.HighestEpoch(rows, group.Name), named = Math.Max(epoch, group.Epoch);
         if (named > highest) CatalogRows.PutEpoch(rows, group.Name, named);
         if (named > highest || !ReferenceEquals(said, group)) Change(rows, said);

@@ -24,7 +24,8 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
 
     private readonly ByteWriter _entry = new(128);
 
-    public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) => (WaitQueueOperation)operation switch
+    public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
+        (WaitQueueOperation)operation switch
     {
         WaitQueueOperation.Join => Join(ref arguments, rows, answer),
         WaitQueueOperation.Leave => Leave(arguments.Int64(), rows),

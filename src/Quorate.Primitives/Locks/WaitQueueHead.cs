@@ -27,7 +27,8 @@ internal record struct WaitQueueHead
     public static WaitQueueHead Read(ReadOnlySpan<byte> value)
     {
         var r = new ByteReader(value);
-        return new WaitQueueHead { Capacity = r.Int64(), Held = r.Int64(), Holders = r.Int64(), Waiting = r.Int64(), FirstWaiting = r.Int64() };
+        return new WaitQueueHead { Capacity = r.Int64(), Held = r.Int64(), Holders = r.Int64(), Waiting = r.Int64(),
+            FirstWaiting = r.Int64() };
     }
 
     public readonly void Write(Span<byte> into)

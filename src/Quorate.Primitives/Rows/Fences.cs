@@ -121,7 +121,8 @@ internal sealed class Fences
         var mark = _marks.Find(asker, KeyOf(fence)).GetValueOrDefault();
         AnswerCode? code = !mark.IsConfirmed || fence.Token > mark.Token ? null
             : fence.Token == mark.Token ? AnswerCode.Done : AnswerCode.Fenced;
-        return (code is not null && mark.WasHeld) || !FenceName.GroupOf(fence.Name).IsEmpty ? code : BareNames.CheckToken(fence, code, asker);
+        return (code is not null && mark.WasHeld) || !FenceName.GroupOf(fence.Name).IsEmpty ? code
+            : BareNames.CheckToken(fence, code, asker);
     }
 
     private UnconfirmedFenceException Unconfirmed(in FenceMark fence, Rows asker, bool isMark)

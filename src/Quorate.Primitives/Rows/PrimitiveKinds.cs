@@ -12,7 +12,8 @@ internal static class PrimitiveKinds
 {
     /// <param name="own">Users' own functions, by their kind.</param>
     /// <param name="views">Of the protocol primary-backup; null: no group has it.</param>
-    public static Dictionary<PrimitiveKind, IPrimitive> All(IReadOnlyDictionary<string, CustomFunction>? own = null, IViewRules? views = null)
+    public static Dictionary<PrimitiveKind, IPrimitive> All(IReadOnlyDictionary<string, CustomFunction>? own = null,
+        IViewRules? views = null)
     {
         var data = new KeyedData();
         var work = new WorkQueue();

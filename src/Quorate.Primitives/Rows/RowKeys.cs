@@ -41,7 +41,8 @@ internal static class RowKeys
 
     public static bool IsLock(ReadOnlySpan<byte> key) => key is [Internal, Lock, ..];
 
-    public static bool IsName(ReadOnlySpan<byte> name) => name.Length is > 0 and <= PrimitiveRequest.MaxNameBytes && !name.Contains((byte)0);
+    public static bool IsName(ReadOnlySpan<byte> name) =>
+        name.Length is > 0 and <= PrimitiveRequest.MaxNameBytes && !name.Contains((byte)0);
 
     /// <summary>What all keys of a primitive begin with.</summary>
     public static void WriteScope(ByteWriter into, PrimitiveKind kind, ReadOnlySpan<byte> name)

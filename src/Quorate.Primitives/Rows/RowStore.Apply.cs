@@ -31,7 +31,8 @@ internal sealed partial class RowStore
         if (r.Failed)
             throw new InvariantException("Space.Transaction", $"index {context.Index}: {transaction.Length} bytes are no transaction");
         if (!counts && !waits) Skip();
-        else if (counts && context.Session != 0) RecordAnswer(context, number, confirmed, changes || IsKeptUnchanged(answer) ? answer : default);
+        else if (counts && context.Session != 0)
+            RecordAnswer(context, number, confirmed, changes || IsKeptUnchanged(answer) ? answer : default);
         if (!context.WantsResult) return;
         result.Int64(number);
         if ((counts || waits) && answer.Length > 0) result.Bytes(answer);
@@ -146,7 +147,8 @@ internal sealed partial class RowStore
         return row;
     }
 
-    private void Change(int row, RowChanges what, ReadOnlySpan<byte> value, long version, long owner, RowFlags marks, RowExpiry end = default)
+    private void Change(int row, RowChanges what, ReadOnlySpan<byte> value, long version, long owner, RowFlags marks,
+        RowExpiry end = default)
     {
         BeforeChange(row);
         _digest -= FingerprintOf(row);
@@ -199,7 +201,8 @@ internal sealed partial class RowStore
         for (int count = batch.Length; count == batch.Length;)
         {
             count = 0;
-            for (var cursor = _rows.Seek(firstKey); count < batch.Length && _rows.At(cursor) is not 0 and var row; cursor = _rows.Next(cursor))
+            for (var cursor = _rows.Seek(firstKey); count < batch.Length
+                && _rows.At(cursor) is not 0 and var row; cursor = _rows.Next(cursor))
             {
                 if (!RowKeys.IsAnswerOf(_rows.Key(row), context.Session, out long kept) || kept > confirmed) break;
                 batch[count++] = row;

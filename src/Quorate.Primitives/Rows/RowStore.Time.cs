@@ -144,7 +144,8 @@ internal sealed partial class RowStore
         bool metLock = _resumeEnds != 0;
         var cursor = metLock ? _rows.SeekExpiring(_resumeEnds, _resumeKey.Written) : _rows.FirstExpiring;
         _resumeEnds = 0;
-        for (int max = MaxEnded; _rows.AtExpiring(cursor) is not 0 and var row && _rows[row].ExpiresAt <= now; cursor = _rows.NextExpiring(cursor))
+        for (int max = MaxEnded; _rows.AtExpiring(cursor) is not 0 and var row
+            && _rows[row].ExpiresAt <= now; cursor = _rows.NextExpiring(cursor))
         {
             if (max-- == 0 || bytes < 0)
             {

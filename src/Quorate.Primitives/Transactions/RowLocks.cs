@@ -100,7 +100,8 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     {
         if (!Any(asker) || !TryGet(asker, AddingKeyOf(asker), out _, out var holders)) return;
         for (; !holders.IsEmpty; holders = holders[IdBytes..])
-            if (own.TryGet(KeyOf(ReadId(holders)), out var prepared) && prepared.Version <= asker.ReadSince) throw Conflict(AddingKeyOf(asker));
+            if (own.TryGet(KeyOf(ReadId(holders)), out var prepared) && prepared.Version <= asker.ReadSince)
+                throw Conflict(AddingKeyOf(asker));
     }
 
     private ReadOnlySpan<byte> AddingKeyOf(Rows asker)

@@ -41,7 +41,8 @@ internal static class AccessRules
                 count += added;
                 continue;
             }
-            if (!IsSatisfiable(list.Scheme, list.Id, source) && (rules > TreeOptions.FirstRules || !WasAcceptedByFirstRules(list.Scheme, list.Id))) return false;
+            if (!IsSatisfiable(list.Scheme, list.Id, source)
+                && (rules > TreeOptions.FirstRules || !WasAcceptedByFirstRules(list.Scheme, list.Id))) return false;
             TreeRequests.Acl(into, list.Perms, list.Scheme, list.Id);
             count++;
         }

@@ -149,7 +149,8 @@ internal sealed partial class DataTree
         changed.Children++;
         _pending.Change(parentHash, TreePaths.IsRoot(parentPath) ? "/"u8 : parentPath, parent, changed);
         int access = _access.Intern(_acl.Written);
-        var born = new PendingNodeState { Exists = true, Access = access, Owner = owner, Mtime = requester.TimeMillis, DataLength = sub.Data.Length };
+        var born = new PendingNodeState { Exists = true, Access = access, Owner = owner, Mtime = requester.TimeMillis,
+            DataLength = sub.Data.Length };
         _pending.Change(hash, path, node, born);
         _access.Release(access);
         TreeTransactions.Create(transaction, sub.Op, path, sub.Data, sub.DataIsNull, _acl.Written, owner, changed.Cversion);

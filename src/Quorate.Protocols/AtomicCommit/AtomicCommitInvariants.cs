@@ -55,7 +55,8 @@ internal abstract class AtomicCommitInvariants
             Invariant.That(outcome == commits, "Agreement", $"{id} {Describe(commits)} at {by} and {Describe(outcome)} at {other}");
         if (commits) AllVoted(t, id);
         bool told = t.Answered ?? commits;
-        Invariant.That(told == commits, "AnswerMatchesOutcome", $"{id} {Describe(commits)} at {by}; its client was told that it {Describe(told)}");
+        Invariant.That(told == commits, "AnswerMatchesOutcome",
+            $"{id} {Describe(commits)} at {by}; its client was told that it {Describe(told)}");
     }
 
     /// <summary>A client is told the outcome.</summary>

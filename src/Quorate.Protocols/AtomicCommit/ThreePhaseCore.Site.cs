@@ -237,7 +237,8 @@ internal sealed partial class ThreePhaseCore
         }
         var t = new Site
         {
-            Id = record.Id, Participants = record.Participants, State = record.State, Attempt = record.Attempt, IsReadOnly = record.OnlyRead,
+            Id = record.Id, Participants = record.Participants, State = record.State, Attempt = record.Attempt,
+                IsReadOnly = record.OnlyRead,
             Record = S.Records.Put(new RecordOwner(false, record.Id), former),
         };
         t.Restarted = !t.IsDecided;

@@ -13,7 +13,8 @@ internal sealed partial class TwoPhaseCore
         }
         if (S.Outcomes.TryGetValue(m.Id, out var outcome))
         {
-            if (outcome != Outcome.Committed) Send(m.Id.Coordinator, new Voted(m.Id, outcome == Outcome.ReadOnly ? Vote.ReadOnly : Vote.No));
+            if (outcome != Outcome.Committed)
+                Send(m.Id.Coordinator, new Voted(m.Id, outcome == Outcome.ReadOnly ? Vote.ReadOnly : Vote.No));
             return;
         }
         S.Joined.Add(m.Id, new ParticipantTransaction { Id = m.Id, Participants = m.Participants });

@@ -34,7 +34,8 @@ internal sealed partial class TreeCore
 
         // What it lacks of the own messages it can only have from others, and they have to know that (rule 3).
         if (S.Own.Kept.Count > 0) ScheduleAnnouncement(S.Own, S.Up, _options.AnnounceMicros);
-        if (S.Find(peer) is { Kept.Count: > 0 } flow) ScheduleAnnouncement(flow, LazyPeers(flow), _options.AnnounceMicros); // it may have ended in the middle
+        // it may have ended in the middle
+        if (S.Find(peer) is { Kept.Count: > 0 } flow) ScheduleAnnouncement(flow, LazyPeers(flow), _options.AnnounceMicros);
     }
 
     /// <summary>
@@ -56,7 +57,8 @@ internal sealed partial class TreeCore
                 break;
             case TreeHave m:
                 foreach (var range in m.Ranges)
-                    if (S.Find(range.Source) is { Kept.Count: > 0 } flow) ScheduleAnnouncement(flow, MemberSet.Of(to), _options.RetryMicros);
+                    if (S.Find(range.Source) is { Kept.Count: > 0 } flow)
+                        ScheduleAnnouncement(flow, MemberSet.Of(to), _options.RetryMicros);
                 break;
         }
     }
@@ -117,7 +119,8 @@ internal sealed partial class TreeCore
     private TreeRange RangeOf(TreeFlow flow, ReplicaId to)
     {
         long first = flow.Kept.Count > 0 ? flow.Kept[0].Number : Math.Max(flow.Next, 1);
-        return new TreeRange(flow.Source, flow.Incarnation, first, Math.Max(flow.Last, 0), flow.Reach, flow == S.Own ? RelayFor(to) : default);
+        return new TreeRange(flow.Source, flow.Incarnation, first, Math.Max(flow.Last, 0), flow.Reach,
+            flow == S.Own ? RelayFor(to) : default);
     }
 
     /// <summary>Who has the own messages for a member that they do not go to: each of the eager ones has its share (rule 9).</summary>

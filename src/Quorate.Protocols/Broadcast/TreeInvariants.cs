@@ -41,7 +41,8 @@ internal static class TreeInvariants
     {
         Invariant.That((flow.Eager | flow.ToAnnounce | flow.Holders | flow.Asked).IsWithin(s.Up), "LinkedOnly",
             $"{flow.Source}: eager {flow.Eager}, owed {flow.ToAnnounce}, holders {flow.Holders}, asked {flow.Asked}, linked {s.Up}");
-        Invariant.That(flow.ToAnnounce.IsWithin(s.ToAnnounce), "NobodyForgotten", $"{flow.Source}: {flow.ToAnnounce} are owed, {s.ToAnnounce} will be told");
+        Invariant.That(flow.ToAnnounce.IsWithin(s.ToAnnounce), "NobodyForgotten",
+            $"{flow.Source}: {flow.ToAnnounce} are owed, {s.ToAnnounce} will be told");
         Invariant.That(flow.HasGap == s.Lacking.Contains(flow) && flow.HasGap == (flow.GraftAt != Instant.Never), "MissingIsAskedFor",
             $"{flow.Source} at {flow.Next}, top {flow.Top}, {flow.Early.Count} early, asked at {flow.GraftAt}");
         long last = flow.Next;

@@ -17,7 +17,8 @@ internal sealed partial class CasPaxosCore
     /// <summary>After a random wait, so that not all of them begin the same change at once.</summary>
     private void ScheduleGroupCheck() => ScheduleGroupCheckIn(_options.RoundTimeoutMicros);
 
-    private void ScheduleGroupCheckIn(long micros) => S.GroupCheckAt = Math.Min(S.GroupCheckAt, S.LastNow + micros / 2 + S.Rng.Below(micros));
+    private void ScheduleGroupCheckIn(long micros) =>
+        S.GroupCheckAt = Math.Min(S.GroupCheckAt, S.LastNow + micros / 2 + S.Rng.Below(micros));
 
     private void BackOffGroupCheck()
     {

@@ -63,7 +63,8 @@ internal sealed partial class SwimCore
     {
         _sample.Clear();
         foreach (var peer in S.Peers)
-            if (peer is { State: PeerState.Alive, IsParticipant: true } && peer.Id != S.Self && peer.Id != probe.Target) _sample.Add(peer.Id);
+            if (peer is { State: PeerState.Alive, IsParticipant: true } && peer.Id != S.Self && peer.Id != probe.Target)
+                _sample.Add(peer.Id);
         int helpers = Sample(_sample, _options.IndirectProbes);
         for (int i = 0; i < helpers; i++)
             Send(new PingRequest(S.Self, _sample[i], probe.Number, probe.Target) { Rumors = Piggyback(_sample[i]) });

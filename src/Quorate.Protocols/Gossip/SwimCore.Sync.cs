@@ -49,7 +49,8 @@ internal sealed partial class SwimCore
 
     /// <summary>A suspicion is no part of it: it travels by rumours alone.</summary>
     private static PeerSummary SummaryOf(SwimPeer peer) =>
-        peer.IsLive ? new PeerSummary(peer.Id, PeerState.Alive, peer.PropertiesIncarnation) : new PeerSummary(peer.Id, peer.State, peer.Incarnation);
+        peer.IsLive ? new PeerSummary(peer.Id, PeerState.Alive, peer.PropertiesIncarnation)
+            : new PeerSummary(peer.Id, peer.State, peer.Incarnation);
 
     private static Rumor RowOf(SwimPeer peer) =>
         peer.IsLive ? new Rumor(peer.Id, PeerState.Alive, peer.PropertiesIncarnation, peer.Owner, peer.Properties)

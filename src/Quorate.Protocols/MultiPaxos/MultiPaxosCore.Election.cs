@@ -238,7 +238,8 @@ internal sealed partial class MultiPaxosCore
         S.QuorumDeadline = Math.Min(heard, S.CountedNow) + _options.ElectionTimeoutMicros + 1;
     }
 
-    private long QuorumContactAt => QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, new PeerValues(S, VoterValue.Contact, S.CountedNow));
+    private long QuorumContactAt =>
+        QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, new PeerValues(S, VoterValue.Contact, S.CountedNow));
 
     // ---- Hints
 

@@ -88,7 +88,8 @@ internal sealed partial class MultiPaxosCore
     {
         foreach (var d in S.Damaged)
             if (d.Index >= index) _out.Log("damaged entry leaves the mark, an operator accepts its loss: index, round", d.Index, (long)(d.Term >> 8), level: 2);
-        if (S.Log.Last > HighestDamagedIndex()) _out.Log("whole entries above go with it: from, to", HighestDamagedIndex() + 1, S.Log.Last, level: 2);
+        if (S.Log.Last > HighestDamagedIndex())
+            _out.Log("whole entries above go with it: from, to", HighestDamagedIndex() + 1, S.Log.Last, level: 2);
         ForgetFrom(index);
         S.Spans.RemoveAll(w => w.First >= index);
         S.AckedUpTo = 0;

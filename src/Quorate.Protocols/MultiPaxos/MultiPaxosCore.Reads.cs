@@ -86,7 +86,8 @@ internal sealed partial class MultiPaxosCore
 
     private void ForwardRead(long proposal)
     {
-        var result = S.Reads.Forward(proposal, S.LeaderSuspected ? ReplicaId.None : S.Leader, S.Incarnation, _options.MaxPendingReads, _out);
+        var result = S.Reads.Forward(proposal, S.LeaderSuspected ? ReplicaId.None : S.Leader, S.Incarnation, _options.MaxPendingReads,
+            _out);
         Rules.Reached(Rule.ReadAskedOfTheLeader, result == ForwardResult.Sent);
     }
 

@@ -320,7 +320,8 @@ internal sealed partial class MultiPaxosCore
 
     private void TakeUpTo(PeerProgress p, long upTo)
     {
-        Invariant.That(upTo <= S.LastProposed || S.StopAt > 0, "AcceptedTruth", $"{p.Id} accepted up to {upTo}, {S.LastProposed} was proposed last");
+        Invariant.That(upTo <= S.LastProposed || S.StopAt > 0, "AcceptedTruth",
+            $"{p.Id} accepted up to {upTo}, {S.LastProposed} was proposed last");
         p.Acknowledge(Math.Min(upTo, S.LastProposed)); // after a stop, a peer may know of later slots
         if (p.State == PeerMode.Snapshot && p.Match >= Math.Min(p.SnapshotIndex, S.Log.BeginIndex)) RequestLog(p); // the reply was lost
         HandOverIfCaughtUp(p);

@@ -93,7 +93,8 @@ internal static class MultiPaxosInvariants
         {
             bool isBase = s.BaseLost && s.Damaged[i].Index == s.Log.BeginIndex;
             Invariant.That(isBase || (s.Damaged[i].Index > s.Chosen && s.Damaged[i].Index <= s.Log.Last), "NothingDeliveredOverTheMark", $"{s.Damaged[i].Index} is damaged, chosen {s.Chosen}, last {s.Log.Last}");
-            Invariant.That(i == 0 || s.Damaged[i].Index > s.Damaged[i - 1].Index, "MarkAscends", $"{s.Damaged[i]} behind {s.Damaged[i - 1]}");
+            Invariant.That(i == 0 || s.Damaged[i].Index > s.Damaged[i - 1].Index, "MarkAscends",
+                $"{s.Damaged[i]} behind {s.Damaged[i - 1]}");
         }
         Invariant.That(s.Role != Role.Leader || s.Damaged.Count == 0 || s.Damaged[0].Index > s.LastProposed, "NothingProposedOverTheMark", $"leads with {s.Damaged.Count} damaged entries");
     }
@@ -101,8 +102,11 @@ internal static class MultiPaxosInvariants
     private static void CheckLeader(MultiPaxosCore core, MultiPaxosState s, MultiPaxosShadow shadow)
     {
         bool same = shadow.Role == Role.Leader && shadow.Promised == s.Promised;
-        Invariant.That(s.LastProposed == s.Log.Last || s.StopAt > 0, "LogShape", $"proposed up to {s.LastProposed}, the log ends at {s.Log.Last}");
-        Invariant.That(s.StopAt == 0 || s.LastProposed == s.StopAt, "NothingAfterStop", $"stopped at {s.StopAt}, proposed up to {s.LastProposed}"); // PMS §3
+        Invariant.That(s.LastProposed == s.Log.Last || s.StopAt > 0, "LogShape",
+            $"proposed up to {s.LastProposed}, the log ends at {s.Log.Last}");
+        // PMS §3
+        Invariant.That(s.StopAt == 0 || s.LastProposed == s.StopAt, "NothingAfterStop",
+            $"stopped at {s.StopAt}, proposed up to {s.LastProposed}");
         Invariant.That(!same || shadow.StopAt == 0 || s.LastProposed == shadow.Tip, "NothingAfterStop", $"proposed {s.LastProposed} behind the stop at {shadow.StopAt}");
         Invariant.That(!same || shadow.Open < core.Options.MaxOpenSlots || s.LastProposed - s.Chosen <= shadow.Open + 1, "AlphaBound", $"{shadow.Open} slots were open, now {s.LastProposed - s.Chosen}"); // PMS §3: α; a stop may follow
         if (s.Chosen < s.LastProposed)

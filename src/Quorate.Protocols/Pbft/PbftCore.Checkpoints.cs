@@ -51,7 +51,8 @@ internal sealed partial class PbftCore
             foreach (var v in votes)
                 if (v is not null && v.Statement.State == candidate.Statement.State && seals.Count < ruling.Quorum) seals.Add(v.Seal);
             if (seals.Count < ruling.Quorum) continue;
-            if (candidate.Statement.State == own.State) PersistStableCheckpoint(new StableCheckpoint(own.State, [.. seals], own.Membership));
+            if (candidate.Statement.State == own.State)
+                PersistStableCheckpoint(new StableCheckpoint(own.State, [.. seals], own.Membership));
             else LoseState("it differs from the state that a quorum certified", slot);
             return;
         }

@@ -229,7 +229,8 @@ internal sealed partial class PbftCore
             if (candidate is null) continue;
             var seals = new List<Seal>();
             foreach (var c in slot.Commits)
-                if (c is not null && c.Statement.Digest == candidate.Statement.Digest && seals.Count < S.Electorate.Quorum) seals.Add(c.Seal);
+                if (c is not null && c.Statement.Digest == candidate.Statement.Digest && seals.Count < S.Electorate.Quorum)
+                    seals.Add(c.Seal);
             if (seals.Count < S.Electorate.Quorum) continue;
             if (slot.BatchOf(candidate.Statement.Digest) is not { } batch) return; // somebody has the decision: it is fetched
             Rules.Reached(Rule.PbftCommitted);

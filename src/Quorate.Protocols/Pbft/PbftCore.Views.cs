@@ -258,7 +258,8 @@ internal sealed partial class PbftCore
             if (S.Electorate.PrimaryOf(view) == S.Self) continue;
             int words = 0;
             foreach (var other in S.Peers)
-                if (other.LastStatus is { Active: true } s && s.View == view && s.OpenedUpTo <= S.Low && S.Electorate.IndexOf(other.Signer) >= 0) words++;
+                if (other.LastStatus is { Active: true } s && s.View == view && s.OpenedUpTo <= S.Low
+                    && S.Electorate.IndexOf(other.Signer) >= 0) words++;
             if (words < S.Electorate.WeakQuorum) continue;
             Rules.Reached(Rule.PbftEnteredByWord);
             BeginView(view);

@@ -16,7 +16,8 @@ internal sealed class CatalogedViews : IViewRules
     }
 
     public byte[] Admit(ReadOnlySpan<byte> row, ConfiguredMember coming) =>
-        Next(Read(row), new ViewRequest(ViewRequestKind.Admit, Of: new ReplicaIncarnation(coming.Id, coming.Directory, 0))) ?? row.ToArray();
+        Next(Read(row), new ViewRequest(ViewRequestKind.Admit, Of: new ReplicaIncarnation(coming.Id, coming.Directory, 0)))
+            ?? row.ToArray();
 
     public byte[]? Dismiss(ReadOnlySpan<byte> row, ReplicaId going, ConfiguredMember? coming)
     {
@@ -26,7 +27,8 @@ internal sealed class CatalogedViews : IViewRules
         bool hasCome = coming is null || IsInSync(row, coming);
         Mutants.Swap(Mutant.OldBackupLeavesFirst, ref hasCome, true);
         if (!hasCome) return null;
-        var result = ViewRules.Decide(now, new ViewRequest(ViewRequestKind.Dismiss, Of: incarnation) { Term = now.Term, Version = now.Version });
+        var result = ViewRules.Decide(now,
+            new ViewRequest(ViewRequestKind.Dismiss, Of: incarnation) { Term = now.Term, Version = now.Version });
         return result.Refusal is null ? result.View.Encode().Span.ToArray() : null;
     }
 
@@ -42,13 +44,14 @@ internal sealed class CatalogedViews : IViewRules
     public byte[] CreateRecovered(ReadOnlySpan<byte> row, ClusterConfiguration formed, ulong term)
     {
         var former = Read(row);
-        var assignments = formed.Members.OrderBy(static m => m.Id).Select(static m => (m.Voter, Seat: new ReplicaIncarnation(m.Id, m.Directory, 0))).ToArray();
+        var replicas = formed.Members.OrderBy(static m => m.Id)
+            .Select(static m => (m.Voter, Seat: new ReplicaIncarnation(m.Id, m.Directory, 0))).ToArray();
         return new View
         {
             Term = Math.Max(former.Term, term), Version = former.Version + 1, Mode = former.Mode, MinInSync = former.MinInSync,
             Losses = former.Losses, LossTerm = former.LossTerm,
-            InSync = [.. assignments.Where(static s => s.Voter).Select(static s => s.Seat)],
-            Learners = [.. assignments.Where(static s => !s.Voter).Select(static s => s.Seat)],
+            InSync = [.. replicas.Where(static s => s.Voter).Select(static s => s.Seat)],
+            Learners = [.. replicas.Where(static s => !s.Voter).Select(static s => s.Seat)],
         }.Encode().Span.ToArray();
     }
 

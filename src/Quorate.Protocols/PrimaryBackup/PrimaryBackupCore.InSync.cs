@@ -11,7 +11,8 @@ internal sealed partial class PrimaryBackupCore
     {
         foreach (var p in S.Peers)
         {
-            bool inSync = S.View.IsInSync(p.Identity), asked = S.PendingRequest is { Kind: ViewRequestKind.Add } add && add.Of == p.Identity;
+            bool inSync = S.View.IsInSync(p.Identity), asked = S.PendingRequest is { Kind: ViewRequestKind.Add } add
+                && add.Of == p.Identity;
 #if MUTANTS
             bool leaves = S.PendingRequest is { Kind: ViewRequestKind.Remove } removal && removal.Of == p.Identity;
             if (Mutants.On(Mutant.ShrunkUnconfirmed) && leaves) inSync = false;

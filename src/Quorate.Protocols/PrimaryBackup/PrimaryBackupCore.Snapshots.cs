@@ -98,7 +98,8 @@ internal sealed partial class PrimaryBackupCore
     private void OnReceiveFailed(ReceiveFailed m)
     {
         _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
-        if (S.Role is ReplicaRole.Learner or ReplicaRole.Backup && S.View.Primary.Id == m.From) _out.Send(m.From, NewReply(AppendResult.NotStored, 0));
+        if (S.Role is ReplicaRole.Learner or ReplicaRole.Backup && S.View.Primary.Id == m.From)
+            _out.Send(m.From, NewReply(AppendResult.NotStored, 0));
     }
 
     /// <summary>

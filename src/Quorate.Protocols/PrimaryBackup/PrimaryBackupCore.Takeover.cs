@@ -68,8 +68,8 @@ internal sealed partial class PrimaryBackupCore
     /// </summary>
     private void SyncPeers()
     {
-        var assignments = S.View.InSync.Concat(S.View.Eligible).Concat(S.View.Learners).Where(s => s != S.Self).ToArray();
-        S.Peers = Array.ConvertAll(assignments, incarnation => Array.Find(S.Peers, p => p.Identity == incarnation) ?? Begin(incarnation));
+        var replicas = S.View.InSync.Concat(S.View.Eligible).Concat(S.View.Learners).Where(s => s != S.Self).ToArray();
+        S.Peers = Array.ConvertAll(replicas, incarnation => Array.Find(S.Peers, p => p.Identity == incarnation) ?? Begin(incarnation));
         CountPeers();
     }
 

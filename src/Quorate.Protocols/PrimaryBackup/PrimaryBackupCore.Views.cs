@@ -32,7 +32,8 @@ internal sealed partial class PrimaryBackupCore
         }
         S.ReportDeadline = S.CountedNow + _options.ReportMicros;
         if (S.NeedsState) return; // it could not take over: nobody is to count on it
-        bool hears = S.IsPrimary ? !IsLocalDiskStalled : (!S.View.Primary.IsNone && S.CountedNow - S.PrimaryContactAt < _options.SilenceMicros);
+        bool hears = S.IsPrimary ? !IsLocalDiskStalled
+            : (!S.View.Primary.IsNone && S.CountedNow - S.PrimaryContactAt < _options.SilenceMicros);
         SendRequest(NewRequest(ViewRequestKind.Report, S.View.Term, hears));
     }
 

@@ -157,7 +157,8 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
         var role = S.Role switch { ReplicaRole.Primary => Role.Leader, ReplicaRole.Backup => Role.Follower, _ => Role.Learner };
         bool alone = S.IsPrimary && S.Peers.Length == 0 && !S.IsResigning;
         long proven = Math.Max(S.ProvenCommit, S.IsPrimary ? S.Commit : 0);
-        return new ReplicaStatus(role, S.Term, S.View.Primary.Id, MayPropose(), alone ? Instant.Never : S.MayServeUntil, S.Commit, proven, 0,
+        return new ReplicaStatus(role, S.Term, S.View.Primary.Id, MayPropose(), alone ? Instant.Never : S.MayServeUntil, S.Commit, proven,
+            0,
             WantsSnapshot: S.IsPrimary && WantsSnapshot());
     }
 

@@ -72,14 +72,16 @@ internal sealed record View
     public ulong LossTerm { get; init; }
 
     /// <summary>The first row: all are in sync, because there is nothing to have.</summary>
-    public static View CreateInitial(IEnumerable<ReplicaIncarnation> assignments, byte minInSync = 1, ReplicationMode mode = ReplicationMode.Sync) =>
-        new() { Version = 1, InSync = [.. assignments.OrderBy(s => s.Id)], MinInSync = minInSync, Mode = mode };
+    public static View CreateInitial(IEnumerable<ReplicaIncarnation> replicas, byte minInSync = 1,
+        ReplicationMode mode = ReplicationMode.Sync) =>
+        new() { Version = 1, InSync = [.. replicas.OrderBy(s => s.Id)], MinInSync = minInSync, Mode = mode };
 
     public bool IsInSync(in ReplicaIncarnation incarnation) => Array.IndexOf(InSync, incarnation) >= 0;
 
     public bool IsEligible(in ReplicaIncarnation incarnation) => Array.IndexOf(Eligible, incarnation) >= 0;
 
-    public bool Lists(in ReplicaIncarnation incarnation) => IsInSync(incarnation) || IsEligible(incarnation) || Array.IndexOf(Learners, incarnation) >= 0;
+    public bool Lists(in ReplicaIncarnation incarnation) =>
+        IsInSync(incarnation) || IsEligible(incarnation) || Array.IndexOf(Learners, incarnation) >= 0;
 
     /// <summary>The seat that this member has now; none when it has none.</summary>
     public ReplicaIncarnation IncarnationOf(ReplicaId id)
@@ -146,9 +148,9 @@ internal sealed record View
 
     internal static ReplicaIncarnation[] ReadIncarnations(ref ByteReader r)
     {
-        var assignments = new ReplicaIncarnation[r.Count(IncarnationBytes)];
-        for (int i = 0; i < assignments.Length; i++) assignments[i] = ReadIncarnation(ref r);
-        return assignments;
+        var replicas = new ReplicaIncarnation[r.Count(IncarnationBytes)];
+        for (int i = 0; i < replicas.Length; i++) replicas[i] = ReadIncarnation(ref r);
+        return replicas;
     }
 
     public bool Equals(View? other) => other is not null && Encode().Span.SequenceEqual(other.Encode().Span);
@@ -158,5 +160,6 @@ internal sealed record View
     public override string ToString() =>
         $"term {Term} version {Version}: {Primary}{FormatList(", in sync", InSync)}{FormatList(", eligible", Eligible)}{FormatList(", learners", Learners)}";
 
-    private static string FormatList(string what, ReplicaIncarnation[] assignments) => assignments.Length == 0 ? "" : $"{what} {string.Join(' ', assignments)}";
+    private static string FormatList(string what, ReplicaIncarnation[] replicas) =>
+        replicas.Length == 0 ? "" : $"{what} {string.Join(' ', replicas)}";
 }

@@ -212,9 +212,11 @@ internal static class ViewRules
 
     // ---- Lists
 
-    private static ReplicaIncarnation[] With(ReplicaIncarnation[] list, ReplicaIncarnation incarnation) => [.. list.Append(incarnation).OrderBy(s => s.Id)];
+    private static ReplicaIncarnation[] With(ReplicaIncarnation[] list, ReplicaIncarnation incarnation) =>
+        [.. list.Append(incarnation).OrderBy(s => s.Id)];
 
-    private static ReplicaIncarnation[] Without(ReplicaIncarnation[] list, ReplicaIncarnation incarnation) => [.. list.Where(s => s != incarnation)];
+    private static ReplicaIncarnation[] Without(ReplicaIncarnation[] list, ReplicaIncarnation incarnation) =>
+        [.. list.Where(s => s != incarnation)];
 
     /// <summary>The new life stands where the former one did; without one its place is gone.</summary>
     private static ReplicaIncarnation[] Replace(ReplicaIncarnation[] list, ReplicaIncarnation former, ReplicaIncarnation incarnation) =>

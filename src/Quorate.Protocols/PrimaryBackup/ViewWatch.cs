@@ -38,7 +38,8 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
         {
             if (IsReporting(now, row.Primary)) _suspectedAt = Instant.Never;
             if (!patient || IsReporting(now, row.Primary)) return null;
-            bool isMissed = Array.Exists(row.InSync, s => SuspectsPrimary(now, s)) || Array.Exists(row.Eligible, s => SuspectsPrimary(now, s));
+            bool isMissed = Array.Exists(row.InSync, s => SuspectsPrimary(now, s))
+                || Array.Exists(row.Eligible, s => SuspectsPrimary(now, s));
             Mutants.Swap(Mutant.OneWordIsEnough, ref isMissed, true);
             if (!isMissed) return Vacancy(now, row);
         }
@@ -83,7 +84,8 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
         var best = ReplicaIncarnation.None;
         ViewRequest? bests = null;
         foreach (var incarnation in row.Learners)
-            if (IsReporting(now, incarnation) && ReportOf(incarnation)!.Value.Report is { LastTerm: > 0 } report && (bests is null || IsLonger(report, bests)))
+            if (IsReporting(now, incarnation) && ReportOf(incarnation)!.Value.Report is { LastTerm: > 0 } report
+                && (bests is null || IsLonger(report, bests)))
                 (best, bests) = (incarnation, report);
         return best;
     }
@@ -106,9 +108,11 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
 
     private static bool IsLonger(ViewRequest a, ViewRequest b) => a.LastTerm != b.LastTerm ? a.LastTerm > b.LastTerm : a.Last > b.Last;
 
-    private bool IsReporting(long now, ReplicaIncarnation incarnation) => ReportOf(incarnation) is { } heard && now - heard.At < timeoutMicros;
+    private bool IsReporting(long now, ReplicaIncarnation incarnation) =>
+        ReportOf(incarnation) is { } heard && now - heard.At < timeoutMicros;
 
-    private bool SuspectsPrimary(long now, ReplicaIncarnation incarnation) => IsReporting(now, incarnation) && !ReportOf(incarnation)!.Value.Report.Well;
+    private bool SuspectsPrimary(long now, ReplicaIncarnation incarnation) =>
+        IsReporting(now, incarnation) && !ReportOf(incarnation)!.Value.Report.Well;
 
     private (long At, ViewRequest Report)? ReportOf(ReplicaIncarnation incarnation)
     {

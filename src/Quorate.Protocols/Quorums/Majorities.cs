@@ -29,10 +29,12 @@ internal static class Majorities
     /// Returns whether the voters with a value of at least 1 intersect every majority. In a joint configuration one half suffices, because
     /// its quorums contain a majority of each.
     /// </summary>
-    public static bool IntersectsEveryMajority<T>(ClusterConfiguration configuration, in T values) where T : struct, IVoterValues, allows ref struct =>
+    public static bool IntersectsEveryMajority<T>(ClusterConfiguration configuration, in T values) where T : struct, IVoterValues,
+        allows ref struct =>
         IntersectsEveryMajority(configuration.Members, values) || IntersectsEveryMajority(configuration.Outgoing, values);
 
-    private static bool IntersectsEveryMajority<T>(ConfiguredMember[] members, in T values) where T : struct, IVoterValues, allows ref struct
+    private static bool IntersectsEveryMajority<T>(ConfiguredMember[] members, in T values) where T : struct, IVoterValues,
+        allows ref struct
     {
         int voters = 0, others = 0;
         foreach (var m in members)

@@ -166,7 +166,8 @@ internal sealed partial class RaftCore
         foreach (long index in m.Indexes) lowest = Math.Min(lowest, index);
         foreach (var d in S.Damaged)
             if (d.Index >= lowest) _out.Log("damaged entry leaves the mark, an operator accepts its loss: index, term", d.Index, (long)d.Term, level: 2);
-        if (S.Log.Last > HighestDamagedIndex()) _out.Log("whole entries above go with it: from, to", HighestDamagedIndex() + 1, S.Log.Last, level: 2);
+        if (S.Log.Last > HighestDamagedIndex())
+            _out.Log("whole entries above go with it: from, to", HighestDamagedIndex() + 1, S.Log.Last, level: 2);
         Rules.Reached(Rule.LossAcceptedByOperator);
         S.AcceptedLoss = m.Proposal;
         DiscardFrom(lowest);

@@ -454,7 +454,8 @@ internal sealed partial class RaftCore
         Rules.Reached(Rule.TermOpened, opens);
         if (opens && S.Reads.Open(S.Commit)) StartReadRound();
         foreach (var p in S.Peers)
-            if (p.State == ProgressState.Replicate && p.Next > S.Log.Last && p.CommitSent < S.Commit) SendHeartbeat(p); // for follower reads
+            // for follower reads
+            if (p.State == ProgressState.Replicate && p.Next > S.Log.Last && p.CommitSent < S.Commit) SendHeartbeat(p);
     }
 
     private void DeliverTo(long index)

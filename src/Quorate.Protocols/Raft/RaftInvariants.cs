@@ -108,7 +108,8 @@ internal static class RaftInvariants
         {
             bool isBase = s.BaseLost && s.Damaged[i].Index == s.Log.BeginIndex;
             Invariant.That(isBase || s.Damaged[i].Index > s.Commit, "NothingDeliveredOverTheMark", $"{s.Damaged[i].Index} is damaged, commit {s.Commit}");
-            Invariant.That(i == 0 || s.Damaged[i].Index > s.Damaged[i - 1].Index, "MarkAscends", $"{s.Damaged[i]} behind {s.Damaged[i - 1]}");
+            Invariant.That(i == 0 || s.Damaged[i].Index > s.Damaged[i - 1].Index, "MarkAscends",
+                $"{s.Damaged[i]} behind {s.Damaged[i - 1]}");
         }
         Invariant.That(s.AckedMatch <= s.IntactUpTo || s.BaseLost, "NothingAcknowledgedOverTheMark", $"acknowledged {s.AckedMatch}, whole to {s.IntactUpTo}");
     }

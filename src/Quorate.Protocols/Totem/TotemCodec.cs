@@ -295,17 +295,18 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
         int hop = r.Int32();
         int count = r.Count(MinMemberInfoBytes);
         if (r.Failed || ring.IsNone || count is < 2 or > MaxMembers || hop < 1 || hop > 2 * count) return null;
-        var assignments = new RingMemberInfo[count];
+        var ringMembers = new RingMemberInfo[count];
         for (int i = 0; i < count; i++)
         {
             var id = new ReplicaId(r.Byte());
-            assignments[i] = r.Bool()
+            ringMembers[i] = r.Bool()
                 ? new RingMemberInfo(id) { Filled = true, Directory = r.UInt64(), Run = r.UInt64(), Old = ReadRing(ref r), Aru = r.Int64(), High = r.Int64(), Stable = r.Int64(), Obliged = ReadSet(ref r) }
                 : new RingMemberInfo(id);
-            bool ascends = !id.IsNone && id.Value < 255 && (i == 0 || id > assignments[i - 1].Id);
-            bool sound = assignments[i].Aru >= 0 && assignments[i].Aru <= assignments[i].High && assignments[i].Filled == i < hop; // filled in passing, in order
+            bool ascends = !id.IsNone && id.Value < 255 && (i == 0 || id > ringMembers[i - 1].Id);
+            // filled in passing, in order
+            bool sound = ringMembers[i].Aru >= 0 && ringMembers[i].Aru <= ringMembers[i].High && ringMembers[i].Filled == i < hop;
             if (r.Failed || !ascends || !sound) return null;
         }
-        return new CommitToken(ring, hop, assignments);
+        return new CommitToken(ring, hop, ringMembers);
     }
 }

@@ -148,7 +148,8 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
         switch (message)
         {
             case Held { Mark: > 0 } m: Claims(from, directory, m.Ring.Number, m.Mark); break;
-            case Regular { Content: RingContent.LogWord } m when m.Origin == from && LogReport.Decode(m.Entries[0].Payload.Span) is { } word:
+            case Regular { Content: RingContent.LogWord } m when m.Origin == from
+                && LogReport.Decode(m.Entries[0].Payload.Span) is { } word:
                 Invariant.That(witness.DurablePromise(from).Term >= m.Ring.Number, "RingSeqGrowsAndIsDurable", $"{from} speaks of its log on ring {m.Ring.Number}; durable is {witness.DurablePromise(from).Term}"); // totem.md §9, race 4
                 Invariant.That(!word.IsIntact || witness.DurableLog(from, directory) is { } log && (log.LastTerm > word.Claim.Term || log.Last >= word.Claim.Last), "ClaimedLogDurable", $"{from} claims {word.Claim}");
                 break;

@@ -69,8 +69,8 @@ internal static class TotemInvariants
         Invariant.That(s.Plan is null || s.Epoch > s.Plan.Claim.Term, "EpochsRise", $"epoch {s.Epoch} begins on a log of {s.Plan?.Claim.Term}");
         if (!s.Installed) return;
         Invariant.That(s.Log.TryTermOf(s.TermStart, out ulong opened) ? opened == s.Epoch : s.Log.BeginIndex > s.TermStart, "EpochBeginsWhole", $"entry {s.TermStart} is of term {opened}, the epoch is {s.Epoch}");
-        int assignment = ring.Phase == RingPhase.Operational && ring.Settled.Id.Number == s.Epoch ? ring.Settled.IndexOf(ring.Self) : -1;
-        if (assignment < 0) return;
+        int ringMember = ring.Phase == RingPhase.Operational && ring.Settled.Id.Number == s.Epoch ? ring.Settled.IndexOf(ring.Self) : -1;
+        if (ringMember < 0) return;
         Invariant.That(ring.Mark <= s.DurableIndex, "DurableAruNotAboveDurable", $"{ring.Self} says that it holds {ring.Mark}, durable is {s.DurableIndex}"); // P2, race 22
     }
 }

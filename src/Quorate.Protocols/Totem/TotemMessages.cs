@@ -188,7 +188,7 @@ internal sealed record RingMemberInfo(ReplicaId Id)
 }
 
 /// <summary>Circulates twice around a new ring: first to collect each member's information, and then to distribute it (T95 §5).</summary>
-internal sealed class CommitToken(RingId ring, int hop, RingMemberInfo[] assignments) : TotemMessage
+internal sealed class CommitToken(RingId ring, int hop, RingMemberInfo[] ringMembers) : TotemMessage
 {
     public RingId Ring { get; } = ring;
 
@@ -196,7 +196,7 @@ internal sealed class CommitToken(RingId ring, int hop, RingMemberInfo[] assignm
     public int Hop { get; } = hop;
 
     /// <summary>In ring order: ascending.</summary>
-    public RingMemberInfo[] MemberInfos { get; } = assignments;
+    public RingMemberInfo[] MemberInfos { get; } = ringMembers;
 }
 
 /// <summary>Asks the holder of a resting token to pass it on, because the sender has messages to order (hold cancel).</summary>

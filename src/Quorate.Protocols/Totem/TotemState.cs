@@ -179,7 +179,7 @@ internal readonly struct HeldValues(RingOrder ring) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
     {
-        int assignment = ring.IndexOf(voter.Id);
-        return assignment >= 0 && ring.MemberInfos[assignment].Directory == voter.Directory ? ring.Marks[assignment] : -1;
+        int ringMember = ring.IndexOf(voter.Id);
+        return ringMember >= 0 && ring.MemberInfos[ringMember].Directory == voter.Directory ? ring.Marks[ringMember] : -1;
     }
 }

@@ -119,7 +119,8 @@ internal sealed partial class ZabCore
         foreach (long index in m.Indexes) lowest = Math.Min(lowest, index);
         foreach (var d in S.Damaged)
             if (d.Index >= lowest) _out.Log("damaged entry leaves the mark, an operator accepts its loss: index, epoch", d.Index, (long)d.Term, level: 2);
-        if (S.Log.Last > HighestDamagedIndex()) _out.Log("whole entries above go with it: from, to", HighestDamagedIndex() + 1, S.Log.Last, level: 2);
+        if (S.Log.Last > HighestDamagedIndex())
+            _out.Log("whole entries above go with it: from, to", HighestDamagedIndex() + 1, S.Log.Last, level: 2);
         S.AcceptedLoss = m.Proposal;
         DiscardFrom(lowest);
         S.AcceptedTicket = _out.LastTicket;

@@ -79,7 +79,8 @@ internal sealed partial class ZabCore
             if (S.ChangeIndex > 0 && !learners.Exists(q => q.Id == p.Id)) Stay(p);
         learners.Sort((a, b) => a.Id.CompareTo(b.Id));
         S.Learners = [.. learners];
-        S.HeartbeatDeadline = S.Learners.Length == 0 ? Instant.Never : Math.Min(S.HeartbeatDeadline, S.CountedNow + _options.HeartbeatMicros);
+        S.HeartbeatDeadline = S.Learners.Length == 0 ? Instant.Never
+            : Math.Min(S.HeartbeatDeadline, S.CountedNow + _options.HeartbeatMicros);
         S.QuorumDeadline = S.SoleVoter ? Instant.Never : Math.Min(S.QuorumDeadline, S.CountedNow + _options.SilenceMicros);
 
         void Keep(ConfiguredMember m, bool leaving)
@@ -137,7 +138,8 @@ internal sealed partial class ZabCore
     {
         if (S.ChangeIndex == 0 || S.Role != Role.Leader || S.Latest.Index > S.Commit) return;
         long own = S.ActivatedTicket <= S.Durable ? S.Activated : 0;
-        if (QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, new LearnerValues(S, VoterValue.Activated, own)) < S.ChangeIndex) return;
+        if (QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, new LearnerValues(S, VoterValue.Activated, own)) < S.ChangeIndex)
+            return;
         Rules.Reached(Rule.ZabChangeDone);
         if (S.ChangeProposal != 0) _out.Answer(S.ChangeProposal, AnswerKind.Done);
         S.ChangeIndex = S.ChangeProposal = 0;

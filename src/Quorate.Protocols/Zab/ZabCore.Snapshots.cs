@@ -97,7 +97,8 @@ internal sealed partial class ZabCore
         S.Activated = Math.Max(S.Activated, m.Configuration.Index);
         bool later = snapshot.Term > S.Accepted;
         if (later) (S.Accepted, S.PromisedTo, S.PromisedToDirectory) = (snapshot.Term, ZabState.NoCandidate, 0);
-        var ticket = _out.PersistSwitch(m.Body, keepTail, new Promise(S.Accepted, S.PromisedTo.Value, S.PromisedToDirectory, (ulong)S.Activated));
+        var ticket = _out.PersistSwitch(m.Body, keepTail,
+            new Promise(S.Accepted, S.PromisedTo.Value, S.PromisedToDirectory, (ulong)S.Activated));
         _out.DeliverInstall(m.Body);
         if (keepTail)
         {

@@ -10,7 +10,8 @@ namespace Quorate.Runtime.Bootstrap;
 /// <param name="Configuration">The members and their quorum rule.</param>
 /// <param name="Protocol">The consensus protocol.</param>
 /// <param name="Rules">The <see cref="Signatures.GroupRules"/>, one per line; usually empty.</param>
-internal sealed record BootstrapRecord(long Number, ClusterConfiguration Configuration, string Protocol = BootstrapRecord.Raft, string Rules = "")
+internal sealed record BootstrapRecord(long Number, ClusterConfiguration Configuration, string Protocol = BootstrapRecord.Raft,
+    string Rules = "")
 {
     public ConfiguredMember[] Members => Configuration.Members;
 
@@ -57,7 +58,8 @@ internal sealed record BootstrapRecord(long Number, ClusterConfiguration Configu
     }
 
     /// <summary>Returns an error message if the record belongs to another protocol, or <see langword="null"/>.</summary>
-    public string? ValidateProtocol(string protocol) => Protocol == protocol ? null : "this data directory belongs to a cluster that was formed "
+    public string? ValidateProtocol(string protocol) =>
+        Protocol == protocol ? null : "this data directory belongs to a cluster that was formed "
         + $"with the protocol {Protocol}, so it cannot be served with {protocol}. Start the member with --protocol {Protocol}, or use a "
         + "different --data directory";
 

@@ -68,7 +68,8 @@ internal static class LostQuorum
         Membership.Membership.HasQuorum(partition, new NotLost(root, excluded));
 
     private static bool IsLost(ConfiguredMember voter, ClusterConfiguration root) =>
-        root.Find(voter.Id) is not { } member || (member.Directory != 0 && ReplicaAssignment.IncarnationOf(voter.Directory, member.Directory) is null);
+        root.Find(voter.Id) is not { } member
+            || (member.Directory != 0 && ReplicaAssignment.IncarnationOf(voter.Directory, member.Directory) is null);
 
     private readonly struct NotLost(ClusterConfiguration root, ReplicaId excluded) : IVoterValues
     {

@@ -26,7 +26,8 @@ internal sealed class OfflineCatalog(SessionHost root)
     /// <summary>Records the recovery of a group.</summary>
     /// <param name="group">The name of the group.</param>
     /// <param name="kept">The partitions that continue with their state.</param>
-    public void RecoverGroup(string group, IReadOnlyCollection<(int Partition, ClusterConfiguration Formed, ulong Term)> kept) => Execute(w =>
+    public void RecoverGroup(string group, IReadOnlyCollection<(int Partition, ClusterConfiguration Formed, ulong Term)> kept) =>
+        Execute(w =>
     {
         w.Text(group);
         w.Int32(kept.Count);
@@ -50,9 +51,11 @@ internal sealed class OfflineCatalog(SessionHost root)
         request.Byte((byte)GroupOperation.BeginAnew);
         arguments(request);
         long zxid = root.Table.NextZxid(), time = root.Table.LogTimeMillis;
-        root.Machine.Prepare(new PrepareContext(_requestNumber, NoSession, time, Limits.MaxEntryBytes, Zxid: zxid, ClockMillis: 1), request.Written,
+        root.Machine.Prepare(new PrepareContext(_requestNumber, NoSession, time, Limits.MaxEntryBytes, Zxid: zxid, ClockMillis: 1),
+            request.Written,
             transaction);
-        root.Machine.Apply(new ApplyContext(root.AppliedIndex, zxid, time, 0, WantsResult: true), transaction.Written, OfflineEnvironment.Instance,
+        root.Machine.Apply(new ApplyContext(root.AppliedIndex, zxid, time, 0, WantsResult: true), transaction.Written,
+            OfflineEnvironment.Instance,
             result);
         root.Machine.ResetPending();
         var answer = new ByteReader(result.Written);

@@ -9,7 +9,8 @@ internal sealed class OfflineEnvironment : INetwork, IMeshHandler, IRandomSource
     public static OfflineEnvironment Instance { get; } = new();
 
     public static Mesh MeshOf(IdentityFile identity) =>
-        new(Instance, NullEventLog.Instance, new MeshIdentity(identity.Self, identity.Directory, identity.Run, identity.ClusterId), Instance);
+        new(Instance, NullEventLog.Instance, new MeshIdentity(identity.Self, identity.Directory, identity.Run, identity.ClusterId),
+            Instance);
 
     public Connection Connect(string address, IConnectionOwner owner) => throw new NetworkException(
         "the network is not available during offline recovery");

@@ -41,7 +41,8 @@ internal sealed class SurvivingGroups
             if (assignment.State != AssignmentState.Begun || Catalog.IsGone(assignment.Partition)) continue;
             try
             {
-                var copy = new SurvivingReplica(store, assignment.Partition, reader.MakeMachine(), assignment.Formed, assignment.Epoch, eventLog);
+                var copy = new SurvivingReplica(store, assignment.Partition, reader.MakeMachine(), assignment.Formed, assignment.Epoch,
+                    eventLog);
                 if (copy.Sessions.AppliedIndex > 0) _copies.Add(assignment.Partition, copy); // otherwise it was joining and has no data yet
             }
             catch (StorageRefusal refusal)

@@ -22,7 +22,8 @@ internal sealed class SurvivingReplica
     /// <param name="formed">The configuration at index 0.</param>
     /// <param name="begun">The epoch in which the partition's versions begin.</param>
     /// <param name="eventLog">The event log.</param>
-    public SurvivingReplica(MemberStore store, int number, IStateMachine machine, ClusterConfiguration formed, uint begun, IEventLog eventLog)
+    public SurvivingReplica(MemberStore store, int number, IStateMachine machine, ClusterConfiguration formed, uint begun,
+        IEventLog eventLog)
     {
         (_store, Number, _firstEpoch) = (store, number, begun);
         _log = store.Journal.Partition(number);

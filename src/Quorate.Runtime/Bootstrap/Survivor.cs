@@ -104,7 +104,8 @@ internal sealed class Survivor : IDisposable
         if (mapped is not null && identity.BootId != disk.BootId)
             throw new StorageRefusal($"{dataDirectory} uses storage level mapped, and the machine has restarted since it was written: an "
                 + "unknown amount of unsynced data is lost");
-        if (ValidateProtocol(list.Protocol) is { } reason) throw new StorageRefusal($"member {identity.Self.Value} in {dataDirectory}: {reason}");
+        if (ValidateProtocol(list.Protocol) is { } reason)
+            throw new StorageRefusal($"member {identity.Self.Value} in {dataDirectory}: {reason}");
         return new StorageOptions { DataDirectory = dataDirectory, Self = identity.Self, Level = identity.Level,
             EntriesAreVotes = GroupProtocol.Find(list.Protocol, new AgreementOptions())!.EntriesAreVotes };
     }

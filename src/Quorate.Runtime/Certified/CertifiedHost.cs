@@ -55,7 +55,8 @@ internal sealed partial class CertifiedHost : ReplicaHost
     public override bool HasPendingWork => true;
 
     /// <summary>Passes only the initial configuration, because the core keeps its own record of the voters.</summary>
-    private protected override Recovered FilterRecovered(Recovered recovered) => recovered with { Configurations = [recovered.Configurations[0]] };
+    private protected override Recovered FilterRecovered(Recovered recovered) =>
+        recovered with { Configurations = [recovered.Configurations[0]] };
 
     public override void Start(Instant now, ReplicaId self, ulong seed, ClusterConfiguration formed)
     {

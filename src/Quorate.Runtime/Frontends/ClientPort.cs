@@ -100,7 +100,8 @@ internal sealed class UnroutedConnection(ClientPort port, IConnectionOwner owner
             return bytes.Length;
         }
         connection.Owner = other;
-        return ClientPort.PrefixBytes + (bytes.Length > ClientPort.PrefixBytes ? other.OnBytes(connection, bytes[ClientPort.PrefixBytes..]) : 0);
+        return ClientPort.PrefixBytes
+            + (bytes.Length > ClientPort.PrefixBytes ? other.OnBytes(connection, bytes[ClientPort.PrefixBytes..]) : 0);
     }
 
     public void OnClosed(Connection connection, string reason) => owner.OnClosed(connection, reason);

@@ -25,7 +25,8 @@ internal static class ClosingReasons
     public const string UnknownOperation = "it requested an unknown operation";
     public const string NotReading = "it is not reading its responses";
     public const string EventBacklog = "it reads more slowly than watch events arrive";
-    public const string MemberBacklog = "unread responses use too much of this member's memory, and this client has been stalled the longest";
+    public const string MemberBacklog =
+        "unread responses use too much of this member's memory, and this client has been stalled the longest";
     public const string ResponseTooLarge = "its response exceeds the maximum frame size";
     public const string Disconnected = "it disconnected without closing its session";
 }

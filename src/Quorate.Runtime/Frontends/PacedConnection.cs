@@ -181,7 +181,8 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     private protected void HoldInput(int bytes)
     {
         _unhandled = bytes;
-        if (_stage != Stage.Gone && !_shares.Memory.HoldInput(ref _input, bytes + ParkedBytes)) Disconnect(2, Memory.ClientMemory.InputFull);
+        if (_stage != Stage.Gone && !_shares.Memory.HoldInput(ref _input, bytes + ParkedBytes))
+            Disconnect(2, Memory.ClientMemory.InputFull);
     }
 
     /// <summary>Gives the waiting connection its turn. Returns its estimated cost.</summary>

@@ -58,6 +58,7 @@ internal sealed partial class GroupHost
         _member.Facts.AnnounceUnlisted(unlisted);
     }
 
-    private bool IsUnlisted(ReplicaAssignment assignment) => assignment.State == AssignmentState.Begun && !_catalog.IsGone(assignment.Partition)
+    private bool IsUnlisted(ReplicaAssignment assignment) =>
+        assignment.State == AssignmentState.Begun && !_catalog.IsGone(assignment.Partition)
         && !_catalog.Groups.Any(g => g.Partitions.Any(p => p.Number == assignment.Partition));
 }

@@ -301,7 +301,8 @@ internal sealed partial class GroupHost
                 InflightBytes = _member.PartitionLimits.InflightBytes,
             }) is not { } protocol)
         {
-            CloseUnread(assignment, $"it needs the protocol {assignment.Protocol}, which this release does not know: install a newer one", null);
+            CloseUnread(assignment, $"it needs the protocol {assignment.Protocol}, which this release does not know: install a newer one",
+                null);
             return;
         }
         var bulkhead = new Bulkhead(assignment.Partition, store, _member.Mesh, _io.Frontends);
@@ -319,7 +320,8 @@ internal sealed partial class GroupHost
         }
     }
 
-    private void Begin(Instant now, ReplicaAssignment assignment, MemberStore store, GroupProtocol protocol, PartitionEventLog notes, Bulkhead bulkhead)
+    private void Begin(Instant now, ReplicaAssignment assignment, MemberStore store, GroupProtocol protocol, PartitionEventLog notes,
+        Bulkhead bulkhead)
     {
         var (options, mesh, linked) = (_member.Options, _member.Mesh, _stores.LinkedOf(store).ForPartition());
         var frames = new PeerFrames(mesh, assignment.Partition, assignment.Incarnation);

@@ -10,7 +10,8 @@ namespace Quorate.Runtime.Groups;
 /// nothing. Every member also uses this class to maintain the partitions that it leads.
 /// </summary>
 internal sealed class GroupPlanner(
-    Member member, ICatalog catalog, InternalClient client, GroupStores levels, PartitionLossDetector losses, PrimaryCoordinator primaries, IEventLog eventLog)
+    Member member, ICatalog catalog, InternalClient client, GroupStores levels, PartitionLossDetector losses, PrimaryCoordinator primaries,
+        IEventLog eventLog)
 {
     private const long CheckIntervalMicros = 250_000;
 
@@ -64,7 +65,8 @@ internal sealed class GroupPlanner(
         foreach (var m in member.Sessions.Configuration.Members)
             if (IsReachable(m.Id) || _seenAt[m.Id.Value] == 0) _seenAt[m.Id.Value] = now.Micros;
         NoteLostPartitions(now);
-        if (client.IsBusy || _configured.Poll(now, g => ValidateMembersReady() ?? (g.Labels.Count > 0 ? ValidateLabelSupport() : null))) return;
+        if (client.IsBusy || _configured.Poll(now, g => ValidateMembersReady() ?? (g.Labels.Count > 0 ? ValidateLabelSupport() : null)))
+            return;
         foreach (var group in catalog.Groups)
             if (Plan(now, group)) return; // plan the next change from the updated state
         PlanMoves(now);
@@ -84,7 +86,8 @@ internal sealed class GroupPlanner(
     /// <summary>What every member does for the partitions that it leads.</summary>
     private void CheckLedPartitions(Instant now, IReadOnlyList<Partition> here)
     {
-        member.Membership.OtherPartitionsRecovering = here.Any(static p => !p.Sessions.Configuration.IsVoter(p.Sessions.Self, p.Sessions.Directory));
+        member.Membership.OtherPartitionsRecovering =
+            here.Any(static p => !p.Sessions.Configuration.IsVoter(p.Sessions.Self, p.Sessions.Directory));
         foreach (var group in catalog.Groups)
         {
             if (group.State != GroupState.Listed) continue;
@@ -153,13 +156,16 @@ internal sealed class GroupPlanner(
             if (group.IsForced) return "";
             string awaited = StalledPartitions.Of(group, id => !IsReachable(id), static (_, _) => false);
             if (awaited.Length > 0) return $"{awaited}. Only if that cannot be: quorate groups delete {group.Name} --force";
-            int[] stuck = [.. group.Partitions.Where(p => !HasEnded(group, p) && !StuckDeletions.CanEnd(group, p)).Select(static p => p.Number)];
-            return stuck.Length == 0 ? "" : $"{ListFormat.Partitions(stuck)} cannot end, because too many replicas are unreachable or have " +
+            int[] stuck =
+                [.. group.Partitions.Where(p => !HasEnded(group, p) && !StuckDeletions.CanEnd(group, p)).Select(static p => p.Number)];
+            return stuck.Length == 0 ? ""
+                : $"{ListFormat.Partitions(stuck)} cannot end, because too many replicas are unreachable or have " +
                 $"lost their data. If they do not return, free the name with: quorate groups delete {group.Name} --force";
         }
         string waits = losses.TroubleOf(group); // the most specific description for a volatile partition
         if (waits.Length == 0) waits = primaries.TroubleOf(now, group);
-        if (waits.Length == 0) waits = StalledPartitions.OfLostQuorums(group, group.Partitions.Select(p => member.Health.Survey.Of(group, p)));
+        if (waits.Length == 0)
+            waits = StalledPartitions.OfLostQuorums(group, group.Partitions.Select(p => member.Health.Survey.Of(group, p)));
         if (waits.Length == 0) waits = StalledPartitions.Of(group, id => !IsReachable(id), IsClosed);
         return string.Join("; ", new[] { waits, planner.TroubleOf(group), ClosedOf(group) }.Where(static reason => reason.Length > 0));
         bool IsClosed(ReplicaId id, int partition) => member.Groups!.CloseReasonOf(id, partition) is not null;

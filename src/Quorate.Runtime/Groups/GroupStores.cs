@@ -23,7 +23,8 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO do
     /// <summary>Gets a counter that grows whenever an assignment is persisted at any level.</summary>
     public long SavedAssignments => member.Store.Assignments.Saved + (Mapped?.Assignments.Saved ?? 0) + (_memory?.Assignments.Saved ?? 0);
 
-    public IEnumerable<ReplicaAssignment> Assignments => member.Store.Assignments.All.Concat(Mapped?.Assignments.All ?? []).Concat(_memory?.Assignments.All ?? []);
+    public IEnumerable<ReplicaAssignment> Assignments =>
+        member.Store.Assignments.All.Concat(Mapped?.Assignments.All ?? []).Concat(_memory?.Assignments.All ?? []);
 
     /// <summary>Gets a value indicating whether a mapped or in-memory store is open.</summary>
     public bool HasVolatile => Mapped is not null || _memory is not null;

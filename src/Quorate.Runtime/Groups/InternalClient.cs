@@ -92,7 +92,8 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
         }
     }
 
-    private long Enqueue(PrimitiveKind kind, string name, byte operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard, Action? lost)
+    private long Enqueue(PrimitiveKind kind, string name, byte operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard,
+        Action? lost)
     {
         var w = new ByteWriter(256);
         w.Byte((byte)kind);

@@ -67,7 +67,8 @@ internal sealed class MovePlanner
     }
 
     /// <summary>Returns the next move, or <see langword="null"/> if none is needed or possible.</summary>
-    public Move? Next() => NextCancellation() ?? (_moving >= MaxConcurrent ? null : NextShrink() ?? NextEvacuation() ?? NextGrowth() ?? NextRebalance());
+    public Move? Next() =>
+        NextCancellation() ?? (_moving >= MaxConcurrent ? null : NextShrink() ?? NextEvacuation() ?? NextGrowth() ?? NextRebalance());
 
     /// <summary>Nothing moves, and no move would make it more even.</summary>
     public bool IsEven => _moving == 0 && NextRebalance() is null;
@@ -168,7 +169,8 @@ internal sealed class MovePlanner
     private Move? NextGrowth()
     {
         foreach (var (group, p) in Serving.OrderBy(static of => of.Partition.Present.Members.Length)) // the fewest copies first
-            if (!p.IsMoving && IsShort(group, p) && ChooseTarget(group, p, ReplicaId.None) is { } coming) return new Move(p, coming, default);
+            if (!p.IsMoving && IsShort(group, p) && ChooseTarget(group, p, ReplicaId.None) is { } coming)
+                return new Move(p, coming, default);
         return null;
     }
 

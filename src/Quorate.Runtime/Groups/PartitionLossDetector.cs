@@ -174,7 +174,8 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
         p.Present.Members.Append(p.Incoming).Append(p.Outgoing).OfType<ConfiguredMember>().Select(static m => m.Id).Distinct();
 
     /// <summary>Voters that may still have what they had.</summary>
-    private readonly struct NotGone(PartitionLossDetector watch, GroupRow? group, PeerRuns linked, Sessions.SessionHost sessions) : IVoterValues
+    private readonly struct NotGone(PartitionLossDetector watch, GroupRow? group, PeerRuns linked, Sessions.SessionHost sessions)
+        : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter)
         {

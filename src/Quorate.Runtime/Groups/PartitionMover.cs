@@ -85,7 +85,8 @@ internal sealed class PartitionMover(Member member, InternalClient client)
         partition.Host!.Ask(ProposalKind.Configuration, next, default, static (_, _) => { });
 
     /// <summary>Reports the configuration to the catalog. A barrier command names no move and has no effect.</summary>
-    private long Report(GroupPartition row, bool counts, long index, ClusterConfiguration present) => client.Enqueue(GroupOperation.Moved, w =>
+    private long Report(GroupPartition row, bool counts, long index, ClusterConfiguration present) =>
+        client.Enqueue(GroupOperation.Moved, w =>
     {
         w.Int32(row.Number);
         w.Int32(counts ? row.Moves : -1);

@@ -146,7 +146,8 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
     private void Check(Instant now, int partition, View row)
     {
         if (WatchOf(now, partition).Next(now.Micros, row) is not { } proposed) return;
-        if (_proposed.TryGetValue(partition, out var last) && (client.IsPending(last.Command) || now.Micros - last.At < ReportTimeoutMicros))
+        if (_proposed.TryGetValue(partition, out var last)
+            && (client.IsPending(last.Command) || now.Micros - last.At < ReportTimeoutMicros))
             return;
         _proposed[partition] = (Send(partition, proposed.Encode().Span.ToArray()), now.Micros);
     }

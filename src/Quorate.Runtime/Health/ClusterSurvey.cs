@@ -113,7 +113,8 @@ internal sealed class ClusterSurvey(Member member)
     {
         if (member.Groups!.Catalog.ViewOf(partition.Number) is not { } row || View.Decode(row) is not { } view) return partition.Present;
         var complete = view.InSync.Concat(view.Eligible).Select(static s => new ConfiguredMember(s.Id, s.Directory, true, ""));
-        var others = view.Learners.Select(s => new ConfiguredMember(s.Id, s.Directory, false, "", Returning: s.Id != partition.Incoming?.Id));
+        var others =
+            view.Learners.Select(s => new ConfiguredMember(s.Id, s.Directory, false, "", Returning: s.Id != partition.Incoming?.Id));
         return new ClusterConfiguration(complete.Concat(others));
     }
 }

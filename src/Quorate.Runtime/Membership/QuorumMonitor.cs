@@ -28,7 +28,8 @@ internal sealed class QuorumMonitor(SessionHost sessions, MemberStore store, IEv
 
     public void Poll(Instant now, bool leaderless)
     {
-        bool lost = leaderless && !_lostLogged && AnyVoterLostData() && !Membership.HasQuorum(sessions.Configuration, new IntactVoters(this));
+        bool lost = leaderless && !_lostLogged && AnyVoterLostData()
+            && !Membership.HasQuorum(sessions.Configuration, new IntactVoters(this));
         if (Lasts(lost, now, ref _lostSince, LostMicros))
         {
             _lostLogged = true;

@@ -69,7 +69,8 @@ internal sealed class StaleDirectoryDetector
     }
 
     /// <summary>Creates the detector. Register groups have no <paramref name="sessions"/>.</summary>
-    public StaleDirectoryDetector(SessionHost? sessions, MemberStore store, IRandomSource source, PeerFacts facts, IEventLog eventLog, ulong life)
+    public StaleDirectoryDetector(SessionHost? sessions, MemberStore store, IRandomSource source, PeerFacts facts, IEventLog eventLog,
+        ulong life)
     {
         (_sessions, _store, _source, _facts, _eventLog, _nonce) = (sessions, store, source, facts, eventLog, life);
         _self = store.Identity.Self;
@@ -203,7 +204,8 @@ internal sealed class StaleDirectoryDetector
     /// <summary>
     /// Determines whether a start is stale. A valid start has a higher run number and everything that was durable before.
     /// </summary>
-    private static bool IsBehind(in DirectoryFact fact, in SeenDirectory known) => fact.Run <= known.Run || fact.WrittenAtStart < known.Written;
+    private static bool IsBehind(in DirectoryFact fact, in SeenDirectory known) =>
+        fact.Run <= known.Run || fact.WrittenAtStart < known.Written;
 
     private void LogStaleChange(ReplicaId peer, bool older) => _eventLog.Log(LogEvent.OlderCopy, older ? 3 : 1, older
         ? $"the data directory of member {peer.Value} is an older copy: it has lost later votes, so its messages are ignored. Start that "

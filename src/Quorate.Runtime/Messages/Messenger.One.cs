@@ -40,7 +40,8 @@ internal sealed partial class Messenger
             client.Queries++;
             byte[] message = value.ToArray();
             long until = _now.Micros + Math.Max(1, key.Role == TopicRole.Answerer ? millis : SendMillis) * Instant.MicrosPerMilli;
-            _outgoing.Enqueue(new OutgoingMessage(client, query, key.Name, message, 0, new UnicastRequest(client, query, key, to, message, until)));
+            _outgoing.Enqueue(
+                new OutgoingMessage(client, query, key.Name, message, 0, new UnicastRequest(client, query, key, to, message, until)));
         }
     }
 
@@ -95,7 +96,8 @@ internal sealed partial class Messenger
         request.At = MemberOf(request);
         bool isSame = request.To > byte.MaxValue && request.At == before; // this client was not there
         if (request.At.IsNone || isSame || request.Tries++ == MaxTries) End(request, MessageOutcome.Nobody, default);
-        else if (request.At == _self) TakeOne(_self, request.Number, request.To, request.Key, request.Until, _now.WallMillis, request.Value);
+        else if (request.At == _self)
+            TakeOne(_self, request.Number, request.To, request.Key, request.Until, _now.WallMillis, request.Value);
         else if (!TryWrite(request)) End(request, MessageOutcome.Crowded, default);
     }
 

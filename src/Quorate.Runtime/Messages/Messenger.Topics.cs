@@ -50,7 +50,8 @@ internal sealed partial class Messenger
         }
         if (wanted.Begins)
         {
-            _pendingSubscriptions.Enqueue(new PendingSubscription(listener, query, _changed.Count > 0 ? _change + 1 : _change, _now.Micros + BeginMicros));
+            _pendingSubscriptions.Enqueue(
+                new PendingSubscription(listener, query, _changed.Count > 0 ? _change + 1 : _change, _now.Micros + BeginMicros));
             return;
         }
         listener.Ask(query, wanted.MaxMessages);

@@ -206,7 +206,8 @@ internal sealed partial class Messenger
     /// <param name="Message">The encoded message.</param>
     /// <param name="Start">The offset of the payload.</param>
     /// <param name="Unicast">The request if it goes to a single listener, or <see langword="null"/>.</param>
-    private readonly record struct OutgoingMessage(MessageClient Client, long Query, string Topic, byte[] Message, int Start, UnicastRequest? Unicast)
+    private readonly record struct OutgoingMessage(MessageClient Client, long Query, string Topic, byte[] Message, int Start,
+        UnicastRequest? Unicast)
     {
         public ReadOnlyMemory<byte> Value => Message.AsMemory(Start);
     }

@@ -230,7 +230,8 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
         var w = context.Mesh.Begin(member, FrameKind.Session);
         if (w is null) return;
         var stream = streams.GetOrAdd(member);
-        new SessionHeartbeat { Term = prepare.Term, Echo = stream.Echo, ReportEcho = stream.ReportEcho, Received = stream.Received, LowSpace = lowSpace,
+        new SessionHeartbeat { Term = prepare.Term, Echo = stream.Echo, ReportEcho = stream.ReportEcho, Received = stream.Received,
+            LowSpace = lowSpace,
             RefusesSessions = !context.MayPrepare }.Write(w);
         w.Int32(stream.StaleConnections.Count);
         foreach (var (session, run, connection) in stream.StaleConnections)

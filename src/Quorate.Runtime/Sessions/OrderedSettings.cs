@@ -78,7 +78,8 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
         if (!r.Sized().SequenceEqual(_table.Settings) || r.Failed) return; // another change was applied first
         byte[] next = r.Bytes(r.Remaining).ToArray();
         if (next.Length < MinBytes) return;
-        if (_table.ProposeSettings(command.Member, next) < QuorumSystem.Witnesses(context.Configuration)) return; // one member may be Byzantine
+        // one member may be Byzantine
+        if (_table.ProposeSettings(command.Member, next) < QuorumSystem.Witnesses(context.Configuration)) return;
         Activate(next);
         _table.SetSettings(next, BitConverter.ToUInt32(next, 4));
         context.Log.Log(LogEvent.Setting, 1, $"the group now uses the settings of member {command.Member}");

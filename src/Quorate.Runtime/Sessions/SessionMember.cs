@@ -62,7 +62,8 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     private static WindowCapacity WindowCapacityOf(MemberOptions options) =>
         new(options.Sessions.StreamWindowBytes, options.Sessions.MaxEntryBytes, options.Storage.SegmentBytes);
 
-    public ClusterConfiguration? Recorded(MemberStore store, BootstrapRecord? stored) => store.LatestConfiguration(0) ?? stored?.Configuration;
+    public ClusterConfiguration? Recorded(MemberStore store, BootstrapRecord? stored) =>
+        store.LatestConfiguration(0) ?? stored?.Configuration;
 
     public void Open(Instant now, Member member, BootstrapRecord? stored, string ownAddress)
     {
@@ -261,7 +262,8 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         if (_peersCurrent && _peersIndex == index) return;
         _peersCurrent = true;
         _peersIndex = index;
-        _member!.Mesh.SetPeers(PeerAddresses.Of(Options.Self, (logged?.Configuration ?? Configuration).Members, _notifier!.RecentlyRemoved, Options.Members));
+        _member!.Mesh.SetPeers(
+            PeerAddresses.Of(Options.Self, (logged?.Configuration ?? Configuration).Members, _notifier!.RecentlyRemoved, Options.Members));
     }
 
     /// <summary>

@@ -42,7 +42,8 @@ internal sealed class SessionTable
     private readonly StreamPosition[] _positions = new StreamPosition[256];
     private int _lastPosition; // the highest member id with a position; bounds the digest, which may be read after every entry
     private readonly SortedDictionary<long, List<SilenceVote>> _votes = []; // by session; only if requests are ordered
-    private ulong _fingerprintSum; // the sum of all session fingerprints, kept incrementally so that a snapshot of 100,000 starts in one turn
+    // the sum of all session fingerprints, kept incrementally so that a snapshot of 100,000 starts in one turn
+    private ulong _fingerprintSum;
 
     /// <summary>Gets the last term that the log opened, against which the fence checks each command.</summary>
     public ulong OpenedTerm { get; private set; }

@@ -34,7 +34,8 @@ internal sealed class TreeOracle(TreeWorld world)
         world.Trace.Add(world.Schedule.NowMicros, to.Id.Value, d.Source.Value, d.Number);
         if (world.IsVerbose) world.Log(to, $"has {d.Source} {d.Incarnation}.{d.Number}{(d.Missed > 0 ? $", {d.Missed} missed" : "")}");
         if (!_published.TryGetValue((d.Source, d.Incarnation, d.Number), out var said) || !d.Payload.Span.SequenceEqual(said.Payload))
-            throw new BreachException("AsPublished", $"{to.Id} was given {d.Source} {d.Incarnation}.{d.Number}, which was not published so");
+            throw new BreachException("AsPublished",
+                $"{to.Id} was given {d.Source} {d.Incarnation}.{d.Number}, which was not published so");
         LongestMillis = Math.Max(LongestMillis, (world.Schedule.NowMicros - said.At) / 1_000.0);
         if (d.Source == to.Id) throw new BreachException("ToOthersOnly", $"{to.Id} was given its own {d.Number}");
         if (!_delivered.Add((to.Id, to.Run, d.Source, d.Incarnation, d.Number)))
@@ -43,7 +44,8 @@ internal sealed class TreeOracle(TreeWorld world)
         if (_last.TryGetValue(key, out var last))
         {
             if (d.Incarnation < last.Life || (d.Incarnation == last.Life && d.Number < last.Number))
-                throw new BreachException("InOrder", $"{to.Id} was given {d.Source} {d.Incarnation}.{d.Number} after {last.Life}.{last.Number}");
+                throw new BreachException("InOrder",
+                    $"{to.Id} was given {d.Source} {d.Incarnation}.{d.Number} after {last.Life}.{last.Number}");
             if (d.Incarnation == last.Life && d.Missed != d.Number - last.Number - 1)
                 throw new BreachException("GapsAreSaid", $"{to.Id} was told of {d.Missed} between {d.Source} {last.Number} and {d.Number}");
         }

@@ -15,7 +15,8 @@ internal static class LinearQueues
     public static LinearizabilityResult Check(List<Operation> history)
     {
         if (history.Exists(o => o.Kind == QueueModel.Take && o.Unknown)) return LinearizabilityResult.Undecided;
-        return Lives(history) is { } lives && TakenInOrder(lives) && EmptyMayBe(history, lives) ? LinearizabilityResult.Linearizable : LinearizabilityResult.Broken;
+        return Lives(history) is { } lives && TakenInOrder(lives) && EmptyMayBe(history, lives) ? LinearizabilityResult.Linearizable
+            : LinearizabilityResult.Broken;
     }
 
     // Each value from its put to its take; null for a value from nowhere, from the future, or taken twice.
@@ -61,7 +62,8 @@ internal static class LinearQueues
         foreach (var valueTimes in lives)
         {
             if (valueTimes.TakeCalled <= valueTimes.PutReturned) continue;
-            if (full.Count > 0 && valueTimes.PutReturned < full[^1].To) full[^1] = (full[^1].From, Math.Max(full[^1].To, valueTimes.TakeCalled));
+            if (full.Count > 0 && valueTimes.PutReturned < full[^1].To)
+                full[^1] = (full[^1].From, Math.Max(full[^1].To, valueTimes.TakeCalled));
             else full.Add((valueTimes.PutReturned, valueTimes.TakeCalled));
         }
         foreach (var o in history)

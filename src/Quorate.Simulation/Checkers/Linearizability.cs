@@ -41,7 +41,8 @@ internal static class Linearizability
     private static LinearizabilityResult CheckKey(ISequentialModel model, List<Operation> history, long budget)
     {
         var seen = history.FindAll(o => !(o.Unknown && model.MayLeaveOut(o, history)));
-        if (seen.Count < history.Count && new Search(model, seen).Run(budget) == LinearizabilityResult.Linearizable) return LinearizabilityResult.Linearizable;
+        if (seen.Count < history.Count && new Search(model, seen).Run(budget) == LinearizabilityResult.Linearizable)
+            return LinearizabilityResult.Linearizable;
         return new Search(model, history).Run(budget);
     }
 

@@ -41,6 +41,7 @@ internal sealed class ConvergentUser(ConvergentNode node, ConvergentOracle oracl
         var last = new Dot(node.State.Replica, node.State.Seen.LastOf(node.State.Replica));
         if (!removes) oracle.Wrote(node, last);
         if (!isBlind) oracle.Removed(node, before);
-        node.TraceLine($"{(removes ? "removes" : $"writes {last} to")} {Convert.ToHexString(key)}, over {(isBlind ? 0 : before.Count)} siblings");
+        node.TraceLine(
+            $"{(removes ? "removes" : $"writes {last} to")} {Convert.ToHexString(key)}, over {(isBlind ? 0 : before.Count)} siblings");
     }
 }

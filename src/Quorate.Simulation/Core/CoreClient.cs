@@ -49,7 +49,8 @@ internal sealed class CoreClient : ScheduledEvent
     public void Finish() => _lastWord = 0;
 
     /// <summary>It waits for the answer to this asking, from this node in this life of it.</summary>
-    public bool WaitsFor(long asking, CoreNode node) => _waits && asking == _asking && node.Number == _target && node.Incarnation == _incarnation;
+    public bool WaitsFor(long asking, CoreNode node) =>
+        _waits && asking == _asking && node.Number == _target && node.Incarnation == _incarnation;
 
     /// <summary>Since when it waits; <see cref="long.MaxValue"/>: it does not.</summary>
     public long WaitsSince => _waits ? _operation.Called : long.MaxValue;

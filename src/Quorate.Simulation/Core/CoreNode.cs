@@ -280,7 +280,8 @@ internal sealed partial class CoreNode : SimMachine
     private void Hand(CorePacket corePacket, ProtocolMessage message)
     {
         if (_world.Trace.Verbose) _world.Log(this, $"<- n{corePacket.From} {_world.Protocol.Describe(message)}");
-        var from = new Sender(new ReplicaId((byte)corePacket.From), corePacket.Directory, corePacket.Link, corePacket.SentMicros <= _gapEnd);
+        var from = new Sender(new ReplicaId((byte)corePacket.From), corePacket.Directory, corePacket.Link,
+            corePacket.SentMicros <= _gapEnd);
         var role = Status.Role;
         if (role == Role.Follower && _core!.Configuration is var now && !now.IsVoter(Self, Directory)) role = Role.Learner;
         _core!.Receive(_now, from, message, _outbox);
@@ -293,7 +294,8 @@ internal sealed partial class CoreNode : SimMachine
         int room = Status.MayPropose;
         while (_asked.TryDequeue(out var request))
         {
-            long id = new ProposalTag(request.Kind, request.Command.Client, request.Client is null ? ++_operated : request.Command.Asking).Number;
+            long id = new ProposalTag(request.Kind, request.Command.Client,
+                request.Client is null ? ++_operated : request.Command.Asking).Number;
             switch (request.Kind)
             {
                 case RequestKind.Command:
@@ -347,7 +349,8 @@ internal sealed partial class CoreNode : SimMachine
         _world.Protocol.Stepped(this);
         if ((!_world.Trace.Verbose && _world.Trace.Timeline is null) || (Status.Role is var role && role == _lastRole)) return;
         _lastRole = role;
-        _world.Trace.Timeline?.Begins("n" + Number, Picture.TimelineSpanKind.Role, _world.Schedule.NowMicros, $"{role} of term {Status.Term}");
+        _world.Trace.Timeline?.Begins("n" + Number, Picture.TimelineSpanKind.Role, _world.Schedule.NowMicros,
+            $"{role} of term {Status.Term}");
         if (_world.Trace.Verbose) _world.Log(this, $"is {role} of term {Status.Term}");
     }
 

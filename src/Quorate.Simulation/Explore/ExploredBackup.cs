@@ -21,7 +21,8 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
     public ExploredBackup(ExploreBounds bounds)
     {
         _replicas = bounds.Members;
-        _founded = View.CreateInitial(Enumerable.Range(2, _replicas).Select(i => new ReplicaIncarnation(new ReplicaId((byte)i), (ulong)i, 1)));
+        _founded = View.CreateInitial(
+            Enumerable.Range(2, _replicas).Select(i => new ReplicaIncarnation(new ReplicaId((byte)i), (ulong)i, 1)));
     }
 
     public override IProtocolCodec Codec { get; } = new ExploredBackupCodec();
@@ -66,9 +67,11 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
                 if (row.Primary.Id.Value != of) acts.Add(new ExplorerAction(StepKind.Timeout, id, of));
             return;
         }
-        if (left[StepKind.Read] > 0 && s.Role != ReplicaRole.Unregistered) acts.Add(new ExplorerAction(StepKind.Read, id, (short)state.History.Known));
+        if (left[StepKind.Read] > 0 && s.Role != ReplicaRole.Unregistered)
+            acts.Add(new ExplorerAction(StepKind.Read, id, (short)state.History.Known));
         if (!s.IsPrimary) return;
-        if (left[StepKind.Timeout] > 0 && s.PendingRequest is null && Array.Exists(s.Peers, p => p.GatesCommits)) acts.Add(new ExplorerAction(StepKind.Timeout, id, 0));
+        if (left[StepKind.Timeout] > 0 && s.PendingRequest is null && Array.Exists(s.Peers, p => p.GatesCommits))
+            acts.Add(new ExplorerAction(StepKind.Timeout, id, 0));
         if (left[StepKind.Beat] > 0) acts.Add(new ExplorerAction(StepKind.Beat, id, 0));
         if (left[StepKind.Propose] > 0) acts.Add(new ExplorerAction(StepKind.Propose, id, 0));
         if (left[StepKind.Transfer] > 0)

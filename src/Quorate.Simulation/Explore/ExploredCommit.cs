@@ -68,7 +68,8 @@ internal sealed class ExploredCommit(ExploreBounds bounds) : ExploredProtocol
 
     // ---- Promises
 
-    public override History Begin() => new CommitHistory(IsTwoPhase ? new TwoPhaseGlobalInvariants() : new ThreePhaseGlobalInvariants(null));
+    public override History Begin() =>
+        new CommitHistory(IsTwoPhase ? new TwoPhaseGlobalInvariants() : new ThreePhaseGlobalInvariants(null));
 
     public override void Survived(ExploredWrite write, List<Event> events)
     {
@@ -124,7 +125,8 @@ internal sealed class ExploredCommit(ExploreBounds bounds) : ExploredProtocol
     public override string Describe(ExploredNode node, ExplorerAction action)
     {
         if (action.Kind == StepKind.Timeout) return $"timeout {node.Id}";
-        string way = (action.Of % ExploredParticipant.Ways) switch { 0 => "all can", 1 => "the last one only read", _ => "the last one cannot" };
+        string way = (action.Of % ExploredParticipant.Ways) switch { 0 => "all can", 1 => "the last one only read", _ =>
+            "the last one cannot" };
         return $"commit {node.Id}: transaction {action.Of}, {way}";
     }
 }

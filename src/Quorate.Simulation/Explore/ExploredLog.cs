@@ -64,8 +64,10 @@ internal sealed class ExploredLog(long begin, ulong beginTerm, Slot[] slots)
     /// <summary>What recovery makes of it beside this snapshot: a log that does not reach the snapshot, or contradicts it, begins anew behind it (storage.md §4.5).</summary>
     public ExploredLog Under(ExploredSnapshot? snapshot, bool keepTail)
     {
-        if (snapshot is null || Map.Matches(snapshot.Identity.Index, snapshot.Identity.Term) || snapshot.Identity.Index < Begin) return this;
-        return keepTail ? From(snapshot.Identity.Index, snapshot.Identity.Term) : new ExploredLog(snapshot.Identity.Index, snapshot.Identity.Term, []);
+        if (snapshot is null || Map.Matches(snapshot.Identity.Index, snapshot.Identity.Term) || snapshot.Identity.Index < Begin)
+            return this;
+        return keepTail ? From(snapshot.Identity.Index, snapshot.Identity.Term)
+            : new ExploredLog(snapshot.Identity.Index, snapshot.Identity.Term, []);
     }
 
     private ExploredLog From(long index, ulong term) => index <= Begin ? this : new ExploredLog(index, term, Slots[(int)Math.Min(index - Begin, Slots.Length)..]);

@@ -23,7 +23,8 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
         for (long slot = write.First; slot <= last; slot++) events.Add(new Event(EventKind.Recorded, slot, write.Term));
     }
 
-    public override void See(ExploredNode node, in OutboxAction action, List<Event> events) => CheckRead(node, action, "ReadFresh"); // paxos.md §4.6.1
+    // paxos.md §4.6.1
+    public override void See(ExploredNode node, in OutboxAction action, List<Event> events) => CheckRead(node, action, "ReadFresh");
 
     /// <summary>It stands or leads in a ballot that it has durably promised: the quorums that the ballot is counted by are known from here on.</summary>
     public override void Stepped(ExploredNode? before, ExploredNode node, List<Event> events)

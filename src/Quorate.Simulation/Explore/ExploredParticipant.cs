@@ -113,7 +113,8 @@ internal sealed class ExploredParticipant(bool twoPhase, int members) : IProtoco
         {
             if (!held) return ResourceReply.NothingHere;
             bool last = _self.Value == members;
-            var vote = !last || id.Number % Ways == 0 ? ResourceReply.Yes : id.Number % Ways == 1 ? ResourceReply.ReadOnly : ResourceReply.No;
+            var vote = !last || id.Number % Ways == 0 ? ResourceReply.Yes : id.Number % Ways == 1 ? ResourceReply.ReadOnly
+                : ResourceReply.No;
             outbox.Log(Votes, (long)vote, (long)id.Run, (long)id.Number);
             if (vote == ResourceReply.Yes) _prepared.Add(id);
             else _gone.Add(id);

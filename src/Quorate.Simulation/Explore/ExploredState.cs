@@ -31,9 +31,11 @@ internal sealed class ExploredState
             byte id = n.Id.Value;
             if (n.Pending.Length > 0) acts.Add(new ExplorerAction(StepKind.Sync, id, 0));
             if (n.Making is not null) acts.Add(new ExplorerAction(StepKind.Store, id, 0));
-            else if (Left[StepKind.Snapshot] > 0 && n.Applied > (n.Snap?.Identity.Index ?? 0)) acts.Add(new ExplorerAction(StepKind.Snapshot, id, 0));
+            else if (Left[StepKind.Snapshot] > 0 && n.Applied > (n.Snap?.Identity.Index ?? 0))
+                acts.Add(new ExplorerAction(StepKind.Snapshot, id, 0));
             if (Left[StepKind.Crash] > 0)
-                for (int survive = 0; survive <= n.Pending.Length; survive++) acts.Add(new ExplorerAction(StepKind.Crash, id, (short)survive));
+                for (int survive = 0; survive <= n.Pending.Length; survive++)
+                    acts.Add(new ExplorerAction(StepKind.Crash, id, (short)survive));
             protocol.AddActions(n, this, acts);
         }
     }

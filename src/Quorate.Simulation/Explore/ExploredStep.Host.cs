@@ -18,7 +18,8 @@ internal sealed partial class ExploredStep
                 break;
             case StepKind.Sync: Sync(node); break;
             case StepKind.Snapshot:
-                node.Making = new ExploredSnapshot(new SnapshotIdentity(node.Applied, node.Memory.TermOf(node.Applied), 0), node.AppliedConfiguration);
+                node.Making = new ExploredSnapshot(new SnapshotIdentity(node.Applied, node.Memory.TermOf(node.Applied), 0),
+                    node.AppliedConfiguration);
                 break;
             case StepKind.Store:
                 var made = node.Making!;

@@ -63,7 +63,8 @@ internal sealed partial class ExploredStep(ExploredProtocol protocol, Reductions
         _allowed = allowed;
     }
 
-    public ulong Fingerprint() => new StateFingerprint(_nodes, CollectionsMarshal.AsSpan(_net), _history, _allowed, protocol.Interchangeable).Min();
+    public ulong Fingerprint() =>
+        new StateFingerprint(_nodes, CollectionsMarshal.AsSpan(_net), _history, _allowed, protocol.Interchangeable).Min();
 
     /// <summary>Takes the step and says the print of what it leads to, which <see cref="Taken"/> makes a state: most steps lead to one that is known. False: it is left out. Throws <see cref="InvariantException"/> when a promise breaks.</summary>
     public bool Take(ExploredState state, ExplorerAction action, out ulong print)

@@ -521,7 +521,8 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     protected bool WhenOthersAreHealthy(TMachine machine, Action<TMachine> strike, int tries = 20)
     {
         if (Healed || tries == 0 || Machines.Count < 3) return false;
-        if (machine.Alive && Settled && Machines.TrueForAll(m => m.DamageLevel == Harm.None && (m == machine || TakesPart(m)))) strike(machine);
+        if (machine.Alive && Settled && Machines.TrueForAll(m => m.DamageLevel == Harm.None && (m == machine || TakesPart(m))))
+            strike(machine);
         else Later(25_000, () => WhenOthersAreHealthy(machine, strike, tries - 1));
         return false;
     }

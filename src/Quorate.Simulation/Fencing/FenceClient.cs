@@ -129,7 +129,8 @@ internal sealed class FenceClient : ClientTurns, IEventLog
         code is AnswerCode.Invalid or AnswerCode.Locked ? rest.Text() : "";
 
     /// <summary>A request for a lock, and the grant once it is held.</summary>
-    internal sealed class Grant(FenceClient client, SimLock wanted, int partition) : Waiter(wanted.Kind, Encoding.UTF8.GetBytes(wanted.Name))
+    internal sealed class Grant(FenceClient client, SimLock wanted, int partition)
+        : Waiter(wanted.Kind, Encoding.UTF8.GetBytes(wanted.Name))
     {
         public SimLock Lock => wanted;
 

@@ -94,7 +94,8 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     /// passes.
     /// </summary>
     public bool KeepsTime =>
-        members.Any(static m => m is { Alive: true } && ((Primitives.PartitionStateMachine)m.Member.Sessions.Machine).Store.HasExpiringRows);
+        members.Any(
+            static m => m is { Alive: true } && ((Primitives.PartitionStateMachine)m.Member.Sessions.Machine).Store.HasExpiringRows);
 
     /// <summary>Creates them, and runs until they serve.</summary>
     public void Form(Func<SimClock> newClock, Func<bool> step)

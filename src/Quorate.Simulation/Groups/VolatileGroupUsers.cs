@@ -147,7 +147,8 @@ internal sealed class VolatileGroupUsers
                 user._all._holders.Granted(0, _holding);
             }
 
-            protected internal override void OnEnded(WaitFailure end, string reason) => user.TraceLine($"is not given the lock: {end} {reason}");
+            protected internal override void OnEnded(WaitFailure end, string reason) =>
+                user.TraceLine($"is not given the lock: {end} {reason}");
 
             protected internal override void OnLost()
             {

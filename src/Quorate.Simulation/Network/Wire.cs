@@ -139,7 +139,8 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
     private long Draw(in Piece piece)
     {
         if (fabric.Trace.Timeline is not { } timeline || fabric.NameOf?.Invoke(from.Home.Number) is not { } sender || fabric.NameOf(to.Home.Number) is not { } receiver) return -1;
-        return timeline.Sent(sender, receiver, fabric.Schedule.NowMicros, piece.Reason ?? Picture.FrameNames.Of(piece.Bytes, fabric.Protocol));
+        return timeline.Sent(sender, receiver, fabric.Schedule.NowMicros,
+            piece.Reason ?? Picture.FrameNames.Of(piece.Bytes, fabric.Protocol));
     }
 
     private void Arrive(Piece piece)

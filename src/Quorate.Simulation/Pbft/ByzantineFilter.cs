@@ -31,13 +31,16 @@ internal sealed class ByzantineFilter(ByzantineBehavior lies, ulong seed, PbftOp
             Assignment m => TamperWithOrder(self, to, m),
             Signed<Prepare> m when Does(ByzantineBehavior.Equivocates) && Second(m.Statement, to) is { } other => [(self.Sign(new Signed<Prepare>(new Prepare(m.Statement.View, m.Statement.Slot, other.Digest), Own(self))), 0)],
             Signed<Commit> m when Does(ByzantineBehavior.Equivocates) && Second(m.Statement, to) is { } other => [(self.Sign(new Signed<Commit>(new Commit(m.Statement.View, m.Statement.Slot, other.Digest), Own(self))), 0)],
-            Signed<Checkpoint> m when Does(ByzantineBehavior.LiesAboutState) && _random.Chance(0.5) => [(TamperWithCheckpoint(self, m.Statement.State), 0)],
-            Signed<ViewChange> m when Does(ByzantineBehavior.ForgesViewChanges) && _random.Chance(0.7) => [(TamperWithViewChange(self, m.Statement), 0)],
+            Signed<Checkpoint> m when Does(ByzantineBehavior.LiesAboutState) && _random.Chance(0.5) =>
+                [(TamperWithCheckpoint(self, m.Statement.State), 0)],
+            Signed<ViewChange> m when Does(ByzantineBehavior.ForgesViewChanges) && _random.Chance(0.7) =>
+                [(TamperWithViewChange(self, m.Statement), 0)],
             Signed<NewView> m when Does(ByzantineBehavior.ForgesNewViews) && m.By == self.Self && _random.Chance(0.7) => [(TamperWithNewView(self, m.Statement), 0)],
             Status m when Does(ByzantineBehavior.Storms) => [(Storm(m), 0)],
             Decisions m when Does(ByzantineBehavior.GivesRubbish) => [(new Decisions(m.First, m.First), 0)],
             Body m when Does(ByzantineBehavior.GivesRubbish) => [(new Body(m.Slot, Other(m.Batch)), 0)],
-            StateList m when Does(ByzantineBehavior.GivesRubbish) && _random.Chance(0.5) => [(new StateList(m.Slot, [.. m.Parts.Reverse()]), 0)],
+            StateList m when Does(ByzantineBehavior.GivesRubbish) && _random.Chance(0.5) =>
+                [(new StateList(m.Slot, [.. m.Parts.Reverse()]), 0)],
             _ => [(message, 0)],
         };
     }
@@ -159,7 +162,8 @@ internal sealed class ByzantineFilter(ByzantineBehavior lies, ulong seed, PbftOp
             return _random.Chance(0.5) ? self.Sign(new Signed<Prepare>(new Prepare(s.View, slot, digest), Own(self))) : self.Sign(new Signed<Commit>(new Commit(s.View, slot, digest), Own(self)));
         }
         if (Does(ByzantineBehavior.LiesAboutState) && _random.Chance(0.3)) return Invented(self, s);
-        if (Does(ByzantineBehavior.MixesSlots) && s.IsPrimary) return Order(self, s.View, s.Low + _random.Between(1, 2 * options.Window), Batch.Null);
+        if (Does(ByzantineBehavior.MixesSlots) && s.IsPrimary)
+            return Order(self, s.View, s.Low + _random.Between(1, 2 * options.Window), Batch.Null);
         if (Does(ByzantineBehavior.GivesRubbish)) return Invented(self);
         return null;
     }

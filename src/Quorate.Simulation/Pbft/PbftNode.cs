@@ -187,7 +187,8 @@ internal sealed partial class PbftNode : SimMachine
     /// <summary>What was sent before a gap's end is handed over as old (DESIGN §3, Time).</summary>
     public bool IsOld(long sentMicros) => sentMicros <= _gapEnd;
 
-    public ProtocolMessage Sign(ProtocolMessage message) => SignatureClaims.Sign(message, SignatureOracle.Domain, _world.Oracle.SignerOf(Directory));
+    public ProtocolMessage Sign(ProtocolMessage message) =>
+        SignatureClaims.Sign(message, SignatureOracle.Domain, _world.Oracle.SignerOf(Directory));
 
     // ---- A turn
 

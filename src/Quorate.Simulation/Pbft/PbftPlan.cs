@@ -155,7 +155,8 @@ internal sealed record PbftPlan
         // What a restart without records of votes may break shows where a primary tells two stories and machines go down all the time (docs/decisions/0052); and so does what a new view may make forgotten.
         var special = new Prng(~seed);
         // What rots counts among the f: beside as many liars it could never strike.
-        if (plan.Damage && faults > 0 && new Prng(seed ^ 0xda3a9e).Chance(0.5)) plan = plan with { ByzantineMembers = faults - 1, Replaced = false };
+        if (plan.Damage && faults > 0 && new Prng(seed ^ 0xda3a9e).Chance(0.5))
+            plan = plan with { ByzantineMembers = faults - 1, Replaced = false };
         if (HasOptions(seed))
         {
             var options = new Prng(seed ^ 0x0b710f5);

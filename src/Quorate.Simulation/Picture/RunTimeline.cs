@@ -76,7 +76,8 @@ internal sealed class RunTimeline
     }
 
     /// <summary>One that is known from its begin to its end.</summary>
-    public void Lasts(string lane, TimelineSpanKind kind, long from, long to, string text) => Add(new Span(LaneOf(lane), kind, from, to, text));
+    public void Lasts(string lane, TimelineSpanKind kind, long from, long to, string text) =>
+        Add(new Span(LaneOf(lane), kind, from, to, text));
 
     /// <summary>The lane's present one of this kind ends, and another begins.</summary>
     public void Begins(string lane, TimelineSpanKind kind, long micros, string text)

@@ -61,7 +61,8 @@ internal static class MutantDetector
         World = WorldKind.Typed, FaultMicros = 8_000_000, Protocol = protocol.Length > 0 ? protocol : Options.Protocol,
     };
 
-    private static DetectionResult? Seeds(PlantedBug bug, DetectionMethod method, Mutant mutant, SimOptions options, bool seenFirst, Func<bool> stopped)
+    private static DetectionResult? Seeds(PlantedBug bug, DetectionMethod method, Mutant mutant, SimOptions options, bool seenFirst,
+        Func<bool> stopped)
     {
         bool seen = seenFirst && method.Seen > 0;
         for (int i = seen ? 0 : 1; i <= method.Bound && !stopped(); i++)

@@ -86,7 +86,8 @@ internal sealed record DetectionMethod(DetectionTool Tool, string Name, int Boun
 /// <param name="Origin">Whose bug it was; "no report is known" where the rule comes from our own attacks on the design.</param>
 /// <param name="Promise">The promise that is expected to break first.</param>
 /// <param name="Methods">How it is caught, the ways of the simulator first.</param>
-internal sealed record PlantedBug(string Name, string Section, string Rule, string Origin, string Promise, IReadOnlyList<DetectionMethod> Methods)
+internal sealed record PlantedBug(string Name, string Section, string Rule, string Origin, string Promise,
+    IReadOnlyList<DetectionMethod> Methods)
 {
     public bool Simulated => Methods.Count > 0 && Methods[0].Simulated;
 }

@@ -36,7 +36,8 @@ internal sealed partial class ScriptedWorld
                 null) with { SegmentBytes = member.Storage.SegmentBytes, MaxEntryBytes = member.Storage.MaxEntryBytes };
             using var held = MemberStore.Hold(member.Disk, options);
             using var survivor = Survivor.Read(member.Disk, options, new PartitionStateMachine(views: CatalogedViews.Instance), member,
-                new GroupReader(static root => new CatalogView(((PartitionStateMachine)root).Store), static () => new PartitionStateMachine()));
+                new GroupReader(static root => new CatalogView(((PartitionStateMachine)root).Store),
+                    static () => new PartitionStateMachine()));
             using var cluster = new NewCluster(survivor, member.Disk, new SimSeed(_seeds.Next()), member);
             while (!cluster.Poll(member.Now))
             {

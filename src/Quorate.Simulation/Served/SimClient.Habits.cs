@@ -39,7 +39,8 @@ internal sealed partial class SimClient
             if (!_watched[node] || _arming[node] || _checker.IsArmed(node)) continue;
             int register = node;
             _arming[node] = true;
-            Ask(RequestPurpose.Read, node, NewOperation(node, VersionedModel.Read, 1, 0), tag => _client.GetData(Path(register), true, tag));
+            Ask(RequestPurpose.Read, node, NewOperation(node, VersionedModel.Read, 1, 0),
+                tag => _client.GetData(Path(register), true, tag));
         }
     }
 

@@ -16,7 +16,8 @@ namespace Quorate.Simulation.Served;
 internal sealed partial class SimClient : IClientListener, IServedClient
 {
     /// <summary>The purpose of a pending request.</summary>
-    private enum RequestPurpose { Nothing, Setup, Write, SyncedRead, Read, Sync, Number, Lock, Unlock, Own, LookAtLock, Find, Count, FinalRead }
+    private enum RequestPurpose { Nothing, Setup, Write, SyncedRead, Read, Sync, Number, Lock, Unlock, Own, LookAtLock, Find, Count,
+        FinalRead }
 
     private readonly ServedWorld _world;
     private readonly ZooKeeperTurns _turns;
@@ -126,7 +127,8 @@ internal sealed partial class SimClient : IClientListener, IServedClient
         for (int i = 0; i < ServedPlan.Locks; i++)
         {
             if (_holds[i] == 0) continue;
-            if (state == ClientState.Connected && _holds[i] == client.Session) _world.Locks.AssumeHeld(i, Number, client.Session, _tokens[i]);
+            if (state == ClientState.Connected && _holds[i] == client.Session)
+                _world.Locks.AssumeHeld(i, Number, client.Session, _tokens[i]);
             else if (state == ClientState.Connected || state == ClientState.Expired || state == ClientState.Closed) StopAssumingHeld(i);
             else _world.Locks.StopAssumingHeld(i, Number);
         }

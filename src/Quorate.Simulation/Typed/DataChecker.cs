@@ -13,7 +13,8 @@ internal sealed class DataChecker
     private readonly List<SimDataOperation> _asked = [];
     private readonly SortedDictionary<long, SimDataOperation> _writes = [];
     private readonly long[] _removals = new long[DataRows.Entries];
-    private readonly List<SimDataOperation>[] _removing = [.. Enumerable.Range(0, DataRows.Plain).Select(static _ => new List<SimDataOperation>())];
+    private readonly List<SimDataOperation>[] _removing =
+        [.. Enumerable.Range(0, DataRows.Plain).Select(static _ => new List<SimDataOperation>())];
     private readonly long[] _marked = new long[DataRows.Guarded], _newestMark = new long[DataRows.Guarded];
 
     public RowHistory Rows { get; } = new();
@@ -105,7 +106,8 @@ internal sealed class DataChecker
             throw new BreachException("ExactlyOnce", $"row {row} is {value} at 0x{version:x}, which nobody wrote there");
         if (write.Version != 0)
             throw new BreachException("ExactlyOnce", $"{write} took effect at 0x{write.Version:x} and at 0x{version:x}");
-        if (write.Outcome is DataOutcome.Never or DataOutcome.No) throw new BreachException("ExactlyOnce", $"{write} was refused, and took effect");
+        if (write.Outcome is DataOutcome.Never or DataOutcome.No)
+            throw new BreachException("ExactlyOnce", $"{write} was refused, and took effect");
         write.Version = version;
         int line = DataRows.LockOf(row);
         if (line >= 0 && write.Token < _marked[line])

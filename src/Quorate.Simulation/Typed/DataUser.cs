@@ -181,7 +181,8 @@ internal sealed class DataUser : ITypedUser
         if (isLinearizable) _world.Data.Asked(asked);
         _waits = true;
         ActsAt = Instant.Never;
-        _client.Core.Queries.Submit(new SimReadRequest(_world, _client, this, asked, isLinearizable) { WaitsIndefinitely = WaitsIndefinitely });
+        _client.Core.Queries.Submit(
+            new SimReadRequest(_world, _client, this, asked, isLinearizable) { WaitsIndefinitely = WaitsIndefinitely });
     }
 
     private void Send(Command command)

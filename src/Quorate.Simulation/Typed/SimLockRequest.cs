@@ -6,7 +6,8 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Typed;
 
 /// <summary>A caller's waiter for one lock, from request to release. It reports its results to the checkers.</summary>
-internal sealed class SimLockRequest(ServedWorld world, TypedClient client, LockUser user, int line) : Waiter(PrimitiveKind.Lock, BytesOf(line))
+internal sealed class SimLockRequest(ServedWorld world, TypedClient client, LockUser user, int line)
+    : Waiter(PrimitiveKind.Lock, BytesOf(line))
 {
     private readonly long _asked = world.Schedule.NowMicros;
     private Holding? _holding;
@@ -41,7 +42,8 @@ internal sealed class SimLockRequest(ServedWorld world, TypedClient client, Lock
     protected internal override void OnEnded(WaitFailure end, string reason)
     {
         client.TraceLine($"is not given lock {line}: {end} {reason}");
-        if (end == WaitFailure.Invalid) throw new BreachException("AnswersFit", $"client {client.Number} may not join line {line}: {reason}");
+        if (end == WaitFailure.Invalid)
+            throw new BreachException("AnswersFit", $"client {client.Number} may not join line {line}: {reason}");
         if (end == WaitFailure.Taken && WaitDeadline == 0) world.WaitQueues.OnTaken(line, _asked, world.Schedule.NowMicros);
         if (State == WaiterState.Out && JoinNumber != 0 && end != WaitFailure.Closed) world.WaitQueues.Refused(Entry);
         user.Over(this);

@@ -14,7 +14,8 @@ namespace Quorate.Transport.Sockets;
 /// <param name="certificates">The local TLS identity.</param>
 /// <param name="asked">Whether connecting peers must present a certificate.</param>
 /// <param name="notes">The log of failed handshakes.</param>
-internal sealed class TlsNetwork(SocketNetwork network, Certificates certificates, ClientCertificatePolicy asked, HandshakeFailureLog notes) : INetwork
+internal sealed class TlsNetwork(SocketNetwork network, Certificates certificates, ClientCertificatePolicy asked, HandshakeFailureLog notes)
+    : INetwork
 {
     /// <summary>Handshakes at a time: each takes a few milliseconds of a processor.</summary>
     private const int MaxPendingHandshakes = 256;
@@ -88,7 +89,8 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
         catch (TlsException refused)
         {
             // Port probes connect and disconnect without sending anything, so they are logged only at debug level.
-            if (!side.End.IsCancellationRequested) notes.Log(from, refused.Message, refused.Message == TlsErrors.ClosedBeforeHandshake ? 0 : 2);
+            if (!side.End.IsCancellationRequested)
+                notes.Log(from, refused.Message, refused.Message == TlsErrors.ClosedBeforeHandshake ? 0 : 2);
         }
         catch (SocketException gone)
         {

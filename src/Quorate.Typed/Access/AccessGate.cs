@@ -45,7 +45,8 @@ internal sealed class AccessGate
     public static Refusal? Authorize(User user, in ClientRequest request)
     {
         if (request.Operation is not { } operation)
-            return new(AnswerCode.Invalid, $"this member's release does not know the operation \"{request.OperationName}\": upgrade the member");
+            return new(AnswerCode.Invalid,
+                $"this member's release does not know the operation \"{request.OperationName}\": upgrade the member");
         if (operation.Permission == Permission.MemberOnly)
             return new(AnswerCode.NotAllowed, $"only members may send the operation \"{operation.Name}\"");
         Mutants.Swap(Mutant.GossipSkipsGate, ref user, request.Path == RequestPath.Gossip ? User.Unrestricted : user);

@@ -16,7 +16,8 @@ internal static class CapacityRules
     public static Refusal? Check(in ClientRequest request, ISessions sessions)
     {
         bool isLogged = request.Path == RequestPath.Command;
-        if (isLogged && !sessions.HasDiskSpace && NeedsDiskSpace(request)) return new(AnswerCode.NoRoom, "the disks of the members are full");
+        if (isLogged && !sessions.HasDiskSpace && NeedsDiskSpace(request))
+            return new(AnswerCode.NoRoom, "the disks of the members are full");
         if (sessions.HasMemory) return null;
         return sessions.RefuseForMemory(Max(NeedOf(request), NeedOfRecords(request))) is { } full ? new(AnswerCode.NoRoom, full) : null;
     }
@@ -44,7 +45,8 @@ internal static class CapacityRules
     /// </summary>
     private static CapacityNeed NeedOfRecords(in ClientRequest request)
     {
-        if (request is not { Path: RequestPath.Command, Kind: PrimitiveKind.Transaction, Operation.Code: var code }) return CapacityNeed.None;
+        if (request is not { Path: RequestPath.Command, Kind: PrimitiveKind.Transaction, Operation.Code: var code })
+            return CapacityNeed.None;
         return (TransactionOperation)code switch
         {
             TransactionOperation.Decide => KeepsOutcome(request.Arguments) ? CapacityNeed.Data : CapacityNeed.Reserve,
@@ -60,7 +62,8 @@ internal static class CapacityRules
         return r.Bool();
     }
 
-    private static CapacityNeed NeedOfOne(in ClientRequest request) => Max(request.Operation?.Capacity ?? CapacityNeed.Data, request.Actions().Capacity);
+    private static CapacityNeed NeedOfOne(in ClientRequest request) =>
+        Max(request.Operation?.Capacity ?? CapacityNeed.Data, request.Actions().Capacity);
 
     private static CapacityNeed Max(CapacityNeed a, CapacityNeed b) => a > b ? a : b;
 }

@@ -63,7 +63,8 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
         string certificate = connection.Certificate;
         _user = WithoutPassword();
         Mutants.Swap(Mutant.CertificateIsAnyUser, ref _user, users.Find(certificate) ?? _user);
-        if (_user?.Proof != Proof.Certificate && users.Find(certificate) is not null) _auditName = "CN=" + certificate; // it is not that user
+        // it is not that user
+        if (_user?.Proof != Proof.Certificate && users.Find(certificate) is not null) _auditName = "CN=" + certificate;
         if (_user is not null) return null;
         return certificate.Length > 0 ? $": its certificate names {certificate}, which is not a user added with --certificate" : "";
     }
@@ -86,7 +87,8 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
 
     /// <summary>Records an accepted write. Its line is written by the matching <see cref="AuditOutcome"/>, in the same order.</summary>
     public void AuditAccepted(in ClientRequest request) => _audited?.Begin(
-        _auditName, AccessGate.IsAudited(request, isRefused: false) ? request.OperationName : "", request.AuditedName(), request.AuditedTransaction());
+        _auditName, AccessGate.IsAudited(request, isRefused: false) ? request.OperationName
+            : "", request.AuditedName(), request.AuditedTransaction());
 
     /// <summary>Names the group that the following requests apply to.</summary>
     public void AuditIn(string? group) => _audited?.Group = group;
@@ -110,7 +112,8 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     public void AuditRefused(in ClientRequest request, Refusal refusal)
     {
         if (refusal.Code != AnswerCode.Busy && refusal != Refusal.SendAgain && AccessGate.IsAudited(request, isRefused: true))
-            _audited?.Refuse(_auditName, request.OperationName, request.AuditedName(), IAudit.Refused + refusal.Reason, request.AuditedTransaction());
+            _audited?.Refuse(_auditName, request.OperationName, request.AuditedName(), IAudit.Refused + refusal.Reason,
+                request.AuditedTransaction());
     }
 
     /// <summary>Records a gossip write, which is answered at once: with a code, and with a reason unless the code is Done.</summary>

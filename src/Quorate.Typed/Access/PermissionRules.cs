@@ -97,5 +97,6 @@ internal static class PermissionRules
     private static string KindOf(in ClientRequest request) =>
         request is { Path: RequestPath.Gossip, Kind: PrimitiveKind.Barrier } ? "flag" : OperationTable.NameOf(request.Kind);
 
-    private static string Describe(string verb, string kind, ReadOnlySpan<byte> name) => $"{verb} {kind} \"{ClientRequest.DisplayName(name)}\"";
+    private static string Describe(string verb, string kind, ReadOnlySpan<byte> name) =>
+        $"{verb} {kind} \"{ClientRequest.DisplayName(name)}\"";
 }

@@ -23,7 +23,8 @@ internal sealed class UserRights
     /// <summary>Creates the set. Write permission on every name includes managing every group.</summary>
     public UserRights(IEnumerable<(byte[] Prefix, Right Right)> given)
     {
-        _granted = [.. given.Select(static g => g.Prefix.Length == 0 && Has(g.Right, Right.Write) ? (g.Prefix, g.Right | Right.Manage) : g)];
+        _granted = [.. given.Select(static g => g.Prefix.Length == 0 && Has(g.Right, Right.Write) ? (g.Prefix, g.Right | Right.Manage)
+            : g)];
         WritesSomething = Array.Exists(_granted, static g => Has(g.Right, Right.Write));
         UsesSomeData = Array.Exists(_granted, static g => Has(g.Right, Right.Read | Right.Write));
         WritesUnreadNames = Array.Exists(_granted, g => Has(g.Right, Right.Write) && !Allows(Right.Read, g.Prefix));

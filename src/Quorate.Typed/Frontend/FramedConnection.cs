@@ -9,7 +9,8 @@ namespace Quorate.Typed;
 /// </summary>
 internal abstract class FramedConnection : PacedConnection
 {
-    private protected FramedConnection(TypedFrontend frontend, Connection connection, ISessions sessions) : base(frontend.Shares, connection, sessions)
+    private protected FramedConnection(TypedFrontend frontend, Connection connection, ISessions sessions) : base(frontend.Shares,
+        connection, sessions)
     {
         (Frontend, Charges) = (frontend, new ConnectionMemory(this));
         Address = ClientAddress.Expand(ClientAddress.HostOf(connection.RemoteAddress));

@@ -56,7 +56,8 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
 
     public override void OnClosed(Connection connection, string reason)
     {
-        if (_stage == Stage.Open && !IsEndingSession) _shares.Disconnects.Add(1, ClosingReasons.Disconnected, Remote, _sessionId, ": " + reason);
+        if (_stage == Stage.Open && !IsEndingSession)
+            _shares.Disconnects.Add(1, ClosingReasons.Disconnected, Remote, _sessionId, ": " + reason);
         try
         {
             Leave();
@@ -171,7 +172,8 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         ushort version = r.UInt16();
         if (r.Ok && version != TypedFrames.Version)
         {
-            RefuseHello(HandshakeResult.OtherVersion, 2, ClosingReasons.OtherVersion, $": {version}, and this member speaks {TypedFrames.Version}");
+            RefuseHello(HandshakeResult.OtherVersion, 2, ClosingReasons.OtherVersion,
+                $": {version}, and this member speaks {TypedFrames.Version}");
             return true;
         }
         long session = r.Int64();

@@ -10,7 +10,8 @@ namespace Quorate.Typed.Gossip;
 /// <summary>
 /// A client's connection to a gossip group. Every request except a watch is answered immediately from this member's replica.
 /// </summary>
-internal sealed class GossipConnection(Member member, ClientResources shares, GossipFrontend port, Connection own) : IConnectionOwner, IGatedClient
+internal sealed class GossipConnection(Member member, ClientResources shares, GossipFrontend port, Connection own)
+    : IConnectionOwner, IGatedClient
 {
     private const int MaxUnsent = 1 << 20, MaxFramesPerTurn = 256;
 
@@ -278,7 +279,8 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         _key.Bytes(r.Sized());
         int cursorBytes = frame == GossipFrame.List ? 1 : 0; // a page begins at the previous page's last key plus a zero byte
         if (_key.Length > ConvergentState.MaxKeyBytes + cursorBytes || r.Remaining > MaxValueBytes)
-            return new(AnswerCode.Invalid, $"a key has at most {ConvergentState.MaxKeyBytes - ScopeBytes} bytes, and a value less than 1 MiB");
+            return new(AnswerCode.Invalid,
+                $"a key has at most {ConvergentState.MaxKeyBytes - ScopeBytes} bytes, and a value less than 1 MiB");
         if (Groups?.UnavailableReasonOf(_group) is { } unavailable) return new(AnswerCode.Busy, unavailable);
         if (Core is null) return new(AnswerCode.No, Deleted);
         if (frame == GossipFrame.Watch && _watches >= MaxWatches)

@@ -101,7 +101,8 @@ internal static class Labels
         for (int i = 0; i < labels.Length; i++)
         {
             labels[i] = new Label(r.Text(), r.Text());
-            isList &= IsValidPart(labels[i].Key) && IsValidPart(labels[i].Value) && (i == 0 || s_order.Compare(labels[i - 1], labels[i]) < 0);
+            isList &= IsValidPart(labels[i].Key) && IsValidPart(labels[i].Value)
+                && (i == 0 || s_order.Compare(labels[i - 1], labels[i]) < 0);
         }
         return r.Ok && isList ? labels : null;
     }

@@ -320,7 +320,8 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     public GroupPartition Abandoned => this with
     {
         State = GroupState.Leaving, Reported = [],
-        Emptied = [.. Present.Members.Append(Incoming).Append(Outgoing).OfType<ConfiguredMember>().Select(static m => m.Id.Value).Distinct()],
+        Emptied = [.. Present.Members.Append(Incoming).Append(Outgoing).OfType<ConfiguredMember>().Select(static m => m.Id.Value)
+            .Distinct()],
     };
 
     internal void WriteLifecycle(ByteWriter w)

@@ -20,7 +20,8 @@ internal sealed class SecureStream
 
     private readonly SslStream _stream;
     private readonly Action _ready;
-    private readonly Pipe _in = new(PipeOptionsFor(PipeCapacity)), _out = new(PipeOptionsFor(0)); // what waits in the second one is counted here
+    // what waits in the second one is counted here
+    private readonly Pipe _in = new(PipeOptionsFor(PipeCapacity)), _out = new(PipeOptionsFor(0));
     private Task _receiving = Task.CompletedTask, _sending = Task.CompletedTask;
     private int _waiting, _wantsCapacity;
     private volatile string? _failure;

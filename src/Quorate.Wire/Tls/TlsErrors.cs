@@ -7,7 +7,8 @@ namespace Quorate.Wire.Tls;
 /// <summary>Describes TLS failures for operators. In these messages, "it" is the remote end.</summary>
 internal static class TlsErrors
 {
-    public const string Plaintext = "it connected without TLS, but this port requires TLS", ClosedBeforeHandshake = "it disconnected before the handshake",
+    public const string Plaintext = "it connected without TLS, but this port requires TLS",
+        ClosedBeforeHandshake = "it disconnected before the handshake",
         ClosedAfterHandshake = "it disconnected right after the handshake: it may not trust the local certificate",
         HandshakeTimeout = "it did not finish the handshake in time";
 

@@ -55,7 +55,8 @@ internal static class TlsHandshake
             await stream.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
             {
                 ServerCertificateContext = identity.Context, EnabledSslProtocols = Versions, CertificateChainPolicy = identity.Policy(),
-                ClientCertificateRequired = asked != ClientCertificatePolicy.None, CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+                ClientCertificateRequired = asked != ClientCertificatePolicy.None,
+                    CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
                 RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
                 {
                     if (shown is null && asked != ClientCertificatePolicy.Need) return true;

@@ -82,7 +82,8 @@ internal sealed partial class ZooKeeperConnection
             Refuse(xid, ErrorCode.MarshallingError);
             return;
         }
-        bool had = op == OpCode.RemoveWatches ? _frontend.Watches.Remove(Slot, path, modes) : (_frontend.Watches.ModesOf(Slot, path) & modes) != 0;
+        bool had = op == OpCode.RemoveWatches ? _frontend.Watches.Remove(Slot, path, modes)
+            : (_frontend.Watches.ModesOf(Slot, path) & modes) != 0;
         Refuse(xid, had ? ErrorCode.Ok : ErrorCode.NoWatcher);
     }
 

@@ -32,7 +32,8 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
 
     public override void OnClosed(Connection connection, string reason)
     {
-        if (_stage == Stage.Open && !_inputEnded) _shares.Disconnects.Add(1, ClosingReasons.Disconnected, Remote, _sessionId, ": " + reason);
+        if (_stage == Stage.Open && !_inputEnded)
+            _shares.Disconnects.Add(1, ClosingReasons.Disconnected, Remote, _sessionId, ": " + reason);
         Leave();
     }
 

@@ -29,7 +29,8 @@ internal sealed class ZooKeeperFrontend : IFrontend
     private (string Written, string Address, byte[] Identities) _newestAddress = ("", "", []);
 
     public ZooKeeperFrontend(
-        DataTree tree, ISessions sessions, FrontendOptions options, IEventLog eventLog, IMemberMetrics? metrics = null, IEnsemble? ensemble = null)
+        DataTree tree, ISessions sessions, FrontendOptions options, IEventLog eventLog, IMemberMetrics? metrics = null,
+            IEnsemble? ensemble = null)
     {
         Tree = tree;
         _sessions = sessions;

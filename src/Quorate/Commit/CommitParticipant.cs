@@ -26,7 +26,8 @@ internal sealed class CommitParticipant : IDisposable
     /// <param name="turn">The owner, which routes messages.</param>
     /// <param name="post">Runs an action on the event loop.</param>
     /// <param name="eventLog">The event log.</param>
-    public CommitParticipant(int number, ICommitResource resource, PartitionLog log, CommitTurn turn, Action<Action> post, IEventLog eventLog)
+    public CommitParticipant(int number, ICommitResource resource, PartitionLog log, CommitTurn turn, Action<Action> post,
+        IEventLog eventLog)
     {
         Number = new ReplicaId((byte)number);
         (_log, _turn) = (log, turn);
@@ -101,7 +102,8 @@ internal sealed class CommitParticipant : IDisposable
             switch (action.Kind)
             {
                 case OutboxActionKind.Persist: _log.Gather(action, _outbox.EntriesOf(action)); break;
-                case OutboxActionKind.Send when action.Ticket > _durable: _pendingMessages.Add(new PendingMessage(action.Ticket, action.To, action.Message!)); break;
+                case OutboxActionKind.Send when action.Ticket > _durable:
+                    _pendingMessages.Add(new PendingMessage(action.Ticket, action.To, action.Message!)); break;
                 case OutboxActionKind.Send: _turn.Send(Number, action.To, action.Message!); break;
                 case OutboxActionKind.Ask: Resource.Enqueue(ResourceMessage.Decode(action.Result.Span)); break;
                 case OutboxActionKind.Answer: _turn.Answer(action.Proposal, action.Answer, action.Text); break;

@@ -36,7 +36,8 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
         Self = new ReplicaId((byte)options.Here.Keys.Min());
         foreach (int number in options.Here.Keys) _processes.Add(new ReplicaId((byte)number), Self);
         foreach (var (number, address) in _remoteAddresses)
-            _processes.Add(new ReplicaId((byte)number), new ReplicaId((byte)_remoteAddresses.Where(e => e.Value == address).Min(e => e.Key)));
+            _processes.Add(new ReplicaId((byte)number),
+                new ReplicaId((byte)_remoteAddresses.Where(e => e.Value == address).Min(e => e.Key)));
         // The run includes the directory ID, so a directory that was wiped never reuses a transaction name.
         var identity = store.Identity;
         Run = unchecked(identity.Directory + identity.Run);

@@ -7,7 +7,8 @@ namespace Quorate.Commit;
 /// Calls a resource on behalf of its core, off the event loop, and retries failed calls. Calls are sequential within a transaction and
 /// concurrent across transactions. Requests come from the event loop, and results are posted back to it.
 /// </summary>
-internal sealed class ResourceCalls(int place, ICommitResource resource, Action<Action> post, Action<ResourceMessage> hear, IEventLog eventLog)
+internal sealed class ResourceCalls(int place, ICommitResource resource, Action<Action> post, Action<ResourceMessage> hear,
+    IEventLog eventLog)
     : IDisposable
 {
     private const int InitialRetryDelayMillis = 50, MaxRetryDelayMillis = 5_000;
@@ -100,7 +101,8 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
             var moved = _touchedDuringScan!;
             _touchedDuringScan = null;
             foreach (string name in names)
-                if (TransactionName.ParseId(name) is { } id && !moved.Contains(id)) hear(new ResourceMessage(id, (byte)ResourceReply.Holds));
+                if (TransactionName.ParseId(name) is { } id && !moved.Contains(id))
+                    hear(new ResourceMessage(id, (byte)ResourceReply.Holds));
         });
     }
 

@@ -51,7 +51,8 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
         {
             store = MemberStore.Open(_disk, new StorageOptions
             {
-                DataDirectory = Path.GetFullPath(options.Data), Self = new ReplicaId((byte)options.Here.Keys.Min()), HasUnreplicatedRecords = true,
+                DataDirectory = Path.GetFullPath(options.Data), Self = new ReplicaId((byte)options.Here.Keys.Min()),
+                    HasUnreplicatedRecords = true,
                 SegmentBytes = SegmentBytes, MaxEntryBytes = MaxEntryBytes,
                 MayResetDirectory = static _ => false, // no other process has a copy of these votes
             }, new SystemSeed(), _eventLog);
@@ -59,7 +60,8 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
                 new TlsFiles(options.TlsCertificate, options.TlsKey, options.TlsPassword, options.TlsAuthority),
                 (level, text) => _eventLog.Log(LogEvent.Certificate, level, text));
             INetwork links = _certificates is null ? _network
-                : new TlsNetwork(_network, _certificates, ClientCertificatePolicy.Need, new HandshakeFailureLog(_eventLog, areMembers: true));
+                : new TlsNetwork(_network, _certificates, ClientCertificatePolicy.Need,
+                    new HandshakeFailureLog(_eventLog, areMembers: true));
             _turn = new CommitTurn(options, store, links, _network.Post, _eventLog);
         }
         catch (Exception no)
@@ -78,7 +80,8 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
             IsStarting = true, // no sessions depend on this loop, so slow turns are not logged
         };
         _turn.Closed = _eventLoop.Stop;
-        if (_certificates is not null) _certificateTimer = new Timer(_ => _certificates.CheckForChanges(), null, s_certificateCheckInterval, s_certificateCheckInterval);
+        if (_certificates is not null) _certificateTimer = new Timer(_ => _certificates.CheckForChanges(), null, s_certificateCheckInterval,
+            s_certificateCheckInterval);
     }
 
     /// <summary>

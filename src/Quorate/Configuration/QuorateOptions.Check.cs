@@ -33,7 +33,8 @@ public sealed partial class QuorateOptions
         if (Peer.Length > 0 && Address.Parse(Peer, out reason) is null) return InvalidAddress("peer", Peer, "HOST:PORT", reason);
         if (Address.Parse(ZooKeeper, out reason) is null) return InvalidAddress("zookeeper", ZooKeeper, "HOST:PORT", reason);
         bool isSecure = Http.StartsWith("https://", StringComparison.OrdinalIgnoreCase);
-        if (Http is not ("" or "none") && (isSecure ? HttpEndpoint.Parse(Http, out reason)?.Address : Address.Parse(Http, out reason)) is null)
+        if (Http is not ("" or "none")
+            && (isSecure ? HttpEndpoint.Parse(Http, out reason)?.Address : Address.Parse(Http, out reason)) is null)
             return InvalidAddress("http", Http, "HOST:PORT, https://HOST:PORT or none", reason);
         if (!s_httpChanges.Contains(HttpChanges)) return InvalidValue("httpChanges", HttpChanges, Or(s_httpChanges));
         return Data.Length == 0 ? "data: no data directory is specified" : null;
@@ -44,7 +45,8 @@ public sealed partial class QuorateOptions
         if (!Protocols.Contains(Protocol)) return InvalidValue("protocol", Protocol, Or(Protocols));
         if (CheckKeys() is { } unkeyed) return unkeyed;
         if (Quorums != "majority" && GroupProtocol.Find(Protocol, Agreement()) is not { CountsByRule: true })
-            return InvalidValue("quorums", Quorums, $"majority with the protocol {Protocol}; multi-paxos and zab support other quorum rules");
+            return InvalidValue("quorums", Quorums,
+                $"majority with the protocol {Protocol}; multi-paxos and zab support other quorum rules");
         if (QuorumChoice.Parse(Quorums, [.. ParseMembers().Select(m => m.Id)], out string no) is null) return $"quorums: {Quorums}: {no}";
         if (!s_elections.Contains(Election)) return InvalidValue("election", Election, Or(s_elections));
         if (Election != "fast" && Protocol != "zab")
@@ -52,7 +54,8 @@ public sealed partial class QuorateOptions
         if (CheckTimeout() is { } late) return late;
         if (ElectionWaitMs is < 0 or > 10_000) return InvalidValue("electionWaitMs", ElectionWaitMs, "milliseconds from 0 to 10000");
         if (!s_totems.Contains(Totem)) return InvalidValue("totem", Totem, Or(s_totems));
-        if (IsRingAlone && Protocol != "totem") return InvalidValue("totem", Totem, $"log with the protocol {Protocol}: only totem has a ring");
+        if (IsRingAlone && Protocol != "totem")
+            return InvalidValue("totem", Totem, $"log with the protocol {Protocol}: only totem has a ring");
         if (!s_storages.Contains(Storage)) return InvalidValue("storage", Storage, Or(s_storages));
         return IsRingAlone && Storage != "memory"
             ? InvalidValue("storage", Storage, $"memory with totem={Totem}: a ring without a log stores nothing")
@@ -63,7 +66,8 @@ public sealed partial class QuorateOptions
     internal string? CheckKeys()
     {
         if (GroupProtocol.Find(Protocol, Agreement()) is not { Keyed: true })
-            return Keys.Length == 0 ? null : InvalidValue("keys", Keys, $"empty with the protocol {Protocol}: its members trust each other");
+            return Keys.Length == 0 ? null
+                : InvalidValue("keys", Keys, $"empty with the protocol {Protocol}: its members trust each other");
         if (Keys.Length == 0)
             return string.Create(CultureInfo.InvariantCulture,
                 $"keys: {Protocol} needs the shared keys file, with {KeyedGroup.LeastMembers} or more lines from `quorate keys new`");
@@ -127,7 +131,8 @@ public sealed partial class QuorateOptions
             return InvalidValue("record", Record,
                 $"empty with the protocol {Protocol}: the flight recorder supports only members with a client port");
         if (Record.Length > 0 && IsRingAlone)
-            return InvalidValue("record", Record, $"empty with totem={Totem}: the flight recorder supports only members with a client port");
+            return InvalidValue("record", Record,
+                $"empty with totem={Totem}: the flight recorder supports only members with a client port");
         if (RecordSize < 64 * 1024 * 1024) return InvalidValue("recordSize", RecordSize, "bytes from 67108864");
         if (CheckMemory() is { } budget) return budget;
         return SnapshotDueBytes < 64 * 1024 ? InvalidValue("snapshotDueBytes", SnapshotDueBytes, "bytes from 65536") : null;

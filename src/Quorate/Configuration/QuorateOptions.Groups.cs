@@ -63,7 +63,8 @@ public sealed partial class QuorateOptions
                     + $"{part}: for a group";
             before = part;
             if (Parse(part, out string wrong) is not { } group) return $"groups: '{part}': {wrong}";
-            if (GroupCatalog.ValidateGroup(group.Name, group.Protocol ?? GroupRow.DefaultProtocol, group.Partitions ?? GroupRow.DefaultPartitions,
+            if (GroupCatalog.ValidateGroup(group.Name, group.Protocol ?? GroupRow.DefaultProtocol,
+                group.Partitions ?? GroupRow.DefaultPartitions,
                 group.Replicas ?? 0) is { } refusal) return $"groups: '{part}': {refusal}";
             if (GroupCatalog.ValidateStorage(group.Storage ?? GroupRow.Disk) is { } level) return $"groups: '{part}': {level}";
             if (!names.Add(group.Name)) return $"groups: {group.Name} appears twice in {Groups}";

@@ -75,7 +75,8 @@ public sealed partial class QuorateOptions
     internal TlsFiles? TlsFiles => TlsCertificate.Length == 0 ? null
         : new TlsFiles(TlsCertificate, TlsKey, TlsPassword, TlsAuthority, TlsAuthorityPassword);
 
-    internal ClientCertificatePolicy ClientCertificateMode => (TlsClients.Length > 0 ? TlsClients : TlsAuthority.Length > 0 ? "need" : "none") switch
+    internal ClientCertificatePolicy ClientCertificateMode =>
+        (TlsClients.Length > 0 ? TlsClients : TlsAuthority.Length > 0 ? "need" : "none") switch
     {
         "need" => ClientCertificatePolicy.Need,
         "want" => ClientCertificatePolicy.Want,

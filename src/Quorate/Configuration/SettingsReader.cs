@@ -41,7 +41,8 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
         {
             if (Settings.Find(given.Name) is not { } setting) HandleUnknown(given, isOurs);
             else if (embedded && setting.IsServeOnly) _serveOnly.Add(given.DisplayName);
-            else if (IsLeftEmpty(setting, given)) AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): it stays {setting.Show(options)}");
+            else if (IsLeftEmpty(setting, given))
+                AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): it stays {setting.Show(options)}");
             else
             {
                 ThrowIfConflicting(setting, _applied.Skip(before).FirstOrDefault(t => t.Setting == setting).Given, given);
@@ -63,7 +64,8 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     public void Ignore(IEnumerable<GivenSetting> outside)
     {
         foreach (var given in outside.Where(static g => Settings.Find(g.Name) is not null))
-            AddNotice(2, $"{given.DisplayName} ({given.Source}) is ignored, because it is outside the section Quorate: move it into that section");
+            AddNotice(2,
+                $"{given.DisplayName} ({given.Source}) is ignored, because it is outside the section Quorate: move it into that section");
     }
 
     /// <summary>Validates the combined options. An error names the source of the invalid value.</summary>
@@ -150,7 +152,8 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     private void WarnOfEmpty(Setting setting, in GivenSetting given)
     {
         if (SecuritySettings.EffectOfEmpty(setting) is { } effect) AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): {effect}");
-        else if (setting.Get(options).Length > 0) AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): it clears {setting.Show(options)}");
+        else if (setting.Get(options).Length > 0)
+            AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): it clears {setting.Show(options)}");
     }
 
     private static void ThrowIfConflicting(Setting setting, in GivenSetting before, in GivenSetting given)

@@ -61,7 +61,8 @@ internal sealed class CustomRowsAdapter(Rows rows) : CustomRows
         }
     }
 
-    private Rows RowsOrThrow() => _isClosed ? throw new InvalidOperationException("The rows cannot be used after the request has ended.") : rows;
+    private Rows RowsOrThrow() =>
+        _isClosed ? throw new InvalidOperationException("The rows cannot be used after the request has ended.") : rows;
 }
 
 /// <summary>Serializes the values of custom primitives in the .NET client's default format.</summary>

@@ -27,7 +27,8 @@ internal sealed class LifecycleLog(QuorateOptions options, IEventLog eventLog)
     public void Opened(string bootId)
     {
         if (options.Storage == "memory") return;
-        if (new NewDirectory(options.Data, options.Storage).RestrictPermissions() is { } readable) eventLog.Log(LogEvent.Setting, 2, readable);
+        if (new NewDirectory(options.Data, options.Storage).RestrictPermissions() is { } readable)
+            eventLog.Log(LogEvent.Setting, 2, readable);
         _running = new RunningFile(Path.Join(Path.GetFullPath(options.Data), options.Storage), bootId);
         if (_running.PreviousRun is { } before) eventLog.Log(LogEvent.Started, 2, $"the previous run did not shut down cleanly: {before}");
         if (_running.Write() is { } wrong) eventLog.Log(LogEvent.Started, 1,

@@ -29,7 +29,8 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
         var (status, sessions, formed) = (member.Status, member.Sessions, member.Formed);
         return _last = WithGroups(now, new MemberMetrics
         {
-            Formed = formed, LowSpace = formed && sessions.LowSpace, WritesRefused = formed && !(sessions.HasDiskSpace && sessions.HasMemory),
+            Formed = formed, LowSpace = formed && sessions.LowSpace, WritesRefused = formed
+                && !(sessions.HasDiskSpace && sessions.HasMemory),
             Memory = MemoryMetrics.Of(member.Memory, frontends.Frontend.Shares.Memory),
             AcceptsClients = member.Serving && sessions.AcceptsSessions,
             Damaged = status.Marked, DamagedHighest = status.MarkedHighest, Repaired = _repaired,

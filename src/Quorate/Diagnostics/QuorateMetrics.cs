@@ -94,7 +94,8 @@ public sealed class QuorateMetrics : IDisposable
             if (definition.IsCounter) _meter.CreateObservableCounter(definition.Name, Measure, unit, definition.Description);
             else _meter.CreateObservableGauge(definition.Name, Measure, unit, definition.Description);
         }
-        _meter.CreateObservableGauge(LevelMetric.Name, () => new Measurement<int>(LevelMetric.Of(member), tag), null, LevelMetric.Description);
+        _meter.CreateObservableGauge(LevelMetric.Name, () => new Measurement<int>(LevelMetric.Of(member), tag), null,
+            LevelMetric.Description);
         AddLinks(member, tag);
         PartitionMetrics.AddTo(_meter, member, tag);
         _meter.CreateObservableGauge("quorate.protocol", () => member.Metrics.ProtocolValues.Where(w => w.Text is null)

@@ -16,7 +16,8 @@ namespace Quorate.Hosting;
 /// <summary>
 /// Creates a member's state machines and client frontends: the ZooKeeper frontend with its four-letter words, and the typed frontend.
 /// </summary>
-internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMachine machine, IEventLog eventLog, TurnClock clock, ProcessMetrics process,
+internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMachine machine, IEventLog eventLog, TurnClock clock,
+    ProcessMetrics process,
     IUsers? users = null, IAudit? audit = null, IReadOnlyDictionary<string, CustomFunction>? own = null)
     : IFrontendFactory
 {
@@ -70,7 +71,8 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
     /// Provides the member's values for four-letter words. ZooKeeper's tools expect one leader and its followers, so the member that the
     /// others treat as their leader reports itself as the leader in every protocol.
     /// </summary>
-    internal sealed class FourLetterValues(Member member, ISessions sessions, FrontendOptions frontend, TurnClock clock, ProcessMetrics process)
+    internal sealed class FourLetterValues(Member member, ISessions sessions, FrontendOptions frontend, TurnClock clock,
+        ProcessMetrics process)
         : IMemberMetrics
     {
         private static readonly CultureInfo s_invariant = CultureInfo.InvariantCulture;

@@ -169,7 +169,8 @@ internal sealed class MemberRunner : IAsyncDisposable
         _turn = _kind.Open();
         _turn.Served = _serving.SetResult;
         _turn.BecameReady = _ready.SetResult;
-        _eventLoop = new EventLoop(_network, _turn, EventLog, "quorate-" + Options.Id.ToString(CultureInfo.InvariantCulture)) { Ended = OnEnded };
+        _eventLoop = new EventLoop(_network, _turn, EventLog,
+            "quorate-" + Options.Id.ToString(CultureInfo.InvariantCulture)) { Ended = OnEnded };
         _turn.EventLoop = _eventLoop;
         _turn.Member.Start(BootClock.Now());
         _kind.Started();

@@ -87,7 +87,8 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource 
         };
         var options = new MemberOptions
         {
-            Self = self, Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))], PeerAddress = _runner.PeerListenAddress(members),
+            Self = self, Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))],
+                PeerAddress = _runner.PeerListenAddress(members),
             Peers = _runner.Tls?.ForMembers(_runner.Network), HttpAddress = Http, FormWithQuorum = Options.FormWithQuorum,
             Protocol = Protocol, Storage = StorageOf(common),
 #if DEBUG

@@ -46,7 +46,8 @@ public sealed partial class QuorateMember : IRunnable
 #endif
 
     private IReadOnlyList<(byte Id, string Address)> Members =>
-        _keyedIdentity is null ? Options.ParseMembers() : [.. _keyedIdentity.Group.Latest.Members.Select(static m => (m.Id.Value, m.Address))];
+        _keyedIdentity is null ? Options.ParseMembers()
+            : [.. _keyedIdentity.Group.Latest.Members.Select(static m => (m.Id.Value, m.Address))];
 
     /// <summary>Null in groups without keys.</summary>
     private KeyedIdentity? OpenKeyedIdentity()
@@ -66,14 +67,16 @@ public sealed partial class QuorateMember : IRunnable
         _recording = OpenRecording();
         var (network, disk, notes) = (_runner.Network, _runner.Disk, _runner.EventLog);
         _signatures = _keyedIdentity is null ? null : new SignatureThreads(_keyedIdentity.Key, _keyedIdentity.Self, network.Wakeup.Signal);
-        _links = _keyedIdentity is null ? null : new LinkThread(_signatures!, _keyedIdentity.Key, _keyedIdentity.Self, _keyedIdentity.Group, network.Wakeup.Signal);
+        _links = _keyedIdentity is null ? null
+            : new LinkThread(_signatures!, _keyedIdentity.Key, _keyedIdentity.Self, _keyedIdentity.Group, network.Wakeup.Signal);
         _users = Options.Users.Length == 0 ? null : new UsersFile(Options.Users, notes, network.Post);
         _audit = Options.AuditLog.Length == 0 ? null : new AuditLog(Options.AuditLog, Options.Id, notes);
         if (_audit is not null) _recording?.Name<IAudit>("audit", _audit);
         _meter = new LoadMeter(Options.Data);
         var frontend = FrontendSettings();
         OpenFrontends(frontend);
-        var member = new Member(CreateMemberOptions(frontend), _recording?.Record(disk) ?? disk, NetworkWrapper?.Invoke(network, _runner.Post) ?? network,
+        var member = new Member(CreateMemberOptions(frontend), _recording?.Record(disk) ?? disk,
+            NetworkWrapper?.Invoke(network, _runner.Post) ?? network,
             _recording?.Record(new SystemSeed()) ?? new SystemSeed(), notes, _frontends!);
         if (_users is not null) _users.Http.Member = member;
         if (_recording is { } recording)
@@ -145,7 +148,8 @@ public sealed partial class QuorateMember : IRunnable
         }, _runner.EventLog, CustomKind.Functions(CustomKinds), CatalogedViews.Instance);
         _tree = machine.Tree;
         var process = _recording is { } record ? record.Name("process", new ProcessMetrics(record.Metric)) : new ProcessMetrics();
-        _frontends = new MemberFrontends(frontend, machine, _runner.EventLog, _clock, process, _users, _audit, CustomKind.Functions(CustomKinds));
+        _frontends = new MemberFrontends(frontend, machine, _runner.EventLog, _clock, process, _users, _audit,
+            CustomKind.Functions(CustomKinds));
     }
 
     private MemberOptions CreateMemberOptions(FrontendOptions frontend)
@@ -161,7 +165,8 @@ public sealed partial class QuorateMember : IRunnable
         var agreement = Options.Agreement() with { ServeWithoutLeaderMicros = serve };
         return new MemberOptions
         {
-            Self = self, Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))], PeerAddress = _runner.PeerListenAddress(members),
+            Self = self, Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))],
+                PeerAddress = _runner.PeerListenAddress(members),
             Peers = peers, ClientAddress = Options.ZooKeeper, HttpAddress = Http, FormWithQuorum = Options.FormWithQuorum,
             SecureClients = Options.SecureAddress() is { } at && secure is not null ? (at.ToString(), secure) : null,
             Group = _keyedIdentity?.Group, Signatures = _signatures, Links = _links, Agreement = agreement, Memory = frontend.Memory,

@@ -49,7 +49,8 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
             ?? (AccessGate.Authorize(UserOf(context), request) is null ? CheckHost(row, context) : OperatorRequiredError(context));
         var log = AccessGate.IsAudited(request, isRefused: refusal is not null) ? audit() : null;
         if (refusal is null)
-            return log is null ? route.Handler(context) : new HttpAudit(log, context, row.Name, CallerName(context)).RunAsync(route.Handler);
+            return log is null ? route.Handler(context)
+                : new HttpAudit(log, context, row.Name, CallerName(context)).RunAsync(route.Handler);
         if (log is not null) new HttpAudit(log, context, row.Name, "").Write(IAudit.Refused + refusal.Error);
         return Reply.ErrorAsync(context, 403, refusal);
     }

@@ -89,7 +89,8 @@ internal sealed class AuditLog : IAudit
             {
                 Interlocked.Add(ref _missing, lines);
                 if (!_isFailing)
-                    _eventLog.Log(LogEvent.Audit, 3, $"the audit log cannot be written, so changes continue without being audited: {wrong}");
+                    _eventLog.Log(LogEvent.Audit, 3,
+                        $"the audit log cannot be written, so changes continue without being audited: {wrong}");
                 _isFailing = true;
                 if (!_changes.Reader.Completion.IsCompleted) await Task.Delay(s_pause).ConfigureAwait(false);
             }

@@ -106,7 +106,8 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
 
     private QuorateMember CreateMember(int id, string clients)
     {
-        var all = Enumerable.Range(1, _members.Length).Select(static one => FormattableString.Invariant($"{one}={TestTopology.PeerOf(one)}"));
+        var all = Enumerable.Range(1,
+            _members.Length).Select(static one => FormattableString.Invariant($"{one}={TestTopology.PeerOf(one)}"));
         var settings = new QuorateOptions { Id = id, Members = string.Join(',', all), Peer = "127.0.0.1:0", ZooKeeper = clients };
         return _options.CreateMember(settings, (network, post) => _topology.Join(id, network, post));
     }

@@ -50,7 +50,8 @@ public class MembersTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal([Line(1, PeerRecord.Dead), Line(2, load: 9), Line(3)],
             ConnectedMembers.Differences(known, new PeerUpdate(8, 1, true, [Line(2, load: 9), Line(3)])));
         Assert.Equal([Line(2, PeerRecord.Left)],
-            ConnectedMembers.Differences(known, new PeerUpdate(8, 2, false, [Line(1, PeerRecord.Dead), Line(2, PeerRecord.Left), Line(3)])));
+            ConnectedMembers.Differences(known,
+                new PeerUpdate(8, 2, false, [Line(1, PeerRecord.Dead), Line(2, PeerRecord.Left), Line(3)])));
         Assert.Equal([3UL], known.Keys);
     }
 

@@ -234,7 +234,8 @@ internal sealed class HeardPlace(string name = "build") : Waiter(PrimitiveKind.L
     public List<string> Heard { get; } = [];
 
     protected internal override void OnGranted() => Heard.Add($"granted {Token}");
-    protected internal override void OnEnded(WaitFailure end, string reason) => Heard.Add($"{end}{(reason.Length > 0 ? ": " + reason : "")}");
+    protected internal override void OnEnded(WaitFailure end, string reason) =>
+        Heard.Add($"{end}{(reason.Length > 0 ? ": " + reason : "")}");
     protected internal override void OnLost() => Heard.Add("lost");
     protected internal override void OnLeft() => Heard.Add("left");
     protected internal override void OnUnavailable(string reason) => Heard.Add("unavailable: " + reason);

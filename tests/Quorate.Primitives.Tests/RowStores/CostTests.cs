@@ -128,7 +128,8 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
         output.WriteLine($"{watch.Elapsed.TotalMicroseconds / Waiters:0.00} us a join");
         watch.Restart();
         for (int i = 0; i < 10_000; i++) Assert.Equal(AnswerCode.Done, Do(1 + (i % 1000), WaitQueueOperation.Leave, i + 1));
-        for (int i = Waiters; i > Waiters - 10_000; i--) Assert.Equal(AnswerCode.Done, Do(1 + ((i - 1) % 1000), WaitQueueOperation.Leave, i));
+        for (int i = Waiters; i > Waiters - 10_000; i--)
+            Assert.Equal(AnswerCode.Done, Do(1 + ((i - 1) % 1000), WaitQueueOperation.Leave, i));
         output.WriteLine($"{watch.Elapsed.TotalMicroseconds / 20_000:0.00} us a leave");
     }
 

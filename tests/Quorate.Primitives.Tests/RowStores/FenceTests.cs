@@ -289,7 +289,8 @@ public sealed class FenceTests
     private static Partition NewPartition(int maxMarks, bool judgesAtApply = false)
     {
         var limits = new RowStoreLimits { FenceMarks = maxMarks };
-        return new(new PartitionStateMachine(limits: limits), new PartitionStateMachine(limits: limits)) { Before = 1L << 32, JudgesAtApply = judgesAtApply };
+        return new(new PartitionStateMachine(limits: limits), new PartitionStateMachine(limits: limits)) { Before = 1L << 32,
+            JudgesAtApply = judgesAtApply };
     }
 
     private void KeepOnly(int marks) => _partition = NewPartition(marks);

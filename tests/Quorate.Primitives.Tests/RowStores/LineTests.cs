@@ -12,7 +12,8 @@ public sealed class LineTests
 
     private long Join(
         long session, PrimitiveKind kind = PrimitiveKind.Lock, int permits = 1, int capacity = 1, bool shared = false, bool waits = true) =>
-        _partition.Send(session, kind, Name, (byte)WaitQueueOperation.Join, w => Ask.Join(w, permits, capacity, shared, waits), _answers.Add);
+        _partition.Send(session, kind, Name, (byte)WaitQueueOperation.Join, w => Ask.Join(w, permits, capacity, shared, waits),
+            _answers.Add);
 
     private void Leave(long session, long number, PrimitiveKind kind = PrimitiveKind.Lock) =>
         _partition.Send(session, kind, Name, (byte)WaitQueueOperation.Leave, w => w.Int64(number), _answers.Add);
@@ -102,7 +103,8 @@ public sealed class LineTests
         _partition.ClockMillis += 200;
         _partition.Settle();
         Assert.Equal(2, Assert.Single(Holders()).Session);
-        Assert.Equal((AnswerCode.No, AnswerCode.No), (Ask(3, WaitQueueOperation.Renew, token, 1000), Ask(3, WaitQueueOperation.Return, token)));
+        Assert.Equal((AnswerCode.No, AnswerCode.No),
+            (Ask(3, WaitQueueOperation.Renew, token, 1000), Ask(3, WaitQueueOperation.Return, token)));
     }
 
     /// <summary>The same with nobody waiting: free is what the line was told of, and a moment later it is.</summary>

@@ -280,7 +280,8 @@ public sealed class TransactionLimitTests
         return count;
     }
 
-    private static Partition With(RowStoreLimits limits) => new(new PartitionStateMachine(limits: limits), new PartitionStateMachine(limits: limits));
+    private static Partition With(RowStoreLimits limits) =>
+        new(new PartitionStateMachine(limits: limits), new PartitionStateMachine(limits: limits));
 
     private static PlainChange[] Sets(string prefix, int count) => [.. Enumerable.Range(0, count).Select(i => Set($"{prefix}{i}", i))];
 }

@@ -61,7 +61,8 @@ public class QuorumsMeetTests
     }
 
     private static bool IsAllowed(int present, int next, Rules rules) =>
-        rules.OneVoter ? new Epoch(0, Of(present)).ValidateSuccessor(Of(next)) is null : BitOperations.PopCount((uint)(present ^ next)) <= 2;
+        rules.OneVoter ? new Epoch(0, Of(present)).ValidateSuccessor(Of(next)) is null
+            : BitOperations.PopCount((uint)(present ^ next)) <= 2;
 
     private static bool NewcomersInOrder(int[] sequence)
     {

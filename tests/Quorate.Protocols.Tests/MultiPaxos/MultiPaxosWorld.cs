@@ -95,7 +95,8 @@ internal sealed class MultiPaxosWorld : LogWorld<MultiPaxosNode>, IMultiPaxosThe
     protected override void Stepped(int n, MultiPaxosNode node)
     {
         if (!HasNewProof(n, out long sentAt)) return;
-        foreach (var (ballot, at) in _led) MultiPaxosGlobalInvariants.OnServePermitted(node.Id, node.Core.State.Promised, sentAt, ballot, at + 1);
+        foreach (var (ballot, at) in _led)
+            MultiPaxosGlobalInvariants.OnServePermitted(node.Id, node.Core.State.Promised, sentAt, ballot, at + 1);
     }
 
     // ---- Clocks

@@ -49,7 +49,8 @@ internal sealed class PbftNode(ReplicaId id, ulong directory, PbftOptions option
 
     public bool HasDurable(PbftFact fact) => _facts.Contains(fact);
 
-    public ProtocolMessage Sign(ProtocolMessage message) => SignatureClaims.Sign(message, SignatureOracle.Domain, theatre.Oracle.SignerOf(Directory));
+    public ProtocolMessage Sign(ProtocolMessage message) =>
+        SignatureClaims.Sign(message, SignatureOracle.Domain, theatre.Oracle.SignerOf(Directory));
 
     protected override void MakeCore() => _core = new PbftCore(_options);
 

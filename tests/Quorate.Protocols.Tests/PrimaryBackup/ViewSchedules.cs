@@ -8,7 +8,8 @@ namespace Quorate.Protocols.Tests.PrimaryBackup;
 /// </summary>
 public static class ViewSchedules
 {
-    private static ReplicaIncarnation Of(byte id, ulong run = 1, ulong directory = 0) => new(new ReplicaId(id), directory == 0 ? id : directory, run);
+    private static ReplicaIncarnation Of(byte id, ulong run = 1, ulong directory = 0) =>
+        new(new ReplicaId(id), directory == 0 ? id : directory, run);
 
     private static ViewRequest Ask(View row, ViewRequestKind kind, ReplicaIncarnation by, ReplicaIncarnation of) =>
         new(kind, by, of) { Term = row.Term, Version = row.Version };

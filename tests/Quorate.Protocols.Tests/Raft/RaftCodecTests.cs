@@ -38,7 +38,8 @@ public class RaftCodecTests
         yield return new ReadIndex(1, 2);
         yield return new ReadIndexReply(1, 2, 3, true);
         yield return new LossQuestion(7, 3, [new DamagedEntry(5, 8), new DamagedEntry(6, 9)]);
-        yield return new LossAnswer(8, 7, 3, [new DamagedEntry(5, 8), new DamagedEntry(6, 9)], [LossEvidence.Had, LossEvidence.NothingOfItsTerm]);
+        yield return new LossAnswer(8, 7, 3, [new DamagedEntry(5, 8), new DamagedEntry(6, 9)],
+            [LossEvidence.Had, LossEvidence.NothingOfItsTerm]);
     }
 
     [Fact]

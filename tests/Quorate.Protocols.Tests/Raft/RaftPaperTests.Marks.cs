@@ -167,7 +167,8 @@ public partial class RaftPaperTests
         var (to, answer, after) = Assert.Single(Sent<LossAnswer>());
         Assert.Equal((N(2), 5UL, 5UL, 9UL), (to, answer.Term, answer.Asked, answer.Run));
         Assert.Equal(core.State.PromiseTicket, after);
-        Assert.Equal([LossEvidence.Had, LossEvidence.NotThisEntry, LossEvidence.Had, LossEvidence.NotThisEntry, LossEvidence.NothingOfItsTerm], answer.Words);
+        Assert.Equal([LossEvidence.Had, LossEvidence.NotThisEntry, LossEvidence.Had, LossEvidence.NotThisEntry,
+            LossEvidence.NothingOfItsTerm], answer.Words);
     }
 
     private RaftCore StartWithoutBase()

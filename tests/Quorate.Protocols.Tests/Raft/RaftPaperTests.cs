@@ -446,7 +446,8 @@ public partial class RaftPaperTests
             _outbox.Clear();
             _now = core.NextWake;
             core.Wake(Now, _outbox);
-            foreach (ref readonly var v in _outbox.Actions) Assert.True(v.Kind == OutboxActionKind.Send && v.Message is Append { Count: 0 });
+            foreach (ref readonly var v in _outbox.Actions)
+                Assert.True(v.Kind == OutboxActionKind.Send && v.Message is Append { Count: 0 });
             Receive(core, 2, Ok(core, 1, core.State.Round));
         }
     }

@@ -16,7 +16,8 @@ internal abstract partial class LogWorld<TNode>
     /// <summary>Links may keep their order.</summary>
     protected virtual long ArrivalOf(int from, int to, long at, bool body) => at;
 
-    public virtual void Noted(LogNode node, in OutboxAction note) => Says?.Invoke($"{Now,9} {node.Id} {note.Text} {note.A} {note.B} {note.C}");
+    public virtual void Noted(LogNode node, in OutboxAction note) =>
+        Says?.Invoke($"{Now,9} {node.Id} {note.Text} {note.A} {note.B} {note.C}");
 
     public void Leave(LogNode from, ReplicaId to, ProtocolMessage message)
     {

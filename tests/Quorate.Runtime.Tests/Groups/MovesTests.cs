@@ -36,7 +36,8 @@ public class MovesTests
 
     private static GroupPartition End(GroupPartition p) => p with
     {
-        Present = p.Wanted, PresentAt = p.PresentAt + 1, Incoming = null, Outgoing = null, Left = [.. p.Left, (p.Outgoing!.Id, p.Outgoing.Directory)],
+        Present = p.Wanted, PresentAt = p.PresentAt + 1, Incoming = null, Outgoing = null, Left = [.. p.Left,
+            (p.Outgoing!.Id, p.Outgoing.Directory)],
     };
 
     private static GroupPartition Find(List<GroupRow> groups, int partition) =>
@@ -126,7 +127,8 @@ public class MovesTests
         List<GroupRow> groups = [Group("orders", 1, Cluster(3)) with { Partitions = [moving] }];
         MemberAvailability Away(int members) => new(Cluster(members), id => id.Value == 4 ? 60_000_000 : 0);
         Assert.Null(new MovePlanner(groups, Away(4)).Next());
-        Assert.Contains("member 4 was to take it, and is away", new MovePlanner(groups, Away(4)).TroubleOf(groups[0]), StringComparison.Ordinal);
+        Assert.Contains("member 4 was to take it, and is away", new MovePlanner(groups, Away(4)).TroubleOf(groups[0]),
+            StringComparison.Ordinal);
         Assert.Equal("", new MovePlanner(groups, All(Cluster(4))).TroubleOf(groups[0]));
         Assert.Equal(new Move(moving, null, new ReplicaId(4)), new MovePlanner(groups, Away(5)).Next());
         var wiped = Cluster(4).With(Member(4) with { Directory = 5 });

@@ -208,7 +208,8 @@ internal sealed class DirectCaller : IResident
         _outbox.Clear();
     }
 
-    private Envelope Sign(Envelope envelope) => SignatureClaims.Sign(envelope, _stage.Group.Domain(0), digest => _stage.Mint.Sign(Key, digest));
+    private Envelope Sign(Envelope envelope) =>
+        SignatureClaims.Sign(envelope, _stage.Group.Domain(0), digest => _stage.Mint.Sign(Key, digest));
 }
 
 /// <summary>The member's end of a direct connection, and what its client makes of it.</summary>

@@ -48,7 +48,8 @@ public class KeyedFormationTests
         public void Pump(Instant now) { }
         public void Log(LogEvent kind, int level, string text) { }
         public IStateMachine CreateMachine() => new ListMachine();
-        public Frontends.IFrontend CreateFrontend(IStateMachine machine, Frontends.ISessions sessions, Member member) => new Resident.Faceless();
+        public Frontends.IFrontend CreateFrontend(IStateMachine machine, Frontends.ISessions sessions, Member member) =>
+            new Resident.Faceless();
     }
 
     [Fact]

@@ -63,7 +63,8 @@ public sealed class SignatureThreadsTests : IDisposable
         byte[] bent = signature.ToArray();
         bent[40] ^= 1;
         Assert.False(Ask(keys => keys.Verify(new SignatureClaim(s_one, Said("a"), bent))));
-        foreach (int length in new[] { 0, 1, 63 }) Assert.False(Ask(keys => keys.Verify(new SignatureClaim(s_one, Said("a"), signature[..length]))));
+        foreach (int length in new[] { 0, 1, 63 })
+            Assert.False(Ask(keys => keys.Verify(new SignatureClaim(s_one, Said("a"), signature[..length]))));
         Assert.False(Ask(keys => keys.Verify(new SignatureClaim(s_one, Said("a"), new byte[72]))));
     }
 

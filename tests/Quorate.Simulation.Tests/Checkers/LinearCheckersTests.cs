@@ -17,7 +17,8 @@ public class LinearCheckersTests
 
     private static Operation Take(long called, long returned, long value) => new() { Client = 2, Key = 1, Kind = QueueModel.Take, Output = value, Called = called, Returned = returned };
 
-    private static bool Holds(params Operation[] history) => VersionedRegisters.Check([.. history], out _) == LinearizabilityResult.Linearizable;
+    private static bool Holds(params Operation[] history) =>
+        VersionedRegisters.Check([.. history], out _) == LinearizabilityResult.Linearizable;
 
     private static LinearizabilityResult Queue(params Operation[] history) => LinearQueues.Check([.. history]);
 
@@ -73,8 +74,10 @@ public class LinearCheckersTests
         Assert.Equal(LinearizabilityResult.Broken, Queue(Take(1, 2, 1), Put(3, 4, 1)));                               // from the future
         Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Take(3, 4, 1), Take(5, 6, 1)));                // twice
         Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Put(3, 4, 2), Take(5, 6, 2), Take(7, 8, 1)));  // against the order
-        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Put(3, 4, 2), Take(5, 6, 2)));                 // over one that was lost
-        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Take(3, 4, 0)));                               // empty, and it is not
+        // over one that was lost
+        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Put(3, 4, 2), Take(5, 6, 2)));
+        // empty, and it is not
+        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Take(3, 4, 0)));
         Assert.Equal(LinearizabilityResult.Undecided, Queue(Put(1, 2, 1), Take(3, long.MaxValue, 0)));
     }
 

@@ -44,7 +44,8 @@ public class LinearizabilityTests
 
     [Fact]
     public void Must_fail_two_swaps_of_one_value() =>
-        Assert.Equal(LinearizabilityResult.Broken, Check(Write(1, 2, 7), Swap(3, 6, 7, 8, done: true), Swap(4, 5, 7, 9, done: true, client: 4)));
+        Assert.Equal(LinearizabilityResult.Broken,
+            Check(Write(1, 2, 7), Swap(3, 6, 7, 8, done: true), Swap(4, 5, 7, 9, done: true, client: 4)));
 
     [Fact]
     public void Swap_that_failed_must_have_seen_another_value() =>

@@ -158,7 +158,8 @@ public class DataCheckerTests
         return asked;
     }
 
-    private void End(SimDataOperation asked, DataOutcome fate, long seen = 0) => (asked.Outcome, asked.Seen, asked.Returned) = (fate, seen, ++_order);
+    private void End(SimDataOperation asked, DataOutcome fate, long seen = 0) =>
+        (asked.Outcome, asked.Seen, asked.Returned) = (fate, seen, ++_order);
 
     private void Count(SimDataOperation asked, long number) => End(asked, DataOutcome.Done, number);
 

@@ -205,7 +205,8 @@ public class Section5Mapped
         store ??= g.Store;
         var mapped = store.OpenMapped();
         var log = mapped.Journal.Partition(Partition);
-        long seats = mapped.Assignments.Set(new ReplicaAssignment(Partition, AssignmentState.Begun, "cache", "raft", 1, ClusterConfiguration.None));
+        long seats =
+            mapped.Assignments.Set(new ReplicaAssignment(Partition, AssignmentState.Begun, "cache", "raft", 1, ClusterConfiguration.None));
         var ticket = _box.PersistAppend(1, 1, [new Entry(EntryKind.Command, Payload.Of(System.Text.Encoding.UTF8.GetBytes(text)))]);
         foreach (ref readonly var v in _box.Actions) log.Gather(v, _box.EntriesOf(v));
         _box.Clear();

@@ -192,7 +192,8 @@ public sealed class SecureDoorsTests : IDisposable
         Stage.Until(() => Volatile.Read(ref got) == "hello", "no answer");
 
         var elsewhere =
-            Doors(stage, new TlsFiles(_authority.Give("wrong", host: "other.example"), Authority: _authority.File), ClientCertificatePolicy.Need);
+            Doors(stage, new TlsFiles(_authority.Give("wrong", host: "other.example"), Authority: _authority.File),
+                ClientCertificatePolicy.Need);
         string wrong = stage.Ask(() => elsewhere.Listen("127.0.0.1:0", _ => Owner.Echo())), reason = "";
         stage.Ask(() => doors.Connect(wrong, new Owner { Closed = (_, why) => Volatile.Write(ref reason, why) }));
         Stage.Until(() => Volatile.Read(ref reason).Length > 0, "the dial did not end");

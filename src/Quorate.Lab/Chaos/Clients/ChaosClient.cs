@@ -28,7 +28,8 @@ internal sealed partial class ChaosClient : WorkloadClient
 {
     private enum Doing { Sync, Write, SyncedRead, Read, Number, Find, Raise, Lower, LookAtFlag, ListFlags, Lock, Unlock, LookAtLock, LastLook }
 
-    private readonly record struct PendingRequest(Doing What, int Key, string Path, Operation? Operation, long Session, long Called, bool Watch);
+    private readonly record struct PendingRequest(Doing What, int Key, string Path, Operation? Operation, long Session, long Called,
+        bool Watch);
 
     private const int Pipelined = 3, ThinkMicros = 6_000;
     private readonly ClientBehavior _behavior;
@@ -92,7 +93,8 @@ internal sealed partial class ChaosClient : WorkloadClient
     private static ClientOptions OptionsOf(int number, IReadOnlyList<string> servers, ulong seed) => new()
     {
         Servers = servers, SessionTimeoutMillis = ChaosWorkload.SessionMillis, Seed = seed, ConnectMillis = 1_000,
-        KeepWatches = BehaviorOf(number) != ClientBehavior.Kazoo, LongestPauseMillis = BehaviorOf(number) == ClientBehavior.Kazoo ? 1_600 : 400,
+        KeepWatches = BehaviorOf(number) != ClientBehavior.Kazoo, LongestPauseMillis = BehaviorOf(number) == ClientBehavior.Kazoo ? 1_600
+            : 400,
     };
 
     private void SendRandomRequest()

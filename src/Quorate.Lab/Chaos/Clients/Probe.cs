@@ -11,7 +11,8 @@ namespace Quorate.Lab.Chaos.Clients;
 /// error, and reconnects to the same member.
 /// </summary>
 internal sealed class Probe(ChaosWorkload world, int index, string server)
-    : WorkloadClient(world, new ClientOptions { Servers = [server], SessionTimeoutMillis = 15_000, LongestPauseMillis = 16, ConnectMillis = 2_000 })
+    : WorkloadClient(world,
+        new ClientOptions { Servers = [server], SessionTimeoutMillis = 15_000, LongestPauseMillis = 16, ConnectMillis = 2_000 })
 {
     private readonly byte[] _path = Encoding.UTF8.GetBytes(PathOf(index));
     private TaskCompletionSource<(double Millis, bool Reconnected)>? _found;

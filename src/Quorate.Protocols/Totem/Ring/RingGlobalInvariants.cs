@@ -75,7 +75,8 @@ internal sealed class RingGlobalInvariants
             Invariant.That(ringTenure.Members.Count == 1, "BasicDelivery", $"{id} delivers {message}, which nobody told");
             return;
         }
-        Invariant.That(place.Ring == ringTenure.Ring, "BasicDelivery", $"{id} delivers a message of {place.Ring} on {ringTenure.Ring}"); // EVS 1, 2
+        // EVS 1, 2
+        Invariant.That(place.Ring == ringTenure.Ring, "BasicDelivery", $"{id} delivers a message of {place.Ring} on {ringTenure.Ring}");
         Invariant.That((place.Seq, place.At).CompareTo((ringTenure.Last.Seq, ringTenure.Last.At)) > 0 || ringTenure.Delivered.Count == 0, "TotalOrder", $"{id} delivers {place.Seq} of {ringTenure.Ring} behind {ringTenure.Last.Seq}"); // EVS 4
         int first = ringTenure.Seqs.BinarySearch(place.BeforeSeq + 1);
         if (first < 0) first = ~first;

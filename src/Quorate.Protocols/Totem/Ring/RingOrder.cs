@@ -7,12 +7,12 @@ internal sealed class RingOrder
 {
     private List<Regular?> _received = []; // from Discarded + 1 on
 
-    public RingOrder(RingId id, RingMemberInfo[] assignments)
+    public RingOrder(RingId id, RingMemberInfo[] ringMembers)
     {
         Id = id;
-        MemberInfos = assignments;
-        Marks = new long[assignments.Length];
-        foreach (var assignment in assignments) Members |= assignment.Id;
+        MemberInfos = ringMembers;
+        Marks = new long[ringMembers.Length];
+        foreach (var ringMember in ringMembers) Members |= ringMember.Id;
     }
 
     public RingId Id { get; }

@@ -130,7 +130,8 @@ internal sealed partial class TotemRing
 
     private void OnJoin(Sender from, Join join)
     {
-        if (from.Old || RecordContact(from, join.Run) is not { } peer || join.Number <= peer.GreetingNumber) return; // totem.md §17 H7, race 15
+        // totem.md §17 H7, race 15
+        if (from.Old || RecordContact(from, join.Run) is not { } peer || join.Number <= peer.GreetingNumber) return;
         peer.GreetingNumber = join.Number;
         peer.Greeting = join;
         S.HighestNumber = Math.Max(S.HighestNumber, join.RingNumber);

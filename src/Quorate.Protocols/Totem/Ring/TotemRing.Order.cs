@@ -281,8 +281,8 @@ internal sealed partial class TotemRing
     {
         RecordContact(from);
         if (m.Ring != S.Settled.Id || S.Phase != RingPhase.Operational) return;
-        int assignment = S.Settled.IndexOf(from.Id);
-        if (assignment >= 0) S.Settled.Marks[assignment] = Math.Max(S.Settled.Marks[assignment], m.Mark);
+        int ringMember = S.Settled.IndexOf(from.Id);
+        if (ringMember >= 0) S.Settled.Marks[ringMember] = Math.Max(S.Settled.Marks[ringMember], m.Mark);
         S.Settled.Decided = Math.Max(S.Settled.Decided, m.Decided);
     }
 

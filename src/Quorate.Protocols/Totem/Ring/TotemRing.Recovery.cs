@@ -23,7 +23,7 @@ internal sealed partial class TotemRing
         {
             // G8: the ring that this member proposes, too, and a number that it never entered.
             var ring = default(MemberSet);
-            foreach (var assignment in token.MemberInfos) ring |= assignment.Id;
+            foreach (var ringMember in token.MemberInfos) ring |= ringMember.Id;
             bool mine = !S.IsWithdrawn && ring.Has(S.Self) && ring == S.Proposed - S.Failed && token.Hop < token.MemberInfos.Length;
             bool newer = token.Ring.Number > S.Entered;
             Mutants.Swap(Mutant.RingNumberRollsBack, ref newer, token.Ring.Number > S.Settled.Id.Number);
@@ -52,13 +52,13 @@ internal sealed partial class TotemRing
         _out.PersistPromise(S.Promise);
         S.JoinDeadline = S.ConsensusDeadline = Instant.Never;
         Rules.Reached(Rule.RingEntered);
-        var assignments = (RingMemberInfo[])token.MemberInfos.Clone();
-        int own = Array.FindIndex(assignments, s => s.Id == S.Self);
+        var ringMembers = (RingMemberInfo[])token.MemberInfos.Clone();
+        int own = Array.FindIndex(ringMembers, s => s.Id == S.Self);
         var old = S.Settled;
-        assignments[own] = new RingMemberInfo(S.Self) { Filled = true, Directory = S.Directory, Run = S.Run, Old = old.Id, Aru = old.Aru, High = old.High, Stable = old.Stable, Obliged = old.Obliged };
-        S.Forming = new RingOrder(token.Ring, assignments);
-        token = new CommitToken(token.Ring, token.Hop, assignments);
-        if (assignments.Length == 1)
+        ringMembers[own] = new RingMemberInfo(S.Self) { Filled = true, Directory = S.Directory, Run = S.Run, Old = old.Id, Aru = old.Aru, High = old.High, Stable = old.Stable, Obliged = old.Obliged };
+        S.Forming = new RingOrder(token.Ring, ringMembers);
+        token = new CommitToken(token.Ring, token.Hop, ringMembers);
+        if (ringMembers.Length == 1)
         {
             Install(S.Forming);
             MakeToken();
@@ -97,22 +97,22 @@ internal sealed partial class TotemRing
     }
 
     /// <summary>Those who come from this member's old ring.</summary>
-    private IEnumerable<RingMemberInfo> Together(RingMemberInfo[] assignments) => assignments.Where(s => s.Old == S.Settled.Id);
+    private IEnumerable<RingMemberInfo> Together(RingMemberInfo[] ringMembers) => ringMembers.Where(s => s.Old == S.Settled.Id);
 
     /// <summary>Old rings of which somebody here has more than somebody else, or a hole. By all their numbers: a member does not know what it never heard of (race 18).</summary>
-    private static bool Uneven(RingMemberInfo[] assignments, out List<RingId> rings)
+    private static bool Uneven(RingMemberInfo[] ringMembers, out List<RingId> rings)
     {
         rings = [];
-        foreach (var assignment in assignments)
+        foreach (var ringMember in ringMembers)
         {
-            if (assignment.Old.IsNone || rings.Contains(assignment.Old)) continue;
-            foreach (var other in assignments)
+            if (ringMember.Old.IsNone || rings.Contains(ringMember.Old)) continue;
+            foreach (var other in ringMembers)
             {
-                if (other.Old != assignment.Old || other == assignment) continue;
-                bool even = assignment.Aru == assignment.High && other.Aru == other.High && other.High == assignment.High;
-                Mutants.Swap(Mutant.OnlyOwnHolesCount, ref even, assignment.Aru == assignment.High && other.Aru == other.High);
+                if (other.Old != ringMember.Old || other == ringMember) continue;
+                bool even = ringMember.Aru == ringMember.High && other.Aru == other.High && other.High == ringMember.High;
+                Mutants.Swap(Mutant.OnlyOwnHolesCount, ref even, ringMember.Aru == ringMember.High && other.Aru == other.High);
                 if (even) continue;
-                rings.Add(assignment.Old);
+                rings.Add(ringMember.Old);
                 break;
             }
         }
@@ -152,7 +152,7 @@ internal sealed partial class TotemRing
         {
             token.Complete |= S.Self;
             // From now on somebody may install the ring and deliver all of it to its users: so must this member, even if the ring breaks before it does (EVS 5).
-            foreach (var assignment in Together(ring.MemberInfos)) S.Settled.Obliged |= assignment.Obliged | assignment.Id;
+            foreach (var ringMember in Together(ring.MemberInfos)) S.Settled.Obliged |= ringMember.Obliged | ringMember.Id;
         }
         bool complete = ring.Members.IsWithin(token.Complete);
         Mutants.Swap(Mutant.InstalledBeforeAllTold, ref complete, true);
@@ -187,15 +187,15 @@ internal sealed partial class TotemRing
     /// 1 As on the old ring: everything in order, safe messages as far as somebody knows that all have them. 2 The transitional configuration: those of the old ring who are here. 3 The rest, which all of these have;
     /// behind a hole only from members that never had what is missing, for anybody else's message may rest on it (EVS 4, 5).
     /// </summary>
-    private void DeliverOld(RingOrder old, RingMemberInfo[] assignments)
+    private void DeliverOld(RingOrder old, RingMemberInfo[] ringMembers)
     {
         long safe = 0;
         var obliged = old.Obliged;
-        var together = Together(assignments).ToArray();
-        foreach (var assignment in together)
+        var together = Together(ringMembers).ToArray();
+        foreach (var ringMember in together)
         {
-            safe = Math.Max(safe, assignment.Stable);
-            obliged |= assignment.Obliged | assignment.Id;
+            safe = Math.Max(safe, ringMember.Stable);
+            obliged |= ringMember.Obliged | ringMember.Id;
         }
         while (old[old.Delivered + 1] is { } message && (!message.Safe || message.Seq <= safe)) Deliver(++old.Delivered, false);
         _events.Add(new RingEvent(RingEventKind.Transitional, old.Id, together));

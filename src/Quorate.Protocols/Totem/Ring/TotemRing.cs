@@ -196,8 +196,8 @@ internal sealed partial class TotemRing
         peer.JoinedIn = false;
         S.Failed -= peer.Id;
         var ring = S.Forming ?? S.Settled;
-        if (S.Phase != RingPhase.Gather && ring.IndexOf(peer.Id) is var at and >= 0 && ring.MemberInfos[at] is { Filled: true } assignment
-            && (assignment.Run != run || assignment.Directory != directory)) EnterGather("a ring member restarted");
+        if (S.Phase != RingPhase.Gather && ring.IndexOf(peer.Id) is var at and >= 0 && ring.MemberInfos[at] is { Filled: true } ringMember
+            && (ringMember.Run != run || ringMember.Directory != directory)) EnterGather("a ring member restarted");
     }
 
     public void OnLinkUp(LinkUp m)
@@ -259,8 +259,8 @@ internal sealed partial class TotemRing
 
     private void Multicast(RingOrder ring, TotemMessage message)
     {
-        foreach (var assignment in ring.MemberInfos)
-            if (assignment.Id != S.Self) _out.Send(assignment.Id, message);
+        foreach (var ringMember in ring.MemberInfos)
+            if (ringMember.Id != S.Self) _out.Send(ringMember.Id, message);
     }
 
     // ---- Print

@@ -82,7 +82,8 @@ internal sealed class AuthFastLeaderElection : IElection
             if (now < _pendingVotes[i].Deadline) continue;
             int tries = Math.Min(_pendingVotes[i].Tries + 1, 5);
             ulong challenge = tries < 3 ? _pendingVotes[i].Challenge : 0; // its addressee may have begun a new life, which gave out no number yet
-            _pendingVotes[i] = _pendingVotes[i] with { Tries = tries, Challenge = challenge, Deadline = now + (_options.AnswerMicros << tries) };
+            _pendingVotes[i] = _pendingVotes[i] with { Tries = tries, Challenge = challenge,
+                Deadline = now + (_options.AnswerMicros << tries) };
             Send(_pendingVotes[i], outbox);
         }
         return now >= _votes.NextWake ? Post(now, _votes.Wake(now, _innerOutbox), outbox) : Vote.None;

@@ -78,7 +78,8 @@ internal sealed class FastLeaderElection : IElection
             if (voterState.State == ElectionState.Looking && voterState.Round < _round) outbox.Send(from.Id, new Notification(Own));
             return Vote.None;
         }
-        return voterState.State == ElectionState.Looking ? ReceiveFromLooking(now, from, voterState, outbox) : ReceiveFromSettled(from, voterState);
+        return voterState.State == ElectionState.Looking ? ReceiveFromLooking(now, from, voterState, outbox)
+            : ReceiveFromSettled(from, voterState);
     }
 
     private Vote ReceiveFromLooking(long now, in Sender from, in VoterState voterState, Outbox outbox)

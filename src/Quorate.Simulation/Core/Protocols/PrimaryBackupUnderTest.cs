@@ -67,8 +67,9 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
 
     private void Found()
     {
-        var assignments = Enumerable.Range(1, World.Plan.Members).Select(i => new ReplicaIncarnation(World.NodeAt(i)!.Self, World.NodeAt(i)!.Directory, 0));
-        var founded = View.CreateInitial(assignments, _minInSync);
+        var replicas = Enumerable.Range(1,
+            World.Plan.Members).Select(i => new ReplicaIncarnation(World.NodeAt(i)!.Self, World.NodeAt(i)!.Directory, 0));
+        var founded = View.CreateInitial(replicas, _minInSync);
         _all = new PrimaryBackupGlobalInvariants(this, founded);
         _catalog = new SimCatalog(World, founded, _all.Ruled, _seed ^ 0xCA7A);
     }

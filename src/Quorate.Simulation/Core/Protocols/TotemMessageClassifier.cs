@@ -20,7 +20,8 @@ internal sealed class TotemMessageClassifier : MessageClassifier
 
     public override int Of(ProtocolMessage message) => (int)(message switch
     {
-        Regular m => m.Content switch { RingContent.Entries => Category.Entries, RingContent.LogWord => Category.LogWord, _ => Category.OldMessage },
+        Regular m => m.Content switch { RingContent.Entries => Category.Entries, RingContent.LogWord => Category.LogWord, _ =>
+            Category.OldMessage },
         Token m => m.Fields.Exchanging ? Category.TokenOfARecovery : m.Requests.Length > 0 ? Category.TokenWithRequests : Category.Token,
         Held => Category.Held,
         Wanted => Category.Wanted,

@@ -19,7 +19,8 @@ internal enum Outcome
 internal delegate void CommandCallback(Outcome outcome, AnswerCode code, ref ByteReader rest);
 
 /// <summary>A command with a completion callback.</summary>
-internal sealed class CallbackCommand(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, CommandCallback callback)
+internal sealed class CallbackCommand(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments,
+    CommandCallback callback)
     : Command(kind, name, operation)
 {
     private bool _isOver;

@@ -161,7 +161,8 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
     {
         long value = World.NextValue();
         Work.Items.Asked(value);
-        _room = new SimCapacityRequest(World, Client, this, Name, Capacity, value) { IsUnrepeatable = true, WaitsIndefinitely = WaitsIndefinitely };
+        _room = new SimCapacityRequest(World, Client, this, Name, Capacity, value) { IsUnrepeatable = true,
+            WaitsIndefinitely = WaitsIndefinitely };
         Wait(Random.Below(2_000_000));
         Client.Enter(_room);
     }

@@ -5,7 +5,8 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Typed.Queues;
 
 /// <summary>A consumer's waiter in a queue, and the item that it received.</summary>
-internal sealed class SimTakeRequest(ServedWorld world, TypedClient client, QueueUser user, PrimitiveKind kind, byte[] name, TakeTerms terms)
+internal sealed class SimTakeRequest(ServedWorld world, TypedClient client, QueueUser user, PrimitiveKind kind, byte[] name,
+    TakeTerms terms)
     : Waiter(kind, name)
 {
     private bool _hasFailed, _isOver;

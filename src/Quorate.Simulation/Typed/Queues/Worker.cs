@@ -94,7 +94,8 @@ internal abstract class Worker(ServedWorld world, TypedClient client, ulong seed
     protected void Look(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, CommandCallback callback)
     {
         Wait();
-        client.Core.Queries.Submit(new CallbackQuery(kind, name, operation, arguments, AndThink(callback)) { WaitsIndefinitely = WaitsIndefinitely });
+        client.Core.Queries.Submit(
+            new CallbackQuery(kind, name, operation, arguments, AndThink(callback)) { WaitsIndefinitely = WaitsIndefinitely });
     }
 
     protected bool WaitsIndefinitely => IsFinishing || _prng.Chance(0.5);

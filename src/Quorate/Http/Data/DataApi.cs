@@ -25,7 +25,8 @@ internal sealed class DataApi
         Routes =
         [
             new("/api/maps/" + HttpRoute.CatchAll, mapAnswer) { DisplayPathOverride = "/api/maps/NAME/KEY" },
-            new("/api/counters/" + HttpRoute.CatchAll, answers.Wrap(context => CountAsync(context, member))) { DisplayPathOverride = "/api/counters/NAME" },
+            new("/api/counters/" + HttpRoute.CatchAll,
+                answers.Wrap(context => CountAsync(context, member))) { DisplayPathOverride = "/api/counters/NAME" },
             new("/api/locks/" + HttpRoute.CatchAll, locks.HandleAsync) { DisplayPathOverride = "/api/locks/NAME" },
             new("/api/groups", answers.Wrap(context => ListGroupsAsync(context, member))),
             new(OpenApi.Path, OpenApi.HandleAsync),

@@ -14,7 +14,8 @@ internal sealed class LockApi(MemberClient member, DataRequestRunner answers, Da
 
     /// <summary>Dispatches a request. Acquisitions may wait, so they have a separate concurrency limit.</summary>
     public Task HandleAsync(HttpContext context) =>
-        HttpMethods.IsPost(context.Request.Method) ? waits.RunAsync(context, AcquireAsync) : answers.RunAsync(context, HandleImmediateAsync);
+        HttpMethods.IsPost(context.Request.Method) ? waits.RunAsync(context, AcquireAsync)
+            : answers.RunAsync(context, HandleImmediateAsync);
 
     private async Task AcquireAsync(HttpContext context)
     {

@@ -23,7 +23,8 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
             if (member.ZooKeeper.Length == 0 || member.Ended.IsCompleted)
                 throw new QuorateUnavailableException("this member is not running");
             string name = "HTTP of " + member.ZooKeeper;
-            var options = new QuorateClientOptions { ConnectionString = ToConnectAddress(member.ZooKeeper), ClientName = name, IsHidden = true };
+            var options = new QuorateClientOptions { ConnectionString = ToConnectAddress(member.ZooKeeper), ClientName = name,
+                IsHidden = true };
             if (member.InternalPassword is { } password) (options.User, options.Password) = (UsersFile.Member, password);
             _client = new ConnectedClient(ConnectionString.Apply(options));
             member.Ended.ContinueWith(_ => DisposeAsync().AsTask(), CancellationToken.None, TaskContinuationOptions.None,

@@ -84,7 +84,8 @@ internal sealed class TextKeys(KeyFamily family) : KeyFormat<string>(family)
         {
             using var read = JsonDocument.Parse(key);
             string[] elements = [.. read.RootElement.EnumerateArray()
-                .Select(element => element.ValueKind is JsonValueKind.String or JsonValueKind.Number ? $"{element}" : throw InvalidKey(key))];
+                .Select(element => element.ValueKind is JsonValueKind.String or JsonValueKind.Number ? $"{element}"
+                    : throw InvalidKey(key))];
             return elements.Length == _parts.Length ? elements : throw InvalidKey(key);
         }
         catch (Exception wrong) when (wrong is JsonException or InvalidOperationException)

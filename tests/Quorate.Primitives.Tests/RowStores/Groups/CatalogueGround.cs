@@ -6,7 +6,8 @@ namespace Quorate.Primitives.Tests.RowStores.Groups;
 /// <summary>The catalogue in a partition of two members, and those who use it.</summary>
 internal sealed class CatalogueGround(IViewRules? views = null, RowStoreLimits? limits = null)
 {
-    public Partition Root { get; } = new(new PartitionStateMachine(views: views, limits: limits), new PartitionStateMachine(views: views, limits: limits));
+    public Partition Root { get; } = new(new PartitionStateMachine(views: views, limits: limits),
+        new PartitionStateMachine(views: views, limits: limits));
 
     public CatalogHead Head => CatalogRows.Head(Root.Leader.Store.RowsOf(PrimitiveKind.Groups, "groups"u8));
 

@@ -69,7 +69,8 @@ internal sealed partial class ConnectedClient
     {
         ArgumentNullException.ThrowIfNull(transactionId);
         var name = TransactionName.Parse(transactionId);
-        var asking = DefaultGroup.PartitionOf(Name).WithTimeoutAsync("", token => Transactions.QueryOutcomeAsync(name, generation: 0, token), cancellationToken);
+        var asking = DefaultGroup.PartitionOf(Name).WithTimeoutAsync("",
+            token => Transactions.QueryOutcomeAsync(name, generation: 0, token), cancellationToken);
         return await asking.ConfigureAwait(false) switch
         {
             true => TransactionOutcome.Happened,

@@ -66,17 +66,20 @@ internal sealed partial class GroupHost
             return;
         }
         ulong first = _stores.DirectoryOf(group), held = first + (assignment?.Incarnation ?? 0), directory = p.DirectoryOf(self, held);
-        bool said = p.HasReportedOver(self), isFounder = p.Formed.Names(self, directory), hasLeft = assignment is not null && directory != held;
+        bool said = p.HasReportedOver(self), isFounder = p.Formed.Names(self, directory), hasLeft = assignment is not null
+            && directory != held;
         bool joins = !isFounder && (p.Present.Find(self) is not null || (p.Incoming?.Id == self && p.Incoming.Directory == directory));
         switch (p.StateIn(group))
         {
-            case GroupState.Offered when isFounder && assignment is null: Write(store, AssignmentOf(group, p, AssignmentState.Offered)); break;
+            case GroupState.Offered when isFounder && assignment is null: Write(store, AssignmentOf(group, p, AssignmentState.Offered));
+                break;
             case GroupState.Offered when isFounder && !said && assignment is { State: AssignmentState.Offered } && IsWritten(p.Number):
                 Report(now, GroupOperation.Ready, p.Number, directory);
                 break;
             case GroupState.Listed when hasLeft || (assignment is null && joins):
                 if (assignment is { State: not AssignmentState.Over }) End(assignment, "it has moved to another member");
-                else if (joins) Join(now, store, AssignmentOf(group, p, AssignmentState.Begun) with { Incarnation = (uint)(directory - first) });
+                else if (joins)
+                    Join(now, store, AssignmentOf(group, p, AssignmentState.Begun) with { Incarnation = (uint)(directory - first) });
                 break;
             case GroupState.Listed when assignment is { State: AssignmentState.Offered }:
                 Write(store, assignment with { State = AssignmentState.Begun });
@@ -85,7 +88,8 @@ internal sealed partial class GroupHost
             case GroupState.Listed when assignment is { State: AssignmentState.Begun } && !isNamed:
                 Report(now, GroupOperation.Stray, p.Number, directory);
                 break;
-            case GroupState.Listed when assignment is { State: AssignmentState.Begun } && IsWritten(p.Number) && IsUnknown(p.Number) && !isFounder:
+            case GroupState.Listed when assignment is { State: AssignmentState.Begun } && IsWritten(p.Number) && IsUnknown(p.Number)
+                && !isFounder:
                 Begin(now, assignment, store);
                 break;
             case GroupState.Leaving when assignment is { State: not AssignmentState.Over }: End(assignment, RemovalReasonOf(group)); break;
@@ -127,7 +131,8 @@ internal sealed partial class GroupHost
         };
     }
 
-    private void Write(MemberStore store, ReplicaAssignment assignment) => _written[assignment.Partition] = store.Assignments.Set(assignment);
+    private void Write(MemberStore store, ReplicaAssignment assignment) =>
+        _written[assignment.Partition] = store.Assignments.Set(assignment);
 
     private void LogUnknownStorage(GroupRow group)
     {
