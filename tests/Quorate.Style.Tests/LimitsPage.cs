@@ -5,12 +5,22 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Style;
 
-/// <summary>docs/limits.md is made from Limits.cs: each constant with its number and what its comment says. QUORATE_REWRITE=1 writes the page anew.</summary>
+/// <summary>Generates docs/reference/limits.md from Limits.cs. QUORATE_REWRITE=1 rewrites the page.</summary>
 public static partial class LimitsPage
 {
+    private const string Introduction = """
+        # Limits
+
+        This page is generated from `src/Quorate.Kernel/Limits.cs`. Where a [setting](settings.md) exists, the value is its default.
+
+        | limit | value | meaning |
+        |---|---:|---|
+
+        """;
+
     public static string Make(string source)
     {
-        var page = new StringBuilder("# Limits\n\nMade from `src/Quorate.Kernel/Limits.cs` by a test (`QUORATE_REWRITE=1 dotnet test tests/Quorate.Style.Tests` writes it anew). Those that a setting may change are its defaults.\n\n| limit | value | what it bounds |\n|---|---:|---|\n");
+        var page = new StringBuilder(Introduction);
         foreach (Match match in Constant().Matches(source))
         {
             string name = match.Groups["name"].Value;
@@ -32,7 +42,7 @@ public class LimitsPageTests
     [Fact]
     public void The_page_of_limits_is_what_the_source_says()
     {
-        string path = House.PathOf("docs", "limits.md"), page = LimitsPage.Make(Source);
+        string path = House.PathOf("docs", "reference", "limits.md"), page = LimitsPage.Make(Source);
         if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1") File.WriteAllText(path, page);
         Assert.Equal(page, File.Exists(path) ? File.ReadAllText(path) : "");
     }

@@ -60,7 +60,7 @@ public class LinkTests
 
     [Theory]
     [InlineData("[x](nowhere.md)", "which is not there")]
-    [InlineData("[x](limits.md#nothing)", "no heading is called so")]
+    [InlineData("[x](client.md#nothing)", "no heading is called so")]
     [InlineData("# Here\n[x](#there)", "no heading is called so")]
     public void A_link_that_leads_nowhere_is_seen(string text, string what) =>
         Assert.EndsWith(what, Assert.Single(Links.Judge(new Source("docs/page.md", text), House.Read)).What, StringComparison.Ordinal);
@@ -68,7 +68,7 @@ public class LinkTests
     [Fact]
     public void One_that_leads_somewhere_passes()
     {
-        const string Text = "# A page, of words\n[a](#a-page-of-words) [b](limits.md#limits) [c](../src/Quorate) [d](https://example.org)";
+        const string Text = "# A page, of words\n[a](#a-page-of-words) [b](client.md#limits) [c](../src/Quorate) [d](https://example.org)";
         Assert.Empty(Links.Judge(new Source("docs/page.md", Text), House.Read));
     }
 }

@@ -4,7 +4,6 @@ using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
 using Quorate.Simulation.Typed.Queues;
 using Quorate.Wire;
-using Told = Quorate.Simulation.Typed.Queues.CommandCallback;
 
 namespace Quorate.Simulation.Groups;
 
