@@ -1,7 +1,7 @@
 namespace Quorate.Kernel;
 
 /// <summary>
-/// The limits and default timings of the system (DESIGN §9.7). docs/limits.md is generated from the summaries in this file. A limit that
+/// The limits and default timings of the system (DESIGN §9.7). docs/reference/limits.md is generated from the summaries in this file. A limit that
 /// users can change is the default of the setting with the same name.
 /// </summary>
 internal static class Limits

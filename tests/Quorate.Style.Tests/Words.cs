@@ -34,7 +34,7 @@ public static partial class Words
 
     public static IEnumerable<Source> Pages() =>
         House.Files("", ".md").Concat(House.Files("docs", ".md")).Where(p => !p.IsIn("docs/decisions/") && !p.IsIn("docs/evidence/"))
-            .Where(p => p.Name is not ("CHANGELOG.md" or "docs/glossary.md" or "docs/limits.md"));
+            .Where(p => p.Name is not ("CHANGELOG.md" or "docs/glossary.md" or "docs/reference/limits.md"));
 
     [GeneratedRegex("`[^`]*`")]
     private static partial Regex Quoted();
