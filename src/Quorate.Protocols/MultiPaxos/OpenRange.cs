@@ -78,7 +78,7 @@ internal static class OpenRange
     }
 
 #if MUTANTS
-    /// <summary>Paxos.md, bug 5: the most frequent value instead of the highest ballot's.</summary>
+    /// <summary>Planted bug 5 of paxos.md: the most frequent value instead of the highest ballot's.</summary>
     private static (ulong Ballot, ReplicaId Holder) MaxReported(IReadOnlyList<Report> reports, long slot, ulong best, ReplicaId holder)
     {
         int max = 1;

@@ -62,7 +62,7 @@ internal sealed class PromiseTally
     }
 
 #if MUTANTS
-    /// <summary>Paxos.md, bug 5: the most frequent value instead of the highest ballot's.</summary>
+    /// <summary>Planted bug 5 of paxos.md: the most frequent value instead of the highest ballot's.</summary>
     private void CountValues()
     {
         int max = 0;

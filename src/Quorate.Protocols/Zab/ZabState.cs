@@ -152,8 +152,8 @@ internal sealed class ZabState
     public long ProvenCommit;
 
     /// <summary>
-    /// A leader whose link was reset. Until DoubtEnds, in counted time, its heartbeats may predate the reset and do not show that it is
-    /// alive. A NEWEPOCH does, because it answers a looking voter.
+    /// A leader whose link was reset. Until SuspectedUntil, in counted time, its heartbeats may predate the reset and do not show that
+    /// it is alive. A NEWEPOCH does, because it answers a looking voter.
     /// </summary>
     public ReplicaId SuspectedLeader;
     public long SuspectedUntil;

@@ -4,8 +4,8 @@ namespace Quorate.Simulation.Explore;
 
 /// <summary>
 /// Adapts PBFT to the explorer, with a window of one slot and, from four voters on, one Byzantine member. That member has no core: at any
-/// time it may send anything that it can sign and replay what others have signed (ExploredPbft.Lies.cs). Signatures cannot be forged, and a
-/// core's messages are signed when they are sent. A timeout gives up on the primary or on a view that does not start. Messages that
+/// time it may send anything that it can sign and replay what others have signed (ExploredPbft.Byzantine.cs). Signatures cannot be forged,
+/// and a core's messages are signed when they are sent. A timeout gives up on the primary or on a view that does not start. Messages that
 /// heartbeats would repeat stay in flight until delivered, and status messages convey only the sender's desired view.
 /// </summary>
 internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
