@@ -40,7 +40,7 @@ public class TourTests
     [Fact]
     public void A_method_that_moved_is_seen()
     {
-        var breaches = Tour.Judge("[x](../src/Quorate.Transport/Sockets/Strand.cs) `Turn`, `Fly`", House.Read);
-        Assert.EndsWith("Strand.cs has no method Fly", Assert.Single(breaches).What, StringComparison.Ordinal);
+        var breaches = Tour.Judge("[x](../src/Quorate.Transport/Sockets/EventLoop.cs) `Turn`, `Fly`", House.Read);
+        Assert.EndsWith("EventLoop.cs has no method Fly", Assert.Single(breaches).What, StringComparison.Ordinal);
     }
 }
