@@ -9,7 +9,7 @@ internal static class LinkReasons
     {
         bool Has(string words) => reason.Contains(words, StringComparison.OrdinalIgnoreCase);
         return Has(NoHost) || Has("not known") ? NoHost
-            : Has("refused") && !Has("refuses") ? "connection refused"
+            : Has("connection refused") || Has("actively refused") ? "connection refused"
             : Has("reset") ? "connection reset"
             : Has("timed out") ? NoAnswer
             : Has("other end closed") ? "it closed the connection"

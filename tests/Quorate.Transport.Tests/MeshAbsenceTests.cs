@@ -106,6 +106,9 @@ public class MeshAbsenceTests
 
     [Theory]
     [InlineData("Connection refused", "connection refused")]
+    [InlineData("No connection could be made because the target machine actively refused it.", "connection refused")]
+    [InlineData("was refused: its key is not that of member 2", "was refused: its key is not that of member 2")]
+    [InlineData("TLS: its certificate is refused: NotTimeNested", "TLS: its certificate is refused: NotTimeNested")]
     [InlineData("Connection reset by peer", "connection reset")]
     [InlineData("the other end closed", "it closed the connection")]
     [InlineData("Connection timed out", "no answer")]
