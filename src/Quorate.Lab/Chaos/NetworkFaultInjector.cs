@@ -87,7 +87,7 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
             case 5:
                 return Hold("both ways between members stalled", one, other, both: true);
             case 6:
-                return Hold(_prng.Chance(0.5) ? "client requests stalled" : "client replies stalled", 0, one, turned: _prng.Chance(0.5));
+                return _prng.Chance(0.5) ? Hold("client requests stalled", 0, one) : Hold("client replies stalled", one, 0);
             case 7:
                 return Isolate(one);
             case 8:
@@ -126,10 +126,9 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
         return (int)_prng.Between(200, 1_500);
     }
 
-    private int Hold(string what, int one, int other, bool both = false, bool turned = false)
+    private int Hold(string what, int one, int other, bool both = false)
     {
         statistics.RecordFault(what);
-        if (turned) (one, other) = (other, one);
         int millis = (int)_prng.Between(50, 2_500);
         proxies.Post(links => HoldNow(links, one, other, millis, both));
         if (millis <= HeldMillis) return millis;
