@@ -54,7 +54,7 @@ internal struct OutboxAction
     public ulong Term;
     public long First;           // Persist: first index. Deliver: first index
     public long Last;            // Deliver: last index
-    public int EntryOffset;      // Persist: where its entries stand in Outbox.Entries
+    public int EntryOffset;      // Persist: the offset of its entries, for Outbox.EntriesOf
     public int EntryCount;
     public SnapshotIdentity Snapshot;
     public BodyHandle Body;      // Install
