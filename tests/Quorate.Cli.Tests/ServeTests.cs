@@ -100,7 +100,7 @@ public partial class ServeTests
         left.WaitFor(said => said.Contains("cannot be reached: connection refused; 1 of 2 is reachable, which is not a quorum",
             StringComparison.Ordinal));
         string error = Command.Run("transfer-leadership", "--http", http).Error;
-        Assert.Contains("nobody leads: 1 of 2 is reachable, which is not a quorum; not there: member 2 (127.0.0.1:", error,
+        Assert.Contains("there is no leader: 1 of 2 is reachable, which is not a quorum; unreachable: member 2 (127.0.0.1:", error,
             StringComparison.Ordinal);
     }
 

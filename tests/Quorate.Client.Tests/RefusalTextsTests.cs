@@ -6,16 +6,33 @@ namespace Quorate.Client.Tests;
 /// <summary>Checks that the client rewords the replicated texts with which members reject a command.</summary>
 public sealed class RefusalTextsTests
 {
-    [Fact]
-    public void Every_pattern_matches_a_string_literal_in_the_sources()
+    /// <summary>Returns the sources of the folders, with concatenated string literals joined.</summary>
+    private static string ReadSources(params string[] folders)
     {
         string root = AppContext.BaseDirectory;
         while (!File.Exists(Path.Combine(root, "Quorate.slnx"))) root = Path.GetDirectoryName(root)!;
-        string[] folders = ["Quorate.Primitives", "Quorate.Wire", "Quorate.Protocols/PrimaryBackup", "Quorate/Custom"];
         string sources = string.Concat(folders
             .SelectMany(folder => Directory.EnumerateFiles(Path.Combine(root, "src", folder), "*.cs", SearchOption.AllDirectories))
             .Select(File.ReadAllText)).Replace("\\\"", "\"", StringComparison.Ordinal);
+        return Regex.Replace(sources, @"""\s*\+\s*\$?""", "");
+    }
 
+    [Fact]
+    public void Every_phrase_occurs_in_the_sources()
+    {
+        string sources = ReadSources("Quorate", "Quorate.Primitives", "Quorate.Protocols", "Quorate.Runtime", "Quorate.Typed");
+        Assert.All(RefusalTexts.Phrases, entry => Assert.True(sources.Contains(entry.Phrase, StringComparison.Ordinal), entry.Phrase));
+    }
+
+    [Fact]
+    public void Every_phrase_is_replaced_by_its_own_entry() =>
+        Assert.All(RefusalTexts.Phrases, entry => Assert.Equal(entry.Replacement, RefusalTexts.RewordPhrases(entry.Phrase)));
+
+    [Fact]
+    public void Every_pattern_matches_a_string_literal_in_the_sources()
+    {
+        string sources = ReadSources(
+            "Quorate.Primitives", "Quorate.Wire", "Quorate.Protocols/PrimaryBackup", "Quorate.Runtime/Groups", "Quorate/Custom");
         Assert.All(RefusalTexts.Table, entry =>
             Assert.True(Regex.IsMatch(sources, $"\"{string.Join(".+", entry.Pattern.Split('*').Select(Regex.Escape))}\""), entry.Pattern));
     }

@@ -177,10 +177,10 @@ internal sealed class PartitionClient
         RouteFailure.Deleting => new NoGroupException(
             $"The group \"{Group.Name}\" was deleted. Its name can be reused when \"quorate groups\" no longer lists it."),
         RouteFailure.Creating => new QuorateUnavailableException($"The group \"{Group.Name}\" is still being created" +
-            $"{(reason.Length > 0 ? ": " + reason : "")}. \"quorate groups\" shows its progress."),
+            $"{(reason.Length > 0 ? ": " + RefusalTexts.RewordPhrases(reason) : "")}. \"quorate groups\" shows its progress."),
         RouteFailure.Gossip => new GossipGroupException(
             $"The group \"{Group.Name}\" uses the gossip protocol and has no partitions. Use GetGossip or \"quorate gossip\"."),
-        RouteFailure.NotAllowed => new QuorateNotAllowedException(reason),
+        RouteFailure.NotAllowed => RefusalTexts.NotAllowed(reason),
         RouteFailure.Refused => new QuorateException($"Cannot look up the group \"{Group.Name}\": {reason}."),
         _ => _client.Unavailable(reason),
     };

@@ -148,7 +148,7 @@ internal sealed class GossipClientConnection : ILoopClient
 
         private static Exception RefusalOf(AnswerCode code, string reason) => code switch
         {
-            AnswerCode.NotAllowed => new QuorateNotAllowedException(reason),
+            AnswerCode.NotAllowed => RefusalTexts.NotAllowed(reason),
             AnswerCode.NoRoom => CapacityErrors.Of(reason),
             AnswerCode.No => new QuorateException(reason),
             _ => new InvalidOperationException(reason),

@@ -119,7 +119,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         };
         int replicas = row.Partitions.Count > 0 ? row.Partitions.Min(p => p.Present.Members.Length) : row.Replicas;
         int[] members = [.. row.Partitions.SelectMany(p => p.Present.Members).Select(m => (int)m.Id.Value).Distinct().Order()];
-        return new(row.Name, state, row.Protocol, row.PartitionCount, replicas, members, row.Trouble)
+        return new(row.Name, state, row.Protocol, row.PartitionCount, replicas, members, RefusalTexts.RewordPhrases(row.Trouble))
         {
             Storage = row.Storage, Labels = Labels.Text(row.Labels),
             Replication = row.IsAsynchronous ? QuorateReplication.Asynchronous : QuorateReplication.Synchronous,
@@ -174,7 +174,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
             GroupState.Listed => "is still changing its replicas",
             _ => "is still being created",
         };
-        string trouble = group.Trouble.Length > 0 ? ": " + group.Trouble : "";
+        string trouble = group.Trouble.Length > 0 ? ": " + RefusalTexts.RewordPhrases(group.Trouble) : "";
         return new($"The group \"{group.Name}\" {what}{trouble}. \"quorate groups\" shows its progress. Pass a cancellation "
             + "token to wait longer.");
     }

@@ -195,7 +195,7 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
         {
             WaitFailure.Closed => client.Closed(),
             WaitFailure.Fenced => View!.FenceLost(),
-            WaitFailure.NotAllowed => new QuorateNotAllowedException(reason),
+            WaitFailure.NotAllowed => RefusalTexts.NotAllowed(reason),
             WaitFailure.Unavailable => new QuorateUnavailableException($"The {Kind} \"{NameText}\" is unavailable: {reason}"),
             WaitFailure.NoRoom => CapacityErrors.Of(reason),
             _ => new InvalidOperationException(

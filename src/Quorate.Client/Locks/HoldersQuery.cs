@@ -26,7 +26,7 @@ internal sealed class HoldersQuery(PartitionClient client, PrimitiveKind kind, s
         if (code != AnswerCode.Done)
         {
             string reason = rest.Text();
-            _answer.TrySetException(code == AnswerCode.NotAllowed ? new QuorateNotAllowedException(reason)
+            _answer.TrySetException(code == AnswerCode.NotAllowed ? RefusalTexts.NotAllowed(reason)
                 : new QuorateException($"Cannot get the holders of \"{name}\": {RefusalTexts.Reword(reason)}"));
             return;
         }

@@ -110,7 +110,7 @@ internal sealed class PeersQuery(ConnectedClient client, ulong table, long versi
         if (code != AnswerCode.Done)
         {
             string reason = rest.Text();
-            _answer.TrySetException(code == AnswerCode.NotAllowed ? new QuorateNotAllowedException(reason)
+            _answer.TrySetException(code == AnswerCode.NotAllowed ? RefusalTexts.NotAllowed(reason)
                 : new QuorateException($"Cannot list the members and clients: {reason}."));
             return;
         }

@@ -69,7 +69,7 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
 
     private Exception RefusalOf(AnswerCode code, string reason)
     {
-        if (code == AnswerCode.NotAllowed) return new QuorateNotAllowedException(reason);
+        if (code == AnswerCode.NotAllowed) return RefusalTexts.NotAllowed(reason);
         string message = $"The member rejected the request for the topic \"{topic}\": {reason}.";
         return code == AnswerCode.Invalid ? new InvalidOperationException(message) : new QuorateException(message);
     }

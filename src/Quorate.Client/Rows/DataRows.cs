@@ -200,10 +200,11 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     public Exception Refusal(AnswerCode code, string reason) => code switch
     {
         AnswerCode.Fenced => FenceLost(),
-        AnswerCode.NotAllowed => new QuorateNotAllowedException(reason),
+        AnswerCode.NotAllowed => RefusalTexts.NotAllowed(reason),
         AnswerCode.Locked => new QuorateUnavailableException($"Cannot access {this}: {reason}"),
         AnswerCode.NoRoom => CapacityErrors.Of(reason),
-        AnswerCode.Invalid when kind == PrimitiveKind.Groups => new InvalidOperationException(RefusalTexts.Reword(reason)),
+        AnswerCode.Invalid when kind == PrimitiveKind.Groups =>
+            new InvalidOperationException(RefusalTexts.RewordPhrases(RefusalTexts.Reword(reason))),
         AnswerCode.Invalid => new InvalidOperationException($"The cluster rejected the request for {this}: {RefusalTexts.Reword(reason)}"),
         _ => new QuorateException($"The cluster returned the unexpected code {code} for {this}: {reason}"),
     };

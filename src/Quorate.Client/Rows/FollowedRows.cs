@@ -155,7 +155,7 @@ internal sealed class FollowedRows : IDisposable
         protected internal override void OnRefused(string reason) =>
             Rows.End(new InvalidOperationException($"The cluster rejected the watch: {reason}"));
 
-        protected internal override void OnNotAllowed(string reason) => Rows.End(new QuorateNotAllowedException(reason));
+        protected internal override void OnNotAllowed(string reason) => Rows.End(RefusalTexts.NotAllowed(reason));
 
         protected internal override void OnUnavailable(string reason) => Rows.OnUnavailable(reason);
     }

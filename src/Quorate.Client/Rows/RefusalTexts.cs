@@ -4,7 +4,7 @@ namespace Quorate.Client;
 
 /// <summary>
 /// Rewords the texts with which members reject a command. Those texts are replicated and count in the state digest, so the members cannot
-/// change them (src/Quorate.Primitives/Rows/README.md).
+/// change them (src/Quorate.Primitives/Rows/README.md). The same applies to texts that are stored in the group catalog or audited.
 /// </summary>
 internal static class RefusalTexts
 {
@@ -92,13 +92,103 @@ internal static class RefusalTexts
         ("there is a primary, which has everything", "The partition has a primary, which holds all committed data."),
         ("it lacks nothing: it takes over without a loss", "The member has all committed data and will take over automatically."),
         ("this life of it is not registered", "The member has not registered since it last started. Try again later."),
+        ("it has no seat here", "The member has no replica of the partition."),
+        ("another row was decided since", "The partition's view has changed in the meantime. Try again."),
+        ("the group \"*\" is deleted, and its members are there to end it: its name gets free without force",
+            "The group \"{0}\" is being deleted normally, and its name will be freed. There is no need to force the deletion."),
+        ("each partition of \"*\" has its members: delete the group without force",
+            "No partition of \"{0}\" has lost its quorum. Delete the group without forcing it."),
         // Rolling upgrades
+        ("this member's release does not know this question about groups",
+            "The member runs a release that does not support this group query. Upgrade the member."),
         ("the leader's release does not know *", "The leader runs a release that does not support this request. Upgrade all members."),
         ("the leader's release knows no such change of groups",
             "The leader runs a release that does not support this group operation. Upgrade all members."),
         ("a newer release wrote the catalogue of groups: upgrade this member",
             "The group catalog was written by a newer release. Upgrade this member."),
     ];
+
+    /// <summary>Phrases of texts that members compose from several parts, and their replacements.</summary>
+    internal static readonly (string Phrase, string Replacement)[] Phrases =
+    [
+        // Group problems, which are stored in the catalog
+        (", which is away: start it", ", which is unreachable: start it"),
+        (" for members that are away: start ", " for unreachable members: start "),
+        (" is away, and ", " is unreachable, and "),
+        (". Only if that cannot be: ", ". As a last resort, run: "),
+        (" has no replica any more that has everything", " no longer has a replica with all committed data"),
+        (", which alone has everything", ", the only one with all committed data"),
+        (", which have everything", ", which have all committed data"),
+        (" of this name, which the catalogue has lost: delete this one, and take another name",
+            " with this name that is no longer in the catalog: delete this group and choose another name"),
+        (" was to take it, and is ", " was chosen as the target, but is "),
+        ("away. Start it, or add a member", "unreachable. Start it, or add a member"),
+        ("drained, too. Add a member", "also being drained. Add a member"),
+        (" gave it up before, and can take it back when ", " held it before, and can hold it again only when "),
+        ("all others hold ", "all other members already hold "),
+        (", since too many members restarted", ", because too many members restarted"),
+        (", since the machines of too many", ", because the machines of too many"),
+        (". It begins again, empty, ", ". It restarts empty "),
+        ("when no client can believe any more in what it held there", "once its former sessions and locks have expired"),
+        ("remove from the cluster who is gone for good", "remove permanently lost members from the cluster"),
+        ("no member has formed its cluster yet", "the cluster has not formed yet"),
+        (" that are there have it: start more with it", " of the reachable members have it: start more members with this label"),
+        (" members that are there, and ", " members, but only "),
+        (" are: start member ", " are reachable: start member "),
+        ("delete groups that nobody needs", "delete unused groups"),
+        (" cannot end, because ", " cannot be deleted, because "),
+        ("every member holds all of a gossip group", "a gossip group always has a replica on every member"),
+        ("the rule ", "the invariant "),
+        (" is broken (", " was violated ("),
+        // Permission errors, which are audited
+        (" lacks the right to ", " does not have permission to "),
+        (", which its fence names", ", which is used as the fence"),
+        ("a web page of another site may not ", "a cross-site request may not "),
+        (" may be the name of another site: ask by the member's address",
+            " is not a known host name of this member: use the member's address"),
+        ("that is not the operator's key of this member: it is in ", "the operator's key is wrong: this member's key is in "),
+        // Errors of administrative commands, which are audited
+        ("; it may happen yet", "; the operation may still take effect"),
+        ("nobody leads", "there is no leader"),
+        (": there is nothing to hand over", ", so leadership cannot be transferred"),
+        ("; not there: ", "; unreachable: "),
+        ("this member does not lead", "this member is not the leader"),
+        ("no cluster is formed yet", "the cluster has not formed yet"),
+        ("is not in the cluster, or not any more: ask another one", "is not part of the cluster: use another member"),
+        (" is in the configuration already", " is already in the configuration"),
+        (" is in the group already", " is already in the group"),
+        (" votes already", " is already a voter"),
+        (" was never heard: start it, with the members of this group and itself in --members",
+            " has never connected: start it with a --members list that includes the current members and itself"),
+        (": it has no address where another one could reach it; start it again with ",
+            ", so other members cannot reach it: start it again with "),
+        ("the leader's term is not open yet", "the leader has not yet committed an entry in its term"),
+        ("more voters than MaxVoters", "the configuration exceeds the maximum number of voters"),
+        ("before and after the change need not meet", "before and after the change might not intersect"),
+        ("no single member changes a group in which some may lie", "a pbft cluster changes its membership only by approval"),
+        ("the members of this group believe each other: add, promote and remove change it at once",
+            "approvals apply only to pbft: use `quorate members add`, `promote` or `remove`"),
+        (" has this directory or this key already: whoever is replaced comes back with both new",
+            " already has this directory or key: a replacement needs a new directory and a new key"),
+        ("directory, key or address is that of member ", "the directory, key or address belongs to member "),
+        (", or came first; look at the members and say it again", ", or has just completed: check the members and repeat the approval"),
+        ("this member has not begun yet", "this member is still starting"),
+        ("nobody is promoted here: a member of this group takes its vote by itself",
+            "caspaxos does not use promotion: a member becomes a voter automatically"),
+        ("still under way: the group looks through its registers first, see status",
+            "the change is still in progress: the group is scanning its registers (see quorate status)"),
+        ("too many messages wait for the ring: this one was not sent", "the ring's send queue is full: the message was not sent"),
+    ];
+
+    /// <summary>Rewords a composed text, such as a group's problems or an administrative error, by replacing its known phrases.</summary>
+    public static string RewordPhrases(string text)
+    {
+        foreach (var (phrase, replacement) in Phrases) text = text.Replace(phrase, replacement, StringComparison.Ordinal);
+        return text;
+    }
+
+    /// <summary>Creates the exception for a request that a member denied.</summary>
+    public static QuorateNotAllowedException NotAllowed(string reason) => new(RewordPhrases(reason));
 
     /// <summary>Returns the message to show for a member's text. A text that is not in the table is returned unchanged.</summary>
     public static string Reword(string reason)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Quorate.Client;
 using Quorate.Primitives.Groups;
 using Quorate.Runtime.Groups;
 using Quorate.Wire;
@@ -65,8 +66,9 @@ public sealed partial class QuorateOptions
             if (Parse(part, out string wrong) is not { } group) return $"groups: '{part}': {wrong}";
             if (GroupCatalog.ValidateGroup(group.Name, group.Protocol ?? GroupRow.DefaultProtocol,
                 group.Partitions ?? GroupRow.DefaultPartitions,
-                group.Replicas ?? 0) is { } refusal) return $"groups: '{part}': {refusal}";
-            if (GroupCatalog.ValidateStorage(group.Storage ?? GroupRow.Disk) is { } level) return $"groups: '{part}': {level}";
+                group.Replicas ?? 0) is { } refusal) return $"groups: '{part}': {RefusalTexts.Reword(refusal)}";
+            if (GroupCatalog.ValidateStorage(group.Storage ?? GroupRow.Disk) is { } level)
+                return $"groups: '{part}': {RefusalTexts.Reword(level)}";
             if (!names.Add(group.Name)) return $"groups: {group.Name} appears twice in {Groups}";
         }
         return names.Count == 0 || Protocol is "raft" or "multi-paxos" or "zab" ? null

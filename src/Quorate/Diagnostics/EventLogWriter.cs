@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Globalization;
 using Microsoft.Extensions.Logging;
+using Quorate.Client;
 
 namespace Quorate.Hosting;
 
@@ -42,7 +43,9 @@ internal sealed class EventLogWriter(ILogger logger, int member)
     {
         var level = note.Level switch { 0 => LogLevel.Debug, 1 => LogLevel.Information, 2 => LogLevel.Warning, _ => LogLevel.Error };
         if (!logger.IsEnabled(level)) return;
-        logger.Log(level, new EventId((int)note.Kind, note.Kind.ToString()), new LogState(note.At, member, note.Text), null,
+        // These events quote texts that are also stored in the group catalog.
+        string text = note.Kind is LogEvent.PartitionClosed or LogEvent.Setting ? RefusalTexts.RewordPhrases(note.Text) : note.Text;
+        logger.Log(level, new EventId((int)note.Kind, note.Kind.ToString()), new LogState(note.At, member, text), null,
             static (said, _) => said.Text);
     }
 }

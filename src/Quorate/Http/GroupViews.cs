@@ -1,3 +1,4 @@
+using Quorate.Client;
 using Quorate.Hosting;
 using Quorate.Http.Data;
 using Quorate.Runtime;
@@ -20,7 +21,7 @@ internal static class GroupViews
 
     private static GroupStatus Of(GroupRow row, string trouble, PartitionMetrics[] held, ReplicaId self) => new()
     {
-        Name = row.Name, Protocol = row.Protocol, Partitions = row.PartitionCount, Trouble = trouble,
+        Name = row.Name, Protocol = row.Protocol, Partitions = row.PartitionCount, Trouble = RefusalTexts.RewordPhrases(trouble),
         State = GroupJson.NameOf(row.State switch
         {
             GroupState.Listed => QuorateGroupState.Serving,

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Quorate.Client;
 
 namespace Quorate.Http;
 
@@ -23,8 +24,11 @@ internal static class Reply
     public static Task StatusAsync(HttpContext context, MemberStatus status) =>
         TextAsync(context, 200, JsonSerializer.Serialize(status, ApiJson.Default.MemberStatus) + "\n", "application/json");
 
-    public static Task ErrorAsync(HttpContext context, int code, ApiError error) =>
-        TextAsync(context, code, JsonSerializer.Serialize(error, ApiJson.Default.ApiError) + "\n", "application/json");
+    public static Task ErrorAsync(HttpContext context, int code, ApiError error)
+    {
+        error = error with { Error = RefusalTexts.RewordPhrases(error.Error) }; // the audit log keeps the original
+        return TextAsync(context, code, JsonSerializer.Serialize(error, ApiJson.Default.ApiError) + "\n", "application/json");
+    }
 
     /// <summary>
     /// Runs a handler and turns its exceptions into responses: 400 for a malformed request, and the specified code if the member rejects

@@ -32,7 +32,7 @@ public class PageTests
         {
             var (code, _, error) = Command.Run([.. command, "--http", members.HttpOf(0)]);
             Assert.Equal(1, code);
-            Assert.Matches("nobody leads: 1 of 3 is reachable.*member 2 .*member 3 ", error);
+            Assert.Matches("there is no leader: 1 of 3 is reachable.*member 2 .*member 3 ", error);
         }
 
         // The member itself is gone: what it said last stays, and is called old.

@@ -150,7 +150,7 @@ public sealed class RevocationTests
         await File.WriteAllTextAsync(file, $"{others}ann {secret} read=*\n");
 
         foreach (var wait in waits)
-            Assert.Matches("lacks the right to (hold|write)", (await Assert.ThrowsAsync<QuorateNotAllowedException>(() => wait)).Message);
+            Assert.Matches("permission to (hold|write)", (await Assert.ThrowsAsync<QuorateNotAllowedException>(() => wait)).Message);
         Assert.Equal(1, await anyone.GetQueue<int>("w", capacity: 1).DequeueAsync(limit.Token));
         Assert.Equal(0, await anyone.GetQueue<int>("w", capacity: 1).CountAsync(limit.Token));
     }

@@ -43,18 +43,20 @@ public sealed class UsersTests : IAsyncLifetime
         await ann.GetMap<string, string>("orders-2").SetAsync("k", "v");
         Assert.Equal("v", (await ann.GetMap<string, string>("orders-2").GetAsync("k"))!.Value);
         await using (await ann.GetLock("jobs").AcquireAsync()) { }
-        Assert.Equal("user ann lacks the right to write map \"prices\"",
+        Assert.Equal("user ann does not have permission to write map \"prices\"",
             await Refusal(() => ann.GetMap<string, string>("prices").SetAsync("k", "v")));
-        Assert.Equal("user ann lacks the right to read map \"prices\"",
+        Assert.Equal("user ann does not have permission to read map \"prices\"",
             await Refusal(() => ann.GetMap<string, string>("prices").GetAsync("k")));
-        Assert.Equal("user ann lacks the right to read map \"prices\"", await Refusal(async () =>
+        Assert.Equal("user ann does not have permission to read map \"prices\"", await Refusal(async () =>
         {
             await foreach (var _ in ann.GetMap<string, string>("prices").FollowAsync()) break;
         }));
-        Assert.Equal("user ann lacks the right to hold lock \"orders\"", await Refusal(() => ann.GetLock("orders").AcquireAsync()));
+        Assert.Equal("user ann does not have permission to hold lock \"orders\"",
+            await Refusal(() => ann.GetLock("orders").AcquireAsync()));
         await ann.Messages.PublishAsync("orders", 1);
-        Assert.Equal("user ann lacks the right to write topic \"prices\"", await Refusal(() => ann.Messages.PublishAsync("prices", 1)));
-        Assert.Equal("user ann lacks the right to read topic \"prices\"",
+        Assert.Equal("user ann does not have permission to write topic \"prices\"",
+            await Refusal(() => ann.Messages.PublishAsync("prices", 1)));
+        Assert.Equal("user ann does not have permission to read topic \"prices\"",
             await Refusal(() => ann.Messages.SubscribeAsync<int>("prices")));
 
         // the member reads it again, and the same client is judged by it
@@ -86,7 +88,7 @@ public sealed class UsersTests : IAsyncLifetime
             return Task.FromResult(true);
         });
         Assert.True(await Write("orders", "orders-2"));
-        Assert.Equal("user ann lacks the right to write map \"prices\"", await Refusal(() => Write("orders", "prices")));
+        Assert.Equal("user ann does not have permission to write map \"prices\"", await Refusal(() => Write("orders", "prices")));
         await _member.StopAsync(); // what waits is written
         string[] lines = await File.ReadAllLinesAsync(Path.Join(_authority.Directory, "audit"));
         Assert.Contains("\"what\":\"transaction run\",\"name\":\"orders, orders-2\",\"outcome\":\"done\"", lines[0],
@@ -145,7 +147,7 @@ public sealed class UsersTests : IAsyncLifetime
         await using var ann = QuorateClient.Create(_member.ZooKeeper + ";user=ann;password=right");
         var topic = ann.GetGroup("far").GetTopic<int>("orders", TopicKind.Quick);
         Assert.Equal("far/orders", topic.Name);
-        Assert.Equal("user ann lacks the right to write topic \"far/orders\"", await Refusal(() => topic.PublishAsync(1)));
+        Assert.Equal("user ann does not have permission to write topic \"far/orders\"", await Refusal(() => topic.PublishAsync(1)));
     }
 
     [Fact]
@@ -222,7 +224,7 @@ public sealed class UsersTests : IAsyncLifetime
         string own = _authority.Give("machine");
         await using var client = QuorateClient.Create($"{_member.SecureClients};tlsAuthority={_authority.File};tlsCertificate={own}");
         Assert.Null(await client.GetMap<string, string>("any").GetAsync("k"));
-        Assert.Equal("user machine lacks the right to write map \"any\"",
+        Assert.Equal("user machine does not have permission to write map \"any\"",
             await Refusal(() => client.GetMap<string, string>("any").SetAsync("k", "v")));
     }
 

@@ -76,7 +76,8 @@ public sealed class GroupLossTests
         long unshared = await PutAsync(witness, "pair", "18");
         lost.Kill();
         await stale.StartUntilReadyAsync();
-        await witness.UntilAsync("/api/groups", response => response.Body.Contains("waits for member 3, which alone has everything")
+        await witness.UntilAsync("/api/groups", response =>
+            response.Body.Contains("waits for member 3, the only one with all committed data")
             && response.Body.Contains("quorate groups promote pair --partition 1 --member 1"));
         cluster.Command(promote).Expect(0, "member 1 is the primary of partition 1");
         cluster.Command("groups delete single --yes --timeout 60").Expect(0);

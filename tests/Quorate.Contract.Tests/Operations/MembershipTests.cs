@@ -112,7 +112,7 @@ public sealed class MembershipTests
         var answers = await Task.WhenAll(
             cluster[0].SendAsync("POST /api/members/remove?id=3"), cluster[0].SendAsync("POST /api/members/remove?id=4"));
         Assert.True(answers.Count(answer => answer.Body.Contains("is being drained")) < 2, string.Join('\n', answers));
-        Assert.All(answers, answer => Assert.Matches("is being drained|nothing was changed|does not lead", answer.Body));
+        Assert.All(answers, answer => Assert.Matches("is being drained|nothing was changed|is not the leader", answer.Body));
     }
 
     [Fact]

@@ -29,13 +29,13 @@ internal static class Procedures
         {
             Program = Cluster.Command,
         };
-        await members[0].RepeatAsync($"members add {learner.Id} 127.0.0.1:{learner.PeerPort}", "done", "in the configuration already");
+        await members[0].RepeatAsync($"members add {learner.Id} 127.0.0.1:{learner.PeerPort}", "done", "already in the configuration");
         learner.Start();
         return learner;
     }
 
     public static Task PromoteAsync(this QuorateMember member) =>
-        member.RepeatAsync($"members promote {member.Id}", "done", "votes already");
+        member.RepeatAsync($"members promote {member.Id}", "done", "already a voter");
 
     public static async Task<QuorateGroupView> GroupAsync(this QuorateClient client, string name) =>
         (await client.Groups.ListAsync()).Single(group => group.Name == name);

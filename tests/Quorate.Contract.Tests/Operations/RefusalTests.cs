@@ -30,7 +30,7 @@ public sealed class RefusalTests(SharedCluster shared) : SharedClusterTest(share
     [Theory]
     [InlineData("groups set orders --replicas 4", "there is no other member")]
     [InlineData("groups set orders --replicas 10", "must have 1 to 9 replicas")]
-    [InlineData("groups set presence --replicas 2", "every member holds all of a gossip group")]
+    [InlineData("groups set presence --replicas 2", "a gossip group always has a replica on every member")]
     [InlineData("groups set unknown --replicas 2", "there is no such group")]
     [InlineData("groups promote orders --partition 1 --member 1 --yes", "raft elects its leaders automatically")]
     [InlineData("map get m k --group unknown --timeout 80", "does not exist")]
@@ -41,8 +41,8 @@ public sealed class RefusalTests(SharedCluster shared) : SharedClusterTest(share
     [InlineData("members remove 3", "nothing was changed")]
     [InlineData("members remove 3 --timeout 80", "nothing was changed")]
     [InlineData("members remove 9 --timeout 80", "member 9 is not in the configuration")]
-    [InlineData("members promote 2", "member 2 votes already")]
-    [InlineData("members add 2 127.0.0.1:PORT", "member 2 is in the configuration already")]
+    [InlineData("members promote 2", "member 2 is already a voter")]
+    [InlineData("members add 2 127.0.0.1:PORT", "member 2 is already in the configuration")]
     public async Task A_change_of_the_members_that_cannot_succeed_is_refused(string line, string reason)
     {
         await Cluster[0].RepeatAsync(line.Replace("PORT", $"{Cluster[1].PeerPort}"), reason);

@@ -47,16 +47,16 @@ public sealed class BadPartitionsTests : IDisposable
 
         second.Kill(); // for the one replica that it has of shop there is no other; cache goes on with the first alone
         await PutAsync("cache", "stock", "new");
-        await UntilAsync($" waits for member {second.Id}, which is away: start it");
+        await UntilAsync($" waits for member {second.Id}, which is unreachable: start it");
         await WriteBesideAsync();
 
         first.Kill();
         BreakRule(second.Data);
         second.Start();
         string promote = "quorate groups promote cache --partition ";
-        await UntilAsync($" waits for member {first.Id}, which alone has everything: start it", promote,
-            $" waits for member {first.Id}, which is away: start it",
-            $" is closed at member {second.Id}: the rule CommandReadable is broken");
+        await UntilAsync($" waits for member {first.Id}, the only one with all committed data: start it", promote,
+            $" waits for member {first.Id}, which is unreachable: start it",
+            $" is closed at member {second.Id}: the invariant CommandReadable was violated");
         await WriteBesideAsync();
 
         string trouble = await GroupsAsync();

@@ -88,7 +88,8 @@ public sealed class RegisterTests(ITestOutputHelper output)
         using var group = Started(3, standBy: 1);
         var counters = new Counters(group);
         Assert.Equal("done", group.Ask("members", "add", "4", group.PeerAddress(4), "--http", group.HttpAddress(2)));
-        Assert.Contains("in the group already", group.Ask("members", "add", "4", group.PeerAddress(4), "--http", group.HttpAddress(2)), StringComparison.Ordinal);
+        Assert.Contains("already in the group", group.Ask("members", "add", "4", group.PeerAddress(4), "--http", group.HttpAddress(2)),
+            StringComparison.Ordinal);
         group.Start(4);
         group.WaitUntilServing(4);
         await group.WaitForVotesAsync(1, 2, 3, 4);
@@ -108,7 +109,7 @@ public sealed class RegisterTests(ITestOutputHelper output)
 
         Assert.Equal("done", group.Ask("members", "remove", "1", "--http", group.HttpAddress(1)));
         await group.WaitForVotesAsync(2, 3, 4);
-        Assert.Contains("stands aside", group.Ask("status", "--http", group.HttpAddress(1)), StringComparison.Ordinal);
+        Assert.Contains("not participating", group.Ask("status", "--http", group.HttpAddress(1)), StringComparison.Ordinal);
         Assert.Contains("ask another member", (await group.SendAsync(HttpMethod.Get, 1, "counter0")).Text, StringComparison.Ordinal);
         group.Kill(4);
         await counters.WaitForMoreAsync(50); // two of three go on
