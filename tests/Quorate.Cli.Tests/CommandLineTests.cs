@@ -60,7 +60,7 @@ public class CommandLineTests
     [InlineData("keys new --id 1 --data /no/such --peer nowhere", "HOST:PORT")]
     [InlineData("keys new --id 1 --data /no/such --storage memory", "disk or mapped")]
     [InlineData("dev --nodes 0", "--nodes")]
-    [InlineData("dev --nodes 3 --protocol pbft", "it takes 4")]
+    [InlineData("dev --nodes 3 --protocol pbft", "needs at least 4")]
     [InlineData("dev --nodes 3 --http-port 65535", "--http-port")]
     [InlineData("members add 4 nowhere", "HOST:PORT")]
     [InlineData("members approve", "a member's line or --without")]

@@ -108,7 +108,7 @@ public class KeysTests
             Assert.DoesNotContain('\n', reason);
         }
         string Second(int field, string value) => string.Join(' ', fields[1].Select((f, i) => i == field ? value : f));
-        Says("3 members are listed; it takes 4", lines[..3]);
+        Says("3 members are listed; pbft needs at least 4", lines[..3]);
         Says("0 members are listed", "", "# none");
         Says("line 2: the id is already used by member 1", lines[0], Second(0, "1"), lines[2], lines[3]);
         Says("line 2: the address is already used by member 1", lines[0], Second(1, fields[0][1]), lines[2], lines[3]);

@@ -78,7 +78,7 @@ public partial class LogTests
         Assert.StartsWith("quorate 0.2.0 starts: member 1, alone, protocol raft, no persistent data (storage memory), process ",
             ours[0].Text, StringComparison.Ordinal);
         Assert.Equal((LogEvent.Started, "Started", 1), ((LogEvent)ours[0].Id.Id, ours[0].Id.Name, ours[0].Member));
-        Assert.Equal("stopped: the application stops", ours[^1].Text);
+        Assert.Equal("stopped: the application is shutting down", ours[^1].Text);
     }
 
     [Fact]

@@ -30,10 +30,10 @@ public class SimTests
         Assert.Equal(0, code);
         string[] lines = output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal("# raft core world of seed 42", lines[0]);
-        Assert.Matches("^# .* simulated seconds, .*; every promise held$", lines[^1]);
+        Assert.Matches("^# .* simulated seconds, .*; no invariant was violated$", lines[^1]);
         Assert.True(lines.Length > 100);
         Assert.All(lines[1..^1], line => Assert.Matches(@"^[0-9]+\.[0-9]{6}  (n[0-9]|c[0-9]|\*\*\*|    )", line));
-        Assert.Contains("every promise held", File.ReadAllText(picture), StringComparison.Ordinal);
+        Assert.Contains("no invariant was violated", File.ReadAllText(picture), StringComparison.Ordinal);
     }
 
     [Theory, InlineData(false), InlineData(true)]
@@ -50,8 +50,8 @@ public class SimTests
         };
         hunt.Run(2, done => { while (!done()) Thread.Sleep(5); });
         var lines = hunt.TakeLines();
-        Assert.Contains("seed 6: Sake is broken: for the test's", lines);
-        Assert.Contains("seed 7: Sake is broken: for the test's", lines);
+        Assert.Contains("seed 6: Sake was violated: for the test's", lines);
+        Assert.Contains("seed 7: Sake was violated: for the test's", lines);
         Assert.Contains("  to reproduce: ./quorate sim --protocol raft --world core --seed 6 --fault-seconds 0.1", lines);
         Assert.Single(lines, l => l.Contains("could not be shrunk", StringComparison.Ordinal)); // the same promise once
         Assert.Equal((4UL, 2UL), (hunt.Now.Worlds, hunt.Now.Broken));

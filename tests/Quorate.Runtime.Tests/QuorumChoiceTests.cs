@@ -16,7 +16,7 @@ public class QuorumChoiceTests
     [InlineData("zones:1=a,2=a,3=b*2", 3, "")]
     [InlineData("zones:1=a,2=a,3=b*x", 3, "'3=b*x' must have the form ID=ZONE, with the id of a listed member")]
     [InlineData("flexible:4/3", 6, "")]
-    [InlineData("flexible:3/3", 6, "need not meet")]
+    [InlineData("flexible:3/3", 6, "might not intersect")]
     [InlineData("flexible:3", 6, "two numbers are needed")]
     [InlineData("grid", 3, "it must be majority")]
     public void A_choice_is_taken_or_refused_with_its_reason(string text, int members, string refused)

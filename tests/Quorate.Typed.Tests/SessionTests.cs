@@ -63,7 +63,7 @@ public class SessionTests
         var left = stage.Follower;
         var client = stage.Connect(left);
         foreach (var other in stage.Members.Where(m => m != left)) other.Die();
-        Assert.Equal("this member does not serve", client.Await(MemberFrame.Closing).Read().Text());
+        Assert.Equal("this member is not serving", client.Await(MemberFrame.Closing).Read().Text());
         var again = stage.Dial(left);
         again.Hello(client);
         Assert.Equal(HandshakeResult.NotServing, again.AwaitWelcome());

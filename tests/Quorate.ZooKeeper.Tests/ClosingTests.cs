@@ -26,7 +26,7 @@ public sealed class ClosingTests
         client.Send([0x00, 0x1e, 0x84, 0x80, 1, 2]);
         Assert.Equal(
             "2 client 10.0.0.9:1234 (session 0x100000000000001) was disconnected: its request is larger than jute.maxbuffer allows: "
-            + "2,000,000 bytes; at most 1,048,575 are taken. Raise jute.maxbuffer at every member and at the client", Said(world));
+            + "2,000,000 bytes; the limit is 1,048,575. Raise jute.maxbuffer at every member and at the client", Said(world));
 
         world.Accept("10.0.0.9:1235").Send("GET / HTTP/1.1\r\n"u8);
         const string web = "2 client 10.0.0.9:1235 was disconnected: it does not speak ZooKeeper's protocol: it sent 'GET / HTTP/1.1'";
@@ -74,7 +74,7 @@ public sealed class ClosingTests
 
         world.Sessions.Serving = false;
         world.Accept("10.0.0.9:1244").Send(RawClient.ConnectFrame());
-        Assert.EndsWith("this member does not serve", Said(world), StringComparison.Ordinal);
+        Assert.EndsWith("this member is not serving", Said(world), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -95,9 +95,9 @@ public sealed class ClosingTests
     {
         var world = new FaceWorld();
         for (int i = 0; i < 1204; i++) world.Connect($"10.0.0.{i % 3}:{1000 + i}");
-        world.Face.DisconnectAll("this member does not serve");
+        world.Face.DisconnectAll("this member is not serving");
         Assert.Equal(
-            "1 1,204 clients were disconnected: this member does not serve: 10.0.0.0:1000 (session 0x100000000000001), "
+            "1 1,204 clients were disconnected: this member is not serving: 10.0.0.0:1000 (session 0x100000000000001), "
             + "10.0.0.1:1001 (session 0x100000000000002), 10.0.0.2:1002 (session 0x100000000000003) and 1,201 more",
             Assert.Single(world.Closings));
         world.Closings.Clear();
@@ -110,7 +110,7 @@ public sealed class ClosingTests
             world.Pass(100);
         }
         Assert.Equal(2, world.Closings.Count);
-        const string hundred = "1 100 clients were disconnected: this member does not serve: 10.0.0.7:0, ";
+        const string hundred = "1 100 clients were disconnected: this member is not serving: 10.0.0.7:0, ";
         Assert.StartsWith(hundred, world.Closings[0], StringComparison.Ordinal);
 
         // Other reasons are other matters.

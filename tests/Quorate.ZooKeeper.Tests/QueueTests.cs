@@ -341,7 +341,7 @@ public sealed class QueueTests
         var client = world.Connect();
         var fresh = world.Accept();
         client.GetData("/", watch: true);
-        world.Face.DisconnectAll("this member does not serve");
+        world.Face.DisconnectAll("this member is not serving");
         Assert.True(client.Connection.Aborted && fresh.Connection.Aborted);
         Assert.Equal((0, 0), (world.Face.ConnectionCount, world.Face.WatchCount));
     }

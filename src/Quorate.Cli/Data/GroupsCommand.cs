@@ -47,7 +47,7 @@ internal static class GroupsCommand
         int silent = await ((ConnectedGroups)client.Groups).CountUnavailableAsync(group, s_reportDelay).ConfigureAwait(false);
         return silent == 0 ? group : group with
         {
-            Trouble = $"{Text(silent)} of {Text(group.Partitions)} partitions {(silent == 1 ? "does" : "do")} not serve"
+            Trouble = $"{Text(silent)} of {Text(group.Partitions)} partitions {(silent == 1 ? "is" : "are")} unavailable"
                 + (group.Trouble.Length > 0 ? "; " + group.Trouble : ""),
         };
     }

@@ -87,7 +87,7 @@ internal static class StatusText
     ];
 
     private static string UnavailableText(GroupStatus g) =>
-        g.Silent == 0 ? "" : $"{Text(g.Silent)} {(g.Silent == 1 ? "does" : "do")} not serve on this member";
+        g.Silent == 0 ? "" : $"{Text(g.Silent)} {(g.Silent == 1 ? "is" : "are")} unavailable on this member";
 
     /// <summary>Returns a hint that explains the question marks in the table, or null if there are none.</summary>
     public static string? Hint(MemberStatus s)

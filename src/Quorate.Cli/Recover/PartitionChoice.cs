@@ -24,7 +24,8 @@ internal static class PartitionChoice
     public static IReadOnlyList<SurvivingPartition> Of(Survivor survivor, string name, int[] numbers)
     {
         var group = survivor.Groups!.Catalog.Groups.FirstOrDefault(g => g.Name == name)
-            ?? throw new CommandException($"--group {name}: this member knows no such group. Recover the default group without --group");
+            ?? throw new CommandException(
+                $"--group {name}: the group is unknown to this member. Recover the default group without --group");
         if (LostQuorum.Validate(group) is { } unfit) throw new CommandException($"--group {name}: {unfit}");
         var all = survivor.Groups.All.Where(p => p.Group.Name == name).ToList();
         if (numbers.Except(all.Select(static p => p.Row.Number)).ToList() is [var unknown, ..])
@@ -36,9 +37,9 @@ internal static class PartitionChoice
             string? reason = LostQuorum.Validate(survivor, partition)
                 ?? (numbers.Length == 0 ? ValidateLastCopy(survivor, partition) : null);
             if (reason is not null && numbers.Length > 0)
-                throw new CommandException($"{head} is not recovered: {reason}. Nothing was changed");
+                throw new CommandException($"{head} cannot be recovered: {reason}. Nothing was changed");
             if (reason is null) chosen.Add(partition);
-            Console.WriteLine(reason is not null ? $"{head} stays as it is: {reason}"
+            Console.WriteLine(reason is not null ? $"{head} is left unchanged: {reason}"
                 : $"{head} has lost its quorum; last write here: {RecoverText.Time(partition.Copy!.Sessions.Table.LogTimeMillis)}");
         }
         return chosen.Count > 0 ? chosen : throw new CommandException($"no partition of {name} can be recovered here. Nothing was changed");

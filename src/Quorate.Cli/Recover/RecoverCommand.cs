@@ -156,7 +156,7 @@ internal static class RecoverCommand
             var other = Read(disk, options, notes);
             _open.Push(other);
             if (other.ClusterId != survivor.ClusterId)
-                throw new CommandException($"--also {directory}: it belongs to another cluster than {survivor.Storage.DataDirectory}");
+                throw new CommandException($"--also {directory}: it belongs to a different cluster than {survivor.Storage.DataDirectory}");
             if (other.Position > survivor.Position)
                 Console.Error.WriteLine($"member {other.Self.Value} is more up to date than member {survivor.Self.Value}: consider --data "
                     + $"{directory} --also {survivor.Storage.DataDirectory}");

@@ -31,7 +31,7 @@ internal static class RecoverText
     public static string Consequences(Survivor survivor, long above) => string.Create(CultureInfo.InvariantCulture, $"""
 
         This copy does not show what was written after that position, or which locks were granted since.
-        A new cluster will begin with this data:
+        A new cluster will be created from this data:
           - {Voters(survivor)}
           - The old data must never be started again: it would continue as the old cluster.
           - All sessions end, and no client is accepted until the longest session timeout has passed

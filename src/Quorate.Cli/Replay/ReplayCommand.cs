@@ -48,13 +48,16 @@ internal static class ReplayCommand
     private static int PrintOutcome(ReplayOutcome outcome)
     {
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"replayed {outcome.Turns:N0} turns, {(outcome.LastMillis - outcome.FirstMillis) / 1000.0:F1} s of {outcome.Segments} segments, {outcome.Bytes:N0} bytes sent{(outcome.Ended is { } reason ? $"; the member ended: {reason}" : "; the record ends while the member runs")}{(outcome.Torn > 0 ? $"; a torn tail of {outcome.Torn} bytes" : "")}"));
+            $"replayed {outcome.Turns:N0} turns, {(outcome.LastMillis - outcome.FirstMillis) / 1000.0:F1} s "
+            + $"of {outcome.Segments} segments, {outcome.Bytes:N0} bytes sent"
+            + $"{(outcome.Ended is { } reason ? $"; the member stopped: {reason}" : "; the recording ends while the member is running")}"
+            + $"{(outcome.Torn > 0 ? $"; a torn tail of {outcome.Torn} bytes" : "")}"));
         if (outcome.IsClean)
         {
             Console.WriteLine("clean: all sent bytes and writes match the recording, and no invariant was violated");
             return 0;
         }
-        if (outcome.Breach is { } breach) Console.WriteLine("BREACH at " + breach);
+        if (outcome.Breach is { } breach) Console.WriteLine("VIOLATION at " + breach);
         if (outcome.Difference is { } other) Console.WriteLine("DIFFERENCE at " + other);
         if (outcome.Damage is { } damage) Console.WriteLine("DAMAGED RECORD: " + damage);
         return 1;

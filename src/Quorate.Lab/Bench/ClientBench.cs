@@ -24,7 +24,7 @@ internal sealed class ClientBench(
             say(what);
         }
 
-        Add("writes through ZooKeeper's protocol, 100 bytes", await ZooKeeperAsync(cancelled).ConfigureAwait(false), "/s");
+        Add("writes through the ZooKeeper protocol, 100 bytes", await ZooKeeperAsync(cancelled).ConfigureAwait(false), "/s");
         var all = Enumerable.Range(0, clients).Select(_ => QuorateClient.Create(_connection)).ToList();
         try
         {
@@ -80,7 +80,8 @@ internal sealed class ClientBench(
         load.Prepare();
         load.Open();
         var result = await load.MeasureAsync(null, cancelled).ConfigureAwait(false);
-        return result.Clean ? result.OpsPerS : throw new CommandException($"replies through ZooKeeper's protocol were wrong: {result}", 1);
+        return result.Clean ? result.OpsPerS
+            : throw new CommandException($"replies through the ZooKeeper protocol were wrong: {result}", 1);
     }
 
     private QuorateGroup In(QuorateClient client) => client.GetGroup(group);

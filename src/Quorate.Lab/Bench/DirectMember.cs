@@ -27,7 +27,9 @@ internal sealed class DirectMember : IDisposable
         int took;
         while ((took = _link.Read(_in.AsSpan(0, _buffered), out answer)) == 0) Receive();
         if (took < 0 || ClientLink.ReadWelcome(answer) is not { } answerer || keys.SecretWith(answerer) is not { } secret || !_link.VerifyProof(secret, answer)) throw new IOException($"{server} does not answer as a member of this group");
-        Identity = Array.Find(group.Latest.Members, m => m.Id == answerer.Id && m.Directory == answerer.Directory) is { } m ? new Signer(m.Id, m.Directory) : throw new IOException($"{server} is no member of the group that the keys file describes");
+        Identity = Array.Find(group.Latest.Members, m => m.Id == answerer.Id && m.Directory == answerer.Directory) is { } m
+            ? new Signer(m.Id, m.Directory)
+            : throw new IOException($"{server} is not a member of the group that the keys file describes");
         Drop(took);
     }
 

@@ -73,7 +73,9 @@ internal sealed class Failover(IBenchCluster cluster, int loadConnections, Actio
             else if (leader >= 0) return leader;
             else if (++leaderless == 30) return round % servers.Count;
         }
-        throw new CommandException($"not every server of {string.Join(',', servers)} serves after {s_timeout.TotalSeconds.ToString(CultureInfo.InvariantCulture)} s", 1);
+        throw new CommandException(
+            $"not all of {string.Join(',', servers)} are serving after {s_timeout.TotalSeconds.ToString(CultureInfo.InvariantCulture)} s",
+            1);
     }
 
     private Task<bool> PrepareAsync(int leader, CancellationToken cancelled) => TryAgainAsync(() =>
@@ -103,7 +105,7 @@ internal sealed class Failover(IBenchCluster cluster, int loadConnections, Actio
             }
             catch (Exception error) when (error is SocketException or IOException)
             {
-                if (tries == 50) throw new CommandException($"the servers accept no client: {error.Message}", 1);
+                if (tries == 50) throw new CommandException($"the servers do not accept clients: {error.Message}", 1);
                 await Task.Delay(200, cancelled).ConfigureAwait(false);
             }
         }

@@ -206,8 +206,8 @@ internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> tell)
             double[] waited = await Task.WhenAll(writing).ConfigureAwait(false);
             Array.Sort(waited);
             var led = waited[^Math.Max(1, partitions / members.Servers.Count)..]; // who waited longest had lost their leader
-            tell(new($"{group}: a member is killed, its partitions' next write, median", led[led.Length / 2], "ms"));
-            tell(new($"{group}: and the last of them", led[^1], "ms"));
+            tell(new($"{group}: next write after the leader is killed, median", led[led.Length / 2], "ms"));
+            tell(new($"{group}: next write after the leader is killed, max", led[^1], "ms"));
         }
         members.Restart(0);
         await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled).ConfigureAwait(false);

@@ -39,7 +39,7 @@ internal sealed class MembersBench(int clients)
             Watcher[] all = [.. Enumerable.Range(0, clients).Select(i => new Watcher(members.Servers, i, ends.Token))];
             try
             {
-                await MeasureAsync($"{clients} clients and {Members} members know each other", all,
+                await MeasureAsync($"{clients} clients and {Members} members have discovered each other", all,
                     w => w.There == clients + Members, cancelled).ConfigureAwait(false);
                 await MeasureIdleAsync(members, $"{clients} clients", cancelled).ConfigureAwait(false);
                 await all[^1].DisposeAsync().ConfigureAwait(false);

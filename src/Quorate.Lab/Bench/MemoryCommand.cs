@@ -51,7 +51,7 @@ internal static class MemoryCommand
     }
 
     private static string Line(int member, long empty, long full, long max) => string.Create(
-        CultureInfo.InvariantCulture, $"member {member}: {full / 1e6:0} MB resident, {max / 1e6:0} at most; {empty / 1e6:0} when empty");
+        CultureInfo.InvariantCulture, $"member {member}: {full / 1e6:0} MB resident, {max / 1e6:0} peak; {empty / 1e6:0} when empty");
 
     private static long[] Each(LocalBenchCluster members, Func<Process, long> figure) =>
         [.. Enumerable.Range(0, members.Servers.Count).Select(i =>

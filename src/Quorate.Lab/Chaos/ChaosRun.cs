@@ -107,7 +107,8 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
             foreach (var client in clients.Clients) client.Finish();
         });
         if (!TryWaitFor(() => clients.Invoke(() => clients.Clients.All(c => c.Done))))
-            throw new BreachException("Progress", "not everything outstanding completed: " + clients.Invoke(() => string.Join("; ", clients.Clients.Where(c => !c.Done).Select(c => c.Description))));
+            throw new BreachException("Progress", "some outstanding requests did not complete: "
+                + clients.Invoke(() => string.Join("; ", clients.Clients.Where(c => !c.Done).Select(c => c.Description))));
         clients.Post(() =>
         {
             foreach (var client in clients.Clients)
@@ -115,7 +116,8 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
             foreach (var probe in probes) probe.Leave(orderly: true);
         });
         WaitFor(() => clients.Invoke(() => clients.NodeCreator.Idle), "node creation did not finish");
-        WaitFor(() => ReadTree(clients, 0, ChaosWorkload.Root + "/locks").Count == 1, "nodes of sessions that ended are still there", "EphemeralGone");
+        WaitFor(() => ReadTree(clients, 0, ChaosWorkload.Root + "/locks").Count == 1,
+            "ephemeral nodes of ended sessions still exist", "EphemeralGone");
     }
 
     private SortedDictionary<string, string> ReadTree(ChaosWorkload clients, int member, string root)
@@ -149,7 +151,8 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
         for (int key = 0; key < clients.Registers.End; key++)
             for (int i = 0; i < trees.Count; i++)
             {
-                if (!trees[i].TryGetValue(ChaosWorkload.RegisterPath(key), out string? shown)) throw new BreachException("NothingAcknowledgedLost", $"register {key} is gone at member {i + 1}");
+                if (!trees[i].TryGetValue(ChaosWorkload.RegisterPath(key), out string? shown))
+                    throw new BreachException("NothingAcknowledgedLost", $"register {key} is missing at member {i + 1}");
                 var (version, value) = TreeReader.RegisterIn(shown);
                 registers.Add(new Operation { Client = -1 - i, Key = key, Kind = VersionedModel.Read, Called = clients.NextOrder(), Returned = clients.NextOrder(), Output = value, Output2 = version });
             }
@@ -187,7 +190,9 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
     private void CheckLinearizability(ISequentialModel model, List<Operation> history, int keys, string what)
     {
         var result = Linearizability.Check(model, history, out var broken);
-        if (result == LinearizabilityResult.Broken) Tally.RecordViolation(new BreachException("Linearizable", string.Join("\n  ", broken.OrderBy(o => o.Called).Prepend((object)$"no order explains key {broken[0].Key} of the {what}:"))));
+        if (result == LinearizabilityResult.Broken)
+            Tally.RecordViolation(new BreachException("Linearizable", string.Join("\n  ",
+                broken.OrderBy(o => o.Called).Prepend((object)$"key {broken[0].Key} of the {what} is not linearizable:"))));
         Tally.Checked.Add(("Linearizable: " + what, string.Create(CultureInfo.InvariantCulture, $"{history.Count:#,0} operations on {keys:#,0} keys{(result == LinearizabilityResult.Undecided ? ", not all decided" : "")}")));
     }
 

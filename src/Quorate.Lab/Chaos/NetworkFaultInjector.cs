@@ -18,7 +18,7 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
     private readonly List<Thread> _threads = [];
     private Prng _prng = new(seed);
 
-    public void Start() => Begin("weather", Run);
+    public void Start() => Begin("network faults", Run);
 
     /// <summary>Nothing is wrong with any link from now on.</summary>
     public void Calm()
@@ -77,15 +77,15 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
             case 0:
                 return Cut("members' connections cut", one, other);
             case 1:
-                return Cut("a member's clients cut off once", 0, one);
+                return Cut("a member's client connections cut", 0, one);
             case 2:
                 return Slow("a slow link between members", one, other);
             case 3:
-                return Slow("a member's clients slow", 0, one);
+                return Slow("a slow link to a member's clients", 0, one);
             case 4:
-                return Hold("one way between members stalled", one, other);
+                return Hold("a link between members stalled in one direction", one, other);
             case 5:
-                return Hold("both ways between members stalled", one, other, both: true);
+                return Hold("a link between members stalled in both directions", one, other, both: true);
             case 6:
                 return _prng.Chance(0.5) ? Hold("client requests stalled", 0, one) : Hold("client replies stalled", one, 0);
             case 7:
@@ -170,7 +170,8 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
         return 320;
     }
 
-    private void Later(int millis, Action action) => Begin("weather in " + millis.ToString(CultureInfo.InvariantCulture) + " ms", () =>
+    private void Later(int millis, Action action) => Begin(
+        "network fault in " + millis.ToString(CultureInfo.InvariantCulture) + " ms", () =>
     {
         if (!_ending.Token.WaitHandle.WaitOne(millis)) action();
     });

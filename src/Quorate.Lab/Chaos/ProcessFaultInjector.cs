@@ -60,7 +60,9 @@ internal sealed class ProcessFaultInjector(Ensemble ensemble, ChaosWorkload clie
                 else if (role.Length > 0) followers++;
             }
             if (leaders == 1 && leaders + followers == ensemble.Count) return;
-            if (Stopwatch.GetElapsedTime(start) > s_timeout) throw new BreachException("Progress", $"not every member serves {s_timeout.TotalSeconds} s after the last fault of a process");
+            if (Stopwatch.GetElapsedTime(start) > s_timeout)
+                throw new BreachException("Progress",
+                    $"not all members are serving {s_timeout.TotalSeconds} s after the last process fault");
             cancelled.ThrowIfCancellationRequested();
         }
     }
@@ -83,19 +85,22 @@ internal sealed class ProcessFaultInjector(Ensemble ensemble, ChaosWorkload clie
                 Inject("kill -9 of a follower", [other], kill: true);
                 break;
             case < 15:
-                Inject("SIGSTOP of a follower for a while", [other], kill: false);
+                Inject("SIGSTOP of a follower", [other], kill: false);
                 break;
             case < 17:
                 Inject("SIGSTOP of the leader for less than the election timeout", [leader], kill: false, (int)_prng.Between(10, 200));
                 break;
             case < 18:
-                Inject("kill -9 of a quorum, the leader among it", [.. Enumerable.Range(0, (ensemble.Count / 2) + 1).Select(i => (leader + i) % ensemble.Count)], kill: true);
+                Inject("kill -9 of a quorum, including the leader",
+                    [.. Enumerable.Range(0, (ensemble.Count / 2) + 1).Select(i => (leader + i) % ensemble.Count)], kill: true);
                 break;
             case < 19:
                 Inject("kill -9 of all members", [.. Enumerable.Range(0, ensemble.Count)], kill: true);
                 break;
             default:
-                Inject("SIGSTOP of a quorum, the leader among it", [.. Enumerable.Range(0, (ensemble.Count / 2) + 1).Select(i => (leader + i) % ensemble.Count)], kill: false, (int)_prng.Between(100, 1_500));
+                Inject("SIGSTOP of a quorum, including the leader",
+                    [.. Enumerable.Range(0, (ensemble.Count / 2) + 1).Select(i => (leader + i) % ensemble.Count)], kill: false,
+                    (int)_prng.Between(100, 1_500));
                 break;
         }
         WaitUntilAllServe();
@@ -195,7 +200,9 @@ internal sealed class ProcessFaultInjector(Ensemble ensemble, ChaosWorkload clie
         {
             disk.Fill(1 << 20);
             for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start).TotalSeconds < 20 && clients.Invoke(() => diskFiller.Refused) == 0; Thread.Sleep(50))
-                if (ensemble.ExitCodeOf(member) is { } code) throw new BreachException("MemberLives", string.Create(CultureInfo.InvariantCulture, $"member {member + 1} ended with code {code} on a full disk:\n{ensemble.LogTailOf(member)}"));
+                if (ensemble.ExitCodeOf(member) is { } code)
+                    throw new BreachException("MemberLives", string.Create(CultureInfo.InvariantCulture,
+                        $"member {member + 1} exited with code {code} on a full disk:\n{ensemble.LogTailOf(member)}"));
             if (clients.Invoke(() => diskFiller.Refused) > 0) statistics.RecordFault("a full disk: writes refused");
             Thread.Sleep(500);
             disk.Empty();

@@ -53,7 +53,7 @@ internal static class CoverageReport
         foreach (var rule in RuleCatalog.All)
         {
             if (!IsOf(options, rule.Section)) continue;
-            if (rule.Section != room) Console.WriteLine($"\n## {room = rule.Section}\n\n| rule | seeds | what it says |\n|---:|---:|---|");
+            if (rule.Section != room) Console.WriteLine($"\n## {room = rule.Section}\n\n| rule | seeds | description |\n|---:|---:|---|");
             int seeds = tally.SeedsOf(rule.Rule);
             Console.WriteLine($"| {rule.Number.ToString(CultureInfo.InvariantCulture)} | {PlantedBuild.Text(seeds)} | {rule.Text} |");
             if (seeds == 0) never.Add($"{room.Split(' ')[0]} rule {rule.Number.ToString(CultureInfo.InvariantCulture)}: {rule.Text}");
@@ -76,7 +76,9 @@ internal static class CoverageReport
     private static void PrintFaults(CoverageTally tally, List<string> never)
     {
         var phases = Enum.GetValues<FaultPhase>();
-        Console.WriteLine("\n## Faults: seeds in which they struck, how often in all, and how often in which phase\n\n| fault | seeds | times | " + string.Join(" | ", phases.Select(p => p.ToString())) + " |\n|---|---:|---:|" + string.Concat(Enumerable.Repeat("---:|", phases.Length)));
+        Console.WriteLine("\n## Faults: the seeds in which each occurred, its total count, and its count per phase\n\n"
+            + "| fault | seeds | times | " + string.Join(" | ", phases.Select(p => p.ToString())) + " |\n|---|---:|---:|"
+            + string.Concat(Enumerable.Repeat("---:|", phases.Length)));
         foreach (var kind in FaultTally.Kinds)
         {
             Console.WriteLine($"| {FaultTally.NameOf(kind)} | {PlantedBuild.Text(tally.SeedsOf(kind))} | {PlantedBuild.Text(tally.Faults[kind])} | {string.Join(" | ", phases.Select(p => tally.Faults.Of(kind, p) is > 0 and var n ? PlantedBuild.Text(n) : "-"))} |");
@@ -89,7 +91,10 @@ internal static class CoverageReport
         var names = tally.Classifier!.Names;
         // A role that no message ever met is none of this protocol's.
         int[] roles = [.. Enumerable.Range(0, MessageCoverage.Roles).Where(role => Enumerable.Range(1, names.Count - 1).Any(kind => tally.SeedsOf(kind, (Role)role) > 0))];
-        Console.WriteLine("\n## Messages by the receiver's role: seeds, and the answers that the same step decided (some leave when the disk is done)\n\n| message | " + string.Join(" | ", roles.Select(role => (Role)role)) + " | answers |\n|---|" + string.Concat(Enumerable.Repeat("---:|", roles.Length)) + "---|");
+        Console.WriteLine("\n## Messages by the receiver's role: seeds, and the replies that the same step produced "
+            + "(some are sent after a disk write)\n\n| message | "
+            + string.Join(" | ", roles.Select(role => (Role)role)) + " | answers |\n|---|"
+            + string.Concat(Enumerable.Repeat("---:|", roles.Length)) + "---|");
         for (int kind = 1; kind < names.Count; kind++)
         {
             var cells = new List<string>();

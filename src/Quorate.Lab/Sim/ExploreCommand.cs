@@ -88,7 +88,7 @@ internal static class ExploreCommand
     private static int Run(ExploreBounds bounds, string? file, CancellationToken cancelled)
     {
         long start = Stopwatch.GetTimestamp();
-        Console.WriteLine($"{"depth",6} {"states",14} {"steps",14} {"left out",14} {"of this depth",14} {"states/s",10} {"MB",7}");
+        Console.WriteLine($"{"depth",6} {"states",14} {"steps",14} {"skipped",14} {"at this depth",14} {"states/s",10} {"MB",7}");
         var found = new Explorer(bounds).Run(e => Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{e.Depth,6} {e.States,14:#,0} {e.Steps,14:#,0} {e.LeftOut,14:#,0} {e.Frontier,14:#,0} {e.States / Seconds(),10:#,0} {GC.GetTotalMemory(false) >> 20,7:#,0}")), () => cancelled.IsCancellationRequested);
         double Seconds() => Math.Max(Stopwatch.GetElapsedTime(start).TotalSeconds, 0.001);
         var r = found.Reached;

@@ -70,7 +70,7 @@ internal static class MutantsReport
         string name = done.By is null && !bug.Simulated ? string.Create(CultureInfo.InvariantCulture, $"{bug.Name,-28} {"",5} {"",7}  {"a test: " + bug.Methods[0].Name}")
             : string.Create(CultureInfo.InvariantCulture, $"{bug.Name,-28} {(done.By is null ? "-" : done.Seeds.ToString(CultureInfo.InvariantCulture)),5} {seconds,7:0.0}  {(done.By is null ? "NOT CAUGHT" : done.By.ToString()),-42}");
         string broken = done.Broken is { } b ? b.Length > 60 ? b[..60] + "..." : b : bug.Promise;
-        return $"{name} {broken}; {bug.Origin}{(done.Honest is { } honest ? "; WITHOUT IT, TOO: " + honest : "")}";
+        return $"{name} {broken}; {bug.Origin}{(done.Honest is { } honest ? "; ALSO FAILS WITHOUT THE BUG: " + honest : "")}";
     }
 #else
     private static int Hunt(IReadOnlyList<PlantedBug> bugs, int workers, CancellationToken cancelled) => throw new InvalidOperationException($"{bugs.Count} bugs, {workers} workers, {cancelled}: this build has none");

@@ -62,7 +62,7 @@ internal static class PlantedBuild
     {
         var start = new ProcessStartInfo(file) { UseShellExecute = false, RedirectStandardOutput = log is not null, RedirectStandardError = log is not null };
         foreach (string argument in arguments) start.ArgumentList.Add(argument);
-        using var process = Process.Start(start) ?? throw new CommandException($"{file} does not start");
+        using var process = Process.Start(start) ?? throw new CommandException($"cannot start {file}");
         if (log is not null)
         {
             var error = process.StandardError.ReadToEndAsync(CancellationToken.None);

@@ -143,7 +143,10 @@ internal static class SimCommand
         {
             log.WriteLine(string.Create(CultureInfo.InvariantCulture, $"# {SimWorlds.NameOf(options)} world of seed {seed}"));
             outcome = SimRun.Run(seed, options with { Line = log.WriteLine, Timeline = timeline });
-            log.WriteLine(string.Create(CultureInfo.InvariantCulture, $"# {outcome.SimulatedMicros / 1e6:0.000} simulated seconds, {outcome.Steps:#,0} steps, {outcome.Faults} faults, {outcome.Operations} operations checked; trace hash {outcome.Hash:x16}; {(outcome.Broken is null ? "every promise held" : outcome.Broken + " is broken")}"));
+            log.WriteLine(string.Create(CultureInfo.InvariantCulture,
+                $"# {outcome.SimulatedMicros / 1e6:0.000} simulated seconds, {outcome.Steps:#,0} steps, {outcome.Faults} faults, "
+                + $"{outcome.Operations} operations checked; trace hash {outcome.Hash:x16}; "
+                + $"{(outcome.Broken is null ? "no invariant was violated" : outcome.Broken + " was violated")}"));
         }
         if (picture is not null)
         {

@@ -31,7 +31,7 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
     /// <param name="doing">Takes what goes on just now; empty: nothing.</param>
     public void Report(SimOutcome outcome, SimOptions options, Action<string> tell, Action<string> doing)
     {
-        tell(string.Create(CultureInfo.InvariantCulture, $"seed {outcome.Seed}: {outcome.Broken} is broken: {WithoutName(outcome)}"));
+        tell(string.Create(CultureInfo.InvariantCulture, $"seed {outcome.Seed}: {outcome.Broken} was violated: {WithoutName(outcome)}"));
         tell($"  to reproduce: {CommandOf(outcome, options)}");
         if (seconds == 0) return;
         lock (_lock)

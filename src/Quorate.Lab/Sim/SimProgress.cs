@@ -34,7 +34,9 @@ internal sealed class SimProgress(SimBatch hunt)
         if (f.FaultsByKind.Count > 0) Console.WriteLine("faults by kind: " + string.Join(", ", f.FaultsByKind.Select(k => string.Create(CultureInfo.InvariantCulture, $"{k.Kind} {k.Count:#,0}"))));
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{f.Worlds} worlds, {f.Broken} broken; {f.Faults:#,0} faults, {f.Operations:#,0} operations checked, {f.Undecided} histories undecided; {f.Micros / 1e6:#,0} simulated seconds in {f.Seconds:0.0} s; trace hash {f.Hash:x16}"));
         bool early = hunt.Cancelled && f.Worlds < f.Wanted;
-        if (early) Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"stopped early: {f.Wanted - f.Worlds:#,0} of {f.Wanted:#,0} worlds were left"));
+        if (early)
+            Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
+                $"stopped early: {f.Wanted - f.Worlds:#,0} of {f.Wanted:#,0} worlds were not run"));
         return f.Broken > 0 ? 1 : early ? 130 : 0;
     }
 
@@ -70,7 +72,9 @@ internal sealed class SimProgress(SimBatch hunt)
             new Markup(string.Create(CultureInfo.InvariantCulture, $"{f.Micros / 1e6:#,0} simulated seconds "
                 + $"({f.Micros / 1e6 / Math.Max(f.Seconds, 0.1):#,0} per second), {f.Operations:#,0} operations checked, {f.Faults:#,0} "
                 + $"faults")),
-            new Markup("[grey]" + Markup.Escape(string.Join(", ", f.FaultsByKind.Take(KindsShown).Select(k => string.Create(CultureInfo.InvariantCulture, $"{k.Kind} {k.Count:#,0}"))) + (f.FaultsByKind.Count > KindsShown ? $" and {f.FaultsByKind.Count - KindsShown} kinds more" : "")) + "[/]"),
+            new Markup("[grey]" + Markup.Escape(string.Join(", ", f.FaultsByKind.Take(KindsShown)
+                .Select(k => string.Create(CultureInfo.InvariantCulture, $"{k.Kind} {k.Count:#,0}")))
+                + (f.FaultsByKind.Count > KindsShown ? $" and {f.FaultsByKind.Count - KindsShown} more kinds" : "")) + "[/]"),
         };
         if (f.Doing.Length > 0) rows.Add(new Markup("[yellow]" + Markup.Escape(f.Doing) + "[/]"));
         rows.Add(new Markup("[grey]Press Ctrl-C to stop[/]"));

@@ -44,7 +44,9 @@ internal static class QuorumSystem
         if (rule.Kind == QuorumKind.Flexible)
         {
             if (rule.Election > voters || rule.Write > voters || rule.Election == 0 || rule.Write == 0) return $"quorums of {rule.Election} to elect and {rule.Write} to decide are not possible with {voters} voters";
-            if (rule.Election + rule.Write <= voters) return $"quorums of {rule.Election} to elect and {rule.Write} to decide need not meet among {voters} voters: together they must be more than {voters}";
+            if (rule.Election + rule.Write <= voters)
+                return $"quorums of {rule.Election} to elect and {rule.Write} to decide might not intersect among {voters} voters: "
+                    + $"their sum must exceed {voters}";
             return null;
         }
         if (rule.Kind is QuorumKind.Majority or QuorumKind.Byzantine) return null;

@@ -38,19 +38,21 @@ internal sealed partial class TotemCore
     private string? ValidateLoss(IReadOnlyList<long> indexes)
     {
         if (S.Mark.Count == 0) return "nothing is damaged at this member";
-        string damaged = "damaged are " + string.Join(", ", S.Mark.Take(8).Select(d => d.Index)) + (S.Mark.Count > 8 ? ", ..." : "");
-        if (indexes.Count == 0) return "no index is named; " + damaged;
+        string damaged = "the damaged indexes are " + string.Join(", ", S.Mark.Take(8).Select(d => d.Index))
+            + (S.Mark.Count > 8 ? ", ..." : "");
+        if (indexes.Count == 0) return "no index was specified; " + damaged;
         if (S.AcceptedLoss != 0) return "another loss is being accepted";
         if (S.Epoch != 0 || !S.Source.IsNone) return "another member is repairing the damage, so there is no loss to accept";
         foreach (long index in indexes)
         {
             if (!S.Mark.Exists(d => d.Index == index)) return $"index {index} is not damaged; {damaged}";
             if (S.BaseLost && index == S.Log.BeginIndex)
-                return $"index {index} is the base of the log: only a snapshot from another member can restore it";
+                return $"index {index} is the snapshot that the log begins on: only another member's snapshot can restore it";
         }
         long lowest = indexes.Min();
         foreach (var d in S.Mark)
-            if (d.Index > lowest && !indexes.Contains(d.Index)) return $"index {d.Index} above {lowest} is damaged, too, and would be lost with it: name it as well";
+            if (d.Index > lowest && !indexes.Contains(d.Index))
+                return $"index {d.Index} is also damaged and would be lost with index {lowest}: specify it as well";
         return null;
     }
 }

@@ -77,8 +77,8 @@ internal sealed partial class CertifiedHost
         var latest = _state.Membership.Latest;
         answer(outcome != ApprovalOutcome.Void, outcome switch
         {
-            ApprovalOutcome.Counted => $"approved; it takes {latest.WeakQuorum} members that say the same",
-            ApprovalOutcome.Scheduled => $"approved by enough members: in force behind position {latest.Above}",
+            ApprovalOutcome.Counted => $"approved; the change needs matching approvals from {latest.WeakQuorum} members",
+            ApprovalOutcome.Scheduled => $"approved by enough members: effective after position {latest.Above}",
             _ => "another change is under way, or came first; look at the members and say it again",
         });
     }

@@ -4,7 +4,7 @@ namespace Quorate.Runtime.Frontends;
 internal static class ClosingReasons
 {
     public const string HandshakeTimeout = "it did not open a session in time";
-    public const string NotServing = "this member does not serve";
+    public const string NotServing = "this member is not serving";
     public const string NotZooKeeper = "it does not speak ZooKeeper's protocol";
     public const string NotQuorate = "it does not speak Quorate's protocol";
     public const string OtherVersion = "it speaks another version of Quorate's protocol";

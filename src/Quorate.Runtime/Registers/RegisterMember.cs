@@ -139,7 +139,7 @@ public sealed class RegisterMember : IMemberKind
         get
         {
             if (Group is not { } group) return "";
-            if (group.InactiveReason is { } aside) return "stands aside: " + aside;
+            if (group.InactiveReason is { } aside) return "not participating: " + aside;
             var words = new List<string>();
             if (group.Change is { } change) words.Add(change.Decides ? "the next configuration is being decided"
                 : string.Create(CultureInfo.InvariantCulture,

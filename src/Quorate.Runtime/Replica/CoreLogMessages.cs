@@ -43,6 +43,8 @@ internal static class CoreLogMessages
         ("takes over in term", LogEvent.Protocol, "this member takes over as primary, in term {0}, after entry {1}"),
         ("named primary without a state", LogEvent.Damage,
             "this member was named primary and has lost its state: another member must take over"),
+        ("steps down: another row", LogEvent.Protocol, "this member is no longer the primary: the view has changed (term {0})"),
+        ("steps down: no seat any more", LogEvent.Protocol, "this member is no longer the primary: its replica was removed (term {0})"),
         ("steps down: ", LogEvent.Protocol, "this member is no longer the primary: {3} (term {0})"),
     ];
 

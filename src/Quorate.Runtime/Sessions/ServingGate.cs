@@ -26,7 +26,7 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
     public bool IsSilent { get; private set; }
 
     public string NotServingReason =>
-        context.Mesh.Partition == 0 ? ClosingReasons.NotServing : $"partition {context.Mesh.Partition} does not serve at this member";
+        context.Mesh.Partition == 0 ? ClosingReasons.NotServing : $"partition {context.Mesh.Partition} is not serving at this member";
 
     public long NextWake => !Serving ? Instant.Never : Math.Min(context.NowMicros + context.Options.MaxApplyLagMicros / 4,
         IsSilent ? Math.Min(ProvenUntil + SilentMicros, _nextCheck) : ProvenUntil);
@@ -120,11 +120,11 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
     }
 
     private string DescribeCause() =>
-        !context.IsConfigured ? "the applied configuration does not name this directory"
-        : !HasProof ? "no leader confirmed by a quorum was heard"
+        !context.IsConfigured ? "the applied configuration does not include this data directory"
+        : !HasProof ? "no contact with a leader that has a quorum"
         : _suspended ? "a snapshot is being installed"
         : context.LowSpace ? "the disk of this member is full, and it cannot follow the others"
-        : "apply lags behind what was proven committed";
+        : "this member is too far behind in applying committed entries";
 
     /// <summary>Records the proven commit index, once per sixteenth of MaxApplyLag.</summary>
     private void SampleProof()

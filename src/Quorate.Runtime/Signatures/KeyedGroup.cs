@@ -34,7 +34,8 @@ public sealed class KeyedGroup
     /// <param name="members">The number of members.</param>
     /// <returns>An error message, or <see langword="null"/> if the number is valid.</returns>
     public static string? RefusalOf(int members) => members is >= LeastMembers and <= Limits.MaxVoters ? null
-        : string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{members} members are listed; it takes {LeastMembers} to bear one that lies, and {Limits.MaxVoters} may vote");
+        : string.Create(System.Globalization.CultureInfo.InvariantCulture,
+            $"{members} members are listed; pbft needs at least {LeastMembers}, and at most {Limits.MaxVoters} may vote");
 
     /// <summary>What a directory of this group records as formed.</summary>
     internal BootstrapRecord Formed { get; }

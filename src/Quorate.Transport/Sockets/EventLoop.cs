@@ -33,7 +33,7 @@ internal sealed class EventLoop : IDisposable
     private long _slowLoggedAt, _emptySince;
     private int _slowUnlogged, _empty;
 
-    public EventLoop(SocketNetwork network, IPollable pollable, IEventLog eventLog, string name = "quorate-strand")
+    public EventLoop(SocketNetwork network, IPollable pollable, IEventLog eventLog, string name = "quorate-event-loop")
     {
         _network = network;
         _pollable = pollable;

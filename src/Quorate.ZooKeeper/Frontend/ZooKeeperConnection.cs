@@ -95,7 +95,7 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
             Refuse(2, ClosingReasons.NotZooKeeper, ": it sent " + ClientAddress.DescribeBytes(bytes));
             return;
         }
-        string detail = string.Create(s_invariant, $": {length:N0} bytes; at most {max:N0} are taken");
+        string detail = string.Create(s_invariant, $": {length:N0} bytes; the limit is {max:N0}");
         Refuse(2, ClosingReasons.RequestTooLarge, detail + ". Raise jute.maxbuffer at every member and at the client");
     }
 

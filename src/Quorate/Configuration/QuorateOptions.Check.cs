@@ -133,9 +133,9 @@ public sealed partial class QuorateOptions
         if (Record.Length > 0 && IsRingAlone)
             return InvalidValue("record", Record,
                 $"empty with totem={Totem}: the flight recorder supports only members with a client port");
-        if (RecordSize < 64 * 1024 * 1024) return InvalidValue("recordSize", RecordSize, "bytes from 67108864");
+        if (RecordSize < 64 * 1024 * 1024) return InvalidValue("recordSize", RecordSize, "at least 67108864 bytes");
         if (CheckMemory() is { } budget) return budget;
-        return SnapshotDueBytes < 64 * 1024 ? InvalidValue("snapshotDueBytes", SnapshotDueBytes, "bytes from 65536") : null;
+        return SnapshotDueBytes < 64 * 1024 ? InvalidValue("snapshotDueBytes", SnapshotDueBytes, "at least 65536 bytes") : null;
     }
 
     private string? CheckLog() =>

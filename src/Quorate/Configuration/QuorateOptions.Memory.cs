@@ -25,7 +25,7 @@ public sealed partial class QuorateOptions
     }
 
     private string? CheckMemory() =>
-        MemoryBudget is not 0 and < MemoryLimits.MinData ? InvalidValue("memoryBudget", MemoryBudget, "0, or bytes from 1048576")
+        MemoryBudget is not 0 and < MemoryLimits.MinData ? InvalidValue("memoryBudget", MemoryBudget, "0, or at least 1048576 bytes")
         : ClientMemoryBudget is not 0 and < MemoryLimits.MinClients
-            ? InvalidValue("clientMemoryBudget", ClientMemoryBudget, "0, or bytes from 8388608") : null;
+            ? InvalidValue("clientMemoryBudget", ClientMemoryBudget, "0, or at least 8388608 bytes") : null;
 }

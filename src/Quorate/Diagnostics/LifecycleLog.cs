@@ -46,7 +46,7 @@ internal sealed class LifecycleLog(QuorateOptions options, IEventLog eventLog)
     public void Ended(Exception? failure)
     {
         _running?.Remove();
-        if (failure is null) eventLog.Log(LogEvent.Stopped, 1, $"stopped: {_stopReason ?? "asked to"}");
+        if (failure is null) eventLog.Log(LogEvent.Stopped, 1, $"stopped: {_stopReason ?? "shutdown requested"}");
         else eventLog.Log(LogEvent.Stopped, 3, $"stopped by a failure: {failure.Message.ReplaceLineEndings(" ")}");
     }
 }

@@ -190,7 +190,7 @@ internal sealed class MemberRunner : IAsyncDisposable
             _ended.TrySetResult(null);
             return;
         }
-        Lifecycle.Stopping("asked to");
+        Lifecycle.Stopping("shutdown requested");
         if (_turn is { Ended: false } turn) _eventLoop.Post(turn.Retire);
         await _ended.Task.ConfigureAwait(false);
         await _logTask.ConfigureAwait(false);

@@ -44,14 +44,14 @@ internal static class ClusterSummary
     {
         string found = missing.Length > 0 ? $"; {Missing(s, missing)}" : "";
         string damage = s.Damaged > 0 ? $"; {Text(s.Damaged)} entries of this member's log are damaged" : "";
-        if (s.Change.Length > 0) return $"this member does not serve: {s.Change}{found}{damage}";
+        if (s.Change.Length > 0) return $"this member is not serving: {s.Change}{found}{damage}";
         bool tooFew = s.MayFail < 0;
         if (s.Leader == 0 && s.Term > 0)
             return (tooFew ? $"no leader: {Needed(s)}" : "no leader: an election is under way") + found + damage;
-        if (tooFew) return $"this member does not serve: {Needed(s)}{found}{damage}";
+        if (tooFew) return $"this member is not serving: {Needed(s)}{found}{damage}";
         return s.Commit > s.Applied
-            ? $"this member does not serve yet: it is {Text(s.Commit - s.Applied)} entries behind{found}{damage}"
-            : $"this member does not serve: it has no contact with a leader that has a quorum{found}{damage}";
+            ? $"this member is not serving yet: it is {Text(s.Commit - s.Applied)} entries behind{found}{damage}"
+            : $"this member is not serving: it has no contact with a leader that has a quorum{found}{damage}";
     }
 
     private static string Needed(MemberStatus s) => s.VotersNeeded is { } needed
@@ -78,7 +78,8 @@ internal static class ClusterSummary
 
     private static string? ProblemOf(GroupStatus g)
     {
-        string silent = g.Silent == 1 ? "1 partition does not serve here" : $"{Text(g.Silent)} partitions do not serve here";
+        string silent = g.Silent == 1 ? "1 partition is unavailable on this member"
+            : $"{Text(g.Silent)} partitions are unavailable on this member";
         string[] all = [g is { Silent: > 0, State: not "deleting" } ? silent : "", g.Trouble];
         string text = string.Join("; ", all.Where(static t => t.Length > 0));
         return text.Length > 0 ? $"group {g.Name}: {text}" : g.State == "making" ? $"group {g.Name} is being created" : null;

@@ -43,7 +43,7 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     private Task HandleAsync(HttpRoute route, HttpContext context)
     {
         if (route.Operations.FirstOrDefault(known => HttpMethods.Equals(known.Method, context.Request.Method)) is not { } row)
-            return Reply.ErrorAsync(context, 405, $"the route {route.DisplayPath} does not take the method {context.Request.Method}");
+            return Reply.ErrorAsync(context, 405, $"the route {route.DisplayPath} does not support the method {context.Request.Method}");
         var request = new ClientRequest(row);
         var refusal = CheckOrigin(row, context)
             ?? (AccessGate.Authorize(UserOf(context), request) is null ? CheckHost(row, context) : OperatorRequiredError(context));

@@ -57,7 +57,7 @@ internal sealed class RegisterApi(RegisterGroup group)
                 new RegisterChange(version is null ? ChangeKind.Write : ChangeKind.WriteIf, key, Payload.Of(body), version ?? 0),
             "DELETE" when version == 0 => throw new FormatException("If-None-Match: * cannot be used with DELETE"),
             "DELETE" => new RegisterChange(version is null ? ChangeKind.Delete : ChangeKind.DeleteIf, key, default, version ?? 0),
-            _ => throw new InvalidOperationException("the route takes no " + context.Request.Method),
+            _ => throw new InvalidOperationException("the route does not accept " + context.Request.Method),
         };
         // A submitted change is not canceled when its caller disconnects.
         var (kind, result) = await group.ChangeAsync(WithSequence(context, change)).ConfigureAwait(false);

@@ -59,7 +59,7 @@ public class ClusterSummaryTests
     [Fact]
     public void A_member_that_does_not_serve_says_what_it_lacks()
     {
-        Is("error", "this member does not serve yet: it is 1,540 entries behind",
+        Is("error", "this member is not serving yet: it is 1,540 entries behind",
             Status(View(1), View(2)) with { Serving = false, Applied = 100, Commit = 1640 });
         Is("error", "this member was removed from the cluster: stop it, or add it again",
             Status(View(2)) with { Serving = false, Role = "removed" });

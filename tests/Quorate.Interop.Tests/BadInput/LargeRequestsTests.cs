@@ -24,7 +24,7 @@ public sealed class LargeRequestsTests
             Assert.Empty(s.Connection.ReadToEnd());
         }
         for (var end = DateTime.UtcNow.AddSeconds(20); DateTime.UtcNow < end && !Said(member, "Raise jute.maxbuffer");) Thread.Sleep(20);
-        Assert.True(Said(member, "larger than jute.maxbuffer allows: 4,186,113 bytes; at most 4,186,112 are taken. Raise"), member.Words());
+        Assert.True(Said(member, "larger than jute.maxbuffer allows: 4,186,113 bytes; the limit is 4,186,112. Raise"), member.Words());
         member.Kill();
         member.Start();
         member.WaitUntilServing(60);

@@ -41,7 +41,8 @@ public class RecorderTests
 
         // As the kill left it; and with its tail torn, as a machine that went down would have.
         string key = Path.Combine(killed.Data, "record.key"), torn = Path.Combine(killed.Directory, "torn");
-        Assert.Contains("the record ends while the member runs", Replay(killed.RecordDirectory, key, "killed", 0), StringComparison.Ordinal);
+        Assert.Contains("the recording ends while the member is running", Replay(killed.RecordDirectory, key, "killed", 0),
+            StringComparison.Ordinal);
         Directory.CreateDirectory(torn);
         foreach (string file in Directory.GetFiles(killed.RecordDirectory)) File.Copy(file, Path.Combine(torn, Path.GetFileName(file)));
         byte[] newest = File.ReadAllBytes(Newest(torn));
@@ -59,7 +60,7 @@ public class RecorderTests
         foreach (var member in e.Members.Cast<QuorateMember>())
         {
             string output = Replay(member.RecordDirectory, Path.Combine(member.Data, "record.key"), "member" + member.Id, 0);
-            Assert.Contains("the member ended: asked to", output, StringComparison.Ordinal);
+            Assert.Contains("the member stopped: asked to", output, StringComparison.Ordinal);
             Assert.Contains("clean: ", output, StringComparison.Ordinal);
         }
     }

@@ -60,7 +60,7 @@ public class QuorumSystemTests
     }
 
     [Theory]
-    [InlineData(3, 3, 6, "need not meet")]
+    [InlineData(3, 3, 6, "might not intersect")]
     [InlineData(4, 3, 6, null)]
     [InlineData(7, 1, 6, "not possible")]
     [InlineData(6, 0, 6, "not possible")]

@@ -58,7 +58,7 @@ public class CommitWorldTests(ITestOutputHelper output)
             var printed = new HashSet<string>();
             var options = Options(command.Groups[1].Value) with { Line = line => printed.Add(line) };
             var outcome = SimRun.Run(ulong.Parse(command.Groups[2].Value, CultureInfo.InvariantCulture), options);
-            printed.Add($"seed {outcome.Seed}: {outcome.Broken} is broken: {outcome.Detail.Split(": ", 2)[^1]}");
+            printed.Add($"seed {outcome.Seed}: {outcome.Broken} was violated: {outcome.Detail.Split(": ", 2)[^1]}");
             for (i += 2; page[i].StartsWith("    ", StringComparison.Ordinal); i++) Assert.Contains(page[i][4..], printed);
             runs++;
         }

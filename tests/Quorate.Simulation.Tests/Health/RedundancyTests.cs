@@ -54,7 +54,7 @@ public class RedundancyTests
         Assert.All(world.Members, static m => Assert.Equal(-1, HealthAt(m).MayFail));
         Assert.False(HealthAt(holders[2]).IsSafeToStop); // it has the last copy
         world.Until(() => world.Notes.Exists(static line =>
-            line.Contains("disconnected: partition 1 does not serve at this member", StringComparison.Ordinal)), "the log names it");
+            line.Contains("disconnected: partition 1 is not serving at this member", StringComparison.Ordinal)), "the log names it");
 
         world.Operator.Delete(world.Group!.Name);
         world.Until(() => world.Group is { State: GroupState.Leaving } group && group.Trouble.Contains("--force", StringComparison.Ordinal),

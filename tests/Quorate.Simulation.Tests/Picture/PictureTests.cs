@@ -80,7 +80,7 @@ public partial class PictureTests
             string dom = Dom(file + "#from=0&to=400000&event=5", folder.FullName);
             int drawn = int.Parse(Regex.Match(dom, "data-drawn=\"([0-9]+)\"").Groups[1].Value, System.Globalization.CultureInfo.InvariantCulture);
             Assert.True(drawn > 20, $"{drawn} things were drawn");
-            Assert.Contains("Sake</span> is broken", dom, StringComparison.Ordinal);
+            Assert.Contains("Sake</span> was violated", dom, StringComparison.Ordinal);
             Assert.Matches("<tr class=\"on\">", dom);
             Assert.Matches("id=\"said\"[^>]*><b>[0-9]+\\.[0-9]{6}", dom);
             Assert.Contains("work of the disk", dom, StringComparison.Ordinal);

@@ -45,7 +45,7 @@ internal sealed class MemberProcess : IDisposable
 
     public void WaitForExit()
     {
-        if (!_process.WaitForExit(10_000)) throw new CommandException($"process {_process.Id} was killed and does not end", 1);
+        if (!_process.WaitForExit(10_000)) throw new CommandException($"process {_process.Id} did not exit after it was killed", 1);
     }
 
     public void Dispose()

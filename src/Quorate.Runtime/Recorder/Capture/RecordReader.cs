@@ -162,7 +162,7 @@ internal sealed class RecordReader : IDisposable
                 chain.Add(new RecordSegment(path, number, version));
             }
         }
-        return chain.Count > 0 ? chain : throw new RecordException($"{directory} holds no record");
+        return chain.Count > 0 ? chain : throw new RecordException($"{directory} contains no recording");
     }
 
     private RecordException Bad() => new(string.Create(CultureInfo.InvariantCulture,

@@ -204,7 +204,7 @@ internal sealed class Replay
                 Trace("ended: " + _outcome.Ended);
                 _ended = true;
                 break;
-            default: throw new ReplayDifference($"the record says {kind}; the member asked for nothing");
+            default: throw new ReplayDifference($"the recording has {kind}, but the member requested nothing");
         }
     }
 

@@ -25,7 +25,8 @@ internal static class ReplayChecks
 {
     public static void Expect(RecordReader record, RecordEvent kind, string what)
     {
-        if (record.Take() is var found && found != kind) throw new ReplayDifference($"the member asks for {what}; the record says {found}");
+        if (record.Take() is var found && found != kind)
+            throw new ReplayDifference($"the member requests {what}, but the recording has {found}");
     }
 }
 
@@ -129,7 +130,8 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> say) : IDis
         if (_log is null) ReplayChecks.Expect(record, RecordEvent.Disk, $"the disk ({call} {path})");
         var said = (DiskCall)Byte();
         string? there = path is null || said != call ? null : Text();
-        if (said != call || there != path) throw new ReplayDifference($"the member asks the disk for {call} {path}; the record says {said} {there}");
+        if (said != call || there != path)
+            throw new ReplayDifference($"the member requests {call} {path}, but the recording has {said} {there}");
         if (Byte() == 0) return;
         var failure = (DiskFailure)Byte();
         throw new DiskException(failure, Text());
@@ -185,7 +187,7 @@ internal sealed class ReplayFile(ReplayDisk disk, string path) : IDiskFile
     {
         disk.Call(DiskCall.Read, null);
         int count = (int)disk.Var();
-        if (count > into.Length) throw new ReplayDifference($"{into.Length} bytes of {path} are asked for, {count} were read");
+        if (count > into.Length) throw new ReplayDifference($"{into.Length} bytes of {path} were requested, but {count} were recorded");
         if (disk.Byte() == 0)
         {
             int used = (int)disk.Var();

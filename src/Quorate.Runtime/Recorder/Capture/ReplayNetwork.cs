@@ -83,7 +83,9 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : I
             {
                 record.Take();
                 record.Var();
-                if (record.Var() is var number && number != connection.Number) throw new ReplayDifference($"the record says what connection {number} left unsent; the member sends on {connection.Number}");
+                if (record.Var() is var number && number != connection.Number)
+                    throw new ReplayDifference(
+                        $"the recording has a send on connection {number}, but the member sends on {connection.Number}");
                 connection.Left((int)record.Var(), (int)record.Var());
             }
             else connection.AllSent();

@@ -22,7 +22,7 @@ internal sealed record TextMap(DataRows Rows, KeyFormat<string> Keys)
         var named = keyType.Length > 0 ? TextKeys.Of(keyType) : null;
         var (recorded, isText) = await QueryKeyFamilyAsync(rows, cancellationToken).ConfigureAwait(false);
         if (named is { Family.IsKnown: true } && recorded.IsKnown && named.Family != recorded)
-            throw new FormatException($"the keys of {rows} are of type {recorded}, and not {named.Family}: leave {option} out");
+            throw new FormatException($"the keys of {rows} are of type {recorded}, not {named.Family}: omit {option}");
         if (named is null && !recorded.IsKnown && !isText)
             throw new FormatException(
                 $"the keys of {rows} are not strings, and it has no record of their type: set {option} to {TextKeys.Types}");

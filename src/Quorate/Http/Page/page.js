@@ -52,7 +52,7 @@ function showGroups(groups) {
   at('groups').hidden = groups.length === 0;
   at('groups').tBodies[0].replaceChildren(...groups.map(g => {
     const row = document.createElement('tr');
-    const silent = g.silent ? `${g.silent} ${g.silent === 1 ? 'does' : 'do'} not serve here` : '';
+    const silent = g.silent ? `${g.silent} ${g.silent === 1 ? 'is' : 'are'} unavailable on this member` : '';
     const wrong = [silent, g.trouble].filter(Boolean).join('; ');
     row.append(
       cell('partition group', g.name, g.protocol),
