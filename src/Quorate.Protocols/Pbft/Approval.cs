@@ -8,7 +8,7 @@ internal sealed class Approval(uint number, ClusterConfiguration wanted)
 {
     private const int NamesBytes = 16;
 
-    /// <summary>Of the electorate that is to be followed: an approval of an earlier one is void.</summary>
+    /// <summary>The number of the electorate to replace. An approval of an earlier electorate is void.</summary>
     public uint Number { get; } = number;
     public ClusterConfiguration Wanted { get; } = wanted;
 
@@ -20,7 +20,7 @@ internal sealed class Approval(uint number, ClusterConfiguration wanted)
         return w.Written.ToArray();
     }
 
-    /// <summary>Null when the envelope's body is none.</summary>
+    /// <summary>Decodes an envelope's body, or returns null if it is malformed.</summary>
     public static Approval? Read(ReadOnlySpan<byte> body)
     {
         if (body.Length < NamesBytes + 4) return null;
@@ -33,13 +33,15 @@ internal sealed class Approval(uint number, ClusterConfiguration wanted)
 /// <summary>The result of applying an approval.</summary>
 internal enum ApprovalOutcome : byte
 {
-    /// <summary>Not a voter's, of another number, or no single step from what rules.</summary>
+    /// <summary>The approval is not from a voter, names another electorate, is not a single step, or a change is pending.</summary>
     Void,
 
-    /// <summary>It counts; more are needed.</summary>
+    /// <summary>The approval was counted, but more are needed.</summary>
     Counted,
 
-    /// <summary>f + 1 voters want the same: it will be in force behind <see cref="Electorate.Above"/> of the latest electorate.</summary>
+    /// <summary>
+    /// f + 1 voters approved the same change. It takes effect after <see cref="Electorate.Above"/> of the latest electorate.
+    /// </summary>
     Scheduled,
 }
 
@@ -67,7 +69,7 @@ internal sealed class MembershipTable(Membership membership, int checkpointEvery
         return ApprovalOutcome.Scheduled;
     }
 
-    /// <summary>The first checkpoint at or after s + L: whoever may vote on a slot above it has executed s.</summary>
+    /// <summary>Returns the first checkpoint at or after s + L. Any replica that may vote on a later slot has executed s.</summary>
     private long Boundary(long slot)
     {
 #if MUTANTS
@@ -76,7 +78,7 @@ internal sealed class MembershipTable(Membership membership, int checkpointEvery
         return (slot + window + checkpointEvery - 1) / checkpointEvery * checkpointEvery;
     }
 
-    /// <summary>One voter more, one fewer, or one with another directory.</summary>
+    /// <summary>Returns whether the change adds one voter, removes one, or replaces the directory of one.</summary>
     private static bool IsOneStep(ClusterConfiguration from, ClusterConfiguration to)
     {
         if (to.VoterCount is 0 or > Limits.MaxVoters || to.Outgoing.Length > 0) return false;

@@ -6,7 +6,7 @@ namespace Quorate.Protocols.Pbft;
 /// </summary>
 internal sealed class Batch
 {
-    /// <summary>Fills a gap that a new view found: nothing, and no time.</summary>
+    /// <summary>The batch that fills a gap in a new view. It has no envelopes and no timestamp.</summary>
     public static Batch Null { get; } = new();
 
     private const int HeadBytes = 8 + 4;
@@ -35,19 +35,19 @@ internal sealed class Batch
         Digest = DigestOf(stampMillis, envelopes);
     }
 
-    /// <summary>The primary's wall clock. Apply takes the largest that it has seen.</summary>
+    /// <summary>The primary's wall-clock time. The state machine uses the largest timestamp applied so far.</summary>
     public long StampMillis { get; }
 
     public Envelope[] Envelopes { get; }
 
     public Digest Digest { get; }
 
-    /// <summary>As it travels and as it is kept. Empty: the null batch.</summary>
+    /// <summary>The encoding used on the wire and on disk. It is empty for the null batch.</summary>
     public ReadOnlyMemory<byte> Bytes { get; }
 
     public bool IsNull => Bytes.Length == 0;
 
-    /// <summary>Null when the bytes are no batch; they must never change.</summary>
+    /// <summary>Decodes a batch, or returns null if it is malformed. The caller must not modify the bytes afterward.</summary>
     public static Batch? Read(ReadOnlyMemory<byte> bytes)
     {
         if (bytes.Length == 0) return Null;

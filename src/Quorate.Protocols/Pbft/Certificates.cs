@@ -13,10 +13,13 @@ internal sealed class PreparedCertificate(View view, long slot, Digest digest, S
     public Digest Digest { get; } = digest;
     public Seal Primary { get; } = primary;
 
-    /// <summary>By signer, each once.</summary>
+    /// <summary>The backups' signatures, sorted by signer, without duplicates.</summary>
     public Seal[] Backups { get; } = backups;
 
-    /// <summary>Whose signatures they are was verified; here: that they are enough, of different voters, and each of who may say it (pbft.md §14, 5 and 6).</summary>
+    /// <summary>
+    /// Checks that there are enough signatures, from distinct voters in the right roles (pbft.md §14, 5 and 6). The host has already
+    /// verified the signatures themselves.
+    /// </summary>
     public bool IsValid(Electorate electorate)
     {
         if (View.Configuration != electorate.Number || Primary.By != electorate.PrimaryOf(View)) return false;
@@ -47,7 +50,7 @@ internal sealed class CommitCertificate(View view, long slot, Digest digest, Sea
     public long Slot { get; } = slot;
     public Digest Digest { get; } = digest;
 
-    /// <summary>By signer, each once.</summary>
+    /// <summary>The signatures, sorted by signer, without duplicates.</summary>
     public Seal[] Seals { get; } = seals;
 
     public bool IsValid(Electorate electorate) => View.Configuration == electorate.Number && electorate.CountOf(Seals) >= electorate.Quorum;
@@ -75,7 +78,7 @@ internal sealed class Decision(Batch batch, CommitCertificate certificate)
 
     public bool IsValid(Electorate electorate) => Certificate.Digest == Batch.Digest && Certificate.IsValid(electorate);
 
-    /// <summary>The log's entry; a gap's is a no-op.</summary>
+    /// <summary>Encodes the decision as a log entry. The null batch becomes a no-op.</summary>
     public Entry ToEntry()
     {
         var w = new ByteWriter(256 + Batch.Bytes.Length);
@@ -84,7 +87,7 @@ internal sealed class Decision(Batch batch, CommitCertificate certificate)
         return new Entry(Batch.IsNull ? EntryKind.Noop : EntryKind.Command, Payload.Of(w.Written.ToArray()));
     }
 
-    /// <summary>Null when the bytes are no decision; they must never change. Whoever applies an entry reads it with this.</summary>
+    /// <summary>Decodes a log entry, or returns null if it is malformed. The caller must not modify the bytes afterward.</summary>
     public static Decision? Read(ReadOnlyMemory<byte> entry)
     {
         var r = new ByteReader(entry.Span);
@@ -101,7 +104,7 @@ internal sealed class StableCheckpoint(StateAt state, Seal[] seals, Membership m
 {
     public StateAt State { get; } = state;
 
-    /// <summary>By signer, each once.</summary>
+    /// <summary>The signatures, sorted by signer, without duplicates.</summary>
     public Seal[] Seals { get; } = seals;
     public Membership Membership { get; } = membership;
 

@@ -32,7 +32,7 @@ internal readonly record struct Digest(ulong A, ulong B, ulong C, ulong D) : ICo
         w.UInt64(D);
     }
 
-    /// <summary>The hash itself, as whoever signs it needs it.</summary>
+    /// <summary>Copies the raw hash bytes, for signing.</summary>
     public void CopyTo(Span<byte> hash)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(hash, A);
@@ -49,7 +49,7 @@ internal readonly record struct Digest(ulong A, ulong B, ulong C, ulong D) : ICo
         print.Add(D);
     }
 
-    /// <summary>Any order that is the same everywhere.</summary>
+    /// <summary>Compares digests in an arbitrary order that is the same on all members.</summary>
     public int CompareTo(Digest other) => (A, B, C, D).CompareTo((other.A, other.B, other.C, other.D));
 
     public static bool operator <(Digest a, Digest b) => a.CompareTo(b) < 0;
@@ -57,6 +57,6 @@ internal readonly record struct Digest(ulong A, ulong B, ulong C, ulong D) : ICo
     public static bool operator <=(Digest a, Digest b) => a.CompareTo(b) <= 0;
     public static bool operator >=(Digest a, Digest b) => a.CompareTo(b) >= 0;
 
-    /// <summary>Its first bytes: enough to tell two apart in a trace.</summary>
+    /// <summary>Returns the first bytes, which are enough to distinguish digests in a trace.</summary>
     public override string ToString() => IsNull ? "null" : BinaryPrimitives.ReverseEndianness(A).ToString("x16", CultureInfo.InvariantCulture)[..8];
 }

@@ -3,16 +3,19 @@ namespace Quorate.Protocols.Pbft;
 /// <summary>Specifies how an envelope is applied.</summary>
 internal enum EnvelopeKind : byte
 {
-    /// <summary>Requests of its origin: the state machine reads the body.</summary>
+    /// <summary>The body holds the origin's requests for the state machine.</summary>
     Request = 1,
 
-    /// <summary>Nothing: its place in the order is what its core waits for (a linearizable read position).</summary>
+    /// <summary>The envelope has no effect. Its slot gives the origin a linearizable read position.</summary>
     Read = 2,
 
-    /// <summary>A member approves of a change of the membership (<see cref="Approval"/>).</summary>
+    /// <summary>A member approves a membership change (<see cref="Approval"/>).</summary>
     Approval = 3,
 
-    /// <summary>A direct client's operation (<see cref="ClientOperation"/>), which names its key: whoever sees it can verify it, whatever he has applied so far.</summary>
+    /// <summary>
+    /// A direct client's operation (<see cref="ClientOperation"/>). It includes the client's key, so any member can verify it regardless of
+    /// what it has applied.
+    /// </summary>
     Direct = 4,
 }
 
@@ -31,14 +34,14 @@ internal readonly record struct EnvelopeId(ulong Origin, Digest Digest) : ICompa
 /// The unit that PBFT orders (pbft.md §17 H2): an origin, a digest, an opaque body and the origin's signature. The host verifies it first,
 /// so no member can impersonate another. A member puts all writes of a turn in one envelope, which is ordered atomically.
 /// </summary>
-/// <param name="kind">What it asks.</param>
-/// <param name="origin">The directory of the member, or the key's number of the direct client, that signed it.</param>
+/// <param name="kind">How the envelope is applied.</param>
+/// <param name="origin">The signer: a member's directory or the number of a direct client's key.</param>
 /// <param name="digest">SHA-256 of the body.</param>
-/// <param name="body">Opaque.</param>
-/// <param name="signature">Over kind, origin and digest. Empty: the host signs it before it leaves.</param>
+/// <param name="body">The content, which the core does not interpret.</param>
+/// <param name="signature">Covers kind, origin and digest. If it is empty, the host signs the envelope before sending it.</param>
 internal sealed class Envelope(EnvelopeKind kind, ulong origin, Digest digest, ReadOnlyMemory<byte> body, ReadOnlyMemory<byte> signature = default)
 {
-    /// <summary>Bytes beside body and signature.</summary>
+    /// <summary>The encoded size without the body and the signature.</summary>
     public const int HeadBytes = 1 + 8 + Digest.Bytes + 1 + 4;
 
     public EnvelopeKind Kind { get; } = kind;
@@ -51,7 +54,7 @@ internal sealed class Envelope(EnvelopeKind kind, ulong origin, Digest digest, R
     public bool IsSealed => Signature.Length > 0;
     public int Length => HeadBytes + Signature.Length + Body.Length;
 
-    /// <summary>What its origin signs.</summary>
+    /// <summary>Computes the digest that the origin signs.</summary>
     public Digest SignedDigest(in Digest domain)
     {
         var w = new ByteWriter(96);
@@ -61,7 +64,9 @@ internal sealed class Envelope(EnvelopeKind kind, ulong origin, Digest digest, R
         return Digest.Of(w.Written);
     }
 
-    /// <summary>What a batch's digest covers of it: not the signature, of which there may be several that hold (pbft.md §10).</summary>
+    /// <summary>
+    /// Writes the fields that a batch's digest covers. The signature is excluded because several may be valid (pbft.md §10).
+    /// </summary>
     internal void WriteIdentity(ByteWriter w)
     {
         w.Byte((byte)Kind);
@@ -77,7 +82,10 @@ internal sealed class Envelope(EnvelopeKind kind, ulong origin, Digest digest, R
         w.Sized(Body.Span);
     }
 
-    /// <summary>Null when the bytes are none. Signature and body are slices of <paramref name="bytes"/>, which must never change.</summary>
+    /// <summary>
+    /// Decodes an envelope, or returns null if it is malformed. The signature and body are slices of <paramref name="bytes"/>, which must
+    /// never change.
+    /// </summary>
     public static Envelope? Read(ref ByteReader r, ReadOnlyMemory<byte> bytes)
     {
         var kind = (EnvelopeKind)r.Byte();
@@ -91,7 +99,7 @@ internal sealed class Envelope(EnvelopeKind kind, ulong origin, Digest digest, R
         return new Envelope(kind, origin, digest, bytes.Slice(from, length), bytes.Slice(at, signed));
     }
 
-    /// <summary>A proposal's payload as the envelope that its host made; null when it is none.</summary>
+    /// <summary>Decodes the envelope in a proposal's payload, or returns null if it is malformed.</summary>
     public static Envelope? Read(in Payload payload)
     {
         var r = new ByteReader(payload.Span);

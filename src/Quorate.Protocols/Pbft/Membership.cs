@@ -24,19 +24,19 @@ internal sealed class Electorate
     public long Above { get; }
     public ClusterConfiguration Configuration { get; }
 
-    /// <summary>By id: a voter's place here is its number in every list of votes.</summary>
+    /// <summary>The voters, sorted by ID. Every array of votes uses the same indexes.</summary>
     public Signer[] Voters { get; }
     public int Quorum { get; }
 
-    /// <summary>f + 1.</summary>
+    /// <summary>f + 1, the smallest number of voters that must include a correct one.</summary>
     public int WeakQuorum { get; }
 
     public Signer PrimaryOf(View view) => Voters.Length == 0 ? default : Voters[(int)(view.Number % (ulong)Voters.Length)];
 
-    /// <summary>-1 for nobody's place.</summary>
+    /// <summary>Returns the index of a voter, or -1 if the signer is not a voter.</summary>
     public int IndexOf(Signer signer) => Array.IndexOf(Voters, signer);
 
-    /// <summary>Different voters among the signers of a list in ascending order; 0 when it is not in order, so that nobody counts twice.</summary>
+    /// <summary>Counts the voters among the signers. Returns 0 unless the list is strictly ascending, so that none counts twice.</summary>
     public int CountOf(Seal[] seals)
     {
 #if MUTANTS
@@ -85,12 +85,12 @@ internal sealed class Membership
 
     public static Membership Initial(ClusterConfiguration configuration) => new([new Electorate(0, 0, configuration)]);
 
-    /// <summary>By number, which rises by one.</summary>
+    /// <summary>The electorates, with consecutive ascending numbers.</summary>
     public Electorate[] Electorates { get; }
     public Digest Digest { get; }
     public Electorate Latest => Electorates[^1];
 
-    /// <summary>Whose votes decide a slot; null for one of a past that is not known any more.</summary>
+    /// <summary>Returns the electorate that decides a slot, or null if the slot is older than all known electorates.</summary>
     public Electorate? ElectorateAt(long slot)
     {
         for (int i = Electorates.Length - 1; i >= 0; i--)

@@ -12,17 +12,19 @@ internal sealed class NewViewPlan
         Chosen = chosen;
     }
 
-    /// <summary>The highest certified checkpoint among them; null: none had one. Its slot is min-s.</summary>
+    /// <summary>The highest stable checkpoint in the view changes (its slot is min-s), or null if they contain none.</summary>
     public StableCheckpoint? Stable { get; }
 
-    /// <summary>For the slots behind it, up to the last one that ever prepared anywhere among them (max-s): the batch by its digest, or the null batch.</summary>
+    /// <summary>The digest chosen for each slot from min-s + 1 to the highest prepared slot (max-s). Gaps get the null batch.</summary>
     public Digest[] Chosen { get; }
 
     public long First => (Stable?.State.Slot ?? 0) + 1;
     public long Last => First + Chosen.Length - 1;
 
     /// <summary>
-    /// Each slot takes the batch of the highest view that prepared there. If one was decided, f + 1 members that do not lie have its certificate; any quorum holds one of them; and every certificate of a later view is of the same batch, because that view was planned from a quorum, too (pbft.md §6.4).
+    /// Assigns each slot the batch that prepared in the highest view. If a batch was decided, f + 1 correct members hold its certificate
+    /// and every quorum includes one of them. Certificates of later views name the same batch, because those views were also planned from a
+    /// quorum (pbft.md §6.4).
     /// </summary>
     public static NewViewPlan Of(IReadOnlyList<Signed<ViewChange>> changes)
     {
@@ -61,7 +63,7 @@ internal sealed class NewViewPlan
         return one.View > best.View;
     }
 
-    /// <summary>These orders say the plan, every slot of it and nothing else, in this view and by its primary.</summary>
+    /// <summary>Returns whether the PRE-PREPAREs cover exactly this plan and come from the given view and primary.</summary>
     public bool Matches(Signed<PrePrepare>[] orders, View view, Signer primary)
     {
         if (orders.Length != Chosen.Length) return false;
@@ -71,12 +73,12 @@ internal sealed class NewViewPlan
     }
 
     /// <summary>
-    /// A view change that may be counted (pbft.md §6.2). One entry that does not hold makes all of it worthless: whoever is honest shows none.
+    /// Validates a view change (pbft.md §6.2). One invalid entry invalidates the whole message, because a correct member never sends one.
     /// </summary>
-    /// <param name="change">What its signer says.</param>
-    /// <param name="electorate">Whose view it is.</param>
-    /// <param name="stableIsValid">Whether its checkpoint is certified, by whoever ruled there.</param>
-    /// <param name="window">L.</param>
+    /// <param name="change">The view change to validate.</param>
+    /// <param name="electorate">The electorate that the view belongs to.</param>
+    /// <param name="stableIsValid">Whether its checkpoint is certified by the electorate of that slot.</param>
+    /// <param name="window">The window size, L.</param>
     public static bool IsValid(ViewChange change, Electorate electorate, bool stableIsValid, int window)
     {
         if (change.View.Configuration != electorate.Number || !stableIsValid || change.StableSlot < electorate.Above) return false;

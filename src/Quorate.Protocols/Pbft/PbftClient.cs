@@ -13,9 +13,9 @@ internal sealed class ClientRequest(Envelope envelope, bool inFull) : PbftMessag
 /// A read-only query that bypasses ordering (C99 §5.1). Each member answers from its local state or declines. It is unsigned because the
 /// caller's identity does not matter.
 /// </summary>
-/// <param name="client">Whose question it is, where several share a link.</param>
-/// <param name="number">Below 0, so that no answer is taken for one to an operation.</param>
-/// <param name="query">The operation that would be ordered in its place.</param>
+/// <param name="client">Identifies the client if several share a link.</param>
+/// <param name="number">A negative number, so that the reply cannot be confused with that of an ordered operation.</param>
+/// <param name="query">The operation, as it would be submitted for ordering.</param>
 internal sealed class ClientRead(ulong client, long number, ReadOnlyMemory<byte> query) : PbftMessage
 {
     public ulong Client { get; } = client;
@@ -28,10 +28,10 @@ internal sealed class ClientRead(ulong client, long number, ReadOnlyMemory<byte>
 /// (§5.1).
 /// </summary>
 /// <param name="sequence">The operation's number.</param>
-/// <param name="digest">Of the result.</param>
-/// <param name="result">Null: its digest says enough.</param>
-/// <param name="client">Whose operation it was, where several share a link.</param>
-/// <param name="configuration">Who ruled where the answer comes from (<see cref="PbftCore.AnswersIn"/>).</param>
+/// <param name="digest">The digest of the result.</param>
+/// <param name="result">The full result, or null if only the digest is sent.</param>
+/// <param name="client">Identifies the client if several share a link.</param>
+/// <param name="configuration">The electorate of the state that produced the reply (<see cref="PbftCore.AnswersIn"/>).</param>
 internal sealed class Reply(long sequence, Digest digest, byte[]? result, ulong client = 0, uint configuration = 0) : PbftMessage
 {
     public uint Configuration { get; } = configuration;
@@ -78,19 +78,19 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     private readonly Queue<PendingOperation> _waiting = [];
     private Reply?[] _replies = new Reply?[members.Voters.Length];
     private Electorate _members = members;
-    private PendingOperation _current;          // that is under way
-    private Envelope? _request;    // in the order
-    private ClientRead? _read;   // past it
+    private PendingOperation _current;          // the operation in progress
+    private Envelope? _request;    // set while an ordered request is pending
+    private ClientRead? _read;   // set while a fast read is pending
     private long _sequence = firstSequence - 1, _reads, _timeout;
 
-    /// <summary>Monotone micros of the next look; <see cref="Instant.Never"/> while nothing is asked.</summary>
+    /// <summary>The monotonic time of the next timeout in microseconds, or <see cref="Instant.Never"/> if the client is idle.</summary>
     public long NextWake { get; private set; } = Instant.Never;
 
-    /// <summary>The number of the operation that is under way or was last.</summary>
+    /// <summary>The sequence number of the current or most recent ordered operation.</summary>
     public long Sequence => _sequence;
     public bool IsIdle => _request is null && _read is null && _waiting.Count == 0;
 
-    /// <summary>The last answer was a read's that had no place in the order.</summary>
+    /// <summary>Whether the last result came from a fast read.</summary>
     public bool WasFastRead { get; private set; }
 
     /// <summary>
@@ -98,7 +98,10 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     /// </summary>
     public bool IsBehind => options.FastReads && _replies.Count(r => r?.Configuration > _members.Number) >= _members.WeakQuorum;
 
-    /// <summary>An operation; its answer comes as <see cref="AnswerKind.Value"/> under this number. One that only reads may be answered past the order.</summary>
+    /// <summary>
+    /// Submits an operation. Its result is reported as <see cref="AnswerKind.Value"/> under the proposal number. A read-only operation may
+    /// bypass ordering.
+    /// </summary>
     public void Submit(Instant now, long proposal, ReadOnlyMemory<byte> operation, Outbox outbox, bool reads = false)
     {
         _waiting.Enqueue(new PendingOperation(proposal, operation, reads));
@@ -119,7 +122,8 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
         int place = _members.IndexOf(from);
         if (place < 0 || reply.Sequence != (_read?.Number ?? _sequence) || (_request is null && _read is null)) return;
         if (reply.Result is { } said && Digest.Of(said) != reply.Digest) return;
-        if (reply.Result is not null || _replies[place]?.Result is null || _replies[place]!.Configuration < reply.Configuration) _replies[place] = reply; // a digest may be followed by the result, and a long one that is asked for again by a newer one
+        // A full result may follow a digest, and a large read that is retried may return a newer result.
+        if (reply.Result is not null || _replies[place]?.Result is null || _replies[place]!.Configuration < reply.Configuration) _replies[place] = reply;
         if (AgreedResult() is { } result)
         {
             WasFastRead = _read is not null;
@@ -132,7 +136,10 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
         else if (_read is not null && IsQuorumImpossible) FallBackToOrdering(now, outbox);
     }
 
-    /// <summary>Not enough in time: asked again, everybody in full, after waits that double (C99 §4.1); and a read gets a place in the order.</summary>
+    /// <summary>
+    /// Handles a timeout. An ordered request is resent with exponential backoff, asking all members for the full result (C99 §4.1). A fast
+    /// read falls back to ordering.
+    /// </summary>
     public void Wake(Instant now, Outbox outbox)
     {
         if (now.Micros < NextWake) return;
@@ -151,7 +158,7 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
         else Order(now, outbox);
     }
 
-    /// <summary>Whoever can answer does so at once: a quarter of the time is enough to wait for the others.</summary>
+    /// <summary>Starts a fast read. Members reply immediately if they can, so a quarter of the timeout is enough.</summary>
     private void Read(Instant now, Outbox outbox)
     {
         Array.Clear(_replies);
@@ -160,7 +167,10 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
         NextWake = now.Micros + options.TimeoutMicros / 4;
     }
 
-    /// <summary>A member that was kept in the dark, a write that some have not executed yet: whatever the reason, the order has the answer (pbft.md §7.5 (2)).</summary>
+    /// <summary>
+    /// Retries a fast read as an ordered request. Replies can differ because a member was kept in the dark or has not yet executed a write
+    /// (pbft.md §7.5 (2)).
+    /// </summary>
     private void FallBackToOrdering(Instant now, Outbox outbox)
     {
 #if MUTANTS
@@ -191,7 +201,10 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
         NextWake = now.Micros + _timeout;
     }
 
-    /// <summary>How many must say the same: f + 1, one of which does not lie; a quorum where that must have been seen by every other quorum.</summary>
+    /// <summary>
+    /// The number of matching replies needed: f + 1, so that one is correct, or a quorum with fast reads, so that the members that replied
+    /// intersect every other quorum.
+    /// </summary>
     private int RequiredReplies
     {
         get
@@ -229,17 +242,17 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
         return alike;
     }
 
-    /// <summary>An answer that no member gives is nobody's; and quorums of different members need not meet.</summary>
+    /// <summary>With fast reads, ignores refusals and replies from other electorates, whose quorums need not intersect ours.</summary>
     private bool Counts(Reply reply) => !options.FastReads || (!reply.Digest.IsNull && reply.Configuration == _members.Number);
 }
 
 /// <summary>Settings of a direct client.</summary>
 internal sealed record PbftClientOptions
 {
-    /// <summary>How long it waits before it asks again.</summary>
+    /// <summary>How long the client waits before it resends a request.</summary>
     public long TimeoutMicros { get; init; } = Limits.PbftTimeoutMicros;
     public long MaxTimeoutMicros { get; init; } = Limits.PbftMaxTimeoutMicros;
 
-    /// <summary>The group was formed with reads past the order (<see cref="PbftOptions.FastReads"/>).</summary>
+    /// <summary>Whether the group was created with <see cref="PbftOptions.FastReads"/>.</summary>
     public bool FastReads { get; init; }
 }

@@ -11,9 +11,9 @@ internal sealed class PbftCodec : IProtocolCodec
     /// <summary>The message kinds of the wire format.</summary>
     private enum Kind : byte { Assignment = 1, Prepare, Commit, Checkpoint, ViewChange, NewView, Request, Status, GetBody, Body, GetDecisions, Decisions, Stable, GetStateList, StateList, GetStatePart, StatePart, ClientRequest, Reply, ClientRead }
 
-    // ---- Out
+    // ---- Encoding
 
-    /// <summary>A message that brings no entries of a log.</summary>
+    /// <summary>Encodes a message that carries no log entries.</summary>
     public void Encode(ProtocolMessage message, ByteWriter into) => Encode(message, NoEntries.Instance, into);
 
     /// <summary>An empty entry source for messages that carry no log entries.</summary>
@@ -154,7 +154,7 @@ internal sealed class PbftCodec : IProtocolCodec
         return EntryRead.Here;
     }
 
-    // ---- In
+    // ---- Decoding
 
     public ProtocolMessage? Decode(ReadOnlySpan<byte> bytes, PayloadChunks chunks, BodyHandle body)
     {
@@ -187,7 +187,7 @@ internal sealed class PbftCodec : IProtocolCodec
         return r.Ok && r.AtEnd ? message : null;
     }
 
-    /// <summary>The rest of a frame, copied once: a batch and everything in it are slices of one chunk.</summary>
+    /// <summary>Copies the rest of a frame once, so that a batch and its envelopes are slices of one chunk.</summary>
     private static ReadOnlyMemory<byte> Copy(ref ByteReader r, int count, PayloadChunks chunks)
     {
         var payload = chunks.Copy(r.Bytes(count), 0);
@@ -227,7 +227,7 @@ internal sealed class PbftCodec : IProtocolCodec
         return r.Ok ? new NewView(view, changes, orders) : null;
     }
 
-    /// <summary>As records hold it: the seal stands behind.</summary>
+    /// <summary>Reads a NEW-VIEW in the record format, in which the seal follows the statement.</summary>
     internal static Signed<NewView>? ReadNewView(ref ByteReader r) => ReadNewViewStatement(ref r) is { } view ? new Signed<NewView>(view, Seal.Read(ref r)) : null;
 
     private static Request? ReadRequest(ref ByteReader r, PayloadChunks chunks)
@@ -282,7 +282,7 @@ internal sealed class PbftCodec : IProtocolCodec
         return slot > 0 ? new StateList(slot, parts) : null;
     }
 
-    /// <summary>The host says what the bytes that came have for a digest: it stands in no message.</summary>
+    /// <summary>Reads a snapshot part. The digest is not transmitted; the host computes it from the received bytes.</summary>
     private static StatePart? ReadStatePart(ref ByteReader r, BodyHandle body)
     {
         var snapshot = new SnapshotIdentity(r.Int64(), r.UInt64(), r.UInt64());

@@ -6,7 +6,7 @@ namespace Quorate.Protocols.Pbft;
 /// </summary>
 internal sealed partial class PbftCore
 {
-    // ---- Batches that a certificate or a plan names
+    // ---- Batches referenced by a certificate or a plan
 
     private void RequestBatches()
     {
@@ -52,7 +52,10 @@ internal sealed partial class PbftCore
 
     // ---- Decisions
 
-    /// <summary>The first decision that cannot be read here: the next one, or one that was damaged. Where others keep none so old any more, a snapshot above it helps.</summary>
+    /// <summary>
+    /// The first decision that is unavailable locally: a damaged one, or otherwise the next one. If peers have already discarded it, a
+    /// snapshot that covers it is needed.
+    /// </summary>
     private long Missing => S.Mark.Count > 0 ? S.Mark[0].Index : S.Log.Last + 1;
 
     /// <summary>
@@ -61,7 +64,10 @@ internal sealed partial class PbftCore
     /// </summary>
     private long FetchTimeout => Math.Min(S.Timeout, 2 * _options.TimeoutMicros);
 
-    /// <summary>At each beat: who has decided more, and this replica did not move since the last one? What is merely under way comes by itself.</summary>
+    /// <summary>
+    /// Runs on each heartbeat and fetches decisions if this replica has stalled or is missing old ones. Decisions that are merely in flight
+    /// arrive without a fetch.
+    /// </summary>
     private void CatchUp()
     {
         PollTransfer();
@@ -71,7 +77,7 @@ internal sealed partial class PbftCore
         Fetch();
     }
 
-    /// <summary>Asks one member that says it has the next decision, another one each time; when none can give it, a snapshot is needed.</summary>
+    /// <summary>Requests the next decision from one peer that reports it, round-robin. Requests a snapshot if no peer has it.</summary>
     private void Fetch()
     {
         if (S.Transfer is not null) return;
@@ -81,7 +87,8 @@ internal sealed partial class PbftCore
         Mutants.Swap(Mutant.PbftDarkUntilCheckpoint, ref ahead, S.Low >= next);
         if (!ahead && !S.StateLost) return;
         bool HasNext(PbftPeer p) => p.LastStatus is { } s && s.First <= next && s.Decided >= next;
-        // A liar may say that it has everything: when all who say so were asked twice, a snapshot is asked for all the same. Where only liars say so that is soon (seed 501650).
+        // A Byzantine member may falsely report that it has every decision. Request a snapshot once all peers that report it were asked
+        // twice, which happens quickly if only Byzantine members do (seed 501650).
         bool inVain = ++S.FetchedNothing > 2 * S.Peers.Count(HasNext);
         if (inVain) S.FetchedNothing = 0;
         if (S.StateLost || inVain || NextPeer(HasNext) is not { } peer)
@@ -104,7 +111,7 @@ internal sealed partial class PbftCore
         return null;
     }
 
-    /// <summary>One window at most: who asks verifies all of them, and may be unable to take more.</summary>
+    /// <summary>Sends at most one window of decisions, because the requester verifies them all and may be unable to accept more.</summary>
     private void OnGetDecisions(PbftPeer peer, GetDecisions m)
     {
         if (m.First <= S.Log.BeginIndex || m.First > S.Log.Last) return;

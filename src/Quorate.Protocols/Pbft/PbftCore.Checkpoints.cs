@@ -5,7 +5,7 @@ namespace Quorate.Protocols.Pbft;
 /// </summary>
 internal sealed partial class PbftCore
 {
-    // ---- N11: the own state
+    // ---- N11: local checkpoints
 
     private void OnCheckpointReached(CheckpointReached m)
     {
@@ -16,7 +16,8 @@ internal sealed partial class PbftCore
             LoseState("the same decisions produced a different state before the restart", m.State.Slot);
         if (S.StateLost || m.State.Slot <= S.Low) return;
         S.Reached.Add(new OwnCheckpoint(m.State, m.Membership, S.NextRecord));
-        // Behind this record the log is durable up to the slot, too: what the others may forget can be made again here (pbft.md §17 H5).
+        // Once this record is durable, so is the log up to the slot. This replica can then rebuild the state even if the others discard
+        // those slots (pbft.md §17 H5).
         var ticket = Record(new ReachedRecord(m.State));
         if (S.Checkpoints.TryGetValue(m.State.Slot, out var votes)) CountCheckpoints(m.State.Slot, votes);
         if (S.ElectorateAt(m.State.Slot)?.IndexOf(S.Self) is null or < 0) return;
@@ -24,9 +25,11 @@ internal sealed partial class PbftCore
         SendToVoters(Unsigned(new Checkpoint(m.State)), ticket);
     }
 
-    // ---- N12: everybody's
+    // ---- N12: checkpoint votes
 
-    /// <summary>Taken in any view, and above the window too. One a voter and slot: a flood fills its own place.</summary>
+    /// <summary>
+    /// Accepts a CHECKPOINT in any view, even above the window. One vote per voter and slot is stored, which bounds flooding.
+    /// </summary>
     private void OnCheckpoint(Signed<Checkpoint> m)
     {
         long slot = m.Statement.State.Slot;
@@ -39,7 +42,8 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>
-    /// A quorum at one state: stable, if it is the own state too. Who has not come so far takes the certificate from somebody who has (<see cref="StableCheckpoint"/>), with the membership that it needs.
+    /// Makes a checkpoint stable when a quorum reports the same state as this replica. A replica that has not reached the slot instead
+    /// receives a <see cref="StableCheckpoint"/>, which includes the membership, from a peer.
     /// </summary>
     private void CountCheckpoints(long slot, Signed<Checkpoint>?[] votes)
     {
@@ -80,7 +84,10 @@ internal sealed partial class PbftCore
         return S.ElectorateAt(m.State.Slot) is { } ruling && m.IsValid(ruling);
     }
 
-    /// <summary>A certificate that was checked: the window may move to it, wherever the own state stands. What lies below is covered, and comes as decisions or as a snapshot.</summary>
+    /// <summary>
+    /// Advances the window to a verified checkpoint, even if the local state is behind. Earlier slots are fetched as decisions or as a
+    /// snapshot.
+    /// </summary>
     private void Adopt(StableCheckpoint m)
     {
         if (m.State.Slot <= Math.Max(S.Low, S.PendingStable?.State.Slot ?? 0)) return;
@@ -90,7 +97,9 @@ internal sealed partial class PbftCore
         PersistStableCheckpoint(m);
     }
 
-    /// <summary>The own state is not what the same decisions gave the others: nobody is to see it again, and a certified one takes its place (pbft.md §17 H9).</summary>
+    /// <summary>
+    /// Marks the local state as diverged. It is never exposed again, and a certified snapshot replaces it (pbft.md §17 H9).
+    /// </summary>
     private void LoseState(string reason, long slot)
     {
         if (S.StateLost) return;
@@ -114,17 +123,18 @@ internal sealed partial class PbftCore
         {
             if (e.Number <= S.Electorates[^1].Number) continue;
             S.Electorates.Add(e);
-            while (S.Checkpoints.Count > 0 && S.Checkpoints.Last().Key is var voted && voted > e.Above) S.Checkpoints.Remove(voted); // counted by the wrong voters
+            // these votes were counted against the previous electorate
+            while (S.Checkpoints.Count > 0 && S.Checkpoints.Last().Key is var voted && voted > e.Above) S.Checkpoints.Remove(voted);
         }
         if (TakesOver(proof)) S.Handovers.Add(proof);
         S.StableRecord = S.NextRecord;
         S.PendingStableTicket = Record(new StableRecord([.. S.Electorates], proof, OfferedUnder(proof), [.. S.Handovers]));
     }
 
-    /// <summary>Which certificate will name the snapshot that stands here, once this one is stable.</summary>
+    /// <summary>Returns the certificate that will cover the local snapshot once the given checkpoint is stable.</summary>
     private StableCheckpoint? OfferedUnder(StableCheckpoint proof) => !S.Stored.IsNone && proof.State.SnapshotSlot == S.Stored.Index ? proof : S.Offered;
 
-    /// <summary>The latest electorate rules from the slot behind it.</summary>
+    /// <summary>Returns whether the latest electorate takes over right after this checkpoint.</summary>
     private static bool TakesOver(StableCheckpoint proof) => proof.Membership.Latest.Above == proof.State.Slot;
 
     private void MoveWindow()
@@ -143,7 +153,7 @@ internal sealed partial class PbftCore
         ForgetRecords();
         BeginLog();
         if (S.ElectorateAt(S.Low + 1) is { } next && next.Number > S.Electorate.Number) BeginElectorate();
-        // The one before the ruler's stays: others may stand at the checkpoint between the two, which it certified.
+        // Keep the previous electorate: it certified the handover checkpoint, and other members may still be there.
         while (S.Electorates.Count > 2 && S.Electorates[1].Number < S.Electorate.Number && S.Electorates[1].Above <= Math.Min(S.Low, S.Log.Last)) S.Electorates.RemoveAt(0);
         S.Next = Math.Max(S.Next, S.Low + 1);
         if (S.Active) TakePlan();
@@ -152,7 +162,9 @@ internal sealed partial class PbftCore
         EndTurn();
     }
 
-    /// <summary>Records of slots that a stable checkpoint covers, and what the newest stable record says again.</summary>
+    /// <summary>
+    /// Deletes the records of slots that the stable checkpoint covers and those that the newest stable record supersedes.
+    /// </summary>
     private void ForgetRecords()
     {
         long first = S.StableRecord;
@@ -166,7 +178,7 @@ internal sealed partial class PbftCore
         _out.PersistRecordsFrom(first);
     }
 
-    // ---- The log's begin
+    // ---- Log compaction
 
     private void OnSnapshotStored(SnapshotStored m)
     {
@@ -177,7 +189,8 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>
-    /// The log begins on a snapshot only when a stable checkpoint certifies it: until then nobody could take it from here, and what is behind it would be nowhere (pbft.md §17 H5). Some of the log stays for those that lag.
+    /// Compacts the log to a snapshot once a stable checkpoint certifies it. Before that, peers could use neither the snapshot nor the
+    /// discarded entries (pbft.md §17 H5). Some entries are kept for lagging members.
     /// </summary>
     private void BeginLog()
     {
@@ -196,7 +209,7 @@ internal sealed partial class PbftCore
         _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
     }
 
-    /// <summary>The smallest begin that leaves at most so many payload bytes behind an index.</summary>
+    /// <summary>Returns the lowest log start that keeps at most the given number of payload bytes up to an index.</summary>
     private long TrailingBegin(long index, long bytes)
     {
         long low = S.Log.BeginIndex, high = index;
@@ -209,16 +222,16 @@ internal sealed partial class PbftCore
         return low;
     }
 
-    // ---- H7: who votes
+    // ---- H7: membership changes
 
     private void OnMembershipChanged(Membership membership)
     {
         S.Scheduled = membership;
         Rules.Reached(Rule.PbftChangeScheduled);
-        TryPropose(); // what is empty up to the slot where it comes into force is filled
+        TryPropose(); // fill the empty slots up to the one where the change takes effect
     }
 
-    /// <summary>The electorate of the slots above the stable checkpoint, and who is listened to.</summary>
+    /// <summary>Updates the current electorate and the set of peers from the stable checkpoint.</summary>
     private void UpdateElectorate()
     {
         S.Electorate = S.ElectorateAt(S.Low + 1) ?? S.Electorates[0];
@@ -228,10 +241,13 @@ internal sealed partial class PbftCore
             foreach (var voter in e.Voters)
                 if (e.Number >= S.Electorate.Number && voter != S.Self && !peers.Exists(p => p.Signer == voter)) peers.Add(S.Peer(voter) ?? new PbftPeer(voter));
         S.Peers = [.. peers.OrderBy(p => p.Signer)];
-        if (S.Transfer is { } transfer) Array.Clear(transfer.Until); // whom it had asked is counted by place
+        if (S.Transfer is { } transfer) Array.Clear(transfer.Until); // pending requests refer to peers by their old indexes
     }
 
-    /// <summary>Another electorate takes over behind a checkpoint that everybody passes: it begins at its own view 0, and nothing that was said in a view before means anything there.</summary>
+    /// <summary>
+    /// Switches to the next electorate after a checkpoint that all members pass. It starts at its own view 0, and messages of earlier views
+    /// no longer count.
+    /// </summary>
     private void BeginElectorate()
     {
         UpdateElectorate();

@@ -6,7 +6,10 @@ namespace Quorate.Protocols.Pbft;
 /// </summary>
 internal sealed partial class PbftCore
 {
-    /// <summary>H: the last slot that may be voted on. Nobody goes over the slot at which the next electorate takes over before that is stable (pbft.md §17 H7).</summary>
+    /// <summary>
+    /// H, the last slot that may be voted on. It stays at or below the handover to the next electorate until that checkpoint is stable
+    /// (pbft.md §17 H7).
+    /// </summary>
     private long High
     {
         get
@@ -19,7 +22,10 @@ internal sealed partial class PbftCore
         }
     }
 
-    /// <summary>A slot's place in memory, made when there is none: a window more than may be voted on, for a primary whose checkpoint was stable earlier (pbft.md §14.9). Null outside.</summary>
+    /// <summary>
+    /// Gets or creates a slot's state, or returns null if it is out of range. The buffer holds one extra window, because the primary's
+    /// checkpoint may become stable first (pbft.md §14.9).
+    /// </summary>
     private PbftSlot? InRing(long number)
     {
         if (number <= S.Low || number > S.Low + 2 * _options.Window) return null;
@@ -28,10 +34,10 @@ internal sealed partial class PbftCore
         return slot;
     }
 
-    /// <summary>The same for a slot that is not decided here. What is decided is not voted on again: whoever lacks it gets the decision.</summary>
+    /// <summary>Gets or creates the state of an undecided slot. A decided slot is not voted on again; peers fetch the decision.</summary>
     private PbftSlot? At(long number) => number <= S.Log.Last ? null : InRing(number);
 
-    // ---- N3: the primary gives slots away
+    // ---- N3: the primary assigns slots
 
     private void TryPropose()
     {
@@ -46,7 +52,10 @@ internal sealed partial class PbftCore
         }
     }
 
-    /// <summary>A scheduled electorate takes over behind this slot. What a restart made of apply's word a checkpoint says, too: who comes back in between would wait for writes to fill the rest.</summary>
+    /// <summary>
+    /// The slot after which a scheduled electorate takes over. The boundary from the checkpoint also counts, because a restart loses the
+    /// host's notification and the change would then wait for writes to fill the remaining slots.
+    /// </summary>
     private long FillTo => Math.Max(S.Scheduled?.Latest.Above ?? 0, S.Boundary is < long.MaxValue and var boundary ? boundary : 0);
 
     private void AssignSlot(Batch batch)
@@ -56,18 +65,18 @@ internal sealed partial class PbftCore
         Rules.Reached(Rule.PbftFilledForMembership, batch.IsNull);
         S.Next++;
         var order = Unsigned(new PrePrepare(S.View, slot.Number, batch.Digest));
-        var ticket = S.ViewTicket; // D2': a primary that restarts leaves its view, and so never gives this slot to another batch
+        var ticket = S.ViewTicket; // D2': a restarted primary leaves its view, so it never reassigns this slot
         Mutants.Swap(Mutant.PbftProposesBeforeDisk, ref ticket, Ticket.None);
         SendToVoters(new Assignment(order, batch), ticket);
         if (_options.Abstaining) return;
-        // The others verify and write meanwhile; the certificate will rest on this record (D4).
+        // The backups verify and persist in parallel. The prepared certificate will depend on this record (D4).
         (slot.Batch, slot.OrderRecorded) = (batch, true);
         RecordBatch(slot, order, batch);
     }
 
-    // ---- What comes
+    // ---- Incoming messages
 
-    /// <summary>N4, as far as it can be judged at once. Whoever brings it: what counts is whose word it is.</summary>
+    /// <summary>Applies the checks of N4 that need no waiting. Only the signer matters, not the member that relayed the message.</summary>
     private void OnAssignment(Assignment m)
     {
         var order = m.Order.Statement;
@@ -93,7 +102,7 @@ internal sealed partial class PbftCore
         Consider(slot);
     }
 
-    /// <summary>The host has verified each envelope. A batch too large would not fit into the log.</summary>
+    /// <summary>Checks that a batch fits in a log entry. The host has already verified each envelope.</summary>
     private bool IsWellFormed(Batch batch)
     {
         if (batch.IsNull) return true;
@@ -101,7 +110,7 @@ internal sealed partial class PbftCore
         return batch.Bytes.Length <= _options.MaxEnvelopeBytes + Envelope.HeadBytes;
     }
 
-    /// <summary>A primary that fills the window with large batches fills no memory: the next slot to be decided always finds room.</summary>
+    /// <summary>Bounds the memory that a primary can consume with large batches. The next slot to be decided is always accepted.</summary>
     private bool MayHold(PbftSlot slot, Batch batch)
     {
         if (slot.Number == S.Log.Last + 1) return true;
@@ -110,7 +119,9 @@ internal sealed partial class PbftCore
         return held <= _options.MaxUndecidedBytes;
     }
 
-    /// <summary>N6: one a voter and view, the first; before the PRE-PREPARE, too. While the view is not open here it waits in its place.</summary>
+    /// <summary>
+    /// N6: stores the first PREPARE of each voter in this view, even before the PRE-PREPARE arrives or the view is active.
+    /// </summary>
     private void OnPrepare(Signed<Prepare> m)
     {
         int place = S.Electorate.IndexOf(m.By);
@@ -128,7 +139,7 @@ internal sealed partial class PbftCore
         Consider(slot);
     }
 
-    /// <summary>N8: the primary's counts, too.</summary>
+    /// <summary>N8: stores the first COMMIT of each voter, including the primary.</summary>
     private void OnCommit(Signed<Commit> m)
     {
         int place = S.Electorate.IndexOf(m.By);
@@ -142,7 +153,7 @@ internal sealed partial class PbftCore
         Consider(slot);
     }
 
-    // ---- What is due
+    // ---- Advancing slots
 
     private void ConsiderAll()
     {
@@ -165,7 +176,10 @@ internal sealed partial class PbftCore
         if (slot.Decision is null) CountCommits(slot);
     }
 
-    /// <summary>A stamp that lies ahead is waited for, without blame; nothing else is asked of it (pbft.md §17 H10).</summary>
+    /// <summary>
+    /// Returns false while the timestamp is too far ahead. The replica then waits without blaming the primary. There is no lower bound
+    /// (pbft.md §17 H10).
+    /// </summary>
     private bool IsTimely(Batch batch)
     {
         bool timely = batch.IsNull || batch.StampMillis <= S.LastWall + _options.ClockSkewMillis;
@@ -180,7 +194,7 @@ internal sealed partial class PbftCore
         Rules.Reached(Rule.PbftAccepted);
     }
 
-    /// <summary>N5. The record holds batch and order (D3); a backup says PREPARE behind it, the primary has said all.</summary>
+    /// <summary>N5: records the batch and its PRE-PREPARE (D3). A backup sends PREPARE once the record is durable.</summary>
     private void Vote(PbftSlot slot, Signed<PrePrepare> order, Batch batch)
     {
         slot.Voted = true;
@@ -203,7 +217,7 @@ internal sealed partial class PbftCore
         return Record(slot, new AssignedRecord(order, batch));
     }
 
-    /// <summary>N7: the primary's word and the PREPAREs of a quorum less one. The certificate is written down before COMMIT says that it is held (D4).</summary>
+    /// <summary>N7: forms a certificate from the PRE-PREPARE and quorum - 1 PREPAREs. COMMIT is sent once it is durable (D4).</summary>
     private void CountPrepares(PbftSlot slot, Signed<PrePrepare> order, Batch batch)
     {
         var backups = new List<Seal>();
@@ -221,7 +235,10 @@ internal sealed partial class PbftCore
         SendToVoters(Unsigned(new Commit(S.View, slot.Number, batch.Digest)), ticket);
     }
 
-    /// <summary>N9: a quorum of COMMITs says that f + 1 which do not lie hold the certificate durably; with the batch that is a decision, whatever this replica had accepted.</summary>
+    /// <summary>
+    /// N9: decides the slot given the batch and a quorum of COMMITs, regardless of what this replica accepted. The quorum proves that f + 1
+    /// correct members hold a durable certificate.
+    /// </summary>
     private void CountCommits(PbftSlot slot)
     {
         foreach (var candidate in slot.Commits)
@@ -232,7 +249,7 @@ internal sealed partial class PbftCore
                 if (c is not null && c.Statement.Digest == candidate.Statement.Digest && seals.Count < S.Electorate.Quorum)
                     seals.Add(c.Seal);
             if (seals.Count < S.Electorate.Quorum) continue;
-            if (slot.BatchOf(candidate.Statement.Digest) is not { } batch) return; // somebody has the decision: it is fetched
+            if (slot.BatchOf(candidate.Statement.Digest) is not { } batch) return; // the decision will be fetched from a peer
             Rules.Reached(Rule.PbftCommitted);
             slot.Decision = new Decision(batch, new CommitCertificate(S.View, slot.Number, batch.Digest, [.. seals]));
             ExtendLog();
@@ -240,7 +257,7 @@ internal sealed partial class PbftCore
         }
     }
 
-    // ---- N9, N10: what is decided goes into the log in order, and from there to the host
+    // ---- N9, N10: append decisions to the log in order and deliver them to the host
 
     private void ExtendLog()
     {
@@ -276,7 +293,7 @@ internal sealed partial class PbftCore
         }
     }
 
-    /// <summary>The log's term is one for ever: a view is no position (pbft.md §17 H1).</summary>
+    /// <summary>The term of every log entry. It is always 1, because views are not part of log positions (pbft.md §17 H1).</summary>
     private ulong LogTerm
     {
         get
@@ -288,7 +305,7 @@ internal sealed partial class PbftCore
         }
     }
 
-    /// <summary>Hands over everything that is decided and can be read, in order, once.</summary>
+    /// <summary>Delivers all readable decisions to the host, once and in order.</summary>
     private void Execute()
     {
         if (S.StateLost) return;

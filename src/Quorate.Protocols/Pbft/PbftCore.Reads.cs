@@ -7,18 +7,20 @@ namespace Quorate.Protocols.Pbft;
 /// </summary>
 internal sealed partial class PbftCore
 {
-    /// <summary>The configuration in which this member's answer counts that comes from the state behind a slot; null: it gives none.</summary>
+    /// <summary>Returns the number of the electorate for a reply from the state at a slot, or null if this member must not reply.</summary>
     public uint? AnswersIn(Membership membership, long applied)
     {
         if (membership.ElectorateAt(applied) is not { } ruling) return null;
-        // What it answers now a later start must know to have been possible: that there was a view here, and how far it could have come.
+        // After a restart, the replica must be able to bound what it exposed: a view record must be durable, and the slot must be within
+        // the window.
         if (_options.FastReads && (S.FirstViewTicket is not { } spoken || S.Durable < spoken || applied > S.Low + _options.Window)) return null;
         return ruling.Number;
     }
 
     /// <summary>
-    /// The same for a read that has no place in the order. After a restart this member may have answered from any state up to the window's end, and stands behind it until it has come so far again.
-    /// Between two electorates it says nothing: a quorum of the old one could know nothing of what the new one does already.
+    /// Returns the number of the electorate for a fast read, or null if this member must not reply. A restarted member may have exposed any
+    /// state up to the end of its window, so it first catches up that far. It also declines at a handover, because a quorum of the old
+    /// electorate could miss writes of the new one.
     /// </summary>
     public uint? ReadsIn(Membership membership, long applied)
     {

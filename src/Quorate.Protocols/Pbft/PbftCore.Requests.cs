@@ -3,7 +3,7 @@ namespace Quorate.Protocols.Pbft;
 /// <summary>Queues and forwards envelopes from the local host, clients and peers (C99 §4.1, §4.4; pbft.md §5 N1 and N2, §17 H8).</summary>
 internal sealed partial class PbftCore
 {
-    // ---- From the own host
+    // ---- Proposals from the local host
 
     private void TakeProposals(ReadOnlySpan<Proposal> proposals)
     {
@@ -22,7 +22,7 @@ internal sealed partial class PbftCore
                     _out.Answer(p.Id, AnswerKind.Busy);
                     break;
                 case ProposalKind.Read:
-                    // All reads of a step wait for one envelope: it is ordered behind everything that was answered before them.
+                    // All reads of a step share one envelope, which is ordered after every operation that completed before them.
                     if (read == default) read = RequestOwnEnvelope(EnvelopeKind.Read, default);
                     S.Proposals.Add(new PendingProposal(p.Id, p.Kind, read));
                     break;
@@ -51,7 +51,10 @@ internal sealed partial class PbftCore
         return envelope.Id;
     }
 
-    /// <summary>A read has its position when its envelope has a slot; a change is approved of by this member when that has one. What comes of the change is apply's to say.</summary>
+    /// <summary>
+    /// Completes the proposals that wait for an ordered envelope. A read gets the slot as its position. For a membership change, only this
+    /// member's approval is complete; the state machine determines the outcome.
+    /// </summary>
     private void AnswerOrdered(EnvelopeId id, long slot)
     {
         if (id.Origin != S.Self.Directory) return;
@@ -65,7 +68,7 @@ internal sealed partial class PbftCore
         }
     }
 
-    // ---- From everybody
+    // ---- Requests from any sender
 
     private void OnRequest(Sender from, Request m)
     {
@@ -79,7 +82,7 @@ internal sealed partial class PbftCore
     private bool Take(Envelope envelope)
     {
         if (envelope.Length > _options.MaxEnvelopeBytes) return false;
-        bool own = envelope.Origin == S.Self.Directory; // Standing offered the room for it
+        bool own = envelope.Origin == S.Self.Directory; // MayPropose already limits local envelopes
         if (!S.Queues.Add(envelope, S.CountedNow, own ? long.MaxValue : _options.MaxOriginBytes)) return false;
         while (S.Queues.Bytes > _options.MaxWaitingBytes && S.Queues.Count > 1)
         {
@@ -97,7 +100,7 @@ internal sealed partial class PbftCore
         _out.Send(S.Primary.Id, new Request([.. own]));
     }
 
-    /// <summary>A new primary knows nothing of what its predecessor was told.</summary>
+    /// <summary>Resends unassigned local envelopes to the primary, which may not have received them.</summary>
     private void ForwardAgain()
     {
         var own = new List<Envelope>();
@@ -114,7 +117,9 @@ internal sealed partial class PbftCore
     /// </summary>
     private bool SpreadOldRequests(long timeout)
     {
-        if (S.Log.Last < S.Low) return false; // behind a stable checkpoint nobody knows here what was executed: said again it would be ordered again, and the others go on ahead (seed 736)
+        // Behind a stable checkpoint, this replica cannot tell what was executed. Resent envelopes would be ordered again and the others
+        // would move further ahead (seed 736).
+        if (S.Log.Last < S.Low) return false;
         bool passedOver = false;
         foreach (var queue in S.Queues.Origins)
         {
@@ -126,7 +131,8 @@ internal sealed partial class PbftCore
             if (Mutants.On(Mutant.PbftRequestsNotSpread)) continue;
 #endif
             queue.Spread = true;
-            queue.DueAt = S.Queues.Executed + S.Queues.Count + S.Electorate.Voters.Length; // whatever the primary may have taken before this one, and what its members told nobody else
+            // Allow for envelopes that the primary received first, including those that were sent only to it.
+            queue.DueAt = S.Queues.Executed + S.Queues.Count + S.Electorate.Voters.Length;
             Rules.Reached(Rule.PbftSpread);
             var request = new Request(FirstOf(queue));
             foreach (var voter in S.Electorate.Voters)
@@ -144,7 +150,10 @@ internal sealed partial class PbftCore
 
     private const int MaxTimeoutFactor = 8;
 
-    /// <summary>More than one: what an origin said before it went down is nobody's to forward, and one at a time would take for ever.</summary>
+    /// <summary>
+    /// Returns up to one batch from the head of a queue. A failed origin cannot forward its own envelopes, and relaying them one at a time
+    /// would be too slow.
+    /// </summary>
     private Envelope[] FirstOf(OriginQueue queue)
     {
         long bytes = 0;

@@ -7,7 +7,7 @@ namespace Quorate.Protocols.Pbft;
 /// </summary>
 internal sealed partial class PbftCore
 {
-    /// <summary>A view opens whose plan, or whose checkpoint, ends with this slot.</summary>
+    /// <summary>Computes the end of the primary's turn for a view whose plan or checkpoint ends at the given slot.</summary>
     private void BeginTurn(long behind)
     {
         bool rotates = _options.RotateEvery > 0 && S.Electorate.Voters.Length > 1;
@@ -22,11 +22,14 @@ internal sealed partial class PbftCore
         LeaveFor(S.View.Next);
     }
 
-    /// <summary>The turn's end is stable here, or at one that does not lie: leaving is as planned, whoever leaves first.</summary>
+    /// <summary>
+    /// Whether the turn's last checkpoint is stable here or at a correct member, which makes the view change a planned one.
+    /// </summary>
     private bool IsTurnOver => S.Active && S.TurnEnds != long.MaxValue && (S.Low >= S.TurnEnds || S.Reach(static p => p.LastStatus?.Stable ?? 0, S.Low, S.Electorate.WeakQuorum) >= S.TurnEnds);
 
     /// <summary>
-    /// After a planned change a member whose turn it is and that is gone is passed over without waiting for it, as soon as f + 1 see it so. Who is primary of which view stays the same everywhere: only the view that is wanted is an opinion (pbft.md §8.7).
+    /// Returns whether to skip an unreachable primary after a planned view change. The skip needs f + 1 members. It affects only which view
+    /// they request, so all members still agree on the primary of each view (pbft.md §8.7).
     /// </summary>
     private bool PassesOver()
     {

@@ -12,7 +12,7 @@ internal sealed partial class PbftCore
         (S.LastNow, S.LastWall) = (now.Micros, now.WallMillis);
         S.Self = new Signer(recovered.Self, recovered.Directory);
         S.Run = recovered.Run;
-        S.Round = S.LastNumber = (long)((recovered.Run << 32) & long.MaxValue); // an echo, or an envelope, of an earlier run is none of this one's
+        S.Round = S.LastNumber = (long)((recovered.Run << 32) & long.MaxValue); // distinguishes echoes and envelopes of earlier runs
         S.Timeout = _options.TimeoutMicros;
         S.Log = recovered.Log.Copy();
         S.Mark.AddRange(recovered.Mark);
@@ -55,7 +55,7 @@ internal sealed partial class PbftCore
         _out.Log("stands aside: " + reason, level: 3);
     }
 
-    /// <summary>The last stable record says where the window is, and who rules.</summary>
+    /// <summary>Decodes the records and restores the window and the electorates from the last stable record.</summary>
     private List<(long Number, PbftRecord Record)> ReadRecords(Recovered recovered)
     {
         var records = new List<(long, PbftRecord)>();
@@ -80,7 +80,7 @@ internal sealed partial class PbftCore
     {
         if (S.Snapshot.Index < S.Log.BeginIndex)
         {
-            // Decisions and states are the others', too, and come back from them; a promise would not (pbft.md §17 H6).
+            // Unlike promises, decisions and state can be recovered from other members (pbft.md §17 H6).
             Rules.Reached(Rule.PbftStateCameBack);
             S.StateLost = true;
             S.Mark.RemoveAll(d => d.Index <= S.Log.BeginIndex);
@@ -88,7 +88,7 @@ internal sealed partial class PbftCore
         }
         Invariant.That(S.Snapshot.Index <= S.Log.Last, "SnapshotBehindItsLog", $"the snapshot stands at {S.Snapshot.Index}, the log ends at {S.Log.Last}");
         S.Executed = S.Applied = S.Snapshot.Index;
-        // The certificate may have been written down and the snapshot that it names not yet, or the other way round.
+        // A crash can leave the certificate durable without its snapshot, or the snapshot without its certificate.
         if (S.Offered?.State.SnapshotSlot != S.Snapshot.Index) S.Offered = null;
         if (!S.Snapshot.IsNone && S.Stable is { } stable && stable.State.SnapshotSlot == S.Snapshot.Index) S.Offered = stable;
     }
@@ -100,7 +100,8 @@ internal sealed partial class PbftCore
             case AssignedRecord r when InRing(r.Order.Statement.Slot) is { } slot:
                 TrackRecord(slot, number, r.Batch);
                 if (r.Order.Statement.View != S.View || slot.Number <= S.Log.Last) break;
-                if (r.Order.Seal.IsSealed) (slot.Order, slot.Batch, slot.OrderRecorded) = (r.Order, r.Batch, true); // the own one had no signature yet, and its view is left
+                // A local PRE-PREPARE was recorded unsigned. It is skipped, because a restarted primary leaves its view.
+                if (r.Order.Seal.IsSealed) (slot.Order, slot.Batch, slot.OrderRecorded) = (r.Order, r.Batch, true);
                 break;
             case PreparedRecord r when InRing(r.Certificate.Slot) is { } slot:
                 TrackRecord(slot, number, r.Batch);
@@ -115,7 +116,7 @@ internal sealed partial class PbftCore
         }
     }
 
-    /// <summary>Batches that a later record names without saying them again are kept until all are read.</summary>
+    /// <summary>Associates a record with its slot. Batches are kept until all records are read, because later ones refer to them.</summary>
     private static void TrackRecord(PbftSlot slot, long number, Batch? batch)
     {
         if (slot.FirstRecord == 0) slot.FirstRecord = number;
@@ -135,13 +136,15 @@ internal sealed partial class PbftCore
         }
     }
 
-    /// <summary>Where this replica stood in its view it stands again, and says again what it had said: the same words, since they were written down.</summary>
+    /// <summary>
+    /// Resumes the recovered view and resends this replica's messages, which the records keep identical to the originals.
+    /// </summary>
     private void ResumeView(Unrecorded unrecorded)
     {
         if (unrecorded != Unrecorded.Nothing) (S.FirstViewTicket, S.ReadsFrom) = (Ticket.None, S.Low + _options.Window);
         if (S.View.Configuration != S.Electorate.Number)
         {
-            // The checkpoint at which an electorate took over was durable, its first view was not.
+            // The handover checkpoint is durable, but the first view of the new electorate is not.
             BeginElectorate();
             return;
         }
@@ -161,11 +164,12 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>
-    /// Where there may have been words without a record (pbft.md §9): D2', a primary does not know what it gave away, and asks for the next view; D3', a backup may have voted for anything in this window, and abstains from it in this view.
+    /// Handles messages that may have been sent without a record (pbft.md §9). A primary does not know which slots it assigned, so it moves
+    /// to the next view (D2'). A backup may have voted anywhere in the window, so it abstains there in this view (D3').
     /// </summary>
     private bool LeavesAfterRestart(Unrecorded unrecorded)
     {
-        if (!S.Active || unrecorded == Unrecorded.Nothing) return false; // nothing was said of slots in it
+        if (!S.Active || unrecorded == Unrecorded.Nothing) return false; // no ordering message was sent in this view
         if (unrecorded == Unrecorded.Votes) (S.AbstainsIn, S.AbstainsUpTo) = (S.View, S.Low + _options.Window);
 #if MUTANTS
         if (Mutants.On(Mutant.PbftProposesAgainAfterRestart)) return false;
@@ -173,7 +177,9 @@ internal sealed partial class PbftCore
         return S.IsPrimary;
     }
 
-    /// <summary>The NEW-VIEW was written down and not taken: a primary says it again and no other one, a backup takes it now.</summary>
+    /// <summary>
+    /// Resumes a NEW-VIEW that was recorded but not yet accepted. The primary resends the same one, and a backup accepts it.
+    /// </summary>
     private void ResumeNewView(Signed<NewView> opened)
     {
         SendViewChange();

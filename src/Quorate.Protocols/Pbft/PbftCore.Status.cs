@@ -8,7 +8,7 @@ internal sealed partial class PbftCore
 {
     private const int RememberedRounds = 64;
 
-    // ---- Out
+    // ---- Sending
 
     private void Heartbeat()
     {
@@ -17,7 +17,7 @@ internal sealed partial class PbftCore
         CheckPrimary();
         EnterViewByStatus();
         TryOpen();
-        if (S.Active) ConsiderAll(); // stamps that lay ahead
+        if (S.Active) ConsiderAll(); // retry batches whose timestamps were ahead
         TryPropose();
         RequestBatches();
         CatchUp();
@@ -39,19 +39,20 @@ internal sealed partial class PbftCore
         if (S.Active)
         {
             wants |= passedOver;
-            wants |= !S.IsPrimary && (S.CountedNow - Math.Max(S.ViewSince, S.Peer(S.Primary)?.LastContact ?? 0) >= timeout || S.Peer(S.Primary)?.LastStatus?.View > S.View); // silent, or gone from its own view
+            // the primary is silent or has left its view
+            wants |= !S.IsPrimary && (S.CountedNow - Math.Max(S.ViewSince, S.Peer(S.Primary)?.LastContact ?? 0) >= timeout || S.Peer(S.Primary)?.LastStatus?.View > S.View);
             wants |= _options.MonitorsPrimary && !S.IsPrimary && S.Pace.IsSlow;
             wants |= FillsTooSlowly(timeout);
         }
         else wants |= S.CountedNow >= S.ViewDeadline || PassesOver();
-        if (wants) Complain(); // and may be in another view from here on
+        if (wants) Complain(); // may change the view
         else S.Complains = false;
     }
 
-    /// <summary>A scheduled change waits for slots that only the primary can fill.</summary>
+    /// <summary>Returns whether the primary is late in filling the slots that a scheduled membership change waits for.</summary>
     private bool FillsTooSlowly(long timeout) => FillTo > S.Log.Last && S.CountedNow - Math.Max(S.ViewSince, S.DecidedSince) >= timeout;
 
-    /// <summary>The beat that is due should have been a while ago.</summary>
+    /// <summary>Returns whether the heartbeat is overdue by at least a quarter of its interval.</summary>
     public bool IsLate(Instant now)
     {
         long judged = S.CountedNow + Math.Min(now.Micros - S.LastNow, _options.MaxCountedGapMicros);
@@ -109,11 +110,11 @@ internal sealed partial class PbftCore
         return held;
     }
 
-    // ---- In
+    // ---- Receiving
 
     private void OnStatus(PbftPeer peer, Status m, bool old)
     {
-        if (peer.LastStatus is { } said && said.Round >= m.Round) return; // it overtook a later one, or comes again
+        if (peer.LastStatus is { } said && said.Round >= m.Round) return; // reordered or duplicate
         peer.LastStatus = m;
         OnHeard(peer, m, old);
         CheckViewChange();
@@ -124,8 +125,8 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>
-    /// That a member is there, and whom it hears. An echo counts however late it comes: what it proves began when this member sent what it
-    /// echoes.
+    /// Records contact with a peer and its echo. A late echo still counts, because it is measured from the time when this member sent the
+    /// echoed heartbeat.
     /// </summary>
     private void OnHeard(PbftPeer peer, Status m, bool old)
     {
@@ -150,11 +151,11 @@ internal sealed partial class PbftCore
     {
         if (S.Peer(new Signer(m.Peer, m.Directory)) is not { } peer) return;
         (peer.LastStatus, peer.RetransmittedAt) = (null, 0);
-        if (peer.Signer == S.Primary) ForwardAgain(); // what was on its way went with the old link
+        if (peer.Signer == S.Primary) ForwardAgain(); // messages in flight were lost with the old link
         SendStatus();
     }
 
-    /// <summary>A hint: a primary whose link broke gets a quarter of the time (pbft.md §17 H11).</summary>
+    /// <summary>Marks a peer's link as lost. A primary with a lost link gets a quarter of the timeout (pbft.md §17 H11).</summary>
     private void OnLinkDown(ReplicaId id)
     {
         foreach (var p in S.Peers)
@@ -167,14 +168,14 @@ internal sealed partial class PbftCore
         S.Queues.ForgetExecuted(Math.Min(S.Low, S.Applied));
     }
 
-    // ---- What another one lacks
+    // ---- Retransmission
 
     private void Retransmit(PbftPeer peer, Status m)
     {
         Rules.Reached(Rule.PbftHelped);
         if (m.View.Configuration < S.Electorate.Number)
         {
-            // It was away over a change of the membership, and believes only whom it knows.
+            // The peer missed a membership change and can verify only certificates of the electorate that it knows.
             foreach (var h in S.Handovers)
                 if (h.Membership.Latest.Number == m.View.Configuration + 1) _out.Send(peer.Signer.Id, h);
             return;
@@ -199,7 +200,7 @@ internal sealed partial class PbftCore
         for (int i = 0; i < Status.MaxSlots; i++)
         {
             long n = m.Decided + 1 + i;
-            if (n <= S.Log.Last) continue; // it fetches the decision
+            if (n <= S.Log.Last) continue; // the peer will fetch the decision
             if (S.Find(n) is not { } slot) return;
             if (S.CountedNow - slot.Since < _options.HeartbeatMicros) continue;
             var held = i < m.Slots.Length ? m.Slots[i] : default;
@@ -209,7 +210,10 @@ internal sealed partial class PbftCore
         }
     }
 
-    /// <summary>V11: a VIEW-CHANGE is said again until it is held; a NEW-VIEW until it is taken, by its primary, and by another one in turn, lest that is gone.</summary>
+    /// <summary>
+    /// V11: resends the VIEW-CHANGE or NEW-VIEW that a peer lacks. The primary resends NEW-VIEW, and the other members take turns doing so
+    /// in case the primary has failed.
+    /// </summary>
     private void ResendViewMessages(PbftPeer peer, Status m)
     {
 #if MUTANTS

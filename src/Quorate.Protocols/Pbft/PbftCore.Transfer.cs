@@ -6,7 +6,7 @@ namespace Quorate.Protocols.Pbft;
 /// </summary>
 internal sealed partial class PbftCore
 {
-    // ---- Giving
+    // ---- Serving snapshots
 
     private void OnGetStateList(PbftPeer peer)
     {
@@ -15,7 +15,7 @@ internal sealed partial class PbftCore
         _out.Send(peer.Signer.Id, new StateList(offered.State.SnapshotSlot, S.OfferedParts));
     }
 
-    /// <summary>Parts that do not have the certified root are of no use to anybody.</summary>
+    /// <summary>Stores the part list of a local snapshot. The list is offered to peers only if it matches the certified root.</summary>
     private void OnSnapshotParts(SnapshotParts m)
     {
         if (S.Offered is not { } offered || offered.State.SnapshotSlot != m.Slot) S.StoredParts = m.Parts;
@@ -28,10 +28,10 @@ internal sealed partial class PbftCore
         _out.Send(peer.Signer.Id, new StatePart(m.Part, new BodyHandle(IdentityOf(offered.State), 0, 0)));
     }
 
-    /// <summary>The root's first bytes name the file; the parts are held against all of it.</summary>
+    /// <summary>Identifies a snapshot file by the first bytes of its root. Parts are verified against the full root.</summary>
     private SnapshotIdentity IdentityOf(in StateAt state) => new(state.SnapshotSlot, LogTerm, state.Snapshot.A);
 
-    // ---- Taking
+    // ---- Fetching snapshots
 
     private void RequestState()
     {
@@ -41,7 +41,9 @@ internal sealed partial class PbftCore
         _out.Send(peer.Signer.Id, new GetStateList());
     }
 
-    /// <summary>A certificate that names a snapshot above all that is decided here, while decisions cannot be had; or any, while there is no state at all.</summary>
+    /// <summary>
+    /// Starts a transfer if a snapshot is needed and the certified one covers the missing decision or replaces a lost state.
+    /// </summary>
     private void ConsiderTransfer(StableCheckpoint m)
     {
         if (m.State.SnapshotSlot < Math.Max(1, S.Log.BeginIndex) || S.Transfer?.Slot >= m.State.SnapshotSlot) return;
@@ -58,7 +60,7 @@ internal sealed partial class PbftCore
         t.Asked = new int[m.Parts.Length];
         t.Until = new long[m.Parts.Length];
         t.Moved = S.CountedNow;
-        _out.Send(S.Self.Id, m); // what stands here already need not travel: the host says which (PartsHeld)
+        _out.Send(S.Self.Id, m); // the host replies with the parts that exist locally (PartsHeld)
     }
 
     private void OnPartsHeld(PartsHeld m)
@@ -80,7 +82,7 @@ internal sealed partial class PbftCore
         {
             Rules.Reached(Rule.PbftPartRefused);
             _out.Log("a part of a snapshot is not what was certified: slot, part", m.Slot, m.Part, level: 2);
-            t.Until[m.Part] = 0; // the next one is asked
+            t.Until[m.Part] = 0; // request it from the next peer
         }
         else
         {
@@ -92,7 +94,10 @@ internal sealed partial class PbftCore
         PollTransfer();
     }
 
-    /// <summary>Keeps every member that has this snapshot busy with a few parts; gives the whole up when nothing comes any more, for then nobody may have it.</summary>
+    /// <summary>
+    /// Requests a few parts from every peer that has the snapshot. Abandons a stalled transfer, because the peers may no longer have the
+    /// snapshot.
+    /// </summary>
     private void PollTransfer()
     {
         if (S.Transfer is not { } t) return;
@@ -137,7 +142,8 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>
-    /// The snapshot takes the state's place. The log behind it stays where it reaches so far: every entry of it is decided. What was waiting here may have been executed in between, and nobody can tell: host, clients and peers say it again.
+    /// Replaces the state with the snapshot. Later log entries are kept, because all are decided. Waiting envelopes are dropped, because
+    /// the snapshot may include them; the host, clients and peers resend them.
     /// </summary>
     private void Install(StateTransfer t)
     {

@@ -6,7 +6,7 @@ namespace Quorate.Protocols.Pbft;
 /// </summary>
 internal sealed partial class PbftCore
 {
-    // ---- V1 to V6: wanting to leave
+    // ---- V1 to V6: requesting a view change
 
     /// <summary>Complains about a primary that has provably violated the protocol (V2).</summary>
     private void Blame(string reason, long slot)
@@ -56,7 +56,7 @@ internal sealed partial class PbftCore
         else
 #endif
         S.Progressed |= planned;
-        // T3: each view that came to nothing doubles the time that the next one gets.
+        // T3: each view without progress doubles the timeout of the next one.
         if (!S.Progressed) S.Timeout = Math.Min(2 * S.Timeout, _options.MaxTimeoutMicros);
         S.TimeoutDecayedAt = S.CountedNow;
         BeginView(view);
@@ -68,7 +68,7 @@ internal sealed partial class PbftCore
         if (PassesOver()) Complain();
     }
 
-    /// <summary>Whatever was said of slots in the last view is void; what prepared in it is not.</summary>
+    /// <summary>Enters a view. Discards the votes of the previous view but keeps prepared certificates.</summary>
     private void BeginView(View view)
     {
         S.View = view;
@@ -93,7 +93,10 @@ internal sealed partial class PbftCore
         S.Pace.BeginView(S.CountedNow, Math.Max(1, S.Electorate.Voters.Length));
     }
 
-    /// <summary>D1: view and whether it is open are one record, before anything is said in it; and so is what may be said there without a record of its own.</summary>
+    /// <summary>
+    /// D1: persists the view, whether it is active, and which messages may be sent in it without a record of their own. No message of the
+    /// view is sent before this is durable.
+    /// </summary>
     private Ticket PersistView()
     {
         var ticket = _out.PersistPromise(new Promise(S.View.Packed, S.Active ? 0UL : 1UL, 0, Extra: (ulong)OwnUnrecorded));
@@ -146,7 +149,7 @@ internal sealed partial class PbftCore
         S.OpensView = true;
         Rules.Reached(Rule.PbftOpenedView);
         var view = Unsigned(new NewView(S.View, [.. changes], orders));
-        SendToVoters(view, RecordOpened(view)); // D8: after a restart this view still has this plan
+        SendToVoters(view, RecordOpened(view)); // D8: the view keeps this plan across a restart
     }
 
     /// <summary>
@@ -172,7 +175,7 @@ internal sealed partial class PbftCore
         return Record(new OpenedRecord(view));
     }
 
-    // ---- V8: everybody, the new primary among them
+    // ---- V8: all replicas, including the new primary
 
     private void OnNewView(Signed<NewView> m)
     {
@@ -193,7 +196,7 @@ internal sealed partial class PbftCore
         S.ViewTicket = PersistView();
         (S.ViewDeadline, S.ViewSince) = (Instant.Never, S.CountedNow);
         S.Queues.BeginView(S.CountedNow);
-        S.Next = Math.Max(Math.Max(plan.Last, S.Low), S.Log.Last) + 1; // V10: nothing new inside the plan
+        S.Next = Math.Max(Math.Max(plan.Last, S.Low), S.Log.Last) + 1; // V10: new batches start after the plan
         BeginTurn(Math.Max(plan.Last, S.Low));
 #if MUTANTS
         if (Mutants.On(Mutant.PbftExecutesAgain)) S.Executed = Math.Min(S.Executed, plan.First - 1);
@@ -208,7 +211,9 @@ internal sealed partial class PbftCore
         SendStatus();
     }
 
-    /// <summary>Computed anew from the view changes that it shows; null when one of them does not hold, they are too few, or something else was said.</summary>
+    /// <summary>
+    /// Recomputes the plan of a NEW-VIEW. Returns null if a view change is invalid, there are too few, or the PRE-PREPAREs do not match.
+    /// </summary>
     private NewViewPlan? PlanOf(NewView m)
     {
         int different = 0;
@@ -228,7 +233,9 @@ internal sealed partial class PbftCore
         return plan.Matches(m.Orders, m.View, S.Electorate.PrimaryOf(m.View)) ? plan : null;
     }
 
-    /// <summary>V9: the slots of the plan run through the ordinary phases. Nothing is asked of their stamps: they are old by nature (pbft.md §17 H10).</summary>
+    /// <summary>
+    /// V9: runs the plan's slots through the normal phases. Their timestamps are old and are not checked (pbft.md §17 H10).
+    /// </summary>
     private void TakePlan()
     {
         if (S.Opened is not { } opened) return;
@@ -242,7 +249,7 @@ internal sealed partial class PbftCore
         }
     }
 
-    // ---- Where the NEW-VIEW is forgotten
+    // ---- Entering a view without its NEW-VIEW
 
     /// <summary>
     /// Enters a view whose NEW-VIEW was discarded after a checkpoint covered its plan. It is enough that f + 1 members are active in the
@@ -283,7 +290,7 @@ internal sealed partial class PbftCore
         S.TimeoutDecayedAt = S.CountedNow;
     }
 
-    /// <summary>T1: the time of a view that is not open begins when a quorum has come to it.</summary>
+    /// <summary>T1: starts the timer of a pending view once a quorum has reached it.</summary>
     private void ArmViewDeadline()
     {
         if (S.Active || S.ViewDeadline != Instant.Never) return;

@@ -11,7 +11,7 @@ internal sealed partial class PbftCore : IProtocolCore
     private readonly PbftOptions _options;
     private readonly PbftState S;
     private readonly PbftShadow _shadow;
-    private Outbox _out = null!; // of the step under way
+    private Outbox _out = null!; // the outbox of the current step
 
     public PbftCore(PbftOptions options)
     {
@@ -29,19 +29,22 @@ internal sealed partial class PbftCore : IProtocolCore
 
     public PbftOptions Options => _options;
 
-    /// <summary>For invariants, tests and the simulator: to be read, never written.</summary>
+    /// <summary>The state, for invariants, tests and the simulator. Callers must not modify it.</summary>
     public PbftState State => S;
 
     public ClusterConfiguration Configuration => S.Electorate.Configuration;
 
-    /// <summary>The snapshot that the newest stable checkpoint certifies: the host stores no other one, for the store lets the one before go, and nobody could take this one from here (pbft.md §17 H5).</summary>
+    /// <summary>
+    /// The snapshot that the newest stable checkpoint certifies. The host must store no other, because the store then deletes the previous
+    /// snapshot and peers cannot use an uncertified one (pbft.md §17 H5).
+    /// </summary>
     public SnapshotIdentity Certified => S is { StateLost: false, Stable: { State.SnapshotSlot: > 0 } stable } ? IdentityOf(stable.State) : default;
 
     public IProtocolCore Fork() => new PbftCore(this);
 
     public void CheckInvariants() => PbftInvariants.CheckLocal(this, _shadow);
 
-    // ---- The inputs that are not Start
+    // ---- Inputs other than Start
 
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
     {
@@ -78,19 +81,21 @@ internal sealed partial class PbftCore : IProtocolCore
         {
             if (S.HeartbeatDeadline == Instant.Never) return Instant.Never;
 
-            // A silent gap counts 200 ms at most, so a farther deadline needs a look in between.
+            // A gap between inputs counts for at most 200 ms, so a later deadline needs an intermediate wake-up.
             return S.LastNow + Math.Clamp(S.HeartbeatDeadline - S.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4);
         }
     }
 
     /// <summary>
-    /// The view is no position and is never named (pbft.md §17 H1). Leader: the primary, for things that one member should propose for all (sweeps); nothing is believed of it.
+    /// Returns the replica's status. The view is not reported as a term (pbft.md §17 H1). The primary is reported as the leader only so
+    /// that one member proposes group-wide tasks such as sweeps; it is not trusted.
     /// </summary>
     public ReplicaStatus StatusAt(Instant now)
     {
         bool serves = S.InactiveReason is null && S.VoterIndex >= 0 && !S.StateLost;
         long until = !serves ? 0 : S.Electorate.Voters.Length == 1 ? Instant.Never : S.MayServeUntil;
-        return new ReplicaStatus(Role.Peer, 0, serves && S.Active ? S.Primary.Id : ReplicaId.None, serves ? MayPropose() : 0, until, S.Executed, Math.Max(S.Executed, ProvenCommit()), 0, S.Mark.Count, S.Mark.Count == 0 ? 0 : S.Mark[^1].Index, OrdersRequests: true, MayBeHeldBack: Byzantine.Faults(S.Electorate.Voters.Length) * MaxTimeoutFactor * S.Timeout); // by each that lies, one primary after the other
+        // each Byzantine member may delay a request during its turn as primary
+        return new ReplicaStatus(Role.Peer, 0, serves && S.Active ? S.Primary.Id : ReplicaId.None, serves ? MayPropose() : 0, until, S.Executed, Math.Max(S.Executed, ProvenCommit()), 0, S.Mark.Count, S.Mark.Count == 0 ? 0 : S.Mark[^1].Index, OrdersRequests: true, MayBeHeldBack: Byzantine.Faults(S.Electorate.Voters.Length) * MaxTimeoutFactor * S.Timeout);
     }
 
     /// <summary>
@@ -121,12 +126,12 @@ internal sealed partial class PbftCore : IProtocolCore
     };
 
     /// <summary>
-    /// What lies farther above the stable checkpoint is dropped. A member that lags would else verify all that the others do, and what
-    /// brings it forward would wait behind that.
+    /// Returns whether a slot is close enough to the stable checkpoint to be processed. A lagging member would otherwise verify all current
+    /// traffic, which would delay the messages that help it catch up.
     /// </summary>
     private bool IsNear(long slot, int windows) => slot <= Math.Max(S.Low, S.PendingStable?.State.Slot ?? 0) + (windows * _options.Window);
 
-    // ---- What every input goes through
+    // ---- Common input handling
 
     private void Enter(Instant now, Outbox outbox)
     {
@@ -153,7 +158,7 @@ internal sealed partial class PbftCore : IProtocolCore
         }
     }
 
-    /// <summary>What is believed of the link that it came on: from a voter only, of the ruling electorate or the next.</summary>
+    /// <summary>Handles a message that only its link authenticates. The sender must vote in the current or the next electorate.</summary>
     private void OnPeerMessage(Sender from, ProtocolMessage message)
     {
         if (S.Peer(new Signer(from.Id, from.Directory)) is not { } peer)
@@ -196,11 +201,13 @@ internal sealed partial class PbftCore : IProtocolCore
                 _out.Answer(m.Proposal, AnswerKind.Refused,
                     reason: "PBFT repairs damaged decisions from other members, so there is no loss to accept");
                 break;
-            default: break; // Undelivered, Delayed, ReceiveFailed: what did not come is asked for again; Answered: the session layer's own pulses prove that; Retire: nobody leads
+            // Undelivered, Delayed and ReceiveFailed need no action, because missing data is requested again. The session layer's
+            // heartbeats replace Answered, and Retire has no leadership to hand over.
+            default: break;
         }
     }
 
-    // ---- Saying things
+    // ---- Sending and recording
 
     /// <summary>
     /// Sends a message to every voter, including this replica. The host signs it and returns the local copy when the ticket is durable, so
@@ -230,7 +237,7 @@ internal sealed partial class PbftCore : IProtocolCore
         return _out.PersistRecord(S.NextRecord++, payload);
     }
 
-    /// <summary>A record that may go when the slot is covered by a stable checkpoint.</summary>
+    /// <summary>Persists a record that can be deleted once a stable checkpoint covers the slot.</summary>
     private Ticket Record(PbftSlot slot, PbftRecord record)
     {
         if (slot.FirstRecord == 0) slot.FirstRecord = S.NextRecord;

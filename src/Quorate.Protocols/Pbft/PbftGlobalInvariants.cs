@@ -3,10 +3,13 @@ namespace Quorate.Protocols.Pbft;
 /// <summary>Gives <see cref="PbftGlobalInvariants"/> access to the durable state of simulated replicas.</summary>
 internal interface IPbftWitness
 {
-    /// <summary>This signer never lied and never lost what it had written: promises are judged over such only.</summary>
+    /// <summary>Returns whether a signer was never Byzantine and never lost durable data. Only such signers are checked.</summary>
     bool IsCorrect(Signer signer);
 
-    /// <summary>What a crash now would leave: the promise, the log, and everything that records said so far, forgotten ones too.</summary>
+    /// <summary>
+    /// Returns the promise that would survive a crash now. The next two methods do so for the log and for all records, including deleted
+    /// ones.
+    /// </summary>
     Promise DurablePromise(Signer signer);
     long DurableLast(Signer signer);
     bool HasDurable(Signer signer, PbftFact fact);
@@ -18,7 +21,7 @@ internal enum PbftFactKind : byte { Assigned, Prepared, Opened, Reached }
 /// <summary>A fact that a durable record establishes, in a form that the simulator can look up.</summary>
 internal readonly record struct PbftFact(PbftFactKind Kind, ulong View, long Slot, Digest Digest)
 {
-    /// <summary>Everything that a record says.</summary>
+    /// <summary>Returns the facts that a record establishes.</summary>
     public static IEnumerable<PbftFact> Of(PbftRecord record) => record switch
     {
         AssignedRecord r => [new PbftFact(PbftFactKind.Assigned, r.Order.Statement.View.Packed, r.Order.Statement.Slot, r.Order.Statement.Digest)],
@@ -33,7 +36,7 @@ internal readonly record struct PbftFact(PbftFactKind Kind, ulong View, long Slo
 /// Checks the global invariants of pbft.md §13 against a history of everything that correct replicas sent, prepared and decided, including
 /// before crashes. A violation throws <see cref="InvariantException"/>.
 /// </summary>
-/// <param name="witness">The world.</param>
+/// <param name="witness">The source of the replicas' durable state.</param>
 /// <param name="recordsVotes">False where replicas abstain after a restart (D3').</param>
 internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVotes = true)
 {
@@ -47,7 +50,7 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
     private SortedDictionary<long, Digest> _decided = [];
     private SortedDictionary<long, StateAt> _states = [];
 
-    /// <summary>For worlds that branch.</summary>
+    /// <summary>Copies the history, for simulations that branch.</summary>
     public PbftGlobalInvariants Copy()
     {
         var copy = new PbftGlobalInvariants(witness, recordsVotes) { _sent = new(_sent), _prepared = new(_prepared), _holders = [], _committed = new(_committed), _decided = new(_decided), _states = new(_states) };
@@ -55,7 +58,7 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
         return copy;
     }
 
-    /// <summary>What of the history can still break a promise: what was said, who holds which certificate, what was decided.</summary>
+    /// <summary>Adds the history that affects later checks: sent votes, certificate holders and decisions.</summary>
     public void AddTo(ref Fingerprint print)
     {
         foreach (var ((signer, tag, view, slot), digest) in _sent)
@@ -79,12 +82,14 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
         }
     }
 
-    /// <summary>Slots that somebody decided: a world that is clean because nothing happened says so here (pbft.md §9).</summary>
+    /// <summary>The number of decided slots. It exposes a run that passes only because nothing happened (pbft.md §9).</summary>
     public int Decisions => _decided.Count;
     public long DecidedLast => _decided.Count == 0 ? 0 : _decided.Last().Key;
     public int Prepared => _prepared.Count;
 
-    /// <summary>A replica that does not lie lets a message go: what it says must survive a crash now (D1 to D8), and contradict nothing that it ever said.</summary>
+    /// <summary>
+    /// Checks that a correct replica's outgoing message would survive a crash (D1 to D8) and contradicts none of its earlier ones.
+    /// </summary>
     public void OnSend(Signer from, ProtocolMessage message)
     {
         switch (message)
@@ -107,7 +112,8 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
     }
 
     /// <summary>
-    /// A replica holds one certificate more, durably. Where so many do that do not lie as a quorum of COMMITs has at least (its size less f; f + 1 of 3f + 1), the batch is committed: every later quorum of view changes meets one of them.
+    /// Records that a replica holds a durable prepared certificate. The batch is committed once quorum - f correct replicas do (f + 1 of 3f
+    /// + 1), because every later quorum of view changes includes one of them.
     /// </summary>
     public void HoldsPrepared(Signer who, PreparedCertificate certificate, Electorate electorate)
     {
@@ -129,14 +135,14 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
             if (h.View > view) Invariant.That(h.Digest == digest, "CommittedSurvives", $"slot {slot}: {digest} is committed in view {certificate.View}, {h.Digest} prepared in {View.Unpack(h.View)}");
     }
 
-    /// <summary>A replica that does not lie has this in its log.</summary>
+    /// <summary>Records a decision in a correct replica's log and checks agreement.</summary>
     public void Decided(Signer who, Decision decision)
     {
         if (_decided.TryAdd(decision.Slot, decision.Batch.Digest)) return;
         Invariant.That(_decided[decision.Slot] == decision.Batch.Digest, "AgreementPerSlot", $"{who} decides {decision.Batch.Digest} in slot {decision.Slot}, {_decided[decision.Slot]} was decided"); // C99 §4.5.1
     }
 
-    /// <summary>Apply at a replica that does not lie, and whose state was not harmed, stands at a checkpoint.</summary>
+    /// <summary>Checks that correct replicas with undamaged state reach the same state at a checkpoint.</summary>
     public void Reached(Signer who, StateAt state)
     {
         if (_states.TryAdd(state.Slot, state)) return;

@@ -1,6 +1,7 @@
 namespace Quorate.Protocols.Pbft;
 
-// What is signed stands in Statement.cs and travels as Signed<T>: Prepare, Commit, Checkpoint, ViewChange, NewView. StableCheckpoint (Certificates.cs) is a message, too. The rest is believed of the link that it comes on.
+// Signed statements (Prepare, Commit, Checkpoint, ViewChange, NewView) are defined in Statement.cs and sent as Signed<T>. StableCheckpoint
+// (Certificates.cs) is also a message. All other messages are authenticated by their link.
 
 /// <summary>A PRE-PREPARE together with its batch. The primary signs only the digest (C99 §4.2).</summary>
 internal sealed class Assignment(Signed<PrePrepare> order, Batch batch) : PbftMessage
@@ -28,38 +29,41 @@ internal sealed class Status : PbftMessage
 
     public required View View { get; init; }
 
-    /// <summary>Its view was opened to it; else it waits for the NEW-VIEW.</summary>
+    /// <summary>Whether the sender's view is active. Otherwise the sender is waiting for NEW-VIEW.</summary>
     public required bool Active { get; init; }
 
-    /// <summary>It would leave its view if enough others would.</summary>
+    /// <summary>Whether the sender will leave its view if enough other members want to.</summary>
     public required bool Complains { get; init; }
 
-    /// <summary>The last slot that its view began with: the plan of a NEW-VIEW ends there.</summary>
+    /// <summary>The last slot of the NEW-VIEW plan that opened the sender's view.</summary>
     public required long OpenedUpTo { get; init; }
 
-    /// <summary>Its stable checkpoint, h.</summary>
+    /// <summary>The sender's stable checkpoint, h.</summary>
     public required long Stable { get; init; }
 
-    /// <summary>Everything up to it is decided and stands in its log.</summary>
+    /// <summary>The last slot in the sender's log. All slots up to it are decided.</summary>
     public required long Decided { get; init; }
 
-    /// <summary>The first slot whose decision stands in its log.</summary>
+    /// <summary>The first slot in the sender's log.</summary>
     public required long First { get; init; }
 
-    /// <summary>The certified snapshot that it can hand out; 0: none.</summary>
+    /// <summary>The slot of the certified snapshot that the sender can serve, or 0.</summary>
     public required long Snapshot { get; init; }
 
     public required bool LowSpace { get; init; }
 
-    /// <summary>An own, increasing number, and the newest of the receiver's own that has come to the sender. The receiver is a directory: one that took another's place counts its rounds from the same beginning.</summary>
+    /// <summary>
+    /// The sender's increasing heartbeat number. Echo is the newest round received from the directory EchoTo. The directory is needed
+    /// because a replacement member numbers its rounds from the same start.
+    /// </summary>
     public required long Round { get; init; }
     public required long Echo { get; init; }
     public required ulong EchoTo { get; init; }
 
-    /// <summary>Whose VIEW-CHANGEs for its view it holds, while it waits.</summary>
+    /// <summary>One bit for each voter whose VIEW-CHANGE the sender holds for its pending view.</summary>
     public required uint ViewChanges { get; init; }
 
-    /// <summary>From Decided + 1 on, as far as it knows of any.</summary>
+    /// <summary>What the sender holds for each known slot from Decided + 1.</summary>
     public required SlotHeld[] Slots { get; init; }
 }
 
@@ -115,7 +119,7 @@ internal sealed class StateList(long slot, Digest[] parts) : PbftMessage
     public long Slot { get; } = slot;
     public Digest[] Parts { get; } = parts;
 
-    /// <summary>The root of a state of these parts: what a host certifies and what a receiver checks.</summary>
+    /// <summary>Computes the state root from the part digests. Hosts certify it, and receivers verify it.</summary>
     public static Digest RootOf(ReadOnlySpan<Digest> parts)
     {
         var w = new ByteWriter(parts.Length * Digest.Bytes + 4);
@@ -143,7 +147,7 @@ internal sealed class StatePart(int part, BodyHandle body, Digest digest = defau
     public Digest Digest { get; } = digest;
 }
 
-// ---- The host's words that only this core knows
+// ---- Host messages specific to PBFT
 
 /// <summary>Notifies the core that slow host turns have delayed the heartbeat (<see cref="PbftCore.IsLate"/>).</summary>
 internal sealed class LateBeat : HostMessage;

@@ -10,7 +10,7 @@ internal abstract class PbftRecord
 
     public abstract Payload ToPayload();
 
-    /// <summary>Null when the bytes are no record.</summary>
+    /// <summary>Decodes a record, or returns null if it is malformed.</summary>
     public static PbftRecord? Read(in Payload payload)
     {
         var bytes = payload.Chunk.AsMemory(payload.Offset, payload.Length);
@@ -30,10 +30,11 @@ internal abstract class PbftRecord
 /// <summary>
 /// D7: records the start of the window. It repeats all state that outlives individual slots, so that older records can be deleted.
 /// </summary>
-/// <param name="membership">What is known of who rules: more than three electorates where the own log lags behind.</param>
-/// <param name="latest">The newest stable checkpoint; null in the first record, which formation or an operator wrote.</param>
-/// <param name="offered">The one that certifies the snapshot which stands here.</param>
-/// <param name="handovers">For each change of the membership the checkpoint at which it came into force: by them a member that was away goes from one electorate to the next.</param>
+/// <param name="membership">The known electorates. There may be more than three if the local log lags.</param>
+/// <param name="latest">The newest stable checkpoint, or null in the first record, which bootstrap or an operator wrote.</param>
+/// <param name="offered">The checkpoint that certifies the local snapshot.</param>
+/// <param name="handovers">The checkpoint at which each membership change took effect. A member that missed changes follows them from one
+/// electorate to the next.</param>
 internal sealed class StableRecord(Electorate[] membership, StableCheckpoint? latest, StableCheckpoint? offered, StableCheckpoint[] handovers) : PbftRecord
 {
     public Electorate[] Membership { get; } = membership;

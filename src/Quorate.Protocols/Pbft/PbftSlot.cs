@@ -8,54 +8,57 @@ internal sealed class PbftSlot(long number, int voters)
 {
     public long Number { get; } = number;
 
-    // In the present view.
+    // State of the current view.
 
-    /// <summary>The primary's word that was accepted: the first one of this view, and the only one.</summary>
+    /// <summary>The accepted PRE-PREPARE. Only the first one of a view is accepted.</summary>
     public Signed<PrePrepare>? Order;
 
-    /// <summary>The batch of Order's digest; null while it is missing.</summary>
+    /// <summary>The batch that Order names, or null while it is missing.</summary>
     public Batch? Batch;
 
-    /// <summary>A record holds that this batch has this slot in this view: its own, or that of the NEW-VIEW whose plan it is of.</summary>
+    /// <summary>Whether the assignment is recorded, either in its own record or in that of the NEW-VIEW.</summary>
     public bool OrderRecorded;
 
-    /// <summary>Came before it could be accepted: its view is not open here, the window is not there yet, or its stamp lies ahead (pbft.md §5 N4, §17 H10). One a slot.</summary>
+    /// <summary>
+    /// An assignment that cannot be accepted yet, because the view is not active, the slot is above the window, or the timestamp is ahead
+    /// (pbft.md §5 N4, §17 H10).
+    /// </summary>
     public Assignment? Early;
 
-    /// <summary>By voter.</summary>
+    /// <summary>The votes, indexed by voter.</summary>
     public Signed<Prepare>?[] Prepares = new Signed<Prepare>?[voters];
     public Signed<Commit>?[] Commits = new Signed<Commit>?[voters];
 
-    /// <summary>The batch is written down, and, at a backup, its PREPARE is on its way.</summary>
+    /// <summary>Whether the vote step has run: the batch is recorded and a backup has queued its PREPARE, unless it abstains.</summary>
     public bool Voted;
 
-    /// <summary>A quorum prepared it here, the certificate is written down, and the COMMIT is on its way.</summary>
+    /// <summary>Whether the batch has prepared here, with the certificate recorded and the COMMIT queued.</summary>
     public bool Prepared;
 
-    /// <summary>A quorum committed it, and a slot below is not decided yet.</summary>
+    /// <summary>The decision, while it waits for an earlier slot to be decided.</summary>
     public Decision? Decision;
 
-    /// <summary>Judged time at which it was heard of in this view: a vote that is on its way is not sent again at once.</summary>
+    /// <summary>The counted time at which the slot was first seen in this view. It delays retransmission of votes in flight.</summary>
     public long Since;
 
-    // Over all views, until a stable checkpoint covers it.
+    // State kept across views, until a stable checkpoint covers the slot.
 
-    /// <summary>P's entry: the certificate of the highest view. It is only ever replaced by one of a higher view (pbft.md §14.3).</summary>
+    /// <summary>The entry of P: the certificate of the highest view. Only one of a higher view replaces it (pbft.md §14.3).</summary>
     public PreparedCertificate? Certificate;
 
-    /// <summary>The batch of Certificate's digest.</summary>
+    /// <summary>The batch that Certificate names.</summary>
     public Batch? CertifiedBatch;
 
-    /// <summary>Batches that other members' certificates name, brought here for a new view: one a certificate at most.</summary>
+    /// <summary>Batches fetched for a new view, at most one for each certificate of another member.</summary>
     public Batch[] Fetched = [];
 
-    /// <summary>The first record that tells of this slot, 0 for none, and the digest of the batches that stand in records.</summary>
+    /// <summary>The number of this slot's first record, or 0. Recorded lists the digests of the recorded batches.</summary>
     public long FirstRecord;
     public Digest[] Recorded = [];
 
     public bool IsRecorded(Digest digest) => digest.IsNull || Array.IndexOf(Recorded, digest) >= 0;
 
-    /// <summary>A batch that is held here, by its digest.</summary>
+    /// <summary>Returns the local batch with the given digest, or null.</summary>
     public Batch? BatchOf(Digest digest)
     {
         if (digest.IsNull) return Pbft.Batch.Null;
@@ -67,7 +70,7 @@ internal sealed class PbftSlot(long number, int voters)
         return null;
     }
 
-    /// <summary>Another view: what was said in the last one is void, what prepared is not.</summary>
+    /// <summary>Discards the votes of the previous view but keeps the prepared certificate.</summary>
     public void LeaveView(int voters, long now)
     {
         Order = null;
@@ -79,7 +82,7 @@ internal sealed class PbftSlot(long number, int voters)
         Since = now;
     }
 
-    /// <summary>It stands in the log, from where its batch is handed out; its certificate is still shown.</summary>
+    /// <summary>Releases the batches, because the decision is now served from the log. The certificate is kept for view changes.</summary>
     public void BecomeDecided()
     {
         LeaveView(0, Since);
@@ -88,7 +91,7 @@ internal sealed class PbftSlot(long number, int voters)
         Fetched = [];
     }
 
-    /// <summary>Bytes that it keeps in memory.</summary>
+    /// <summary>The size of the batches that this slot keeps in memory.</summary>
     public long HeldBytes => (Batch?.Bytes.Length ?? 0) + (Early?.Batch.Bytes.Length ?? 0) + (CertifiedBatch is { } c && c != Batch ? c.Bytes.Length : 0) + Fetched.Sum(f => (long)f.Bytes.Length);
 
     public PbftSlot Copy()

@@ -10,18 +10,18 @@ internal sealed class PbftPeer(Signer who)
     /// <summary>The peer's latest status, or null if none has arrived since startup or reconnection.</summary>
     public Status? LastStatus;
 
-    /// <summary>Judged time of its last word, and of the last help that it was given: who asks all the time is helped once a beat.</summary>
+    /// <summary>The counted times of the last contact and the last retransmission. The latter limits the rate of retransmissions.</summary>
     public long LastContact;
     public long RetransmittedAt;
 
-    /// <summary>The newest of its rounds that came here, and the newest own round that it echoed.</summary>
+    /// <summary>The peer's newest round received here, and the newest local round that the peer echoed.</summary>
     public long Round;
     public long Echoed;
 
-    /// <summary>Its link was reset and it has not spoken since.</summary>
+    /// <summary>Whether the link was reset and no heartbeat has arrived since.</summary>
     public bool Lost;
 
-    /// <summary>Payload bytes that were sent to it since the last beat because it asked.</summary>
+    /// <summary>The payload bytes served to the peer since the last heartbeat.</summary>
     public long Served;
 
     public PbftPeer Copy() => (PbftPeer)MemberwiseClone();
@@ -33,24 +33,24 @@ internal sealed class StateTransfer(StableCheckpoint target)
     public StableCheckpoint Target { get; } = target;
     public long Slot => Target.State.SnapshotSlot;
 
-    /// <summary>Checked against the certified root; null until somebody sent it.</summary>
+    /// <summary>The part digests, verified against the certified root, or null until a peer sends them.</summary>
     public Digest[]? Parts;
 
-    /// <summary>By part: it stands here; of whom it was asked (a place among the peers, or -1) and until when that counts.</summary>
+    /// <summary>For each part: whether it is stored locally, the index of the peer that was asked, and when that request expires.</summary>
     public bool[] Held = [];
     public int[] Asked = [];
     public long[] Until = [];
 
-    /// <summary>The host looks up what of it stands here already.</summary>
+    /// <summary>Whether the host has reported which parts exist locally.</summary>
     public bool LookedUp;
     public int Turn;
     public long ListAskedUntil;
     public long Bytes;
 
-    /// <summary>The file that the host puts the parts into.</summary>
+    /// <summary>Identifies the file in which the host stores the parts.</summary>
     public long Token;
 
-    /// <summary>Judged time of the last part that came.</summary>
+    /// <summary>The counted time of the last progress.</summary>
     public long Moved;
 
     public StateTransfer Copy()
@@ -75,21 +75,21 @@ internal readonly record struct RoundBegan(long Round, long Micros);
 /// <summary>The complete state of a replica (pbft.md §3).</summary>
 internal sealed class PbftState
 {
-    // Durable: mirrors of what was persisted, ahead of the disk by what is on its way to it.
+    // Durable state. These copies may be ahead of the disk by the writes in flight.
 
-    /// <summary>The highest view that was entered or asked for: it never goes back (D1).</summary>
+    /// <summary>The highest view entered or requested. It never decreases (D1).</summary>
     public View View;
 
-    /// <summary>It was opened here; else the replica waits for its NEW-VIEW and says nothing of slots.</summary>
+    /// <summary>Whether the view is active. Otherwise the replica waits for NEW-VIEW and sends no ordering messages.</summary>
     public bool Active = true;
 
-    /// <summary>Decisions only, by slot.</summary>
+    /// <summary>The log, indexed by slot. It contains only decisions.</summary>
     public LogMap Log = new();
 
-    /// <summary>What the log begins on.</summary>
+    /// <summary>The snapshot that the log starts from.</summary>
     public SnapshotIdentity Snapshot;
 
-    /// <summary>The newest that the host stored, and its parts; the log begins on it when a checkpoint certifies it.</summary>
+    /// <summary>The newest stored snapshot and its parts. The log is compacted to it once a checkpoint certifies it.</summary>
     public SnapshotIdentity Stored;
     public Digest[] StoredParts = [];
     public long KeepFrom;
@@ -97,17 +97,17 @@ internal sealed class PbftState
     /// <summary>The newest stable checkpoint; null before the first one.</summary>
     public StableCheckpoint? Stable;
 
-    /// <summary>The one that certifies the snapshot which can be handed out from here, and its parts, once the host said them.</summary>
+    /// <summary>The checkpoint that certifies the snapshot served to peers, and its parts once the host has reported them.</summary>
     public StableCheckpoint? Offered;
     public Digest[] OfferedParts = [];
 
-    /// <summary>For each change of the membership: the checkpoint at which it came into force.</summary>
+    /// <summary>The checkpoint at which each membership change took effect.</summary>
     public List<StableCheckpoint> Handovers = [];
 
-    /// <summary>Who ruled, rules and will rule, by number: as many as the own log still needs.</summary>
+    /// <summary>The past, current and next electorates, sorted by number, as far back as the local log needs them.</summary>
     public List<Electorate> Electorates = [];
 
-    /// <summary>The next record's number, and that of the first one that stands.</summary>
+    /// <summary>The numbers of the next record and of the oldest retained record.</summary>
     public long NextRecord = 1;
     public long FirstRecord = 1;
     public long StableRecord;
@@ -121,10 +121,10 @@ internal sealed class PbftState
     /// <summary>The reason that this replica is inactive, or null if it is healthy (pbft.md §17 H6).</summary>
     public string? InactiveReason;
 
-    /// <summary>h: everything up to it is covered by a certificate that is durable here.</summary>
+    /// <summary>h: the slot of the newest checkpoint whose certificate is durable here.</summary>
     public long Low => Stable?.State.Slot ?? 0;
 
-    /// <summary>Everything up to it was handed to the host, in order. What is decided ends at Log.Last.</summary>
+    /// <summary>The last slot delivered to the host. The last decided slot is Log.Last.</summary>
     public long Executed;
     public long Applied;
     public Ticket Durable;
@@ -132,35 +132,35 @@ internal sealed class PbftState
     /// <summary>The ticket of the record that entered this view. No message of the view is sent before it is durable.</summary>
     public Ticket ViewTicket;
 
-    /// <summary>A checkpoint that is on its way to the disk: the window moves when it is there (D7).</summary>
+    /// <summary>A stable checkpoint that is being persisted. The window advances once it is durable (D7).</summary>
     public StableCheckpoint? PendingStable;
     public Ticket PendingStableTicket;
 
     /// <summary>Slots (Low, Low + 2 L], by number modulo twice the window.</summary>
     public PbftSlot?[] Slots = [];
 
-    /// <summary>What the own state was at checkpoints above Low.</summary>
+    /// <summary>The local state at each checkpoint above Low.</summary>
     public List<OwnCheckpoint> Reached = [];
 
-    /// <summary>What it was before a restart, as far as that was said to others (D6).</summary>
+    /// <summary>The checkpoint states that this replica recorded, and may have announced, before a restart (D6).</summary>
     public List<(StateAt State, long Record)> RecoveredCheckpoints = [];
 
     /// <summary>CHECKPOINTs above Low, by slot and voter: one each.</summary>
     public SortedDictionary<long, Signed<Checkpoint>?[]> Checkpoints = [];
 
-    /// <summary>The newest membership that apply told of: what it schedules is waited for.</summary>
+    /// <summary>The newest membership that the host reported, which may schedule a change.</summary>
     public Membership? Scheduled;
 
     // Views.
 
-    /// <summary>By voter: the one for the highest view, the first that came.</summary>
+    /// <summary>For each voter, the first VIEW-CHANGE received for its highest view.</summary>
     public Signed<ViewChange>?[] ViewChanges = [];
 
-    /// <summary>What opened the present view, as long as slots of its plan are above Low; the last slot of the plan.</summary>
+    /// <summary>The NEW-VIEW of the current view, kept while its plan has slots above Low, and the last slot of that plan.</summary>
     public Signed<NewView>? Opened;
     public long OpenedUpTo;
 
-    /// <summary>At its primary: the NEW-VIEW of the present view is on its way.</summary>
+    /// <summary>Whether this replica, as primary, has already created the NEW-VIEW of the current view.</summary>
     public bool OpensView;
 
     /// <summary>Whether the primary of this view has provably violated the protocol.</summary>
@@ -170,21 +170,21 @@ internal sealed class PbftState
     /// <summary>The number of violations detected per member. It is informational only.</summary>
     public SortedDictionary<byte, long> ViolationCounts = [];
 
-    /// <summary>T, as it stands: it doubles with each view that fails, and falls step by step while slots are executed.</summary>
+    /// <summary>The current timeout, T. It doubles with each failed view and decays gradually while slots are decided.</summary>
     public long Timeout;
 
-    /// <summary>The last slot of the present primary's turn; <see cref="long.MaxValue"/> without rotation.</summary>
+    /// <summary>The last slot of the current primary's turn, or <see cref="long.MaxValue"/> without rotation.</summary>
     public long TurnEnds = long.MaxValue;
 
-    /// <summary>A turn that ended as planned led to this view, or from it to one whose primary is gone.</summary>
+    /// <summary>Whether this view follows a planned rotation, directly or by skipping unreachable primaries.</summary>
     public bool Planned;
 
-    /// <summary>Something was decided in this view; judged time of the last decision.</summary>
+    /// <summary>Whether a slot was decided in this view, and the counted time of the last decision.</summary>
     public bool Progressed;
     public long DecidedSince;
     public long TimeoutDecayedAt;
 
-    /// <summary>Judged time at which a view that a quorum waits for is given up (C99 §4.5.2).</summary>
+    /// <summary>The counted time at which a pending view that a quorum has reached is abandoned (C99 §4.5.2).</summary>
     public long ViewDeadline = Instant.Never;
     public long ViewSince;
     public PrimaryMonitor Pace = new();
@@ -193,7 +193,7 @@ internal sealed class PbftState
     public View AbstainsIn;
     public long AbstainsUpTo;
 
-    // Reads past the order.
+    // Fast reads.
 
     /// <summary>
     /// The ticket of the first view record, or null if there is none. With fast reads, no reply is sent before it is durable.
@@ -214,7 +214,7 @@ internal sealed class PbftState
     public List<PendingProposal> Proposals = [];
     public long LastNumber;
 
-    /// <summary>The voters of the ruling electorate and of the next one, without this replica, by id.</summary>
+    /// <summary>The other voters of the current and the next electorate, sorted by ID.</summary>
     public PbftPeer[] Peers = [];
     public long Round;
     public List<RoundBegan> Rounds = [];
@@ -228,14 +228,16 @@ internal sealed class PbftState
 
     // Catching up.
 
-    /// <summary>Decisions whose bytes were lost, by slot: to be put back from peers (pbft.md §17 H6).</summary>
+    /// <summary>Damaged decisions, sorted by slot, that must be restored from peers (pbft.md §17 H6).</summary>
     public List<DamagedEntry> Mark = [];
 
-    /// <summary>The own state is not what the others certified, or is gone: a snapshot must take its place.</summary>
+    /// <summary>Whether the local state is missing or differs from the certified one, so that a snapshot must replace it.</summary>
     public bool StateLost;
     public int FetchTurn;
 
-    /// <summary>Until when an answer is waited for, how many came to nothing in a row, and what was decided at the last beat.</summary>
+    /// <summary>
+    /// The fetch deadline, the number of consecutive failed fetches, and the last decided slot at the previous heartbeat.
+    /// </summary>
     public long FetchUntil;
     public int FetchedNothing;
     public long DecidedAtHeartbeat = -1;
@@ -260,7 +262,7 @@ internal sealed class PbftState
     public Signer Primary => Electorate.PrimaryOf(View);
     public bool IsPrimary => VoterIndex >= 0 && Primary == Self;
 
-    /// <summary>The slot at which the next electorate takes over, or none (pbft.md §17 H7).</summary>
+    /// <summary>The slot after which the next electorate takes over, or <see cref="long.MaxValue"/> (pbft.md §17 H7).</summary>
     public long Boundary
     {
         get
@@ -280,7 +282,7 @@ internal sealed class PbftState
         return null;
     }
 
-    /// <summary>The largest of a value that so many voters have reached, this replica among them if it votes.</summary>
+    /// <summary>Returns the largest value that the given number of voters have reached, including this replica if it votes.</summary>
     public long Reach(Func<PbftPeer, long> others, long own, int count)
     {
         Span<long> values = stackalloc long[Electorate.Voters.Length];

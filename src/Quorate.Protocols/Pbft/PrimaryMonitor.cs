@@ -7,21 +7,21 @@ namespace Quorate.Protocols.Pbft;
 /// </summary>
 internal sealed class PrimaryMonitor
 {
-    /// <summary>Judged micros of a period.</summary>
+    /// <summary>The length of a measurement period, in microseconds of counted time.</summary>
     public const long PeriodMicros = 200_000;
 
-    /// <summary>Slow periods in a row that are enough.</summary>
+    /// <summary>The number of consecutive slow periods after which the primary is considered slow.</summary>
     private const int SlowPeriods = 3;
 
     /// <summary>The best throughput and latency measured in one view.</summary>
     private readonly record struct Best(View View, long Executed, long Waited);
 
-    private Best[] _best = [];  // of the last views, one for each voter's turn
+    private Best[] _best = [];  // recent views, one per voter
     private long _began, _executed, _known, _waited;
     private bool _demand;
     private int _slow;
 
-    /// <summary>So many slow periods in a row: this replica would rather have another primary.</summary>
+    /// <summary>Whether the primary has been slow for long enough to request a view change.</summary>
     public bool IsSlow => _slow >= SlowPeriods;
 
     public void BeginView(long now, int voters)
@@ -31,7 +31,7 @@ internal sealed class PrimaryMonitor
         _slow = 0;
     }
 
-    /// <summary>An envelope was executed; since: when it was known here, or -1.</summary>
+    /// <summary>Records an executed envelope and its arrival time, which is -1 if it was never queued here.</summary>
     public void Executed(long now, long since)
     {
         _executed++;
@@ -40,7 +40,10 @@ internal sealed class PrimaryMonitor
         _waited += now - since;
     }
 
-    /// <summary>At each beat. While no other view can be held beside this one, a wait of <paramref name="timeout"/> is too long by itself: a primary may have been slow from the first day.</summary>
+    /// <summary>
+    /// Takes a sample on each heartbeat. Without another view to compare with, a latency above <paramref name="timeout"/> counts as slow,
+    /// because the first primary may have been slow from the start.
+    /// </summary>
     public void Sample(long now, View view, bool waits, long timeout)
     {
         _demand &= waits;
@@ -61,7 +64,7 @@ internal sealed class PrimaryMonitor
             maxExecuted = Math.Max(maxExecuted, b.Executed);
             minWaited = Math.Min(minWaited, b.Waited);
         }
-        // A beat's worth of noise is nobody's fault.
+        // Allow 20 ms of noise before blaming the primary.
         bool slow = minWaited != long.MaxValue && executed < maxExecuted * 9 / 10 && waited > 4 * minWaited + 20_000;
         _slow = slow || (!compared && waited > timeout) ? _slow + 1 : 0;
         ref var mine = ref _best[(int)(view.Number % (ulong)_best.Length)];

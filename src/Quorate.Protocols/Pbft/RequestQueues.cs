@@ -10,17 +10,23 @@ internal sealed class OriginQueue(ulong origin)
     public List<WaitingEnvelope> Waiting = [];
     public long Bytes;
 
-    /// <summary>Judged time since which the first one is the first, in this view: what the primary is judged by. A long queue that moves blames nobody.</summary>
+    /// <summary>
+    /// The counted time since which the first envelope has been at the head in this view. The primary is timed from it, so a long queue
+    /// that keeps moving causes no complaint.
+    /// </summary>
     public long HeadSince;
 
-    /// <summary>The first one has waited for longer than a primary may take; and since when each first one has, one after the other: who orders one of them just in time may be keeping back all the rest.</summary>
+    /// <summary>
+    /// Whether the head has exceeded the timeout, and since when consecutive heads have. A primary could otherwise delay the whole queue by
+    /// ordering each head just in time.
+    /// </summary>
     public bool IsSlow;
     public long SlowSince;
 
-    /// <summary>The first one was sent to everybody.</summary>
+    /// <summary>Whether the head was sent to all members.</summary>
     public bool Spread;
 
-    /// <summary>When so many were executed in all (<see cref="RequestQueues.Executed"/>), a primary that gives each its turn had come to the first one.</summary>
+    /// <summary>The value of <see cref="RequestQueues.Executed"/> by which a fair primary would have ordered the head.</summary>
     public long DueAt;
 
     public void BeginWaiting(long now) => (HeadSince, SlowSince, IsSlow, Spread, DueAt) = (now, IsSlow ? SlowSince : now, false, false, 0);
@@ -39,34 +45,34 @@ internal sealed class OriginQueue(ulong origin)
 /// </summary>
 internal sealed class RequestQueues
 {
-    private SortedDictionary<EnvelopeId, long> _executed = []; // by slot
+    private SortedDictionary<EnvelopeId, long> _executed = []; // the slot of each executed envelope
     private Queue<(long Slot, EnvelopeId Id)> _inOrder = [];
     private SortedSet<EnvelopeId> _known = [];
     private SortedDictionary<ulong, OriginQueue> _byOrigin = [];
-    private int _turn; // whose turn it is to give one to a batch
+    private int _turn; // the index of the next origin to contribute to a batch
 
-    /// <summary>Those that have something waiting, in the order of their turns, which goes round.</summary>
+    /// <summary>The origins with waiting envelopes, in round-robin order.</summary>
     public List<OriginQueue> Origins { get; private set; } = [];
 
-    /// <summary>How many were executed since the start, and when the last one was.</summary>
+    /// <summary>The number of envelopes executed since startup, and the time of the last execution.</summary>
     public long Executed { get; private set; }
     public long ExecutedAt { get; private set; }
 
     public long Bytes { get; private set; }
     public int Count => _known.Count;
 
-    /// <summary>Something waits that has no slot yet.</summary>
+    /// <summary>The number of waiting envelopes that have no slot yet.</summary>
     public int Unassigned { get; private set; }
     public long UnassignedBytes { get; private set; }
 
     public bool Knows(EnvelopeId id) => _known.Contains(id) || _executed.ContainsKey(id);
 
-    /// <summary>The slot in which it was executed lately; 0: it was not, or the state machine knows.</summary>
+    /// <summary>Returns the slot of a recently executed envelope, or 0 if it was not executed or has been forgotten.</summary>
     public long ExecutedIn(EnvelopeId id) => _executed.GetValueOrDefault(id);
 
     public long BytesOf(ulong origin) => Find(origin)?.Bytes ?? 0;
 
-    /// <summary>False: known already, or its origin has too much waiting.</summary>
+    /// <summary>Queues an envelope. Returns false if it is already known or its origin's queue is full.</summary>
     public bool Add(Envelope envelope, long now, long maxOriginBytes)
     {
         if (Knows(envelope.Id)) return false;
@@ -74,7 +80,8 @@ internal sealed class RequestQueues
         if (queue is not null && queue.Bytes + envelope.Length > maxOriginBytes) return false;
         if (queue is null)
         {
-            // Behind all whose turn is still to come: at the list's end, those that ask one thing at a time would be served again and again before it begins anew.
+            // Insert after all origins that still await their turn. Appending to the list would let clients that send one request at a time
+            // be served repeatedly before the round restarts.
             Origins.Insert(_turn, queue = new OriginQueue(envelope.Origin));
             _turn++;
             _byOrigin.Add(envelope.Origin, queue);
@@ -89,7 +96,7 @@ internal sealed class RequestQueues
         return true;
     }
 
-    /// <summary>The fullest queue loses its newest: more than the whole may hold is whoever's who has most of it.</summary>
+    /// <summary>Drops the newest envelope of the largest queue, so that the heaviest sender pays for an overflow.</summary>
     public void DropNewestOfTheFullest()
     {
         OriginQueue? fullest = null;
@@ -98,7 +105,7 @@ internal sealed class RequestQueues
         if (fullest is not null) RemoveAt(fullest, fullest.Waiting.Count - 1, 0);
     }
 
-    /// <summary>The next batch's: one from each origin in turn, until it is full. At least one when any waits.</summary>
+    /// <summary>Takes envelopes round-robin until a batch is full. Returns at least one if any is unassigned.</summary>
     public List<Envelope> Take(int maxBytes)
     {
         var taken = new List<Envelope>();
@@ -126,7 +133,8 @@ internal sealed class RequestQueues
     }
 
     /// <summary>
-    /// A batch that has a slot holds it: it is not proposed a second time. Whoever had its turn by another primary had it here, too: where primaries change soon, and each began at its own place, those that ask much would be served by everyone first (seed 302950).
+    /// Marks a batch's envelopes as assigned, so that they are not proposed again, and ends their origins' turns. Otherwise, with frequent
+    /// view changes, every new primary would serve the busiest origins first (seed 302950).
     /// </summary>
     public void Assign(Batch batch)
     {
@@ -138,7 +146,7 @@ internal sealed class RequestQueues
             queue.Waiting[at] = queue.Waiting[at] with { Assigned = true };
             Unassigned--;
             UnassignedBytes -= queue.Waiting[at].Envelope.Length;
-            if (queue.Waiting.Count > 1) TurnIsOver(queue); // else it goes, and comes again as the last one
+            if (queue.Waiting.Count > 1) TurnIsOver(queue); // a drained queue is removed and later rejoins as the last one
         }
     }
 
@@ -151,7 +159,7 @@ internal sealed class RequestQueues
         _turn++;
     }
 
-    /// <summary>Another view: nothing has a slot, and its primary gets its own time for each.</summary>
+    /// <summary>Clears all assignments and restarts the timers for the new primary.</summary>
     public void BeginView(long now)
     {
         (Unassigned, UnassignedBytes) = (0, Bytes);
@@ -164,7 +172,7 @@ internal sealed class RequestQueues
         }
     }
 
-    /// <summary>It was executed in this slot. Returns since when it was known here; -1: it was not.</summary>
+    /// <summary>Marks an envelope as executed in a slot. Returns its arrival time, or -1 if it was not queued here.</summary>
     public long Execute(EnvelopeId id, long slot, long now)
     {
         if (_executed.TryAdd(id, slot))
@@ -180,13 +188,15 @@ internal sealed class RequestQueues
         return since;
     }
 
-    /// <summary>The state machine knows these by now: its host hands over none of them again.</summary>
+    /// <summary>Forgets envelopes executed up to a slot. The state machine has applied them, so the host filters out duplicates.</summary>
     public void ForgetExecuted(long upTo)
     {
         while (_inOrder.TryPeek(out var oldest) && oldest.Slot <= upTo) _executed.Remove(_inOrder.Dequeue().Id);
     }
 
-    /// <summary>A snapshot took the state's place: what of all this was executed in between nobody can tell here. Its host, its peers and its clients say it again.</summary>
+    /// <summary>
+    /// Drops all waiting envelopes after a snapshot is installed, because it may include them. The host, peers and clients resend them.
+    /// </summary>
     public void Clear()
     {
         Origins.Clear();

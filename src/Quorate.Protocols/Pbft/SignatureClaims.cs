@@ -5,7 +5,7 @@ namespace Quorate.Protocols.Pbft;
 /// </summary>
 internal readonly record struct SignatureClaim(Signer By, Digest Signed, ReadOnlyMemory<byte> Signature)
 {
-    /// <summary>The key that it must hold under, where what was signed names it; else it is that of <see cref="By"/>.</summary>
+    /// <summary>The verification key, if the signed data includes one. Otherwise the key of <see cref="By"/> is used.</summary>
     public PublicKey Key { get; init; }
 }
 
@@ -16,7 +16,10 @@ internal readonly record struct SignatureClaim(Signer By, Digest Signed, ReadOnl
 /// </summary>
 internal static class SignatureClaims
 {
-    /// <summary>Adds every signature that must hold before a core may see the message. False: it cannot hold, whatever is signed (a body that is not what its digest says).</summary>
+    /// <summary>
+    /// Collects the signatures that must be verified before the core receives a message. Returns false if the message is invalid regardless
+    /// of them, for example because a body does not match its digest.
+    /// </summary>
     public static bool Collect(ProtocolMessage message, in Digest domain, List<SignatureClaim> into)
     {
         switch (message)
@@ -85,7 +88,7 @@ internal static class SignatureClaims
         return true;
     }
 
-    /// <summary>Nothing in it waits for this member's signature.</summary>
+    /// <summary>Returns whether the message needs no further signature from this member.</summary>
     public static bool IsSealed(ProtocolMessage message) => message switch
     {
         Assignment m => m.Order.Seal.IsSealed,
@@ -99,7 +102,7 @@ internal static class SignatureClaims
         _ => true,
     };
 
-    /// <summary>The same message with every statement signed that its core left unsigned.</summary>
+    /// <summary>Returns the message with signatures added to all statements that the core left unsigned.</summary>
     public static ProtocolMessage Sign(ProtocolMessage message, in Digest domain, Func<Digest, ReadOnlyMemory<byte>> sign)
     {
         switch (message)

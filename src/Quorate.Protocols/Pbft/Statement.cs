@@ -30,7 +30,7 @@ internal readonly record struct Signer(ReplicaId Id, ulong Directory) : ICompara
 /// </summary>
 internal readonly record struct Seal(Signer By, ReadOnlyMemory<byte> Signature)
 {
-    /// <summary>The smallest that can stand in a message.</summary>
+    /// <summary>The minimum encoded size.</summary>
     public const int MinBytes = 10;
 
     public bool IsSealed => Signature.Length > 0;
@@ -70,10 +70,12 @@ internal abstract class Statement
 {
     public abstract StatementTag Tag { get; }
 
-    /// <summary>The fields, as they are signed and as they travel.</summary>
+    /// <summary>Writes the fields in the encoding used both for signing and on the wire.</summary>
     public abstract void Write(ByteWriter w);
 
-    /// <summary>What is signed. The domain is the host's: protocol, incarnation of the group, partition (pbft.md §10).</summary>
+    /// <summary>
+    /// Computes the digest to sign. The host's domain identifies the protocol, group incarnation and partition (pbft.md §10).
+    /// </summary>
     public Digest SignedDigest(in Digest domain)
     {
         var w = new ByteWriter(160);
@@ -171,10 +173,10 @@ internal sealed class ViewChange(View view, StableCheckpoint? stable, PreparedCe
 {
     public View View { get; } = view;
 
-    /// <summary>Null: nothing was checkpointed yet.</summary>
+    /// <summary>The stable checkpoint, or null if there is none yet.</summary>
     public StableCheckpoint? Stable { get; } = stable;
 
-    /// <summary>By slot, each once.</summary>
+    /// <summary>The prepared certificates, sorted by slot, one per slot.</summary>
     public PreparedCertificate[] Prepared { get; } = prepared;
 
     public long StableSlot => Stable?.State.Slot ?? 0;
@@ -198,10 +200,10 @@ internal sealed class NewView(View view, Signed<ViewChange>[] changes, Signed<Pr
 {
     public View View { get; } = view;
 
-    /// <summary>By signer, each once.</summary>
+    /// <summary>The view changes, sorted by signer, one per signer.</summary>
     public Signed<ViewChange>[] Changes { get; } = changes;
 
-    /// <summary>The primary's word for each slot of the plan.</summary>
+    /// <summary>The primary's PRE-PREPARE for each slot of the plan.</summary>
     public Signed<PrePrepare>[] Orders { get; } = orders;
 
     public override StatementTag Tag => StatementTag.NewView;

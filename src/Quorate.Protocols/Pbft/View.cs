@@ -8,13 +8,13 @@ internal readonly record struct View(uint Configuration, ulong Number) : ICompar
 {
     private const int NumberBits = 44;
 
-    /// <summary>The highest number that can be written down; one beyond it is nobody's.</summary>
+    /// <summary>The highest view number that can be encoded.</summary>
     public const ulong MaxNumber = (1UL << NumberBits) - 1;
     public const uint MaxConfiguration = (1U << (63 - NumberBits)) - 1;
 
     public View Next => this with { Number = Number + 1 };
 
-    /// <summary>As one number that grows with the view: the term of a <see cref="Promise"/>.</summary>
+    /// <summary>The view as one order-preserving number, which is stored as the term of a <see cref="Promise"/>.</summary>
     public ulong Packed => ((ulong)Configuration << NumberBits) | Number;
 
     public static View Unpack(ulong packed) => new((uint)(packed >> NumberBits), packed & MaxNumber);
@@ -39,12 +39,12 @@ internal readonly record struct View(uint Configuration, ulong Number) : ICompar
 /// </summary>
 internal enum Unrecorded : byte
 {
-    /// <summary>It has said nothing of slots yet.</summary>
+    /// <summary>The replica has sent no ordering messages yet.</summary>
     Nothing,
 
-    /// <summary>D2': as primary, which batch it gave a slot to.</summary>
+    /// <summary>D2': the replica may have sent PRE-PREPAREs as primary.</summary>
     Orders,
 
-    /// <summary>D3': and its votes.</summary>
+    /// <summary>D3': the replica may also have sent votes.</summary>
     Votes,
 }
