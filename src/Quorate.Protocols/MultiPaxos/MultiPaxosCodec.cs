@@ -144,7 +144,7 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
         }
     }
 
-    /// <summary>Ascending and without gaps.</summary>
+    /// <summary>Reads the accepted ranges, which must be ascending and contiguous.</summary>
     private static AcceptedRun[] ReadRuns(ref ByteReader r)
     {
         int count = r.Count(RunBytes);
@@ -188,7 +188,7 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
         for (long i = first; i <= last; i++)
         {
             if (entries.Read(i, out var e) is var read and not EntryRead.Here) return read;
-            if (e.Term > max) return EntryRead.Gone; // overwritten since in a higher ballot: the range is gone
+            if (e.Term > max) return EntryRead.Gone; // the slot has since been overwritten in a higher ballot
             w.Byte((byte)((byte)e.Kind | (e.Term == stamp ? 0 : NewStamp)));
             if (e.Term != stamp) w.UInt64(stamp = e.Term);
             w.UInt32(e.Checksum);
@@ -197,7 +197,7 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
         return EntryRead.Here;
     }
 
-    /// <summary>The buffer of the entries that are decoded; what the message before left behind the new ones is forgotten, or its chunks would live on.</summary>
+    /// <summary>Returns the buffer for decoded entries, clearing leftover ones so that their chunks can be freed.</summary>
     private StampedEntry[] EnsureCapacity(int count)
     {
         if (_entries.Length < count) _entries = new StampedEntry[Math.Max(count, _entries.Length * 2)];
@@ -220,7 +220,7 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
             var payload = r.Sized();
             var entryKind = (EntryKind)(kind & ~NewStamp);
             bool sound = r.Ok && stamp > 0 && stamp <= max && payload.Length <= maxEntryBytes && entryKind is >= EntryKind.Command and <= EntryKind.Noop
-                && Crc32C.Of(payload) == checksum; // made where it entered the cluster: nothing rotten is passed on
+                && Crc32C.Of(payload) == checksum; // an end-to-end checksum, so corrupt data is never passed on
             if (!sound)
             {
                 r.Fail();
@@ -276,7 +276,7 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
         if (r.Failed || flags > 7 || ballot.IsNone) return null;
         var span = entries.Span;
         for (int i = 0; i < span.Length; i++)
-            if (span[i].Ballot != ballot.Term && behind + 1 + i > chosen) return null; // only what is chosen keeps an older stamp
+            if (span[i].Ballot != ballot.Term && behind + 1 + i > chosen) return null; // only a chosen entry keeps an older stamp
         return new Accept
         {
             Ballot = ballot, Behind = behind, Last = behind + entries.Length, Chosen = chosen, Known = known, Restamped = restamped, Round = round,
@@ -316,7 +316,7 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
         w.WriteSnapshot(m.Body.Snapshot, m.Configuration);
     }
 
-    /// <summary>The body's identity as the sender named it; the token and the length as the receiver's host holds them.</summary>
+    /// <summary>Takes the snapshot's identity from the message, and the body's token and length from the receiving host.</summary>
     private static Install? ReadInstall(ref ByteReader r, BodyHandle body)
     {
         var ballot = ReadBallot(ref r);

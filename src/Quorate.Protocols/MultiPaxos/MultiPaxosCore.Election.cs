@@ -11,7 +11,10 @@ internal sealed partial class MultiPaxosCore
 {
     // ---- Timers and roles
 
-    /// <summary>A fresh draw each time. Who is no voter has no timer; who is short of room, or has damage that others need not repair, lets others go first.</summary>
+    /// <summary>
+    /// Resets the election timer to a random timeout. Non-voters have no timer. A replica with low disk space or damaged entries waits
+    /// longer, so that others campaign first.
+    /// </summary>
     private void ArmElection(long min = -1)
     {
         if (min < 0) min = _options.ElectionTimeoutMicros;
@@ -19,7 +22,7 @@ internal sealed partial class MultiPaxosCore
         S.ElectionDeadline = S.SelfVotes ? S.CountedNow + min + S.Rng.Below(_options.ElectionSpreadMicros) : Instant.Never;
     }
 
-    /// <summary>A ballot was lost: it waits a random time, from a width that doubles, so that two candidates do not overtake each other for ever.</summary>
+    /// <summary>Backs off after a failed ballot. The random range doubles, so that candidates do not duel forever.</summary>
     private void ArmBackoff()
     {
         if (!S.SelfVotes) return;
@@ -29,7 +32,10 @@ internal sealed partial class MultiPaxosCore
         S.ElectionDeadline = S.CountedNow + _options.HintStaggerMicros + S.Rng.Below(width);
     }
 
-    /// <summary>Somebody else stands: he gets time to finish, and no more. One who fails again and again must not hold up the only one who reaches enough.</summary>
+    /// <summary>
+    /// Delays the election just long enough for another candidate to finish. A full reset would let a candidate that keeps failing block
+    /// the only replica that can reach a quorum.
+    /// </summary>
     private void YieldToCandidate()
     {
         long min = S.CountedNow + _options.ElectionTimeoutMicros / 2 + S.Rng.Below(_options.ElectionSpreadMicros);
@@ -59,7 +65,7 @@ internal sealed partial class MultiPaxosCore
         S.Fetching = default;
     }
 
-    /// <summary>What only a leader has goes; whatever was proposed and not chosen is unknown, never refused.</summary>
+    /// <summary>Clears the leader state. The outcome of a proposal that is not chosen yet is unknown, never refused.</summary>
     private void ReleaseLeadership()
     {
         S.Reads.EndLeadership(_out);
@@ -77,12 +83,13 @@ internal sealed partial class MultiPaxosCore
     private void OnElectionTimeout()
     {
         if (S.Role == Role.Leader) S.ElectionDeadline = Instant.Never;
-        else if (IsLeased(S.Self, Ballot.None)) S.ElectionDeadline = S.CountedNow + S.LeasedUntil - S.LastNow; // its own acceptor gave its word, too
+        // The local acceptor is bound by its lease too.
+        else if (IsLeased(S.Self, Ballot.None)) S.ElectionDeadline = S.CountedNow + S.LeasedUntil - S.LastNow;
         else if (MayCampaign) BecomePreCandidate();
         else ArmElection();
     }
 
-    // ---- PrePrepare: who is reached, and hears no leader
+    // ---- PrePrepare: finding the reachable acceptors that have no leader
 
     private Ballot NextBallot => Ballot.Above(S.SeenRound, S.Self);
 
@@ -93,24 +100,27 @@ internal sealed partial class MultiPaxosCore
         bool hinted = S.LeaderSuspected && S.HintedTries < 3;
         S.Role = Role.PreCandidate;
         S.Leader = ReplicaId.None;
-        var fetching = S.Fetching; // a snapshot may take longer than many attempts
+        var fetching = S.Fetching; // a snapshot transfer may outlast several attempts
         ForgetCandidacy();
         S.Fetching = fetching.Deadline > S.CountedNow ? fetching : default;
         if (hinted)
         {
-            // The others may not have seen the reset yet: ask again soon, a few times.
+            // The other voters may not have seen the link reset yet, so retry soon, a limited number of times.
             Rules.Reached(Rule.PrePrepareAskedOnHint);
             S.HintedTries++;
             S.ElectionDeadline = S.CountedNow + 4 * _options.HintStaggerMicros + S.Rng.Below(2 * _options.HintStaggerMicros);
         }
         else ArmElection();
         _out.Log("asks before it stands, for round", NextBallot.Round);
-        S.Answers.Add(new Answer(S.Self, S.Directory, true)); // promises nothing, so it needs no disk
+        S.Answers.Add(new Answer(S.Self, S.Directory, true)); // a pre-vote is not a promise, so it is not persisted
         SendToVoters(new PrePrepare(NextBallot), Ticket.None);
         CampaignIfConnected();
     }
 
-    /// <summary>A leader was heard within the least time-out; a leader counts itself heard while it hears a quorum. The leader that asks by itself leads no more.</summary>
+    /// <summary>
+    /// Returns whether a leader was heard within the minimum election timeout. This is always true at a leader, until its quorum check
+    /// fails. A request from the leader itself shows that it no longer leads.
+    /// </summary>
     private bool IsSticky(ReplicaId asker)
     {
         if (S.Role == Role.Leader) return true;
@@ -118,7 +128,7 @@ internal sealed partial class MultiPaxosCore
         return S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros;
     }
 
-    /// <summary>No timer, no promise. A round that was promised already is another candidate's: let it finish.</summary>
+    /// <summary>Answers without changing the timer or promise. A promised round is refused, so that its candidate can finish.</summary>
     private void OnPrePrepare(Sender from, PrePrepare m)
     {
         bool granted = m.Ballot.Round > S.Promised.Round && !IsSticky(from.Id) && !IsLeased(from.Id, Ballot.None);
@@ -144,7 +154,7 @@ internal sealed partial class MultiPaxosCore
         else AbortIfDefeated();
     }
 
-    /// <summary>Distinct voters, never replies. A grant stays one.</summary>
+    /// <summary>Records a response, counting each voter once. A later refusal does not replace a grant.</summary>
     private void Count(Answer answer)
     {
         for (int i = 0; i < S.Answers.Count; i++)
@@ -156,7 +166,10 @@ internal sealed partial class MultiPaxosCore
         S.Answers.Add(answer);
     }
 
-    /// <summary>It reaches enough to be elected and enough to decide. What others know as chosen and it lacks, it learns first: a snapshot may take long, and no ballot is raised meanwhile.</summary>
+    /// <summary>
+    /// Becomes a candidate once both an election quorum and a write quorum have agreed. Missing chosen values are fetched first, so that no
+    /// ballot is raised during a long snapshot transfer.
+    /// </summary>
     private void CampaignIfConnected()
     {
         if (S.Role != Role.PreCandidate || !Reaches(new AnswerValues(S, true))) return;
@@ -170,7 +183,7 @@ internal sealed partial class MultiPaxosCore
     private bool Reaches(in AnswerValues answers) =>
         QuorumSystem.Reached(S.Configuration, QuorumPhase.Election, answers) >= 1 && QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, answers) >= 1;
 
-    /// <summary>So many refused that it cannot win any more: it does not wait the time-out out.</summary>
+    /// <summary>Abandons the campaign without waiting for the timeout if too many voters have refused.</summary>
     private void AbortIfDefeated()
     {
         if (Reaches(new AnswerValues(S, false))) return;
@@ -181,7 +194,7 @@ internal sealed partial class MultiPaxosCore
         else ArmElection(_options.ElectionTimeoutMicros / 3);
     }
 
-    /// <summary>Another configuration rules than the one whose quorums were asked.</summary>
+    /// <summary>Restarts the campaign, because the active configuration has changed since it began.</summary>
     private void CampaignAgain()
     {
         if (MayCampaign) BecomePreCandidate();
@@ -190,7 +203,10 @@ internal sealed partial class MultiPaxosCore
 
     // ---- Prepare
 
-    /// <summary>A fresh ballot, above every round heard of. Prepare leaves when the own promise of it is durable, so that no life of this replica uses it twice (paxos.md §2.2).</summary>
+    /// <summary>
+    /// Starts phase 1 with a ballot above every round seen. Prepare is sent once the local promise is durable, so that the ballot is never
+    /// reused after a restart (paxos.md §2.2).
+    /// </summary>
     private void BecomeCandidate(Ballot handedOverBy)
     {
         S.Reads.RefuseForwarded(_out);
@@ -215,7 +231,7 @@ internal sealed partial class MultiPaxosCore
             if (m.Voter && m.Id != S.Self && S.Configuration.Find(m.Id) is not { Voter: true }) _out.Send(m.Id, message, after);
     }
 
-    /// <summary>Somebody promised a higher ballot. The own one is given up: whoever owns the other may lead by now, or died, and then it stands again above it.</summary>
+    /// <summary>Abandons the ballot because a higher one was promised, and retries after a backoff unless a leader appears.</summary>
     private void OnRejected(Rejected m)
     {
         S.SeenRound = Math.Max(S.SeenRound, m.Promised.Round);
@@ -225,7 +241,7 @@ internal sealed partial class MultiPaxosCore
         ArmBackoff();
     }
 
-    /// <summary>No quorum spoke within the least time-out: it steps down. What was heard counts, not what was sent.</summary>
+    /// <summary>Steps down if no write quorum has replied within the minimum election timeout.</summary>
     private void CheckQuorum()
     {
         long heard = QuorumContactAt;
@@ -250,7 +266,7 @@ internal sealed partial class MultiPaxosCore
         else if (S.Role == Role.Follower && peer == S.Leader) SuspectLeader();
     }
 
-    /// <summary>A hint, never a proof: it opens the way to a pre-prepare, by rank, and no ballot is raised on it.</summary>
+    /// <summary>Schedules a pre-prepare, staggered by rank. A suspicion is not proof of failure, so it raises no ballot.</summary>
     private void SuspectLeader()
     {
         int rank = Succession.RankOf(S.Self, S.Configuration, S.Leader, _options.Rotation);
@@ -261,7 +277,7 @@ internal sealed partial class MultiPaxosCore
         _out.Log("the leader is suspected", S.Leader.Value, rank);
     }
 
-    // ---- Handing over
+    // ---- Leadership transfer
 
     private void ProposeTransfer(in Proposal p)
     {
@@ -283,7 +299,7 @@ internal sealed partial class MultiPaxosCore
         if (S.Role == Role.Leader && !S.Transferring && S.StopAt == 0 && ChooseTarget(ReplicaId.None) is { } target) BeginTransfer(target);
     }
 
-    /// <summary>The named voter, or the one that holds most among those lately heard.</summary>
+    /// <summary>Returns the named voter or, if none is named, the most up-to-date voter, preferring those that replied recently.</summary>
     private PeerProgress? ChooseTarget(ReplicaId named)
     {
         PeerProgress? best = null;
@@ -314,7 +330,7 @@ internal sealed partial class MultiPaxosCore
         SendHandOver(p.Id);
     }
 
-    /// <summary>Its followers let the successor pass, leases or not; so none counts here any more, whatever becomes of that.</summary>
+    /// <summary>Tells the successor to campaign. Followers then ignore their leases, so the leader gives up its own for good.</summary>
     private void SendHandOver(ReplicaId to)
     {
         Rules.Reached(Rule.HandedOver);

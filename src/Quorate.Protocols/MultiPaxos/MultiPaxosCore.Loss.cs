@@ -9,7 +9,7 @@ namespace Quorate.Protocols.MultiPaxos;
 /// </summary>
 internal sealed partial class MultiPaxosCore
 {
-    // ---- Start
+    // ---- Recovery
 
     private void RecoverBase()
     {
@@ -18,7 +18,7 @@ internal sealed partial class MultiPaxosCore
             Invariant.That(S.Snapshot.IsNone || S.Log.Matches(S.Snapshot.Index, S.Snapshot.Term), "BoundaryKnown", $"the log does not reach its snapshot ({S.Snapshot.Index}, {S.Snapshot.Term})");
             return;
         }
-        // No whole snapshot reaches the log's begin: what is below is lost, and only somebody's snapshot brings it back.
+        // No intact snapshot reaches the start of the log. Only another replica's snapshot can restore the lost state.
         Rules.Reached(Rule.StateLost);
         Invariant.That(S.Damaged.Count > 0, "BoundaryKnown", "the log begins above every snapshot, and nothing is marked as damaged");
         S.BaseLost = true;
@@ -34,14 +34,17 @@ internal sealed partial class MultiPaxosCore
         if (Mutants.On(Mutant.SlotsBallotReusedAfterRestart)) S.Promised = Ballot.None;
         if (Mutants.On(Mutant.SlotsLeaseForgottenAtRestart)) S.LeaseRecorded = 0;
 #endif
-        // It may have given a lease right before it went down: until that is over nobody else is promised anything.
+        // The replica may have granted a lease just before it stopped, so it promises nothing to others until that would expire.
         S.LeasedUntil = S.LastNow + S.LeaseRecorded;
         S.LeaseOf = S.Promised;
         S.SeenRound = S.Promised.Round;
         if (S.LeaseRecorded < _options.LeaseMicros) PersistPromise();
     }
 
-    /// <summary>Up to the ruling configuration everything was delivered in an earlier life, so it is chosen, and stands here as it was decided; but for what is damaged, until that is healed.</summary>
+    /// <summary>
+    /// Delivers the slots up to the active configuration, stopping at a damaged one. An earlier run delivered them, so they are chosen and
+    /// this log holds the chosen values.
+    /// </summary>
     private void DeliverKnown()
     {
         long known = Math.Min(S.ActiveConfigSlot, S.IntactUpTo);
@@ -50,7 +53,7 @@ internal sealed partial class MultiPaxosCore
         DeliverTo(known);
     }
 
-    // ---- Damage
+    // ---- Damaged entries
 
     private long HighestDamagedIndex() => S.Damaged.Count == 0 ? 0 : S.Damaged[^1].Index;
 
@@ -66,7 +69,7 @@ internal sealed partial class MultiPaxosCore
         }
     }
 
-    // ---- The operator's word
+    // ---- Loss accepted by an operator
 
     private void OnAcceptLoss(AcceptLoss m)
     {
@@ -83,7 +86,7 @@ internal sealed partial class MultiPaxosCore
         if (S.AcceptedTicket <= S.Durable) AnswerAcceptedLoss();
     }
 
-    /// <summary>Everything of the log from there on goes: what a later leader computed rests on what is lost.</summary>
+    /// <summary>Truncates the log from this slot, because the later entries were computed from the lost ones.</summary>
     private void DiscardFrom(long index)
     {
         foreach (var d in S.Damaged)
@@ -132,7 +135,7 @@ internal sealed partial class MultiPaxosCore
         return null;
     }
 
-    /// <summary>The first of the mark, and how many there are.</summary>
+    /// <summary>Formats the first eight damaged indexes and the number of remaining ones.</summary>
     private string FormatDamagedIndexes()
     {
         var first = S.Damaged.Take(8).Select(d => d.Index.ToString(CultureInfo.InvariantCulture));

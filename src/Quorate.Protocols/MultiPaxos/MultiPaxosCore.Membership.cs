@@ -44,11 +44,11 @@ internal sealed partial class MultiPaxosCore
         foreach (var m in next.Members)
             if (m.Voter && !S.Configuration.IsVoter(m.Id, m.Directory)) changed++;
 
-        // The switch would bear more; but who is new must hold the log, and one at a time is what was asked whether it does.
+        // Stop and switch would allow more, but a new voter must hold the log, and that is checked for one voter at a time.
         return changed > 1 ? "more than one voter would change" : null;
     }
 
-    /// <summary>A learner that would be promoted and lacks more than a little, or did not speak lately.</summary>
+    /// <summary>Returns a learner that would be promoted but is too far behind or has not replied recently, or null.</summary>
     private ReplicaId? NotCaughtUp(ClusterConfiguration next)
     {
         foreach (var m in next.Members)
@@ -61,7 +61,7 @@ internal sealed partial class MultiPaxosCore
         return null;
     }
 
-    /// <summary>A vote for a configuration, kept beside the log; it rules when it is chosen.</summary>
+    /// <summary>Records an accepted configuration entry. It becomes active only when it is chosen.</summary>
     private void TrackConfiguration(long index, in Payload payload)
     {
         var configuration = ClusterConfiguration.Decode(payload.Span);
@@ -71,7 +71,7 @@ internal sealed partial class MultiPaxosCore
         S.Configurations.Insert(at, new ConfigurationAt(index, configuration!));
     }
 
-    /// <summary>Another configuration rules.</summary>
+    /// <summary>Updates the peers or the election timer after the active configuration has changed.</summary>
     private void OnConfigurationChanged()
     {
         _out.Log("configuration at", S.ActiveConfigSlot);
@@ -79,7 +79,7 @@ internal sealed partial class MultiPaxosCore
         else if (S.Role == Role.Follower && (!S.SelfVotes || S.ElectionDeadline == Instant.Never)) ArmElection();
     }
 
-    /// <summary>Progress for every other member of the ruling configuration; who just left hears of it with the last words of this ballot.</summary>
+    /// <summary>Rebuilds the peer list. Removed peers stay in it, so that this ballot's last messages notify them.</summary>
     private void SyncPeers()
     {
         var peers = new List<PeerProgress>();
@@ -97,14 +97,15 @@ internal sealed partial class MultiPaxosCore
             if (m.Id == S.Self || peers.Exists(q => q.Id == m.Id)) return;
             var p = S.Peer(m.Id) is { } known && known.Directory == m.Directory ? known : null;
 
-            // A new peer counts as heard once, or adding it topples the leader.
+            // Treat a new peer as recently active, or adding it could make the leader fail its quorum check.
             peers.Add(p ?? new PeerProgress(m.Id, m.Directory) { Contact = S.CountedNow, AckedRound = S.Reads.Confirmed });
         }
     }
 
     /// <summary>
-    /// The stop is chosen. Nobody may be shut down for it before a write quorum of the new configuration durably knows that it rules: else those who are left could ask the old quorums for ever.
-    /// Then the change is done, and the fresh ballot begins; a leader that has no vote any more hands over.
+    /// Completes a chosen change once a write quorum of the new configuration durably knows that it is active. If a member were shut down
+    /// earlier, the others could wait for an old quorum forever. The leader then starts a new ballot, or hands over if it is no longer a
+    /// voter.
     /// </summary>
     private void SwitchWhenKnown()
     {

@@ -9,10 +9,10 @@ namespace Quorate.Protocols.MultiPaxos;
 /// </summary>
 internal sealed partial class MultiPaxosCore
 {
-    /// <summary>An entry of "term opened": whether it raises the epoch, and the ballot, which no later stamp changes.</summary>
+    /// <summary>The size of a "term opened" payload: a flag to raise the epoch, and the ballot, which survives restamping.</summary>
     private const int TermOpenedBytes = 9;
 
-    /// <summary>How far everything is chosen, as others can check it against their own log.</summary>
+    /// <summary>Gets the last chosen slot and its stamp, which other replicas can compare with their own logs.</summary>
     private KnownChosen Known
     {
         get
@@ -23,8 +23,9 @@ internal sealed partial class MultiPaxosCore
     }
 
     /// <summary>
-    /// Somebody knows everything up to a slot as chosen. Where the own entry there has the same stamp, so does this replica: a ballot is accepted without holes, and behind a chosen slot it proposes what was chosen.
-    /// It promises first what the other one has promised: else it could vote for an older leader's value over the chosen one. False: it lacks something.
+    /// Adopts another replica's chosen slot if the local entry has the same stamp, and returns false if values are missing. This is safe
+    /// because a ballot is accepted without holes and proposes only the chosen values up to a chosen slot. The other replica's promise is
+    /// adopted first; otherwise this one could accept an older leader's value over a chosen one.
     /// </summary>
     private bool TakeKnown(Ballot promised, KnownChosen known)
     {
@@ -58,7 +59,10 @@ internal sealed partial class MultiPaxosCore
         else RequestRestOfReport(report);
     }
 
-    /// <summary>A long report comes in parts; until it is whole, the promise is worth nothing (paxos.md, bug 11). Null: a part that does not go on behind what came before.</summary>
+    /// <summary>
+    /// Appends a part of a long report, or returns null if it does not continue the previous part. The promise counts only when the report
+    /// is complete (paxos.md, bug 11).
+    /// </summary>
     private static Report? Assemble(Report? before, Sender from, Promised m)
     {
         var runs = m.Runs;
@@ -81,7 +85,7 @@ internal sealed partial class MultiPaxosCore
 
     private void RequestRestOfReport(Report r) => _out.Send(r.From, new Prepare(S.Promised, r.Runs.Length == 0 ? r.Chosen.Index + 1 : r.Runs[^1].Last + 1, true, Ballot.None));
 
-    /// <summary>The own acceptor's word; it counts when its promise is durable (paxos.md §3.3.7).</summary>
+    /// <summary>Returns the local acceptor's report, which counts once its promise is durable (paxos.md §3.3.7).</summary>
     private Report OwnReport() => new(S.Self, S.Directory, S.Run, Known, !S.BaseLost, S.Log.Last, RunsFrom(S.Chosen + 1, int.MaxValue));
 
     private void LeadIfPromised()
@@ -101,7 +105,7 @@ internal sealed partial class MultiPaxosCore
             CampaignAgain();
             return;
         }
-        // What somebody knows as chosen he need not report any more: his word counts where this replica knows as much.
+        // An acceptor may omit the slots that it knows to be chosen, so its report counts only if this replica knows them too.
         var usable = S.Reports.FindAll(r => IsComplete(r) && r.Chosen.Index <= S.Chosen);
         Mutants.Swap(Mutant.SlotsForgottenIsFree, ref usable, S.Reports);
         usable.Add(OwnReport());
@@ -116,7 +120,7 @@ internal sealed partial class MultiPaxosCore
         else if (ahead is not null) FetchValues(ahead.From, S.Chosen + 1, ahead.Chosen.Index);
     }
 
-    /// <summary>The first slot that phase 1 is about: behind what is known as chosen, never behind the own last (paxos.md, bug 11).</summary>
+    /// <summary>Gets the first slot of phase 1. It follows the last chosen slot, not the end of the local log (paxos.md, bug 11).</summary>
     private long OpenFrom
     {
         get
@@ -128,9 +132,9 @@ internal sealed partial class MultiPaxosCore
         }
     }
 
-    // ---- The own log under the own ballot
+    // ---- Accepting the selected values in the new ballot
 
-    /// <summary>In ascending order, so that a crash in the middle leaves a log in which this ballot has no hole. Values that another has are fetched when their turn comes.</summary>
+    /// <summary>Accepts or fetches the selected values in slot order, so that a crash leaves no hole in this ballot.</summary>
     private void TakeChoices()
     {
         while (S.ChoicesTaken < S.Choices.Count)
@@ -149,7 +153,7 @@ internal sealed partial class MultiPaxosCore
         BecomeLeader();
     }
 
-    /// <summary>A configuration among these slots of the own log; 0 for none.</summary>
+    /// <summary>Returns the first slot in this range that holds a configuration, or 0.</summary>
     private long StopIn(long first, long last)
     {
         foreach (var c in S.Configurations)
@@ -157,7 +161,10 @@ internal sealed partial class MultiPaxosCore
         return 0;
     }
 
-    /// <summary>A stop was found: the range ends there. What was accepted behind it is of no decision, and the next ballot, under the next configuration, sees to it.</summary>
+    /// <summary>
+    /// Ends the open range at a stop (a configuration entry), if these slots contain one. Later votes belong to no decision, and are
+    /// handled by the next ballot under the next configuration.
+    /// </summary>
     private bool EndAtStop(long first, long last)
     {
         long stop = StopIn(first, last);
@@ -170,7 +177,7 @@ internal sealed partial class MultiPaxosCore
         return true;
     }
 
-    /// <summary>A vote for values that stand here already: their stamps change, no bytes are written (paxos.md §4.3.5).</summary>
+    /// <summary>Accepts values that the log already holds by changing only their stamps (paxos.md §4.3.5).</summary>
     private void Restamp(long first, long last)
     {
         Rules.Reached(Rule.Restamped);
@@ -178,7 +185,10 @@ internal sealed partial class MultiPaxosCore
         S.Log.Stamp(first, last, S.Promised.Term);
     }
 
-    /// <summary>A quorum accepted nothing there, so nothing was or will be chosen below this ballot (PMS §3). The no-op closes the term of whatever was computed behind the hole.</summary>
+    /// <summary>
+    /// Fills slots in which a quorum accepted nothing, so that no lower ballot can choose a value (PMS §3). A no-op also closes the term of
+    /// the entries that were computed after the hole.
+    /// </summary>
     private void FillWithNoops(long first, long last)
     {
         Rules.Reached(Rule.HoleClosed);
@@ -187,7 +197,7 @@ internal sealed partial class MultiPaxosCore
         PersistBatch(first, S.Promised.Term);
     }
 
-    // ---- Values of others
+    // ---- Fetching values from other replicas
 
     private void FetchValues(ReplicaId holder, long first, long last)
     {
@@ -202,18 +212,18 @@ internal sealed partial class MultiPaxosCore
         if (m.Token != S.Fetching.Token || from.Id != S.Fetching.From || S.Role is not (Role.PreCandidate or Role.Candidate)) return;
         if (m.Count == 0)
         {
-            S.Fetching = S.Fetching with { Deadline = S.CountedNow + 100 * _options.FetchMicros }; // a snapshot comes instead
+            S.Fetching = S.Fetching with { Deadline = S.CountedNow + 100 * _options.FetchMicros }; // a snapshot follows instead
             return;
         }
         S.Fetching = default;
         bool chosen = S.Choices.Count == 0;
         if (chosen ? !TakeChosen(m) : !TakeAccepted(m)) return;
-        ArmElection(); // it gets on
+        ArmElection(); // the campaign is making progress
         if (S.Role == Role.Candidate) LeadIfPromised();
         else CampaignIfConnected();
     }
 
-    /// <summary>What the sender knows as chosen. False: this was no use, or other quorums rule now.</summary>
+    /// <summary>Stores and delivers fetched chosen values. Returns false if they are unusable or the campaign cannot continue.</summary>
     private bool TakeChosen(Values m)
     {
         long last = Math.Min(m.Last, m.Chosen), ruling = S.ActiveConfigSlot;
@@ -231,7 +241,7 @@ internal sealed partial class MultiPaxosCore
         return false;
     }
 
-    /// <summary>The values that phase 1 chose, from one who has them: voted for here in the own ballot. False: he has others by now.</summary>
+    /// <summary>Accepts fetched values that phase 1 selected. Returns false if the sender's values have since changed.</summary>
     private bool TakeAccepted(Values m)
     {
         var c = S.Choices[S.ChoicesTaken];

@@ -12,7 +12,7 @@ internal sealed partial class MultiPaxosCore
 
     private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
     {
-        // Overtaken by an installed one, told again though the log begins there already, or of a state that is read by nobody.
+        // Ignore a snapshot that was superseded by an installed one, was already reported, or was taken from state that is now lost.
         if (snapshot.Index < S.Snapshot.Index || snapshot.Index <= S.Log.BeginIndex || S.BaseLost) return;
         Invariant.That(snapshot.Index <= S.Chosen && S.Log.Matches(snapshot.Index, snapshot.Term), "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log");
         Rules.Reached(Rule.LogBeginsLater);
@@ -20,7 +20,10 @@ internal sealed partial class MultiPaxosCore
         Compact(keepFrom);
     }
 
-    /// <summary>The log begins TrailingBytes behind the snapshot, for replicas that lag; and not above what a peer that is being sent a snapshot needs next.</summary>
+    /// <summary>
+    /// Compacts the log, keeping TrailingBytes before the snapshot for slow replicas. It also keeps, up to a limit, the entries that a peer
+    /// needs after a snapshot in transit.
+    /// </summary>
     private void Compact(long keepFrom)
     {
         long begin = Math.Max(TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
@@ -38,7 +41,7 @@ internal sealed partial class MultiPaxosCore
         while (S.Configurations.Count > 1 && S.Configurations[1].Index <= S.Log.BeginIndex) S.Configurations.RemoveAt(0);
     }
 
-    /// <summary>The smallest begin that leaves at most so many payload bytes behind an index.</summary>
+    /// <summary>Returns the lowest log start that keeps at most this many payload bytes up to the index.</summary>
     private long TrailingBegin(long index, long bytes)
     {
         long low = S.Log.BeginIndex, high = index;
@@ -53,7 +56,10 @@ internal sealed partial class MultiPaxosCore
 
     // ---- Leader
 
-    /// <summary>One at a time to a peer; beats go on meanwhile. The host streams the body that it holds under this identity, and tells Undelivered when that fails.</summary>
+    /// <summary>
+    /// Sends the stored snapshot, one at a time per peer, while heartbeats continue. The host streams the body and reports Undelivered if
+    /// that fails.
+    /// </summary>
     private void SendSnapshot(PeerProgress p)
     {
         Rules.Reached(Rule.StateSent);
@@ -70,14 +76,17 @@ internal sealed partial class MultiPaxosCore
         if (S.Role != Role.Leader || m.Ballot > S.Promised || AcceptSender(from, m.Run, m.SentMicros) is not { } p) return;
         if (m.TooOld && p.State == PeerMode.Snapshot) p.RefusedSnapshot = p.SnapshotIndex;
         if (p.State != PeerMode.Snapshot) return;
-        // Where it stands now its promise tells. When the snapshot came to nothing there, nothing is sent at once: the next beat asks.
+        // Request the peer's promise to learn the state of its log. If the installation failed, leave that to the next heartbeat.
         if (m.UpTo < p.SnapshotIndex) StopStreaming(p);
         else RequestLog(p);
     }
 
     private bool RequiresSnapshot(PeerProgress p) => p.Next - 1 < S.Log.BeginIndex || p.NeedsSnapshot;
 
-    /// <summary>A peer that lost what its log begins on refused the stored snapshot, or there is none: until a newer one is made it stays marked and serves nobody (storage.md §4.5).</summary>
+    /// <summary>
+    /// Returns whether a peer that lost its base needs a new snapshot, because none is stored or the peer refused it. The peer cannot serve
+    /// clients until one is created (storage.md §4.5).
+    /// </summary>
     private bool WantsSnapshot()
     {
         foreach (var p in S.Peers)
@@ -88,12 +97,15 @@ internal sealed partial class MultiPaxosCore
 
     // ---- Receiver
 
-    /// <summary>Whoever sends it: what it holds is chosen. Who takes it over has promised what its sender has, as with every word of what is chosen.</summary>
+    /// <summary>
+    /// Installs a snapshot from any sender, because its content is chosen. As with any chosen values, the receiver first adopts the
+    /// sender's promise.
+    /// </summary>
     private void OnInstall(Sender from, Install m)
     {
         var snapshot = m.Body.Snapshot;
         bool needed = S.BaseLost ? snapshot.Index >= S.Log.BeginIndex : snapshot.Index > S.Chosen;
-        if (needed && S.Role != Role.Leader) // a leader decides by itself what it lacks
+        if (needed && S.Role != Role.Leader) // a leader gets its missing slots chosen itself
         {
             if (m.Ballot > S.Promised) PromiseTo(m.Ballot);
             TakeSnapshot(m);
@@ -102,7 +114,7 @@ internal sealed partial class MultiPaxosCore
         AnswerInstall(from.Id, S.Chosen, tooOld: S.BaseLost);
     }
 
-    /// <summary>Without a word its sender would wait, and this replica lag until then.</summary>
+    /// <summary>Reports a failed installation. Otherwise the leader would keep waiting, and this replica would stay behind.</summary>
     private void OnReceiveFailed(ReceiveFailed m)
     {
         _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
@@ -110,7 +122,7 @@ internal sealed partial class MultiPaxosCore
         if (S.Role == Role.Follower && S.Leader == m.From) AnswerInstall(m.From, S.Chosen, tooOld: false);
     }
 
-    /// <summary>What it claims must be durable, an older pending write included. Who stands on a lost base claims nothing (storage.md §4.5).</summary>
+    /// <summary>Answers once all earlier writes are durable. A replica that lost its base reports slot 0 (storage.md §4.5).</summary>
     private void AnswerInstall(ReplicaId to, long upTo, bool tooOld)
     {
         var gate = _out.LastTicket;

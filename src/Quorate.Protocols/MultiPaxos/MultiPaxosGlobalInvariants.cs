@@ -6,10 +6,10 @@ namespace Quorate.Protocols.MultiPaxos;
 /// <summary>Gives <see cref="MultiPaxosGlobalInvariants"/> access to the disks of all replicas. The simulator implements it.</summary>
 internal interface IMultiPaxosWitness
 {
-    /// <summary>The log that a crash now would leave at (member, directory); null when that directory is no more.</summary>
+    /// <summary>Returns the log that would survive a crash in this member's directory, or null if the directory no longer exists.</summary>
     LogMap? DurableLog(ReplicaId id, ulong directory);
 
-    /// <summary>The promise that a crash now would leave.</summary>
+    /// <summary>Returns the promise that would survive a crash.</summary>
     Promise DurablePromise(ReplicaId id);
 }
 
@@ -23,28 +23,28 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
 
     private readonly record struct Voter(ReplicaId Id, ulong Directory);
 
-    /// <summary>One value in one ballot in one slot, and who has durably accepted it.</summary>
+    /// <summary>A value proposed in one slot and ballot, and the voters that durably accepted it.</summary>
     private sealed record Proposal(ulong Ballot, Value Value, Voter[] Votes);
 
     private readonly record struct Decision(ulong Ballot, Value Value);
 
-    private Dictionary<ulong, ConfigurationAt> _campaigns = []; // by ballot: under whose quorums it is counted
+    private Dictionary<ulong, ConfigurationAt> _campaigns = []; // the configuration that counts each ballot's votes
     private SortedSet<ulong> _led = [];
     private List<Proposal[]> _slots = [];
-    private List<Decision> _chosen = []; // Ballot 0: not yet
+    private List<Decision> _chosen = []; // ballot 0 means not chosen yet
     private long[] _delivered = new long[8]; // by replica
 
-    /// <summary>The same history, to go on by itself: for worlds that are explored in every direction.</summary>
+    /// <summary>Copies the history, so that the explorer can continue each branch independently.</summary>
     public MultiPaxosGlobalInvariants Copy() =>
         new(witness) { _campaigns = new(_campaigns), _led = new(_led), _slots = [.. _slots], _chosen = [.. _chosen], _delivered = [.. _delivered], DeliveredLast = DeliveredLast, HighestLed = HighestLed };
 
-    /// <summary>The highest slot that was ever delivered anywhere.</summary>
+    /// <summary>Gets the highest slot that any replica has delivered.</summary>
     public long DeliveredLast { get; private set; }
 
-    /// <summary>The highest ballot that anybody led.</summary>
+    /// <summary>Gets the highest ballot that has had a leader.</summary>
     public Ballot HighestLed { get; private set; }
 
-    /// <summary>What of the history can still break a promise: what was proposed, and who voted for it.</summary>
+    /// <summary>Adds the history that can still affect an invariant: the proposals and their votes.</summary>
     public void AddTo(ref Fingerprint print)
     {
         print.Add(HighestLed.Term);
@@ -66,11 +66,11 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
 
     // ---- Ballots
 
-    /// <summary>A step left a replica standing or leading. True when it leads a ballot that it did not lead before.</summary>
+    /// <summary>Checks a candidate or leader after a step. Returns true the first time that it leads this ballot.</summary>
     public bool OnCampaign(MultiPaxosState s)
     {
         ulong ballot = s.Promised.Term;
-        if (witness.DurablePromise(s.Self).Term < ballot) return false; // a crash may still undo it: nobody has heard of it yet
+        if (witness.DurablePromise(s.Self).Term < ballot) return false; // the ballot is not announced yet, and a crash may undo it
         if (!_campaigns.TryAdd(ballot, s.ActiveConfig) && s.Role == Role.Candidate)
             Invariant.That(_campaigns[ballot].Index == s.ActiveConfigSlot, "QuorumsMeet", $"{s.Self} stands in {s.Promised} under the configuration at {s.ActiveConfigSlot}, it began under {_campaigns[ballot].Index}");
         if (s.Role != Role.Leader || !_led.Add(ballot)) return false;
@@ -88,7 +88,7 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
 
     // ---- Votes
 
-    /// <summary>A replica handed an entry to its journal under this ballot, or stamped one that stood there.</summary>
+    /// <summary>Records and checks an entry that a replica wrote or restamped in this ballot.</summary>
     public void Written(ReplicaId id, long slot, ulong ballot, EntryKind kind, uint checksum)
     {
         var value = new Value(kind, checksum);
@@ -100,7 +100,7 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
         if (witness.DurablePromise(id).Term > ballot) Invariant.That(decision.Ballot != 0 && decision.Value == value, "NoVoteBelowPromise", $"{id} accepts ({slot}, {Ballot.Of(ballot)}), and has promised {Ballot.Of(witness.DurablePromise(id).Term)}"); // P1a
     }
 
-    /// <summary>It voted for what stands there in another ballot.</summary>
+    /// <summary>Records that a replica accepted a slot's existing value in another ballot.</summary>
     public void Restamped(ReplicaId id, long slot, ulong from, ulong to)
     {
         var held = Find(slot, from);
@@ -108,7 +108,7 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
         Written(id, slot, to, held!.Value.Kind, held.Value.Checksum);
     }
 
-    /// <summary>Such a vote survived: with a write quorum of them the value is chosen.</summary>
+    /// <summary>Records a durable vote. The value is chosen once a write quorum has voted for it in one ballot.</summary>
     public void Voted(ReplicaId id, ulong directory, long slot, ulong ballot)
     {
         if (Find(slot, ballot) is not { } proposal || Array.IndexOf(proposal.Votes, new Voter(id, directory)) >= 0) return;
@@ -139,14 +139,14 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
 
     // ---- Deliveries
 
-    /// <summary>A replica starts, its state as of this slot (of its snapshot).</summary>
+    /// <summary>Records that a replica started from a snapshot at this slot.</summary>
     public void Started(ReplicaId id, long slot)
     {
         if (id.Value >= _delivered.Length) Array.Resize(ref _delivered, id.Value + 8);
         _delivered[id.Value] = slot;
     }
 
-    /// <summary>A snapshot replaced a replica's state.</summary>
+    /// <summary>Records that a replica installed a snapshot, and checks that the snapshot is committed.</summary>
     public void Installed(ReplicaId id, in SnapshotIdentity snapshot)
     {
         Invariant.That(snapshot.Index > _delivered[id.Value] && DecisionAt(snapshot.Index).Ballot != 0, "DeliverInOrder", $"{id} goes from {_delivered[id.Value]} to a snapshot at {snapshot.Index}");
@@ -163,7 +163,7 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
         Invariant.That(decision.Value == new Value(kind, checksum), "StateMachineSafety", $"{id} delivers another value in {slot} than the one chosen in {Ballot.Of(decision.Ballot)}");
     }
 
-    /// <summary>Everything that a replica knows as chosen stands in its log as it was chosen.</summary>
+    /// <summary>Checks that every slot that a replica considers chosen holds the chosen value.</summary>
     public void Holds(MultiPaxosState s)
     {
         for (long slot = s.Log.First; slot <= s.Chosen; slot++)
@@ -172,7 +172,7 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
 
     // ---- Messages
 
-    /// <summary>A message leaves its replica: what it claims must survive a crash now.</summary>
+    /// <summary>Checks that everything an outgoing message claims would survive a crash.</summary>
     public void OnSend(ReplicaId from, ulong directory, ProtocolMessage message)
     {
         switch (message)
@@ -195,7 +195,7 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
         Invariant.That(log is not null && (log.BeginIndex >= slot || (log.TryTermOf(slot, out ulong stamp) && stamp >= ballot)), "PromiseDurable", $"{from} reports ({slot}, {Ballot.Of(ballot)}), its durable log ends at {log?.Last}");
     }
 
-    /// <summary>Every slot up to there holds the ballot's value, or the chosen one, and is durable.</summary>
+    /// <summary>Checks that the acknowledged slots are durable and hold this ballot's value or the chosen one.</summary>
     private void Accepted(ReplicaId from, ulong directory, long upTo, ulong ballot)
     {
         var log = witness.DurableLog(from, directory);
@@ -204,7 +204,7 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
             if (log.TryTermOf(slot, out ulong stamp) && stamp != ballot) Agrees(slot, stamp, "VoteDurable", from);
     }
 
-    /// <summary>What stands in a slot under a stamp is what is chosen there.</summary>
+    /// <summary>Checks that the value with this slot and stamp is the chosen one.</summary>
     private void Agrees(long slot, ulong stamp, string promise, ReplicaId who)
     {
         var decision = DecisionAt(slot);
@@ -212,15 +212,23 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
         Invariant.That(same, promise, $"{who} holds ({slot}, {Ballot.Of(stamp)}), which is not what was chosen in {Ballot.Of(decision.Ballot)}");
     }
 
-    /// <summary>An entry left a replica's mark, and no operator said so: a vote as high stands there again, or a snapshot holds it (storage.md §2.4).</summary>
+    /// <summary>
+    /// Checks that a damaged vote was cleared only by an equal or higher vote or a snapshot, unless by an operator (storage.md §2.4).
+    /// </summary>
     public static void OnDamageCleared(ReplicaId id, LogMap log, DamagedEntry entry) =>
         Invariant.That(log.BeginIndex >= entry.Index || (log.TryTermOf(entry.Index, out ulong stamp) && stamp >= entry.Term), "MarkTruth", $"{id} forgot that it lost its vote {entry}");
 
-    /// <summary>A replica's permission grew: when it sent what the proof echoes, nobody led a higher ballot yet (sessions.md §6.2). Both times are the world's.</summary>
+    /// <summary>
+    /// Checks an extension of the permission to serve: no higher ballot had a leader when the replica sent the proven timestamp
+    /// (sessions.md §6.2). Both times are simulation times.
+    /// </summary>
     public static void OnServePermitted(ReplicaId id, Ballot ballot, long sentAt, Ballot higher, long higherLedAt) =>
         Invariant.That(higher <= ballot || higherLedAt >= sentAt, "ServeProven", $"{id} serves by a proof of {ballot} for {sentAt}, while {higher} was led from {higherLedAt}");
 
-    /// <summary>Nobody begins to lead a higher ballot while a replica may still answer reads by its lease (paxos.md §4.6.2). One who leads a lower one late gets nothing accepted.</summary>
+    /// <summary>
+    /// Checks that no replica starts leading a higher ballot while another holds a lease (paxos.md §4.6.2). A late leader of a lower ballot
+    /// is harmless, because it cannot get a value chosen.
+    /// </summary>
     public static void Leased(MultiPaxosCore holder, Instant now, MultiPaxosState leader) =>
         Invariant.That(!holder.HoldsLeaseAt(now) || holder.State.Promised >= leader.Promised, "LeaseExclusion", $"{leader.Self} leads {leader.Promised} while {holder.State.Self} holds a lease in {holder.State.Promised}");
 }

@@ -49,7 +49,7 @@ internal static class MultiPaxosInvariants
         if (s.Role is Role.Candidate or Role.Leader) Invariant.That(s.Promised.Owner == s.Self, "BallotUnique", $"{s.Self} stands in {s.Promised}"); // PTP B1
     }
 
-    /// <summary>AcceptedBallotMonotone: per slot the stamp never falls. Looked at only when the stamps changed.</summary>
+    /// <summary>Checks AcceptedBallotMonotone, whenever the stamps have changed: a slot's stamp never decreases.</summary>
     private static void CheckStamps(MultiPaxosState s, MultiPaxosShadow shadow)
     {
         if (s.Log.Runs.SequenceEqual(shadow.Runs))
@@ -85,7 +85,7 @@ internal static class MultiPaxosInvariants
         Invariant.That(s.ConfigurationAsOf(Math.Max(s.Chosen, s.ActiveConfigSlot)).Index <= s.ActiveConfigSlot, "OnlyChosenRules", $"ruled by {s.ActiveConfigSlot}, though {s.ConfigurationAsOf(s.Chosen).Index} is chosen");
     }
 
-    /// <summary>storage.md §2.4, §4.5.</summary>
+    /// <summary>Checks the invariants for damaged entries and a lost base (storage.md §2.4, §4.5).</summary>
     private static void CheckDamaged(MultiPaxosState s)
     {
         Invariant.That(s.Damaged.Count > 0 || !s.BaseLost, "MarkHoldsTheLostBase", $"the log begins at {s.Log.BeginIndex} on nothing, and the mark is empty");

@@ -30,13 +30,13 @@ internal sealed class PrePrepare(Ballot ballot) : MultiPaxosMessage
 /// </summary>
 internal sealed class PrePrepareReply(Ballot ballot, bool granted, Ballot promised, KnownChosen chosen, bool feeds) : MultiPaxosMessage
 {
-    /// <summary>The ballot that was asked about.</summary>
+    /// <summary>The ballot of the request.</summary>
     public Ballot Ballot { get; } = ballot;
     public bool Granted { get; } = granted;
     public Ballot Promised { get; } = promised;
     public KnownChosen Chosen { get; } = chosen;
 
-    /// <summary>It can hand over what it knows as chosen: the base of its log is not lost.</summary>
+    /// <summary>Whether the sender can supply its chosen values, which it cannot if it has lost its base.</summary>
     public bool Feeds { get; } = feeds;
 }
 
@@ -49,10 +49,10 @@ internal sealed class Prepare(Ballot ballot, long from, bool more, Ballot handed
     public Ballot Ballot { get; } = ballot;
     public long From { get; } = from;
 
-    /// <summary>Goes on behind a promise whose runs did not fit into one message.</summary>
+    /// <summary>Whether this requests the next part of a promise whose ranges did not fit into one message.</summary>
     public bool More { get; } = more;
 
-    /// <summary>The ballot of a leader that hands over: nobody who follows it holds this one up.</summary>
+    /// <summary>The ballot of the leader that is handing over. Its followers ignore stickiness and leases for this request.</summary>
     public Ballot HandedOverBy { get; } = handedOverBy;
 }
 
@@ -64,17 +64,20 @@ internal sealed class Promised : MultiPaxosMessage
 {
     public required Ballot Ballot { get; init; }
 
-    /// <summary>Everything up to here is chosen, also where the log forgot it ("forgotten" is not "never accepted": paxos.md, bug 12).</summary>
+    /// <summary>The last slot known to be chosen, even if compacted, so that it does not look unaccepted (paxos.md, bug 12).</summary>
     public required KnownChosen Chosen { get; init; }
     public required bool Feeds { get; init; }
 
-    /// <summary>Where the log ends.</summary>
+    /// <summary>The last slot of the sender's log.</summary>
     public required long Last { get; init; }
 
-    /// <summary>Ascending, without gaps, from the first slot that is asked about or not known as chosen here; up to Last, or there is more.</summary>
+    /// <summary>
+    /// The accepted ranges, ascending and contiguous, from the first slot that was requested or is not known to be chosen. If they end
+    /// before Last, the report has more parts.
+    /// </summary>
     public required AcceptedRun[] Runs { get; init; }
 
-    /// <summary>The sender's run and monotone time when it wrote this.</summary>
+    /// <summary>The sender's run, followed by its monotonic timestamp for this message.</summary>
     public required ulong Run { get; init; }
     public required long SentMicros { get; init; }
 
@@ -91,7 +94,7 @@ internal sealed class Rejected(Ballot ballot, Ballot promised) : MultiPaxosMessa
 /// <summary>Requests the values of slots that a candidate lacks.</summary>
 internal sealed class Fetch(long token, long first, long last) : MultiPaxosMessage
 {
-    /// <summary>The asker's own number.</summary>
+    /// <summary>The request number, which the reply echoes.</summary>
     public long Token { get; } = token;
     public long First { get; } = first;
     public long Last { get; } = last;
@@ -102,15 +105,15 @@ internal sealed class Values : MultiPaxosMessage
 {
     public required long Token { get; init; }
 
-    /// <summary>The sender's promise: whoever marks slots as chosen by this message has promised as much.</summary>
+    /// <summary>The sender's promise. The receiver must promise at least this ballot before it treats these slots as chosen.</summary>
     public required Ballot Promised { get; init; }
     public required long First { get; init; }
     public required long Last { get; init; }
 
-    /// <summary>Slots up to here are chosen.</summary>
+    /// <summary>The last slot that the sender knows to be chosen.</summary>
     public required long Chosen { get; init; }
 
-    /// <summary>Set by the codec at the receiver, valid until it decodes again.</summary>
+    /// <summary>The received entries. They are in the codec's buffer and are valid only until it decodes again.</summary>
     public ReadOnlyMemory<StampedEntry> Entries { get; init; }
 
     public int Count => (int)(Last - First + 1);
@@ -129,30 +132,39 @@ internal sealed class Accept : MultiPaxosMessage
 {
     public required Ballot Ballot { get; init; }
 
-    /// <summary>The last slot before the entries: the receiver must have accepted everything up to it in this ballot, or know it chosen (contiguous mode, paxos.md §4.4.6).</summary>
+    /// <summary>
+    /// The slot before the first entry. The receiver must have accepted every slot up to it in this ballot, or know it to be chosen
+    /// (contiguous mode, paxos.md §4.4.6).
+    /// </summary>
     public required long Behind { get; init; }
     public required long Last { get; init; }
 
-    /// <summary>Everything up to here is chosen; the receiver follows as far as it holds this ballot's values (paxos.md §4.4.4).</summary>
+    /// <summary>The last chosen slot. The receiver adopts it only as far as it holds this ballot's values (paxos.md §4.4.4).</summary>
     public required long Chosen { get; init; }
 
-    /// <summary>What the receiver holds already, as its promise told: if its entry there has this stamp, all up to it is chosen and equal. Index 0: nothing.</summary>
+    /// <summary>A slot from the receiver's promise, or index 0. If the stamp there matches, its log is chosen up to that slot.</summary>
     public KnownChosen Known { get; init; }
 
-    /// <summary>Slots whose values the receiver holds already, under the ballots that they were found with in phase 1: it votes for them anew, no bytes travel (paxos.md §4.3.5).</summary>
+    /// <summary>
+    /// The slots that the receiver already holds from the ballots that phase 1 found. It accepts them again in this ballot, so their values
+    /// are not resent (paxos.md §4.3.5).
+    /// </summary>
     public AcceptedRun[] Restamped { get; init; } = [];
 
-    /// <summary>The leader's newest round: an own, increasing number, echoed in the reply.</summary>
+    /// <summary>The leader's latest round, an increasing number that the reply echoes.</summary>
     public required long Round { get; init; }
 
-    /// <summary>The leader heard a write quorum lately. Whoever hears that it did not looks for another (paxos.md §7.10).</summary>
+    /// <summary>Whether a write quorum replied recently. If not, the receiver looks for a new leader (paxos.md §7.10).</summary>
     public required bool Connected { get; init; }
 
-    /// <summary>The newest send time of this very receiver (in its clock, in its life <see cref="ProvenLife"/>) that is proven to lie before a moment at which this leader led; 0 for none (sessions.md §6.2).</summary>
+    /// <summary>
+    /// The receiver's latest timestamp (on its own clock, in incarnation <see cref="ProvenLife"/>) after which the sender is proven to have
+    /// been the leader, or 0 (sessions.md §6.2).
+    /// </summary>
     public required long ProvenMicros { get; init; }
     public required ulong ProvenLife { get; init; }
 
-    /// <summary>Set by the codec at the receiver, valid until it decodes again (a step allocates nothing but its messages).</summary>
+    /// <summary>The received entries. To avoid allocation, they are in the codec's buffer, valid until it decodes again.</summary>
     public ReadOnlyMemory<StampedEntry> Entries { get; init; }
 
     public long First => Behind + 1;
@@ -168,19 +180,19 @@ internal sealed class Accepted : MultiPaxosMessage
     public required Ballot Ballot { get; init; }
     public required long UpTo { get; init; }
 
-    /// <summary>The Accept's <see cref="Accept.Behind"/> when that was more than is held here: nothing of it was taken. 0: taken.</summary>
+    /// <summary>The <see cref="Accept.Behind"/> of an Accept that was refused because it would leave a hole, or 0.</summary>
     public long Missed { get; init; }
 
-    /// <summary>The newest configuration that is durably known as chosen here.</summary>
+    /// <summary>The slot of the latest configuration that the sender durably knows to be chosen.</summary>
     public required long Ruling { get; init; }
 
-    /// <summary>Echo of the Accept's round.</summary>
+    /// <summary>The round of the Accept that this message answers.</summary>
     public required long Round { get; init; }
 
-    /// <summary>For so long from the receipt on nobody else is promised anything (paxos.md §4.6.2); 0: no lease.</summary>
+    /// <summary>How long from receipt of the Accept the sender promises nothing to others, or 0 (paxos.md §4.6.2).</summary>
     public long LeaseMicros { get; init; }
 
-    /// <summary>The replier's run and monotone time when it wrote this.</summary>
+    /// <summary>The sender's run, followed by its monotonic timestamp for this message.</summary>
     public required ulong Run { get; init; }
     public required long SentMicros { get; init; }
 }
@@ -191,10 +203,10 @@ internal sealed class Accepted : MultiPaxosMessage
 /// </summary>
 internal sealed class Install(Ballot ballot, ConfigurationAt configuration, BodyHandle body) : BodyMessage(body)
 {
-    /// <summary>What the sender has promised.</summary>
+    /// <summary>The sender's promised ballot.</summary>
     public Ballot Ballot { get; } = ballot;
 
-    /// <summary>The configuration as of the snapshot, not the latest.</summary>
+    /// <summary>The configuration at the snapshot's index, which may not be the latest.</summary>
     public ConfigurationAt Configuration { get; } = configuration;
 }
 
@@ -209,7 +221,7 @@ internal sealed class Installed(Ballot ballot, long upTo, ulong run, long sentMi
     public ulong Run { get; } = run;
     public long SentMicros { get; } = sentMicros;
 
-    /// <summary>It lies below what the replier's log begins on, which is lost: the next one may not (storage.md §4.5).</summary>
+    /// <summary>Whether the snapshot is older than the sender's lost base, so that a newer one is needed (storage.md §4.5).</summary>
     public bool TooOld { get; } = tooOld;
 }
 
@@ -222,7 +234,9 @@ internal sealed class HandOver(Ballot ballot) : MultiPaxosMessage
 /// <summary>Requests a read index for linearizable reads at the sender.</summary>
 internal sealed class ReadIndex(ulong life, long token) : MultiPaxosMessage
 {
-    /// <summary>The asker's life (<see cref="MultiPaxosState.Incarnation"/>) and its own number: an answer to an earlier life's question is nobody's.</summary>
+    /// <summary>
+    /// The sender's <see cref="MultiPaxosState.Incarnation"/>, then its request number. Replies to earlier ones are ignored.
+    /// </summary>
     public ulong Life { get; } = life;
     public long Token { get; } = token;
 }

@@ -5,7 +5,10 @@ namespace Quorate.Protocols.MultiPaxos;
 /// <summary>The immutable description of its log that an acceptor sent with a promise.</summary>
 internal sealed record Report(ReplicaId From, ulong Directory, ulong Run, KnownChosen Chosen, bool Feeds, long Last, AcceptedRun[] Runs)
 {
-    /// <summary>The stretch that a slot stands in; false where nothing was accepted. <paramref name="until"/>: up to here the answer stays the same.</summary>
+    /// <summary>
+    /// Finds the range that contains a slot, or returns false if nothing was accepted there. The result is the same for every slot up to
+    /// <paramref name="until"/>.
+    /// </summary>
     public bool TryRunAt(long slot, out AcceptedRun run, out long until)
     {
         int low = 0, high = Runs.Length - 1;
@@ -37,7 +40,7 @@ internal readonly record struct Choice(long First, long Last, ulong Ballot, Repl
 /// </summary>
 internal static class OpenRange
 {
-    /// <summary>Null while some slot cannot be judged: more promises are needed.</summary>
+    /// <summary>Selects the values for the open slots, or returns null if some slot needs more promises.</summary>
     public static List<Choice>? Choose(ClusterConfiguration configuration, IReadOnlyList<Report> reports, ReplicaId self, long from)
     {
         if (!Suffice(configuration, reports, long.MaxValue, 0)) return null;
@@ -58,7 +61,7 @@ internal static class OpenRange
         return choices;
     }
 
-    /// <summary>From this slot on, as far as every report stays the same. The own bytes are taken where they are as good as another's.</summary>
+    /// <summary>Selects the value for a slot and those after it with the same reports. On a tie, the local copy is preferred.</summary>
     private static Choice ChooseAt(IReadOnlyList<Report> reports, ReplicaId self, long slot, long max)
     {
         ulong best = 0;
@@ -78,7 +81,7 @@ internal static class OpenRange
     }
 
 #if MUTANTS
-    /// <summary>Planted bug 5 of paxos.md: the most frequent value instead of the highest ballot's.</summary>
+    /// <summary>Implements planted bug 5 of paxos.md: selects the most frequent value instead of the highest ballot's.</summary>
     private static (ulong Ballot, ReplicaId Holder) MaxReported(IReadOnlyList<Report> reports, long slot, ulong best, ReplicaId holder)
     {
         int max = 1;
@@ -97,7 +100,7 @@ internal static class OpenRange
 #endif
         QuorumSystem.Reached(configuration, QuorumPhase.Election, new PromiseValues(reports, slot, best)) >= 1;
 
-    /// <summary>What another directory of the same member promised or accepted is nobody's (storage.md §6.3).</summary>
+    /// <summary>Compares directories. Promises and votes from a member's other directories do not count (storage.md §6.3).</summary>
     internal static bool SameDirectory(ulong counted, ulong configured) => counted == configured
 #if MUTANTS
         || Mutants.On(Mutant.SlotsDirectoryIgnored)

@@ -16,7 +16,7 @@ internal enum PeerMode : byte
     Snapshot,
 }
 
-/// <summary>A leader's record of one peer. Invariant while entries are streamed: 0 &lt;= Match &lt; Next &lt;= Tip + 1.</summary>
+/// <summary>A leader's record of one peer. Invariant while entries are streamed: 0 &lt;= Match &lt; Next &lt;= LastProposed + 1.</summary>
 internal sealed class PeerProgress(ReplicaId id, ulong directory) : PeerWindow(id)
 {
     /// <summary>The peer's data directory according to the configuration. Messages from any other directory are ignored.</summary>

@@ -9,13 +9,13 @@ internal struct Acceptor
     public Ballot Promised;
     public Ballot Accepted;
 
-    /// <summary>Of the vote; empty where <see cref="Accepted"/> is none.</summary>
+    /// <summary>The accepted value, which is empty if <see cref="Accepted"/> is none.</summary>
     public Payload Value;
 
-    /// <summary>Phase 1b: nothing above was promised. The same ballot is answered again, for the first answer may be lost.</summary>
+    /// <summary>Phase 1b: returns whether no higher ballot was promised. A repeat is allowed, because replies may be lost.</summary>
     public readonly bool MayPromise(Ballot ballot) => ballot >= Promised;
 
-    /// <summary>Phase 2b: P1a, it has not promised otherwise.</summary>
+    /// <summary>Phase 2b: returns whether no higher ballot was promised (P1a).</summary>
     public readonly bool MayAccept(Ballot ballot)
     {
 #if MUTANTS
@@ -24,7 +24,10 @@ internal struct Acceptor
         return ballot >= Promised;
     }
 
-    /// <summary>The vote raises the promise too, though no Prepare of that ballot was ever seen here (paxos.md, bug 3). With <paramref name="next"/>, it promises that one along with the vote (CAS §2.2.1).</summary>
+    /// <summary>
+    /// Accepts a value. This also raises the promise, even if no Prepare for the ballot was received (paxos.md, bug 3). If
+    /// <paramref name="next"/> is given, that ballot is promised together with the vote (CAS §2.2.1).
+    /// </summary>
     public void Vote(Ballot ballot, in Payload value, Ballot next = default)
     {
         Accepted = ballot;
@@ -43,7 +46,7 @@ internal struct Acceptor
         into.Sized(Value.Span);
     }
 
-    /// <summary>Fails the reader on what is no acceptor's record.</summary>
+    /// <summary>Reads an acceptor's record, and fails the reader if it is invalid.</summary>
     public static Acceptor Read(ref ByteReader from)
     {
         var acceptor = new Acceptor { Promised = Ballot.Read(ref from), Accepted = Ballot.Read(ref from) };

@@ -6,23 +6,23 @@ namespace Quorate.Protocols.Paxos;
 /// </summary>
 internal readonly record struct Ballot(long Round, ReplicaId Owner) : IComparable<Ballot>
 {
-    /// <summary>Rounds stay below this, so that <see cref="Number"/> is one positive number. Nobody comes near it by counting.</summary>
+    /// <summary>The limit that keeps <see cref="Number"/> positive. Incrementing the round never comes near it.</summary>
     public const long MaxRound = 1L << 54;
 
     public static Ballot None => default;
 
     public bool IsNone => Round == 0;
 
-    /// <summary>The ballot as one number of the same order.</summary>
+    /// <summary>Gets the ballot as a single number with the same ordering.</summary>
     public long Number => (Round << 8) | Owner.Value;
 
-    /// <summary>The lowest ballot of <paramref name="owner"/> above every round up to <paramref name="round"/>.</summary>
+    /// <summary>Returns the lowest ballot of <paramref name="owner"/> in a round above <paramref name="round"/>.</summary>
     public static Ballot Above(long round, ReplicaId owner) => new(round + 1, owner);
 
-    /// <summary>The same for the host and the journal, to whom a ballot is a term.</summary>
+    /// <summary>Gets the ballot as a term, which is how the host and the journal represent it.</summary>
     public ulong Term => (ulong)Number;
 
-    /// <summary>The ballot that a term names.</summary>
+    /// <summary>Converts a term to a ballot.</summary>
     public static Ballot Of(ulong term) => new((long)(term >> 8), new ReplicaId((byte)term));
 
     public int CompareTo(Ballot other) => Number.CompareTo(other.Number);
@@ -38,7 +38,7 @@ internal readonly record struct Ballot(long Round, ReplicaId Owner) : IComparabl
         into.Byte(Owner.Value);
     }
 
-    /// <summary>Fails the reader on what is no ballot.</summary>
+    /// <summary>Reads a ballot, and fails the reader if it is invalid.</summary>
     public static Ballot Read(ref ByteReader from)
     {
         var ballot = new Ballot(from.Int64(), new ReplicaId(from.Byte()));

@@ -27,7 +27,7 @@ internal sealed class PaxosCore : IProtocolCore
         _shadow = other._shadow.Copy();
     }
 
-    /// <summary>For invariants and tests: to be read, never written.</summary>
+    /// <summary>Gets the state for invariant checks and tests. Callers must not modify it.</summary>
     public PaxosState State => S;
 
     public ClusterConfiguration Configuration => S.Configuration;
@@ -37,7 +37,7 @@ internal sealed class PaxosCore : IProtocolCore
 
     public ReplicaStatus StatusAt(Instant now) => new(Role.Peer, 0, ReplicaId.None, S.IsChosen ? 0 : int.MaxValue, Instant.Never, S.Log.Last, S.Log.Last, 0);
 
-    // ---- The five inputs
+    // ---- Inputs
 
     public void Start(Instant now, Recovered recovered, Outbox outbox)
     {
@@ -53,7 +53,7 @@ internal sealed class PaxosCore : IProtocolCore
             S.Acceptor = Acceptor.Read(ref r);
             Invariant.That(r.Ok && r.AtEnd, "RecordsReadable", "an own record is none of Paxos's");
         }
-        // Rule 1: the next ballot stands above the recovered promise, and none left before its own promise was durable (paxos.md §2).
+        // Rule 1: start above the recovered promise. No ballot was sent before the local promise for it was durable (paxos.md §2).
         S.RoundSeen = S.Acceptor.Promised.Round;
         Mutants.Swap(Mutant.PaxosBallotReusedAfterRestart, ref S.RoundSeen, 0);
         SendToOthers(new Learn(), Ticket.None);
@@ -74,8 +74,9 @@ internal sealed class PaxosCore : IProtocolCore
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
     {
         _out = outbox;
-        if (message is not PaxosMessage m || !S.Configuration.IsVoter(from.Id, from.Directory)) return; // hints are not needed; only the configuration's own directories count
-        // A round near the end of the numbers would end the system: what jumps is not believed (paxos.md §2.4).
+        // Host messages are not needed, and only the configured directories count.
+        if (message is not PaxosMessage m || !S.Configuration.IsVoter(from.Id, from.Directory)) return;
+        // Ignore an implausible jump, because a round near the maximum would leave no rounds for any proposer (paxos.md §2.4).
         if (m.Ballot.Round > S.RoundSeen + Limits.MaxRoundJump) return;
         S.RoundSeen = Math.Max(S.RoundSeen, m.Ballot.Round);
         switch (message)
@@ -97,8 +98,8 @@ internal sealed class PaxosCore : IProtocolCore
         Deliver();
         if (S.OwnTicket.IsNone || S.OwnTicket > upTo) return;
         S.OwnTicket = Ticket.None;
-        // Rule 7: the proposer's own promise and vote are like any other's: through its acceptor, counted when durable.
-        // A promise that was overtaken meanwhile says nothing any more: it would report a vote above its own ballot.
+        // Rule 7: the proposer's own promise and vote go through its acceptor and count when they are durable. A promise that has since
+        // been superseded is ignored, because it could report a vote above its own ballot.
         if (S.Phase == ProposerPhase.Preparing && S.Acceptor.Promised == S.Ballot) OnPromised(S.Self, new Promised(S.Ballot, S.Acceptor.Accepted, S.Acceptor.Value), now);
         else if (S.Phase == ProposerPhase.Accepting) OnAccepted(S.Self, S.Ballot);
     }
@@ -108,7 +109,7 @@ internal sealed class PaxosCore : IProtocolCore
         _out = outbox;
         if (now.Micros < S.Deadline) return;
         if (S.Phase == ProposerPhase.Waiting || _options.BackoffMinMicros == 0) BeginBallot(now);
-        else AbandonBallot(now); // a time-out leaves the outcome unknown: the retry goes through phase 1 with a new ballot (rule 6)
+        else AbandonBallot(now); // the outcome is unknown after a timeout, so retry from phase 1 with a new ballot (rule 6)
     }
 
     // ---- Proposer
@@ -134,7 +135,7 @@ internal sealed class PaxosCore : IProtocolCore
     {
         bool counts = S.Phase == ProposerPhase.Preparing && m.Ballot == S.Ballot;
         Mutants.Swap(Mutant.PaxosStalePromiseCounted, ref counts, S.Phase == ProposerPhase.Preparing && m.Ballot.Owner == S.Self);
-        if (!counts) return; // rule 3: of its current ballot and phase only (bug 6)
+        if (!counts) return; // rule 3: only replies for the current ballot and phase count (bug 6)
         S.Promises.Add(from, m.Accepted, m.Value);
         if (S.Promises.Count < Quorum) return;
         S.Phase = ProposerPhase.Accepting;
@@ -160,7 +161,7 @@ internal sealed class PaxosCore : IProtocolCore
         if (m.Ballot == S.Ballot && S.Phase is ProposerPhase.Preparing or ProposerPhase.Accepting) AbandonBallot(now);
     }
 
-    /// <summary>Rule 6: a random wait, from a width that doubles, so that of two duellists one gets through (paxos.md §4.8).</summary>
+    /// <summary>Rule 6: backs off for a random time from a doubling range, so that one dueling proposer wins (paxos.md §4.8).</summary>
     private void AbandonBallot(Instant now)
     {
         S.Phase = ProposerPhase.Waiting;
@@ -249,7 +250,7 @@ internal sealed class PaxosCore : IProtocolCore
         AnswerAll();
     }
 
-    /// <summary>Rule 8: "decided", or "another value was": never "not chosen".</summary>
+    /// <summary>Rule 8: answers each pending proposal with "decided" or "another value was chosen", never just "not chosen".</summary>
     private void AnswerAll()
     {
         foreach (var (id, value) in S.Pending)
@@ -281,7 +282,10 @@ internal sealed class PaxosCore : IProtocolCore
             if (m.Voter && m.Id != S.Self) _out.Send(m.Id, message, after);
     }
 
-    /// <summary>The deadline as armed or not, tickets relative to the durable mark, no generator state (DESIGN §3). Ballots name members, so that members are not interchangeable here.</summary>
+    /// <summary>
+    /// Adds the canonical state to a fingerprint (DESIGN §3): whether the deadline is set, tickets relative to the last durable one, and no
+    /// random state. Members are not interchangeable, because ballots contain their ids.
+    /// </summary>
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
     {
         print.Add((ulong)S.Self.Value);

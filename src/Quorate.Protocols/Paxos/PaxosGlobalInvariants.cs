@@ -5,7 +5,7 @@ namespace Quorate.Protocols.Paxos;
 /// <summary>Gives the invariant checker access to the durable state of simulated replicas.</summary>
 internal interface IPaxosWitness
 {
-    /// <summary>The acceptor's record that a crash now would leave.</summary>
+    /// <summary>Returns the acceptor's record that would survive a crash.</summary>
     Acceptor DurableAcceptor(ReplicaId id);
 }
 
@@ -20,10 +20,10 @@ internal sealed class PaxosGlobalInvariants(IPaxosWitness witness, int voters)
     private readonly SortedDictionary<ReplicaId, Ballot> _promised = [];
     private Ballot _chosenIn;
 
-    /// <summary>A value was chosen: a quorum's votes of one ballot were durable, whether anybody knows it or not.</summary>
+    /// <summary>Gets the value that a quorum durably accepted in one ballot, even if no replica knows it yet, or null.</summary>
     public Payload? Chosen { get; private set; }
 
-    /// <summary>A message leaves its replica.</summary>
+    /// <summary>Checks a message when a replica sends it.</summary>
     public void OnSend(ReplicaId from, ProtocolMessage message)
     {
         switch (message)
@@ -56,7 +56,7 @@ internal sealed class PaxosGlobalInvariants(IPaxosWitness witness, int voters)
     private void OnVoteSent(ReplicaId from, Ballot ballot) =>
         Invariant.That(witness.DurableAcceptor(from).Accepted >= ballot, "VoteDurable", $"{from} votes in {ballot}, durable is {witness.DurableAcceptor(from).Accepted}"); // bug 21
 
-    /// <summary>An acceptor's record became durable: its vote is a fact from here on, whether anybody hears of it or not.</summary>
+    /// <summary>Records an acceptor's durable vote, which counts from now on even if no other replica learns of it.</summary>
     public void Recorded(ReplicaId from, in Acceptor record)
     {
         var ballot = record.Accepted;

@@ -20,7 +20,7 @@ internal static class PaxosInvariants
         if (s.Phase == ProposerPhase.Accepting) Invariant.That(s.Promises.Count >= Quorums.Majorities.Of(s.Configuration.VoterCount), "P2c", $"proposes after {s.Promises.Count} promises");
     }
 
-    /// <summary>Of one acceptor, against what it was.</summary>
+    /// <summary>Checks one acceptor against its previous promised and accepted ballots.</summary>
     public static void CheckAcceptor(in Acceptor now, Ballot promised, Ballot accepted, string where)
     {
         Invariant.That(now.Promised >= promised, "PromisedMonotone", $"{where} promised {promised}, then {now.Promised}"); // P1a

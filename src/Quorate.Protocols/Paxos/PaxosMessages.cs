@@ -31,7 +31,7 @@ internal sealed class Rejected(Ballot ballot, Ballot promised) : PaxosMessage(ba
     public Ballot Promised { get; } = promised;
 }
 
-/// <summary>A quorum voted for this value in this ballot.</summary>
+/// <summary>Announces that a quorum accepted this value in this ballot.</summary>
 internal sealed class Chosen(Ballot ballot, Payload value) : PaxosMessage(ballot)
 {
     public Payload Value { get; } = value;

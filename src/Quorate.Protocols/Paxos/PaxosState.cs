@@ -5,13 +5,13 @@ internal enum ProposerPhase : byte
 {
     Idle,
 
-    /// <summary>Waits for promises.</summary>
+    /// <summary>The proposer is waiting for promises.</summary>
     Preparing,
 
-    /// <summary>Waits for votes.</summary>
+    /// <summary>The proposer is waiting for votes.</summary>
     Accepting,
 
-    /// <summary>Lost its ballot and waits before the next.</summary>
+    /// <summary>The proposer is backing off after a failed ballot.</summary>
     Waiting,
 }
 
@@ -25,11 +25,11 @@ internal sealed class PaxosState
     public Ticket Durable;
     public Prng Rng;
 
-    // ---- Acceptor, durable (its newest record in the own log)
+    // ---- Acceptor, durable (the latest record in the local log)
     public Acceptor Acceptor;
     public Ticket RecordTicket;
 
-    /// <summary>Own records that are not durable yet.</summary>
+    /// <summary>The local records that are not durable yet.</summary>
     public List<(Ticket Ticket, long Index)> Written = [];
 
     // ---- Proposer, volatile
@@ -40,11 +40,11 @@ internal sealed class PaxosState
     public PromiseTally Promises = new();
     public VoteTally Votes = new();
     public Payload Proposed = Payload.Empty;
-    public Ticket OwnTicket; // the own promise or vote of this phase counts when this one is durable
+    public Ticket OwnTicket; // the proposer's own promise or vote in this phase counts once this ticket is durable
     public long Deadline = Instant.Never;
     public long Backoff;
 
-    // ---- Learner, volatile: may be learnt again
+    // ---- Learner, volatile (the chosen value can be learned again)
     public bool IsChosen;
     public Payload Chosen = Payload.Empty;
 

@@ -15,16 +15,16 @@ internal sealed class PromiseTally
 
     public IReadOnlyList<PromiseGiven> Given => _given;
 
-    /// <summary>The highest ballot that anybody voted in; none: the proposer is free.</summary>
+    /// <summary>Gets the highest accepted ballot reported. If there is none, the proposer may propose any value.</summary>
     public Ballot Highest { get; private set; }
 
-    /// <summary>Its value.</summary>
+    /// <summary>Gets the value accepted in that ballot.</summary>
     public Payload Value { get; private set; } = Payload.Empty;
 
-    /// <summary>Everybody so far reported one and the same ballot: of a quorum that says that its value is chosen (paxos.md §3.4).</summary>
+    /// <summary>Gets whether all promises report the same accepted ballot. If a quorum does, its value is chosen (paxos.md §3.4).</summary>
     public bool Agrees { get; private set; } = true;
 
-    /// <summary>Counts each acceptor once; false when it was counted already.</summary>
+    /// <summary>Adds a promise, or returns false if this acceptor was already counted.</summary>
     public bool Add(ReplicaId from, Ballot accepted, in Payload value)
     {
 #if MUTANTS
@@ -62,7 +62,7 @@ internal sealed class PromiseTally
     }
 
 #if MUTANTS
-    /// <summary>Planted bug 5 of paxos.md: the most frequent value instead of the highest ballot's.</summary>
+    /// <summary>Implements planted bug 5 of paxos.md: selects the most frequent value instead of the highest ballot's.</summary>
     private void CountValues()
     {
         int max = 0;

@@ -68,7 +68,7 @@ internal sealed class CatalogedViews : IViewRules
 
     public ulong DirectoryOf(ReadOnlySpan<byte> row, ReplicaId member) => Read(row).IncarnationOf(member).Directory;
 
-    /// <summary>Who has a seat is the catalogue's own decision, and a loss an operator's.</summary>
+    /// <summary>Returns whether a replica may send this request. Only the catalog assigns replicas, and operators accept losses.</summary>
     private static bool IsOfReplicas(ViewRequestKind kind) =>
         kind is not (ViewRequestKind.Admit or ViewRequestKind.Dismiss or ViewRequestKind.AcceptLoss);
 

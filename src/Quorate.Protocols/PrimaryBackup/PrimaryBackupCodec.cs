@@ -128,7 +128,7 @@ internal sealed class PrimaryBackupCodec(int maxEntryBytes = Limits.MaxEntryByte
         return reply.Result is >= AppendResult.Holds and <= AppendResult.TooOld ? reply : null;
     }
 
-    /// <summary>The body's identity as the primary named it; the token and the length as the receiver's host holds them.</summary>
+    /// <summary>Takes the snapshot's identity from the message, and the body's token and length from the receiving host.</summary>
     private static InstallSnapshot? ReadInstall(ref ByteReader r, BodyHandle body)
     {
         ulong term = r.UInt64();

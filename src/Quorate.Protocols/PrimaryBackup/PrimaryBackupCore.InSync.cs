@@ -4,8 +4,8 @@ namespace Quorate.Protocols.PrimaryBackup;
 internal sealed partial class PrimaryBackupCore
 {
     /// <summary>
-    /// The maximal set: whoever is in sync by the newest row, a removal asked for or not; and whoever may be by now, because it was asked
-    /// for.
+    /// Marks the peers that commits wait for (the maximal set): those in sync in the latest view, even if their removal was requested, and
+    /// any whose addition was requested and may already have been granted.
     /// </summary>
     private void CountPeers()
     {
@@ -24,7 +24,7 @@ internal sealed partial class PrimaryBackupCore
         }
     }
 
-    /// <summary>Looked at with every beacon.</summary>
+    /// <summary>Requests the removal of a lagging peer or the addition of one that has caught up. It runs at every heartbeat.</summary>
     private void MaintainInSyncSet()
     {
         if (S.DurableIndex >= S.DiskMarkIndex) (S.DiskMarkIndex, S.DiskMarkAt) = (S.Log.Last, S.CountedNow);
@@ -39,7 +39,7 @@ internal sealed partial class PrimaryBackupCore
             Change(ViewRequestKind.Remove, p);
             return;
         }
-        // A lease may hold that a newcomer promised nothing for: it could take over and wait for none (§5.2, race 23).
+        // An earlier primary's lease may still be valid. A new backup never granted it and could take over without waiting (§5.2, race 23).
         bool waits = S.LastNow < S.GrantUntil;
         Mutants.Swap(Mutant.GrowsWhileWaiting, ref waits, false);
         if (waits || !S.HandoverTarget.IsNone) return;
@@ -59,7 +59,7 @@ internal sealed partial class PrimaryBackupCore
         AdvanceCommit();
     }
 
-    /// <summary>Silence, or nothing made durable for long: beacons that flow on say nothing of a disk that hangs (race 22).</summary>
+    /// <summary>Returns whether a peer is silent or its disk has lagged too long. Heartbeats can hide a hung disk (race 22).</summary>
     private bool Lags(PeerProgress p)
     {
         bool behind = S.CountedNow - p.CaughtUpAt >= _options.LagMicros;
@@ -67,7 +67,7 @@ internal sealed partial class PrimaryBackupCore
         return behind || S.CountedNow - p.Contact >= _options.SilenceMicros;
     }
 
-    /// <summary>Nothing is committed without the primary's own disk. Somebody else is to order while it hangs (race 22).</summary>
+    /// <summary>Gets whether the local disk is stalled. That blocks commits, so another replica should take over (race 22).</summary>
     private bool IsLocalDiskStalled
     {
         get
@@ -79,8 +79,8 @@ internal sealed partial class PrimaryBackupCore
     }
 
     /// <summary>
-    /// It holds all that is committed, as far as this primary can know: its whole inheritance. From the question on nothing is committed
-    /// without it.
+    /// Returns whether a peer may join the in-sync set: it holds every entry that may be committed, including all that this primary
+    /// inherited. From the moment of the request, nothing is committed without it.
     /// </summary>
     private bool MayJoin(PeerProgress p)
     {
@@ -91,7 +91,7 @@ internal sealed partial class PrimaryBackupCore
 
     private bool HasRecentContact(PeerProgress p) => S.CountedNow - p.Contact < _options.SilenceMicros;
 
-    /// <summary>The end of the log at the time when the peer last was caught up with what was the end then.</summary>
+    /// <summary>Updates the time at which the primary's log ended at a position that the peer has now reached.</summary>
     private void MeasureLag(PeerProgress p)
     {
         if (p.Match >= S.Log.Last) p.CaughtUpAt = S.CountedNow;

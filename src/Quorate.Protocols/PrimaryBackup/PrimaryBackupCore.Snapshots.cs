@@ -12,7 +12,7 @@ internal sealed partial class PrimaryBackupCore
 
     private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
     {
-        // Overtaken by an installed one, told again though the log begins there already, or of a state that is read by nobody.
+        // Ignore a snapshot that was superseded by an installed one, was already reported, or was taken from state that is now lost.
         if (snapshot.Index < S.Snapshot.Index || snapshot.Index <= S.Log.BeginIndex || S.NeedsState) return;
         bool sound = snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term);
         Invariant.That(sound, "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log");
@@ -21,8 +21,8 @@ internal sealed partial class PrimaryBackupCore
     }
 
     /// <summary>
-    /// The log begins TrailingBytes behind the snapshot, for peers that lag; and not above what a peer that is being sent a snapshot
-    /// needs next, or the loop never ends.
+    /// Compacts the log, keeping TrailingBytes before the snapshot for slow peers. It also keeps, up to a limit, the entries that a peer
+    /// needs after a snapshot in transit; otherwise that peer would need one snapshot after another.
     /// </summary>
     private void Compact(long keepFrom)
     {
@@ -35,7 +35,7 @@ internal sealed partial class PrimaryBackupCore
         _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
     }
 
-    /// <summary>The smallest begin that leaves at most so many payload bytes behind an index.</summary>
+    /// <summary>Returns the lowest log start that keeps at most this many payload bytes up to the index.</summary>
     private long TrailingBegin(long index, long bytes)
     {
         long low = S.Log.BeginIndex, high = index;
@@ -48,11 +48,11 @@ internal sealed partial class PrimaryBackupCore
         return low;
     }
 
-    // ---- At the primary
+    // ---- Sender
 
     private bool RequiresSnapshot(PeerProgress p) => p.Next - 1 < S.Log.BeginIndex || p.NeedsSnapshot;
 
-    /// <summary>Somebody's state is lost or not the group's, and none is stored that helps it: one is made, due or not.</summary>
+    /// <summary>Returns whether a new snapshot is needed now, because no stored one can restore a peer's lost or diverged state.</summary>
     private bool WantsSnapshot()
     {
         if (!S.TermIsOpen) return false;
@@ -62,8 +62,8 @@ internal sealed partial class PrimaryBackupCore
     }
 
     /// <summary>
-    /// One at a time to a peer; beacons go on meanwhile. The host streams the body that it holds under this identity, and tells
-    /// Undelivered when that fails.
+    /// Sends the stored snapshot, one at a time per peer, while heartbeats continue. The host streams the body and reports Undelivered if
+    /// that fails.
     /// </summary>
     private void SendSnapshot(PeerProgress p)
     {
@@ -75,7 +75,7 @@ internal sealed partial class PrimaryBackupCore
         _out.Log("snapshot to, at", p.Id.Value, S.Snapshot.Index);
     }
 
-    // ---- At who gets it
+    // ---- Receiver
 
     private void OnInstallSnapshot(Sender from, InstallSnapshot m)
     {
@@ -83,11 +83,11 @@ internal sealed partial class PrimaryBackupCore
         var snapshot = m.Body.Snapshot;
         if (S.NeedsState && snapshot.Index < S.Log.BeginIndex)
         {
-            _out.Send(from.Id, NewReply(AppendResult.TooOld, 0)); // the begin of a log never falls
+            _out.Send(from.Id, NewReply(AppendResult.TooOld, 0)); // the start of a log never moves backward
             return;
         }
         if (S.NeedsState || snapshot.Index > S.Commit) Install(m);
-        // What it claims must be durable, an older pending write included.
+        // The reported index must be durable, so also wait for earlier pending writes.
         long match = S.MayLose ? snapshot.Index : Math.Max(snapshot.Index, S.Commit);
         var gate = S.Spans.Covering(match);
         if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
@@ -102,10 +102,7 @@ internal sealed partial class PrimaryBackupCore
             _out.Send(m.From, NewReply(AppendResult.NotStored, 0));
     }
 
-    /// <summary>
-    /// The snapshot in the place of the state. The log above it stays only where it agrees with the snapshot, and nothing delivered was
-    /// lost.
-    /// </summary>
+    /// <summary>Installs a snapshot. Later entries are kept only if the log matches it and no delivered entry was lost.</summary>
     private void Install(InstallSnapshot m)
     {
         var snapshot = m.Body.Snapshot;
@@ -115,7 +112,7 @@ internal sealed partial class PrimaryBackupCore
         if (keepTail) S.Log.BeginAt(snapshot.Index);
         else S.Log.Reset(snapshot.Index, snapshot.Term);
         S.Spans.Clear();
-        S.Spans.Add(new WriteSpan(1, S.Log.Last, ticket)); // until the switch is durable nothing here is: a crash leaves the old log
+        S.Spans.Add(new WriteSpan(1, S.Log.Last, ticket)); // nothing is durable until the switch is: a crash restores the old log
         S.Snapshot = snapshot;
         S.NeedsState = false;
         S.Commit = S.Applied = snapshot.Index;

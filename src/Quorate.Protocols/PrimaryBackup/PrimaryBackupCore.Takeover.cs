@@ -5,12 +5,12 @@ internal sealed partial class PrimaryBackupCore
 {
     // ---- Taking over
 
-    /// <summary>The whole log is kept, committed or not: every entry in it may have been answered.</summary>
+    /// <summary>Becomes the primary. The whole log is kept, because any entry in it may have been acknowledged to a client.</summary>
     private void TakeOver()
     {
         if (S.IsPrimary) S.Reads.RefusePending(_out);
         S.Role = ReplicaRole.Primary;
-        if (S.View.Released) S.GrantUntil = 0; // its predecessor had waited for all older leases, and gave its own up
+        if (S.View.Released) S.GrantUntil = 0; // the previous primary waited out all older leases and released its own
         Mutants.Swap(Mutant.GrantForgottenInNewTerm, ref S.GrantUntil, 0);
         S.Reads.BeginLeadership();
         S.Peers = [];
@@ -31,12 +31,12 @@ internal sealed partial class PrimaryBackupCore
     }
 
     /// <summary>
-    /// Until this entry is committed nothing is delivered and no read answered. It says whether it raises the epoch: not where one
-    /// replica is all there is (sessions.md §3.3).
+    /// Appends the term's first entry. Nothing is delivered and no read is answered until it is committed. It raises the epoch unless this
+    /// is the only replica and there is no loss to report (sessions.md §3.3).
     /// </summary>
     private void OpenTerm()
     {
-        bool tellsLoss = S.Log.LastTerm < S.View.LossTerm; // else it stands in the log already
+        bool tellsLoss = S.Log.LastTerm < S.View.LossTerm; // otherwise the log already records the loss
         S.TermStart = S.Log.Last + 1;
         byte raises = tellsLoss || S.Peers.Length > 0 ? (byte)1 : (byte)0;
         AppendEntry(new Entry(EntryKind.TermOpened, tellsLoss ? LossTold() : Payload.Of([raises])));
@@ -46,7 +46,9 @@ internal sealed partial class PrimaryBackupCore
         Broadcast();
     }
 
-    /// <summary>Sessions must know that something may be lost: what is held by them may be somebody else's (sessions.md §3.3).</summary>
+    /// <summary>
+    /// Builds a first entry that reports a possible loss, because what a session holds may now belong to another (sessions.md §3.3).
+    /// </summary>
     private Payload LossTold()
     {
         var w = new ByteWriter(10);
@@ -63,8 +65,8 @@ internal sealed partial class PrimaryBackupCore
     }
 
     /// <summary>
-    /// The row's seats as peers, those too that never began: whoever is in sync gates. Another life of one begins with nothing
-    /// acknowledged (§6.1).
+    /// Rebuilds the peer list from the view, including replicas that never started, because commits wait for all in-sync replicas. A new
+    /// incarnation starts with nothing acknowledged (§6.1).
     /// </summary>
     private void SyncPeers()
     {
@@ -80,7 +82,7 @@ internal sealed partial class PrimaryBackupCore
             Next = S.Log.Last + 1, Contact = S.CountedNow, CaughtUpAt = S.CountedNow, MarkIndex = S.Log.Last, MarkAt = S.CountedNow,
         };
 #if MUTANTS
-        // Its former life's column is taken over with its name.
+        // The new incarnation inherits the progress of the previous one.
         if (Mutants.On(Mutant.AckByNamesake) && S.Peer(incarnation.Id) is { } former) (p.Match, p.Next) = (former.Match, former.Match + 1);
 #endif
         return p;
@@ -93,7 +95,7 @@ internal sealed partial class PrimaryBackupCore
         Broadcast();
     }
 
-    // ---- Handing over
+    // ---- Leadership transfer
 
     private void ProposeHandover(in Proposal p)
     {
@@ -118,7 +120,7 @@ internal sealed partial class PrimaryBackupCore
         if (S.IsPrimary && S.HandoverTarget.IsNone && ChooseTarget(ReplicaId.None) is { } target) BeginHandover(target);
     }
 
-    /// <summary>The named one, or who holds most among those lately heard.</summary>
+    /// <summary>Returns the named in-sync peer or, if none is named, the most up-to-date one that replied recently.</summary>
     private PeerProgress? ChooseTarget(ReplicaId named)
     {
         PeerProgress? best = null;
@@ -140,12 +142,15 @@ internal sealed partial class PrimaryBackupCore
         HandOverWhenAllIsCommitted();
     }
 
-    /// <summary>Only behind its own open term: before that older leases may hold, and the successor would wait for none (§5.2).</summary>
+    /// <summary>
+    /// Asks to resign once the target has every entry. The term must be open: until then older leases may be valid, and the successor would
+    /// not wait for them (§5.2).
+    /// </summary>
     private void HandOverWhenAllIsCommitted()
     {
         if (S.HandoverTarget.IsNone || S.PendingRequest is not null || !S.TermIsOpen || S.Commit != S.Log.Last) return;
         if (S.Peer(S.HandoverTarget) is not { } p || !S.View.IsInSync(p.Identity) || p.Match != S.Log.Last) return;
-        // From here on it answers nobody, until a newer row says that it is still the primary.
+        // From now on the primary answers no requests, unless a newer view confirms that it is still the primary.
         S.HandoverDeadline = Instant.Never;
         Rules.Reached(Rule.BackupResigned);
         S.Reads.RefusePending(_out);

@@ -3,7 +3,7 @@ namespace Quorate.Protocols.PrimaryBackup;
 /// <summary>Registers the replica with the management group and applies new views (§3.4, §3.6).</summary>
 internal sealed partial class PrimaryBackupCore
 {
-    // ---- Words to the management group
+    // ---- Requests to the management group
 
     private void SendRequest(ViewRequest request) => _out.Ask(request.Encode());
 
@@ -11,7 +11,7 @@ internal sealed partial class PrimaryBackupCore
         new(kind, S.Self) { Term = term, Version = S.View.Version, Well = well, LastTerm = S.Log.LastTerm, Last = S.Log.Last };
 
     /// <summary>
-    /// Asked until a row lists this life. With a directory that the row does not know yet it is granted only behind that row's version
+    /// Requests registration until a view lists this incarnation. A new directory is accepted only if the request names the current version
     /// (<see cref="ViewRules"/>).
     /// </summary>
     private void RequestRegistration()
@@ -21,7 +21,8 @@ internal sealed partial class PrimaryBackupCore
     }
 
     /// <summary>
-    /// Every replica says that it lives, and whether its primary does and can commit; who knows an older row gets the newest for it.
+    /// Reports that this replica is alive, and whether its primary is reachable and can commit. A replica with an outdated view receives
+    /// the latest one in response.
     /// </summary>
     private void Report()
     {
@@ -31,13 +32,13 @@ internal sealed partial class PrimaryBackupCore
             return;
         }
         S.ReportDeadline = S.CountedNow + _options.ReportMicros;
-        if (S.NeedsState) return; // it could not take over: nobody is to count on it
+        if (S.NeedsState) return; // this replica could not take over, so it must not appear available
         bool hears = S.IsPrimary ? !IsLocalDiskStalled
             : (!S.View.Primary.IsNone && S.CountedNow - S.PrimaryContactAt < _options.SilenceMicros);
         SendRequest(NewRequest(ViewRequestKind.Report, S.View.Term, hears));
     }
 
-    /// <summary>The same words again: the version in them lets them take effect once (§3.3).</summary>
+    /// <summary>Sends the pending request again. It names a view version, so it takes effect at most once (§3.3).</summary>
     private void ResendRequest()
     {
         S.RequestDeadline = Instant.Never;
@@ -55,7 +56,7 @@ internal sealed partial class PrimaryBackupCore
         ResendRequest();
     }
 
-    // ---- The answer is always a row
+    // ---- Views, which answer all requests
 
     private void OnView(in Payload bytes)
     {
@@ -63,7 +64,7 @@ internal sealed partial class PrimaryBackupCore
         var before = S.View;
         S.View = row;
         bool resigned = S.IsResigning;
-        S.PendingRequest = null; // it named an older version: either this row is the answer, or it will never be granted
+        S.PendingRequest = null; // it named an older version, so it was either granted already or never will be
         S.RequestDeadline = Instant.Never;
         Configuration = ToConfiguration(row);
         if (row.Term > S.Term)
@@ -90,7 +91,7 @@ internal sealed partial class PrimaryBackupCore
         if (row.Primary == S.Self) _out.Log("named primary without a state: somebody else must take over", level: 3);
     }
 
-    /// <summary>This life has a place now. What it cannot read any more is cut, for the row knows of that.</summary>
+    /// <summary>Completes registration. Damaged entries are truncated now, because the view already accounts for their loss.</summary>
     private void AssumeRole()
     {
         S.Role = ReplicaRole.Learner;
@@ -105,7 +106,7 @@ internal sealed partial class PrimaryBackupCore
         S.ReportDeadline = S.CountedNow;
     }
 
-    /// <summary>The row lists another life of it, or none.</summary>
+    /// <summary>Becomes unregistered, because the view does not list this incarnation.</summary>
     private void Unregister()
     {
         Rules.Reached(Rule.BackupStoodAside, S.Role != ReplicaRole.Unregistered);
@@ -118,7 +119,7 @@ internal sealed partial class PrimaryBackupCore
     {
         S.EchoedRound = S.AckedMatch = 0;
         S.AckedGate = Ticket.None;
-        S.AnsweredUpTo = Math.Min(S.AnsweredUpTo, 0); // what was reported went to another primary (sessions.md §6.1)
+        S.AnsweredUpTo = Math.Min(S.AnsweredUpTo, 0); // session activity was reported to the previous primary (sessions.md §6.1)
         S.PrimaryContactAt = S.CountedNow;
         S.Reads.RefuseForwarded(_out);
     }
@@ -127,7 +128,7 @@ internal sealed partial class PrimaryBackupCore
         new(row.InSync.Concat(row.Eligible).Concat(row.Learners).Select(s =>
             new ConfiguredMember(s.Id, s.Directory, row.IsInSync(s), _initialConfiguration.Find(s.Id)?.Address ?? "")));
 
-    /// <summary>Nothing that was appended is refused: the successor may yet commit it. Reads go elsewhere (§3.6).</summary>
+    /// <summary>Steps down and refuses pending reads, but not appended entries, which the successor may commit (§3.6).</summary>
     private void StepDown(string reason)
     {
         Rules.Reached(Rule.BackupSteppedDown);

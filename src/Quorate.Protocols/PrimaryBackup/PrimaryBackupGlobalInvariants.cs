@@ -5,10 +5,10 @@ namespace Quorate.Protocols.PrimaryBackup;
 /// </summary>
 internal interface IPrimaryBackupWitness
 {
-    /// <summary>The log that a crash now would leave at (member, directory); null when that directory is no more.</summary>
+    /// <summary>Returns the log that would survive a crash in this member's directory, or null if the directory no longer exists.</summary>
     LogMap? DurableLog(ReplicaId id, ulong directory);
 
-    /// <summary>The log of whoever orders in this term now; null for nobody.</summary>
+    /// <summary>Returns the log of this term's primary, or null if the term currently has none.</summary>
     LogMap? LogOfPrimary(ulong term);
 }
 
@@ -27,25 +27,25 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     private SortedDictionary<byte, long> _delivered = [];
     private List<Decided> _decided = [];
 
-    /// <summary>The newest row.</summary>
+    /// <summary>Gets the latest view.</summary>
     public View Row { get; private set; } = founded;
 
-    /// <summary>The highest index that was ever delivered anywhere.</summary>
+    /// <summary>Gets the highest index that any replica has delivered.</summary>
     public long DecidedLast => _decided.Count;
 
-    /// <summary>Entries that were delivered somewhere and that the group has no more (PB15); 0 where nothing may be lost.</summary>
+    /// <summary>Gets the number of delivered entries that the group has lost (PB15). It is 0 unless losses are allowed.</summary>
     public long Lost { get; private set; }
 
     private bool MayLose => Row.Mode == ReplicationMode.Async || Row.Losses > 0;
 
-    /// <summary>The same history, to go on by itself: for worlds that are explored in every direction.</summary>
+    /// <summary>Copies the history, so that the explorer can continue each branch independently.</summary>
     public PrimaryBackupGlobalInvariants Copy(IPrimaryBackupWitness witness) =>
         new(witness, Row)
         {
             _primaries = new(_primaries), _appended = new(_appended), _delivered = new(_delivered), _decided = [.. _decided], Lost = Lost,
         };
 
-    /// <summary>What of the history can still break a promise.</summary>
+    /// <summary>Adds the history that can still affect an invariant: the view and the committed entries.</summary>
     public void AddTo(ref Fingerprint print)
     {
         print.Add(Row.Encode().Span);
@@ -56,11 +56,9 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
         }
     }
 
-    // ---- The row
+    // ---- Views
 
-    /// <summary>
-    /// The management group decided: versions have no gap, terms never fall, and who takes over lacks nothing (PB2, PB3, PB9).
-    /// </summary>
+    /// <summary>Checks a new view: versions are consecutive, terms never decrease, and a new primary is in sync (PB2, PB3, PB9).</summary>
     public void Ruled(View row)
     {
         var before = Row;
@@ -81,7 +79,8 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     }
 
     /// <summary>
-    /// PB3: what is decided stands durably at each seat that could take over now. A directory that is gone held it, and never comes back.
+    /// Checks that every replica that could take over durably holds the committed entries (PB3). A lost directory is skipped, because it
+    /// never returns.
     /// </summary>
     private void HoldCommitted(string when)
     {
@@ -97,7 +96,7 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
 
     // ---- Logs
 
-    /// <summary>A primary's own append: one life for each term (PB1).</summary>
+    /// <summary>Records an append by a primary, and checks that only one incarnation appends in each term (PB1).</summary>
     public void Orders(ReplicaIncarnation incarnation, ulong term)
     {
         if (!_primaries.TryGetValue(term, out var other)) _primaries.Add(term, incarnation);
@@ -105,8 +104,8 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     }
 
     /// <summary>
-    /// An entry was handed to a replica's journal, behind one of term <paramref name="prevTerm"/> (PB4; by induction over the entry
-    /// before).
+    /// Records an entry written to a replica's journal after an entry of term <paramref name="prevTerm"/>. PB4 follows by induction on the
+    /// previous entry.
     /// </summary>
     public void Appended(long index, ulong term, ulong prevTerm, EntryKind kind, uint checksum)
     {
@@ -117,10 +116,10 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
 
     // ---- Deliveries
 
-    /// <summary>A replica starts, its state as of this index (of its snapshot).</summary>
+    /// <summary>Records that a replica started from a snapshot at this index.</summary>
     public void Started(ReplicaId id, long index) => _delivered[id.Value] = index;
 
-    /// <summary>A snapshot replaced a replica's state.</summary>
+    /// <summary>Records that a replica installed a snapshot, and checks that the snapshot is committed.</summary>
     public void Installed(ReplicaId id, in SnapshotIdentity snapshot)
     {
         Invariant.That(snapshot.Index <= _decided.Count
@@ -130,8 +129,8 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     }
 
     /// <summary>
-    /// PB6: everybody delivers the same, in order. The first to deliver is the primary that committed it, and then all that could take
-    /// over hold it (PB3).
+    /// Checks that all replicas deliver the same entries in order (PB6). The first to deliver an entry is the primary that committed it,
+    /// and by then every replica that could take over must hold it (PB3).
     /// </summary>
     public void Delivered(ReplicaId id, long index, ulong term, EntryKind kind, uint checksum)
     {
@@ -153,7 +152,7 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
             $"{id} delivers ({index}, {term}), decided was term {d.Term}");
     }
 
-    /// <summary>A primary whose term is open has everything that was ever decided (PB5).</summary>
+    /// <summary>Checks that a primary whose term is open has every committed entry (PB5).</summary>
     public void Opened(PrimaryBackupState primary)
     {
         if (primary.MayLose || _decided.Count == 0 || primary.Log.BeginIndex >= _decided.Count) return;
@@ -164,7 +163,7 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
 
     // ---- Messages and leases
 
-    /// <summary>PB13: what an acknowledgement claims survives a crash at this instant, and is the primary's.</summary>
+    /// <summary>Checks that the entries covered by an outgoing acknowledgment are durable and match the primary's (PB13).</summary>
     public void OnSend(ReplicaId from, ulong directory, ProtocolMessage message)
     {
         if (message is not AppendReply { Result: AppendResult.Holds, Match: > 0 } m) return;
@@ -176,9 +175,7 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
             $"{from} acknowledges ({m.Match}, {own}), which is not its primary's");
     }
 
-    /// <summary>
-    /// PB12, by the world's time: while somebody answers in a term, no primary of an older one may still answer by its lease.
-    /// </summary>
+    /// <summary>Checks that no primary of an older term holds a lease at the simulation time when a newer primary answers (PB12).</summary>
     public static void Answers(PrimaryBackupState by, PrimaryBackupCore other, long othersNow)
     {
         var s = other.State;
@@ -188,8 +185,8 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     }
 
     /// <summary>
-    /// A replica's permission grew: when it sent what the proof echoes, nobody had answered in a higher term yet (sessions.md §6.2). Both
-    /// times are the world's.
+    /// Checks an extension of the permission to serve: no primary of a higher term had answered when the replica sent the proven timestamp
+    /// (sessions.md §6.2). Both times are simulation times.
     /// </summary>
     public static void OnServePermitted(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherAt) =>
         Invariant.That(higherTerm <= term || higherAt >= sentAt, "ServeProven",

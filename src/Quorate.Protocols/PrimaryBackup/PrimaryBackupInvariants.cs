@@ -72,9 +72,7 @@ internal static class PrimaryBackupInvariants
         }
     }
 
-    /// <summary>
-    /// PB8: whoever is in sync by the newest row, and whoever may be by now, holds it; and an entry of the own term closes it.
-    /// </summary>
+    /// <summary>Checks that the committed entry is from this term, and that all replicas that may be in sync hold it (PB8).</summary>
     private static void CheckCommit(PrimaryBackupState s)
     {
         Invariant.That(!s.Log.TryTermOf(s.Commit, out ulong term) || term == s.Term, "CommitsOwnTerm",

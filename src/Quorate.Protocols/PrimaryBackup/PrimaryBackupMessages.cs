@@ -16,23 +16,18 @@ internal sealed class Append : PrimaryBackupMessage
     public required long PrevIndex { get; init; }
     public required ulong PrevTerm { get; init; }
 
-    /// <summary>The last entry that it brings; <see cref="PrevIndex"/> when it brings none.</summary>
+    /// <summary>The index of the last entry in the message, or <see cref="PrevIndex"/> if it has none.</summary>
     public required long Last { get; init; }
     public required long Commit { get; init; }
 
-    /// <summary>The primary's newest round: its echo confirms reads, and grants the lease from when that round began.</summary>
+    /// <summary>The primary's latest round. Echoing it confirms reads and grants a lease from the start of the round.</summary>
     public required long Round { get; init; }
 
-    /// <summary>
-    /// What this replica had sent when a round began that everybody answered since, in its own clock and run (sessions.md §6.2).
-    /// </summary>
+    /// <summary>The receiver's last timestamp (own clock and run) before a round that is now confirmed (sessions.md §6.2).</summary>
     public long ProvenMicros { get; init; }
     public ulong ProvenRun { get; init; }
 
-    /// <summary>
-    /// At the receiver, until the codec decodes the next message (at the sender the journal holds them, and the core has nothing but its
-    /// messages).
-    /// </summary>
+    /// <summary>The received entries, valid until the codec decodes again. At the sender, they are in the journal instead.</summary>
     public ReadOnlyMemory<TermedEntry> Entries { get; init; }
 
     public long First => PrevIndex + 1;
@@ -43,22 +38,22 @@ internal sealed class Append : PrimaryBackupMessage
 /// <summary>The outcome that an <see cref="AppendReply"/> reports.</summary>
 internal enum AppendResult : byte
 {
-    /// <summary>Up to Match everything is equal to the primary's log, and durable.</summary>
+    /// <summary>The log matches the primary's and is durable up to Match.</summary>
     Holds = 1,
 
-    /// <summary>The entry at RejectedPrev is missing or differs; the hint says where to go on.</summary>
+    /// <summary>The entry at RejectedPrev is missing or differs. The hint indicates where to continue.</summary>
     Differs,
 
-    /// <summary>Entries do not help: its state is not the group's, or lost. It needs a snapshot.</summary>
+    /// <summary>The replica's state is lost or has diverged, so it needs a snapshot.</summary>
     NeedsState,
 
-    /// <summary>The terms differ, and nothing else was looked at. A lower one wants to hear the row.</summary>
+    /// <summary>The terms differ, so the message was ignored. If the sender's term is the lower one, it needs the latest view.</summary>
     OtherTerm,
 
-    /// <summary>A snapshot came whole and could not be stored: send it again.</summary>
+    /// <summary>The snapshot arrived but could not be stored, and must be sent again.</summary>
     NotStored,
 
-    /// <summary>The snapshot lies below what the replier's log begins behind: the next one may not (storage.md §4.5).</summary>
+    /// <summary>The snapshot is older than the start of the sender's log, so a newer one is needed (storage.md §4.5).</summary>
     TooOld,
 }
 
@@ -71,17 +66,16 @@ internal sealed class AppendReply : PrimaryBackupMessage
     public long Match { get; init; }
     public long RejectedPrev { get; init; }
 
-    /// <summary>The replier's largest index with a term not above the rejected one's, and that index's term (§6.2).</summary>
+    /// <summary>The sender's highest index whose term is not above the rejected entry's, followed by its term (§6.2).</summary>
     public long HintIndex { get; init; }
     public ulong HintTerm { get; init; }
 
     /// <summary>
-    /// Echo of the Append's round: whoever sent it promised to commit and answer nothing for a lease's time from now, should it take
-    /// over.
+    /// The round of the Append. By echoing it, the sender promises to commit and answer nothing as a primary for one lease period.
     /// </summary>
     public required long Round { get; init; }
 
-    /// <summary>The replier's monotone time when it wrote this.</summary>
+    /// <summary>The sender's monotonic timestamp for this message.</summary>
     public required long SentMicros { get; init; }
 }
 

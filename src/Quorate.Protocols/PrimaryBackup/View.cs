@@ -17,10 +17,10 @@ internal readonly record struct ReplicaIncarnation(ReplicaId Id, ulong Directory
 /// <summary>When a primary may acknowledge a write.</summary>
 internal enum ReplicationMode : byte
 {
-    /// <summary>All that are in sync hold it: nothing acknowledged is lost while one of them lives.</summary>
+    /// <summary>When all in-sync replicas have it. No acknowledged write is lost while one of them survives.</summary>
     Sync = 1,
 
-    /// <summary>The primary holds it: what the others lack when it dies is lost, and counted.</summary>
+    /// <summary>When the primary has it. If the primary fails, the writes that the others lack are lost and counted.</summary>
     Async = 2,
 }
 
@@ -33,45 +33,42 @@ internal sealed record View
     private const byte Format = 1;
     private const int IncarnationBytes = 17;
 
-    /// <summary>Grows with each primary.</summary>
+    /// <summary>The term, which increases with each new primary.</summary>
     public ulong Term { get; init; }
 
-    /// <summary>Grows with each decision, a refusal of somebody who named the present one included.</summary>
+    /// <summary>The version, which increases with each change, and when a request that names the current version is refused.</summary>
     public long Version { get; init; }
 
-    /// <summary>Who may order in this term; none: nobody, until somebody in sync is there.</summary>
+    /// <summary>The primary of this term, or none until a suitable replica is available.</summary>
     public ReplicaIncarnation Primary { get; init; }
 
-    /// <summary>Each holds every committed entry durably. The primary is one of them.</summary>
+    /// <summary>The in-sync replicas, including the primary. Each durably holds every committed entry.</summary>
     public ReplicaIncarnation[] InSync { get; init; } = [];
 
     /// <summary>
-    /// They hold every committed entry too, because fewer than <see cref="MinInSync"/> are in sync and so nothing is committed (§6.4).
+    /// The replicas that are out of sync but hold every committed entry, because nothing commits while fewer than <see cref="MinInSync"/>
+    /// are in sync (§6.4).
     /// </summary>
     public ReplicaIncarnation[] Eligible { get; init; } = [];
 
-    /// <summary>They catch up.</summary>
+    /// <summary>The replicas that are catching up.</summary>
     public ReplicaIncarnation[] Learners { get; init; } = [];
 
-    /// <summary>Fewer in sync commit nothing.</summary>
+    /// <summary>The minimum number of in-sync replicas needed to commit.</summary>
     public byte MinInSync { get; init; } = 1;
 
     public ReplicationMode Mode { get; init; } = ReplicationMode.Sync;
 
-    /// <summary>The primary before this one gave its leases up before it asked to be relieved: nobody waits for them (§8).</summary>
+    /// <summary>Whether the previous primary released its lease before it resigned, so that its successor need not wait (§8).</summary>
     public bool Released { get; init; }
 
-    /// <summary>
-    /// How often an operator accepted that committed entries are lost: what was committed before the last time may be cut.
-    /// </summary>
+    /// <summary>How many times an operator has accepted a loss. Entries committed before the last time may be truncated.</summary>
     public long Losses { get; init; }
 
-    /// <summary>
-    /// The newest term whose primary may lack what an earlier one answered: chosen in asynchronous mode, or by an operator. 0: none.
-    /// </summary>
+    /// <summary>The latest term whose primary may lack acknowledged writes (chosen in asynchronous mode or by an operator), or 0.</summary>
     public ulong LossTerm { get; init; }
 
-    /// <summary>The first row: all are in sync, because there is nothing to have.</summary>
+    /// <summary>Creates the first view. All replicas are in sync, because the log is empty.</summary>
     public static View CreateInitial(IEnumerable<ReplicaIncarnation> replicas, byte minInSync = 1,
         ReplicationMode mode = ReplicationMode.Sync) =>
         new() { Version = 1, InSync = [.. replicas.OrderBy(s => s.Id)], MinInSync = minInSync, Mode = mode };
@@ -83,7 +80,7 @@ internal sealed record View
     public bool Lists(in ReplicaIncarnation incarnation) =>
         IsInSync(incarnation) || IsEligible(incarnation) || Array.IndexOf(Learners, incarnation) >= 0;
 
-    /// <summary>The seat that this member has now; none when it has none.</summary>
+    /// <summary>Returns the incarnation that the view lists for a member, or none.</summary>
     public ReplicaIncarnation IncarnationOf(ReplicaId id)
     {
         foreach (var list in (ReadOnlySpan<ReplicaIncarnation[]>)[InSync, Eligible, Learners])
@@ -92,7 +89,7 @@ internal sealed record View
         return ReplicaIncarnation.None;
     }
 
-    /// <summary>Only enough that are in sync may commit.</summary>
+    /// <summary>Gets whether enough replicas are in sync to commit.</summary>
     public bool MayCommit => InSync.Length >= MinInSync && InSync.Length > 0;
 
     public Payload Encode()
@@ -115,7 +112,7 @@ internal sealed record View
         return Payload.Of(w.Written.ToArray());
     }
 
-    /// <summary>Null when the bytes are no row.</summary>
+    /// <summary>Decodes a view, or returns null if the bytes are invalid.</summary>
     public static View? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);

@@ -3,31 +3,31 @@ namespace Quorate.Protocols.PrimaryBackup;
 /// <summary>The change that a <see cref="ViewRequest"/> asks for.</summary>
 internal enum ViewRequestKind : byte
 {
-    /// <summary>By begins a life, and does nothing until the row lists it.</summary>
+    /// <summary>Registers <c>By</c> as a new incarnation, which does nothing until the view lists it.</summary>
     Register = 1,
 
-    /// <summary>The primary By takes Of into the in-sync set.</summary>
+    /// <summary>Adds <c>Of</c> to the in-sync set, at the request of the primary <c>By</c>.</summary>
     Add,
 
-    /// <summary>The primary By takes Of out of it.</summary>
+    /// <summary>Removes <c>Of</c> from the in-sync set, at the request of the primary <c>By</c>.</summary>
     Remove,
 
-    /// <summary>The management group's leader finds that the primary is silent: Of takes over.</summary>
+    /// <summary>Makes <c>Of</c> the primary, because the management group's leader found the current one to be silent.</summary>
     Elect,
 
-    /// <summary>The primary By is relieved by Of.</summary>
+    /// <summary>Hands the primary role over from <c>By</c> to <c>Of</c>.</summary>
     Resign,
 
-    /// <summary>An operator names Of, which may lack committed entries, because nobody that has them comes back.</summary>
+    /// <summary>Makes <c>Of</c> the primary at an operator's request, although it may lack committed entries.</summary>
     AcceptLoss,
 
-    /// <summary>Of, whose directory is not known yet, gets a seat.</summary>
+    /// <summary>Assigns a replica to the member <c>Of</c>, whose directory may not be known yet.</summary>
     Admit,
 
-    /// <summary>Of loses its seat.</summary>
+    /// <summary>Removes the replica assignment of <c>Of</c>.</summary>
     Dismiss,
 
-    /// <summary>By lives. It changes nothing: <see cref="ViewWatch"/> hears it, and the answer is the row.</summary>
+    /// <summary>Tells <see cref="ViewWatch"/> that <c>By</c> is alive. It changes nothing and is answered with the view.</summary>
     Report,
 }
 
@@ -40,22 +40,23 @@ internal sealed record ViewRequest(ViewRequestKind Kind, ReplicaIncarnation By =
     private const byte Format = 1;
     private const int IncarnationBytes = 17;
 
-    /// <summary>Of the row that the asker knows. Register: the highest that it ever promised.</summary>
+    /// <summary>The term of the sender's view. For Register, the highest term that the sender has adopted.</summary>
     public ulong Term { get; init; }
 
-    /// <summary>Of the row that the asker knows: of another one nothing is changed.</summary>
+    /// <summary>The version of the sender's view. A change based on any other than the current version is refused.</summary>
     public long Version { get; init; }
 
     /// <summary>
-    /// Register: everything that it acknowledged in its last life is still there. Report: it hears its primary, which can order.
+    /// For Register, whether the sender still has everything that it acknowledged before it restarted. For Report, whether it is in contact
+    /// with a working primary.
     /// </summary>
     public bool Well { get; init; }
 
-    /// <summary>Register, Report: where its log ends.</summary>
+    /// <summary>For Register and Report, the term of the sender's last entry, followed by its index.</summary>
     public ulong LastTerm { get; init; }
     public long Last { get; init; }
 
-    /// <summary>Elect: who said nothing lately.</summary>
+    /// <summary>For Elect, the replicas that have not reported recently.</summary>
     public ReplicaIncarnation[] Silent { get; init; } = [];
 
     public Payload Encode()
@@ -75,7 +76,7 @@ internal sealed record ViewRequest(ViewRequestKind Kind, ReplicaIncarnation By =
         return Payload.Of(w.Written.ToArray());
     }
 
-    /// <summary>Null when the bytes are no request.</summary>
+    /// <summary>Decodes a request, or returns null if the bytes are invalid.</summary>
     public static ViewRequest? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);

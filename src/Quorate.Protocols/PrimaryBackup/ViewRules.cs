@@ -33,7 +33,7 @@ internal static class ViewRules
         return r.Term == now.Term && r.Version == now.Version;
     }
 
-    /// <summary>Whoever named the present row spent it: a late copy of the same request must not be granted (§12, race 26).</summary>
+    /// <summary>Refuses a request and increments the version, so that a delayed duplicate cannot be granted later (§12, race 26).</summary>
     private static ViewResult Refuse(View now, string reason)
     {
         long version = now.Version + 1;
@@ -43,11 +43,11 @@ internal static class ViewRules
 
     private static ViewResult NextView(View next) => new(next with { Version = next.Version + 1 }, null);
 
-    // ---- Lives
+    // ---- Incarnations
 
     /// <summary>
-    /// A new life keeps its place only with everything that the last one acknowledged (§6.3). Another directory is taken from who names the
-    /// present row: a late copy of the former one's word must not drive out who is in sync by now.
+    /// Registers an incarnation, which stays in sync only if it has everything that the previous one acknowledged (§6.3). A new directory
+    /// must name the current version, so that a delayed request from the old directory cannot evict its replacement.
     /// </summary>
     private static ViewResult Register(View now, ViewRequest r)
     {
@@ -61,7 +61,7 @@ internal static class ViewRules
         if (!sameLog && now.Term > 0 && !versioned)
             return new ViewResult(now, "it comes with another directory: it must know the present row");
 
-        bool keeps = now.Term == 0 || (sameLog && r.Well); // nobody has ever ordered anything: nothing can be missing
+        bool keeps = now.Term == 0 || (sameLog && r.Well); // there has never been a primary, so no entry can be missing
         Mutants.Swap(Mutant.UncleanStaysInSync, ref keeps, true);
         var next = now with
         {
@@ -71,15 +71,12 @@ internal static class ViewRules
         };
         if (!keeps && Array.IndexOf(next.Learners, incarnation) < 0) next = next with { Learners = With(next.Learners, incarnation) };
         if (former == now.Primary) next = AfterPrimaryRestarted(next, keeps ? incarnation : default);
-        // This group lost what it had decided (primary-backup.md §13): it goes on above what it hears of.
+        // The management group's state was rolled back (primary-backup.md §13), so continue above the reported term.
         if (r.Term > next.Term) next = next with { Term = r.Term, Primary = default };
         return NextView(next);
     }
 
-    /// <summary>
-    /// What it had appended and not synced may live on at the others under the same term: a life that orders has a term of its own
-    /// (§12, race 3).
-    /// </summary>
+    /// <summary>Gives a restarted primary a new term, because backups may hold entries that it never synced (§12, race 3).</summary>
     private static View AfterPrimaryRestarted(View next, ReplicaIncarnation incarnation)
     {
         if (incarnation.IsNone) return next with { Primary = default };
@@ -127,7 +124,7 @@ internal static class ViewRules
         if (r.By != now.Primary) return Refuse(now, "only the primary changes the in-sync set");
         if (r.Of == now.Primary || !now.IsInSync(r.Of)) return Refuse(now, "it is not in sync, or orders itself");
         var left = Without(now.InSync, r.Of);
-        // With fewer than the least number nothing is committed, so who leaves now lacks nothing as long as that lasts.
+        // Nothing is committed below MinInSync, so the removed replica misses no writes for as long as that lasts.
         bool lacksNothing = left.Length < now.MinInSync;
         Mutants.Swap(Mutant.RemovedIsEligible, ref lacksNothing, true);
         return NextView(lacksNothing
@@ -135,7 +132,7 @@ internal static class ViewRules
             : now with { InSync = left, Learners = With(now.Learners, r.Of) });
     }
 
-    /// <summary>From the moment that enough are in sync again, whoever is not may lack something (§6.4).</summary>
+    /// <summary>Turns eligible replicas into learners once commits resume, because they may then miss writes (§6.4).</summary>
     private static View Settle(View next)
     {
         bool commits = next.MayCommit;
@@ -144,11 +141,11 @@ internal static class ViewRules
         return next with { Eligible = [], Learners = [.. next.Learners.Concat(next.Eligible).OrderBy(s => s.Id)] };
     }
 
-    // ---- Who orders (§3.4)
+    // ---- Choosing the primary (§3.4)
 
     /// <summary>
-    /// The in-sync set stays: a deposed primary that is soon back keeps its place, and one that is not is taken out by the new one while
-    /// it waits for leases.
+    /// Replaces a silent primary. If the successor is in sync, the in-sync set is unchanged: a deposed primary that returns soon stays in
+    /// it, and otherwise the successor removes it while waiting for the lease to expire.
     /// </summary>
     private static ViewResult Elect(View now, ViewRequest r)
     {
@@ -156,7 +153,7 @@ internal static class ViewRules
         if (r.Of.IsNone) return Vacate(now, r);
         if (now.IsInSync(r.Of))
         {
-            // In asynchronous mode the one before may have answered what nobody else has. Before the first term there was nothing.
+            // In asynchronous mode, the previous primary may have acknowledged writes that no other replica has. The first term has none.
             bool mayLose = now.Mode == ReplicationMode.Async && now.Term > 0;
             Mutants.Swap(Mutant.AsyncLossUntold, ref mayLose, false);
             return NextView(now with
@@ -171,8 +168,8 @@ internal static class ViewRules
     }
 
     /// <summary>
-    /// Nobody who could take over speaks: the partition has no primary. Only then may an operator name somebody else (§6.4), and as soon as
-    /// one of them is back that is refused.
+    /// Leaves the partition without a primary when every replica that could take over is silent. Only then may an operator choose another
+    /// replica (§6.4), and only until one of them returns.
     /// </summary>
     private static ViewResult Vacate(View now, ViewRequest r)
     {
@@ -181,14 +178,14 @@ internal static class ViewRules
             : Refuse(now, "somebody who could take over speaks");
     }
 
-    /// <summary>The old primary has everything and stays in sync; it answers nobody any more (§8).</summary>
+    /// <summary>Hands over the primary role. The old primary has every entry and stays in sync, but stops answering (§8).</summary>
     private static ViewResult Resign(View now, ViewRequest r)
     {
         if (r.By != now.Primary || r.Of == r.By || !now.IsInSync(r.Of)) return Refuse(now, "a primary hands over to another one in sync");
         return NextView(now with { Term = now.Term + 1, Primary = r.Of, Released = true });
     }
 
-    /// <summary>Never by itself: an operator names who goes on, and what only others had is lost (§6.4).</summary>
+    /// <summary>Promotes the replica that an operator chose, losing entries that only others had. It is never automatic (§6.4).</summary>
     private static ViewResult AcceptLoss(View now, ViewRequest r)
     {
         bool isVacant = now.Primary.IsNone;
@@ -218,7 +215,7 @@ internal static class ViewRules
     private static ReplicaIncarnation[] Without(ReplicaIncarnation[] list, ReplicaIncarnation incarnation) =>
         [.. list.Where(s => s != incarnation)];
 
-    /// <summary>The new life stands where the former one did; without one its place is gone.</summary>
+    /// <summary>Replaces an incarnation in a list, or removes it if the replacement is none.</summary>
     private static ReplicaIncarnation[] Replace(ReplicaIncarnation[] list, ReplicaIncarnation former, ReplicaIncarnation incarnation) =>
         [.. list.Select(s => s == former ? incarnation : s).Where(s => !s.IsNone)];
 }

@@ -9,12 +9,12 @@ namespace Quorate.Protocols.PrimaryBackup;
 /// <param name="rotation">Breaks ties between backups, so that a failed primary's partitions go to different members.</param>
 internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0)
 {
-    /// <summary>Patience with which a partition is left without a primary when nobody could take over: haste gains nothing.</summary>
+    /// <summary>The number of timeouts before a view drops its primary when no replica can take over. There is no urgency.</summary>
     private const int VacantAfter = 8;
 
-    private readonly List<(long At, ViewRequest Report)> _reports = []; // the newest of each replica
-    private long _suspectedAt = Instant.Never; // when somebody could have taken over first
-    private long _reportedAt; // when somebody who could take over spoke last
+    private readonly List<(long At, ViewRequest Report)> _reports = []; // the latest report of each replica
+    private long _suspectedAt = Instant.Never; // when a takeover first became possible
+    private long _reportedAt; // when a replica that could take over last reported
 
     public void Receive(long now, ViewRequest report)
     {
@@ -24,10 +24,12 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
             || _reports[at].Report.By.Run <= report.By.Run) _reports[at] = (now, report);
     }
 
-    /// <summary>The link to this member broke. A hint: if it lives it says so again, and another one must miss it, too.</summary>
+    /// <summary>
+    /// Forgets a member's report when its link breaks. A live member reports again, and a failover still needs a second witness.
+    /// </summary>
     public void Lost(ReplicaId member) => _reports.RemoveAll(h => h.Report.By.Id == member);
 
-    /// <summary>What is to be proposed now; null: nothing.</summary>
+    /// <summary>Returns the change to propose now, or null.</summary>
     public ViewRequest? Next(long now, View row)
     {
         bool patient = now - began >= timeoutMicros;
@@ -53,8 +55,8 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
     }
 
     /// <summary>
-    /// What a backup said while it still heard the primary is old: it may have got more since, and be the one that lacks least. It is
-    /// waited for, and not for ever: it may hear whom nobody else hears (§7).
+    /// Returns whether to wait for newer reports. A backup that still heard the primary may have received more since its report and have
+    /// the longest log. The wait is limited, because that backup may be the only one that can reach the primary (§7).
     /// </summary>
     private bool Gathers(long now, View row)
     {
@@ -64,12 +66,12 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
         return gathers;
     }
 
-    /// <summary>The primary says itself, of its present term, that it cannot order: no second word is needed.</summary>
+    /// <summary>Returns whether the primary reported, in its current term, that it cannot commit. This needs no confirmation.</summary>
     private bool GivesUp(long now, View row) => SuspectsPrimary(now, row.Primary) && ReportOf(row.Primary)!.Value.Report.Term == row.Term;
 
     /// <summary>
-    /// Nobody that holds every committed entry has spoken for long, and nobody else hears the primary: the row says so, and only then may
-    /// an operator accept that entries are lost (§6.4).
+    /// Proposes a view without a primary if every replica with all committed entries has long been silent and no learner hears the primary.
+    /// Only then may an operator accept a loss (§6.4).
     /// </summary>
     private ViewRequest? Vacancy(long now, View row)
     {
@@ -78,7 +80,7 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
         return new ViewRequest(ViewRequestKind.Elect) { Term = row.Term, Version = row.Version, Silent = [.. row.InSync, .. row.Eligible] };
     }
 
-    /// <summary>Who lacks least of those that speak, where nobody has everything; none: nobody speaks that has anything.</summary>
+    /// <summary>Returns the reporting learner with the most up-to-date log, or none if no reporting learner has any entries.</summary>
     public ReplicaIncarnation MinBehind(long now, View row)
     {
         var best = ReplicaIncarnation.None;
@@ -90,7 +92,7 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
         return best;
     }
 
-    /// <summary>In sync all have the same; where answers do not wait for the others, the longest log loses least (§7).</summary>
+    /// <summary>Chooses a successor. In synchronous mode any will do; in asynchronous mode the longest log loses least (§7).</summary>
     private ReplicaIncarnation Best(long now, View row, ReplicaIncarnation[] of)
     {
         var best = ReplicaIncarnation.None;

@@ -170,7 +170,7 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
         w.WriteSnapshot(m.Body.Snapshot, m.Configuration);
     }
 
-    /// <summary>The body's identity as the leader named it; the token and the length as the receiver's host holds them.</summary>
+    /// <summary>Takes the snapshot's identity from the message, and the body's token and length from the receiving host.</summary>
     private static InstallSnapshot? ReadInstall(ref ByteReader r, BodyHandle body)
     {
         ulong term = r.UInt64();

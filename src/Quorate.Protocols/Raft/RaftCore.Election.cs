@@ -7,11 +7,14 @@ internal sealed partial class RaftCore
 {
     // ---- Timers and roles
 
-    /// <summary>A fresh draw each time: fixed ones collide for ever (raft.md §4.1). Who is no voter has no timer.</summary>
+    /// <summary>
+    /// Resets the election timer. The timeout is random, or replicas could collide forever (raft.md §4.1). Non-voters have no timer.
+    /// </summary>
     private void ArmElection(long min = -1)
     {
         if (min < 0) min = _options.ElectionTimeoutMicros;
-        if (S.LogSpaceLow) min += _options.ElectionSpreadMicros; // without room it would win and stall: let others go first (raft.md §15.3.3)
+        // With low disk space it would win and then stall, so let others campaign first (raft.md §15.3.3).
+        if (S.LogSpaceLow) min += _options.ElectionSpreadMicros;
 #if MUTANTS
         if (Mutants.On(Mutant.NonVoterCampaigns) && !S.Electable)
         {
@@ -22,7 +25,7 @@ internal sealed partial class RaftCore
         S.ElectionDeadline = S.Electable ? S.CountedNow + min + S.Rng.Below(_options.ElectionSpreadMicros) : Instant.Never;
     }
 
-    /// <summary>It may campaign: it is electable by its own log's configurations, nothing of its log is damaged, it is not about to stop.</summary>
+    /// <summary>Gets whether the replica may campaign: it is electable, has no damaged entries, and is not shutting down.</summary>
     private bool MayCampaign => S.Electable && S.Damaged.Count == 0 && !S.Retiring
 #if MUTANTS
         || (Mutants.On(Mutant.MarkedStands) && S.Electable) || (Mutants.On(Mutant.NonVoterCampaigns) && S.Damaged.Count == 0 && !S.Retiring)
@@ -44,7 +47,7 @@ internal sealed partial class RaftCore
         if (changed) ArmElection();
     }
 
-    /// <summary>What only a leader has goes; whatever was proposed and not decided is unknown, never refused (raft.md §5.3.5).</summary>
+    /// <summary>Clears the leader state. The outcome of an uncommitted proposal is unknown, never refused (raft.md §5.3.5).</summary>
     private void ReleaseLeadership()
     {
         S.Reads.EndLeadership(_out);
@@ -73,13 +76,15 @@ internal sealed partial class RaftCore
             BecomePreCandidate();
             return;
         }
-        if (S.Damaged.Count > 0 && !S.Retiring) SendLossQueries(); // no leader brings it past
+        if (S.Damaged.Count > 0 && !S.Retiring) SendLossQueries(); // there is no leader to repair the damage
         ArmElection();
     }
 
     // ---- Campaign
 
-    /// <summary>Asks first; no term is raised, nothing persisted (T §9.6). A candidate that ran out of time comes back here, too (bug 47).</summary>
+    /// <summary>
+    /// Starts a pre-vote, which raises no term and persists nothing (T §9.6). A candidate that times out also returns here (bug 47).
+    /// </summary>
     private void BecomePreCandidate()
     {
         S.Reads.RefuseForwarded(_out);
@@ -88,19 +93,19 @@ internal sealed partial class RaftCore
         Rules.Reached(Rule.RemovedVoterStands, !S.SelfVotes);
         bool hinted = S.LeaderSuspected && S.HintedTries < 3;
         S.Role = Role.PreCandidate;
-        S.Leader = ReplicaId.None; // or two that suspect refuse each other for ever (raft.md §13.3)
+        S.Leader = ReplicaId.None; // otherwise two replicas that suspect the leader refuse each other forever (raft.md §13.3)
         S.Ballots.Clear();
         S.CampaignsByTransfer = false;
         if (hinted)
         {
             Rules.Reached(Rule.PreVoteAskedOnHint);
-            // The others may not have seen the reset yet: ask again soon, a few times.
+            // The other voters may not have seen the link reset yet, so retry soon, a limited number of times.
             S.HintedTries++;
             S.ElectionDeadline = RetryPreVoteSoon();
         }
         else ArmElection();
         _out.Log("pre-candidate for term", (long)S.Term + 1);
-        S.Ballots.Add(new Ballot(S.Self, S.Directory, true)); // promises nothing, so it needs no disk
+        S.Ballots.Add(new Ballot(S.Self, S.Directory, true)); // a pre-vote is not a promise, so it is not persisted
         SendToVoters(new PreVote(S.Term + 1, S.Log.Last, S.Log.LastTerm), Ticket.None);
         BecomeCandidateIfPreElected();
     }
@@ -126,7 +131,8 @@ internal sealed partial class RaftCore
         ArmElection();
         _out.Log("candidate in term", (long)S.Term);
 
-        // After its own vote, and by first in, first out after the whole log that it claims (raft.md §4.5, bug 45).
+        // Send once the candidate's own vote is durable. Writes complete in order, so the log that it claims is durable too (raft.md §4.5,
+        // bug 45).
         var after = S.PromiseTicket;
         Mutants.Swap(Mutant.VoteRequestUngated, ref after, Ticket.None);
         SendToVoters(new RequestVote(S.Term, S.Log.Last, S.Log.LastTerm, transfer), after);
@@ -135,7 +141,7 @@ internal sealed partial class RaftCore
     private void BecomeLeaderIfElected()
     {
         if (S.Role != Role.Candidate) return;
-        if (!S.PromisePending) Count(new Ballot(S.Self, S.Directory, true)); // the own vote counts when it is durable
+        if (!S.PromisePending) Count(new Ballot(S.Self, S.Directory, true)); // the candidate's own vote counts once it is durable
         if (Majorities.Reached(S.Configuration, new BallotValues(S, true)) >= 1) BecomeLeader();
     }
 
@@ -147,7 +153,7 @@ internal sealed partial class RaftCore
             if (m.Voter && m.Id != S.Self && S.Configuration.Find(m.Id) is not { Voter: true }) _out.Send(m.Id, message, after);
     }
 
-    /// <summary>Distinct voters, never replies (bug 4'). A grant stays one.</summary>
+    /// <summary>Records a response, counting each voter once (bug 4'). A later refusal does not replace a grant.</summary>
     private void Count(Ballot ballot)
     {
         for (int i = 0; i < S.Ballots.Count; i++)
@@ -159,7 +165,7 @@ internal sealed partial class RaftCore
         S.Ballots.Add(ballot);
     }
 
-    /// <summary>So many refused that it cannot win any more: do not wait the time-out out (raft.md §4.11).</summary>
+    /// <summary>Abandons the campaign without waiting for the timeout if too many voters have refused (raft.md §4.11).</summary>
     private void BecomeFollowerIfDefeated()
     {
         if (Majorities.Reached(S.Configuration, new BallotValues(S, false)) >= 1) return;
@@ -170,9 +176,12 @@ internal sealed partial class RaftCore
         else ArmElection(_options.ElectionTimeoutMicros / 3);
     }
 
-    // ---- Receipt
+    // ---- Handling vote messages
 
-    /// <summary>A leader was heard within the least time-out; a leader counts itself heard while check-quorum holds (T §4.2.3). The leader that asks by itself leads no more.</summary>
+    /// <summary>
+    /// Returns whether a leader was heard within the minimum election timeout (T §4.2.3). This is always true at a leader, until
+    /// check-quorum fails. A request from the leader itself shows that it no longer leads.
+    /// </summary>
     private bool IsSticky(ReplicaId asker)
     {
         if (S.Role == Role.Leader) return true;
@@ -180,7 +189,10 @@ internal sealed partial class RaftCore
         return S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros;
     }
 
-    /// <summary>P §5.4.1, against the whole own log, durable or not, and against what was lost of it (storage.md §2.4).</summary>
+    /// <summary>
+    /// Returns whether a candidate's log is at least as up to date as the local one (P §5.4.1), including entries that are not durable yet
+    /// and entries that are damaged (storage.md §2.4).
+    /// </summary>
     private bool IsUpToDate(ulong lastTerm, long lastIndex)
     {
 #if MUTANTS
@@ -209,7 +221,8 @@ internal sealed partial class RaftCore
         Rules.Reached(Rule.PreVoteGranted, granted);
         Rules.Reached(Rule.PreVoteRefusedSticky, IsSticky(from.Id));
         Rules.Reached(Rule.PreVoteRefusedBehind, IsBehind(m.LastTerm, m.LastIndex, S.Log.LastTerm, S.Log.Last));
-        _out.Send(from.Id, new PreVoteReply(granted ? m.NextTerm : S.Term, granted)); // no timer, no term, no vote (bugs 20, 21)
+        // The timer, term and vote do not change (bugs 20, 21).
+        _out.Send(from.Id, new PreVoteReply(granted ? m.NextTerm : S.Term, granted));
     }
 
     private void OnPreVoteReply(Sender from, PreVoteReply m)
@@ -229,7 +242,7 @@ internal sealed partial class RaftCore
         {
             Rules.Reached(Rule.VoteIgnoredSticky);
             _out.Log("vote request ignored: a leader was heard", (long)m.Term, from.Id.Value);
-            return; // without adopting its term (raft.md §4.8)
+            return; // do not adopt the candidate's term (raft.md §4.8)
         }
 #if MUTANTS
         ulong before = S.Term;
@@ -262,7 +275,7 @@ internal sealed partial class RaftCore
         if (S.VotedFor.IsNone) PersistPromise(from.Id, from.Directory);
         if (!from.Old) ArmElection();
 
-        // After the newest write: a first grant to the same candidate may still be on its way to the disk (raft.md §4.7).
+        // Wait for the latest write, because an earlier grant to the same candidate may not be durable yet (raft.md §4.7).
         var after = _out.LastTicket;
         Mutants.Swap(Mutant.VoteReplyUngated, ref after, Ticket.None);
         _out.Send(from.Id, new VoteReply(S.Term, true), after);
@@ -288,7 +301,7 @@ internal sealed partial class RaftCore
         }
         if (S.LeaderSuspected && S.HintedTries < 3)
         {
-            // Two that saw the same reset stood at once, and the dead one's vote is missing: nobody wins this term (raft.md §16.4).
+            // Split vote: two replicas saw the same reset and campaigned at once, and the failed leader cannot vote (raft.md §16.4).
             S.ElectionDeadline = Math.Min(S.ElectionDeadline, RetryPreVoteSoon());
         }
         BecomeFollowerIfDefeated();
@@ -317,7 +330,7 @@ internal sealed partial class RaftCore
         OpenTerm();
     }
 
-    /// <summary>The first entry of the term (P §8, T §6.4). It says whether it raises the epoch: not where its own configuration has one voter (sessions.md §3.3).</summary>
+    /// <summary>Appends the term's first entry (P §8, T §6.4), which raises the epoch with two or more voters (sessions.md §3.3).</summary>
     private void OpenTerm()
     {
         S.TermStart = S.Log.Last + 1;
@@ -330,7 +343,7 @@ internal sealed partial class RaftCore
         Broadcast();
     }
 
-    /// <summary>No quorum spoke within the least time-out: step down in the same term (T §6.2). Replies count, not what was sent.</summary>
+    /// <summary>Steps down, in the same term, if no quorum has replied within the minimum election timeout (T §6.2).</summary>
     private void CheckQuorum()
     {
         long heard = Majorities.Reached(S.Configuration, new ContactValues(S));
@@ -350,7 +363,7 @@ internal sealed partial class RaftCore
         StopReplicating(peer);
         if (S.Role != Role.Follower || peer != S.Leader) return;
 
-        // A hint, never a proof: it opens the way to a pre-vote, by rank, and no term rises on it.
+        // A link reset does not prove that the leader failed. It only schedules a pre-vote, staggered by rank, and raises no term.
         int rank = Succession.RankOf(S.Self, S.Configuration, peer, _options.Rotation);
         if (!S.LeaderSuspected) S.HintedTries = 0;
         S.LeaderSuspected = true;
@@ -382,7 +395,7 @@ internal sealed partial class RaftCore
         if (S.Role == Role.Leader && !S.Transferring && ChooseTarget(ReplicaId.None) is { } target) BeginTransfer(target);
     }
 
-    /// <summary>The named voter, or the one that holds most among those lately heard.</summary>
+    /// <summary>Returns the named voter or, if none is named, the most up-to-date voter, preferring those that replied recently.</summary>
     private PeerProgress? ChooseTarget(ReplicaId named)
     {
         PeerProgress? best = null;
@@ -434,7 +447,8 @@ internal sealed partial class RaftCore
     private void OnTimeoutNow(Sender from, TimeoutNow m)
     {
         if (AdoptIfHigher(m.Term)) return;
-        if (m.Term != S.Term || from.Old || S.Role == Role.Leader || !MayCampaign) return; // a removed replica must not campaign on it (raft.md §9.4)
+        // A removed replica must not campaign (raft.md §9.4).
+        if (m.Term != S.Term || from.Old || S.Role == Role.Leader || !MayCampaign) return;
         BecomeCandidate(true);
     }
 }

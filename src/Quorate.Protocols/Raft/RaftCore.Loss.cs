@@ -9,7 +9,9 @@ namespace Quorate.Protocols.Raft;
 /// </summary>
 internal sealed partial class RaftCore
 {
-    /// <summary>Whoever adopted it acknowledges nothing any more to a leader to whom this replica can have acknowledged a lost entry.</summary>
+    /// <summary>
+    /// Returns a term whose adoption stops a voter from acknowledging any leader to which this replica acknowledged a lost entry.
+    /// </summary>
     private ulong TermAboveLosses()
     {
         ulong term = S.Term;
@@ -19,12 +21,15 @@ internal sealed partial class RaftCore
 
     private long HighestDamagedIndex() => S.Damaged.Count == 0 ? 0 : S.Damaged[^1].Index;
 
-    /// <summary>What the log begins on: it leaves the mark by a leader's snapshot alone (storage.md §4.5).</summary>
+    /// <summary>Returns whether the entry is the log's lost base, which only a leader's snapshot can restore (storage.md §4.5).</summary>
     private bool IsLostBase(in DamagedEntry entry) => S.BaseLost && entry.Index == S.Log.BeginIndex;
 
-    // ---- Asking
+    // ---- Sending loss queries
 
-    /// <summary>Its own term does not rise by asking, and who hears a leader does not answer: a replica that is cut off disturbs nobody.</summary>
+    /// <summary>
+    /// Asks the voters whether they ever had the damaged entries. An isolated replica causes no disruption, because its term does not
+    /// increase and voters that are in contact with a leader do not answer.
+    /// </summary>
     private void SendLossQueries()
     {
         BecomeFollower(ReplicaId.None, "it asks about its mark");
@@ -52,7 +57,10 @@ internal sealed partial class RaftCore
         }
     }
 
-    /// <summary>Every known configuration that a leader who committed this index can have had: the one that ruled there, and those above, damaged ones among them (their bytes stand in headers).</summary>
+    /// <summary>
+    /// Lists the known configurations under which this index may have been committed: the one active at the index and all later ones.
+    /// Damaged configuration entries are included, because their content is stored in the headers.
+    /// </summary>
     private IEnumerable<ConfigurationAt> ConfigurationsFrom(long index)
     {
         long from = S.ConfigurationAsOf(index).Index;
@@ -60,7 +68,7 @@ internal sealed partial class RaftCore
             if (at.Index >= from) yield return at;
     }
 
-    // ---- Answering
+    // ---- Answering loss queries
 
     private void OnLossQuestion(Sender from, LossQuestion m)
     {
@@ -68,7 +76,7 @@ internal sealed partial class RaftCore
         {
             Rules.Reached(Rule.LossQuestionIgnored);
             _out.Log("question about a mark ignored: a leader brings it past", from.Id.Value);
-            return; // without adopting its term, as with votes (raft.md §4.8)
+            return; // do not adopt the term, as with votes (raft.md §4.8)
         }
         AdoptIfHigher(m.Term);
         Rules.Reached(Rule.LossQuestionAnswered);
@@ -76,11 +84,14 @@ internal sealed partial class RaftCore
         for (int i = 0; i < words.Length; i++) words[i] = EvidenceFor(m.Entries[i]);
         var after = S.PromisePending ? S.PromiseTicket : Ticket.None;
         Mutants.Swap(Mutant.LossAnsweredUngated, ref after, Ticket.None);
-        // A crash must not bring back a term in which what was denied here could still be acknowledged.
+        // Wait until the term is durable. Otherwise a crash could restore a term in which this voter can still acknowledge a denied entry.
         _out.Send(from.Id, new LossAnswer(S.Term, m.Term, m.Run, m.Entries, words), after);
     }
 
-    /// <summary>From headers (the map holds what is damaged, too), snapshots, and what is still on its way to the disk: its acknowledgement may leave after this answer.</summary>
+    /// <summary>
+    /// Determines whether this voter ever had the entry, from headers (including those of damaged entries) and snapshots. Pending writes
+    /// count too, because their acknowledgments may be sent after this answer.
+    /// </summary>
     private LossEvidence EvidenceFor(in DamagedEntry entry)
     {
         if (S.Log.BeginIndex > 0 && entry.Index <= S.Log.BeginIndex) return LossEvidence.Had;
@@ -89,13 +100,13 @@ internal sealed partial class RaftCore
         if (Mutants.On(Mutant.LossAnswerForgetsPending)) had &= entry.Index <= S.DurableIndex;
 #endif
         if (had) return LossEvidence.Had;
-        bool ofItsTerm = S.Log.BeginIndex > 0 && S.Log.BeginTerm >= entry.Term; // what is below the begin may have been
+        bool ofItsTerm = S.Log.BeginIndex > 0 && S.Log.BeginTerm >= entry.Term; // compacted entries may have had this term
         foreach (var run in S.Log.Runs) ofItsTerm |= run.Term == entry.Term;
         foreach (var d in S.Damaged) ofItsTerm |= d.Term == entry.Term;
         return ofItsTerm ? LossEvidence.NotThisEntry : LossEvidence.NothingOfItsTerm;
     }
 
-    // ---- Deciding
+    // ---- Evaluating the answers
 
     private void OnLossAnswer(Sender from, LossAnswer m)
     {
@@ -103,7 +114,7 @@ internal sealed partial class RaftCore
         if (m.Run != S.Run || m.Asked != S.LossTerm || S.Damaged.Count == 0) return;
         S.LossAnswers.RemoveAll(a => a.Id == from.Id && a.Directory == from.Directory);
         S.LossAnswers.Add(new LossAnswerOf(from.Id, from.Directory, m));
-        if (!S.Leader.IsNone) return; // it is being brought past
+        if (!S.Leader.IsNone) return; // the leader will repair the damage
 
         long lowest = 0;
         for (int i = S.Damaged.Count - 1; i >= 0 && !IsLostBase(S.Damaged[i]) && NeverAcknowledged(S.Damaged[i]); i--)
@@ -116,8 +127,9 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// In every configuration that can have committed it: the voters that never had it are a majority, this replica not counted; or they meet every write quorum and have nothing of the entry's term.
-    /// Meeting every quorum is not enough by itself: the leader may have appended one more configuration that this log does not hold, and counted by that (docs/decisions/0009).
+    /// Returns whether the entry cannot have been committed. In every relevant configuration, either a majority (excluding this replica)
+    /// never had it, or the voters with no entry of its term intersect every write quorum. Intersection alone is not enough, because the
+    /// leader may have counted under a later configuration that this log lacks (docs/decisions/0009).
     /// </summary>
     private bool NeverAcknowledged(in DamagedEntry entry)
     {
@@ -134,7 +146,7 @@ internal sealed partial class RaftCore
         return true;
     }
 
-    /// <summary>The log ends below it now, which is one durable record; what stood above an entry that was never decided was not decided either.</summary>
+    /// <summary>Truncates the log from this index with one record. If an entry was never committed, neither were those after it.</summary>
     private void DiscardFrom(long index)
     {
         S.Damaged.RemoveAll(d => d.Index >= index);
@@ -152,7 +164,7 @@ internal sealed partial class RaftCore
         else SendLossQueries();
     }
 
-    // ---- The operator's word
+    // ---- Loss accepted by an operator
 
     private void OnAcceptLoss(AcceptLoss m)
     {
@@ -201,7 +213,7 @@ internal sealed partial class RaftCore
         return null;
     }
 
-    /// <summary>The first ranges of the mark.</summary>
+    /// <summary>Formats the first eight ranges of damaged indexes.</summary>
     private string FormatDamagedIndexes()
     {
         var text = new System.Text.StringBuilder();

@@ -17,7 +17,8 @@ internal sealed partial class RaftCore
         }
         bool ownTerm = S.TermIsOpen;
         Mutants.Swap(Mutant.ConfigurationBeforeOwnTerm, ref ownTerm, true);
-        // Two leaders that change the same configuration, each by one, can make two majorities that do not meet; a committed entry of the own term rules it out (Ongaro 2015, raft.md §10.3).
+        // Two leaders that each change one voter of the same configuration can create disjoint majorities. Committing an entry of the
+        // current term first prevents this (Ongaro 2015, raft.md §10.3).
         Rules.Reached(Rule.ChangeWaitsForOpenTerm, !ownTerm);
         Rules.Reached(Rule.ChangeWaitsForTheOther, ownTerm && S.Latest.Index > S.Commit);
         if (!ownTerm) _out.Answer(p.Id, AnswerKind.Busy, reason: "the leader's term is not open yet");
@@ -48,12 +49,12 @@ internal sealed partial class RaftCore
         foreach (var m in next.Members)
             if (m.Voter && !S.Configuration.IsVoter(m.Id, m.Directory)) changed++;
 
-        // Another directory in a voter's place is two changes: one alone makes two majorities (storage.md §6.3).
+        // Replacing a voter's directory counts as two changes, because doing it in one step allows disjoint majorities (storage.md §6.3).
         Rules.Reached(Rule.TwoVotersRefused, changed > 1);
         return changed > 1 ? "more than one voter would change" : null;
     }
 
-    /// <summary>A learner that would be promoted and lacks more than a little (T §4.2.1), or did not speak lately.</summary>
+    /// <summary>Returns a learner that would be promoted but is too far behind (T §4.2.1) or has not replied recently, or null.</summary>
     private ReplicaId? NotCaughtUp(ClusterConfiguration next)
     {
         foreach (var m in next.Members)
@@ -67,7 +68,7 @@ internal sealed partial class RaftCore
         return null;
     }
 
-    /// <summary>At append, at leader and follower alike.</summary>
+    /// <summary>Activates a configuration as soon as it is appended, at both leaders and followers.</summary>
     private void AdoptConfiguration(long index, in Payload payload)
     {
         var configuration = ClusterConfiguration.Decode(payload.Span);
@@ -76,7 +77,7 @@ internal sealed partial class RaftCore
         OnConfigurationChanged();
     }
 
-    /// <summary>A cut configuration rules no more: the one before it in the log does, whichever that is (bug 46).</summary>
+    /// <summary>Removes truncated configurations and reverts to the last one that remains in the log (bug 46).</summary>
     private void RollBackConfigurations(long first)
     {
 #if MUTANTS
@@ -97,7 +98,7 @@ internal sealed partial class RaftCore
         else if (!S.Electable || S.ElectionDeadline == Instant.Never) ArmElection();
     }
 
-    /// <summary>Progress for every other member of the latest configuration; one that leaves is told until its removal is committed (raft.md §10.1.8).</summary>
+    /// <summary>Rebuilds the peer list. A removed peer stays until its removal is committed (raft.md §10.1.8).</summary>
     private void SyncPeers()
     {
         var peers = new List<PeerProgress>();
@@ -119,14 +120,17 @@ internal sealed partial class RaftCore
             if (m.Id == S.Self || peers.Exists(q => q.Id == m.Id)) return;
             var p = S.Peer(m.Id) is { } known && known.Directory == m.Directory ? known : null;
 
-            // A new peer counts as heard once, or adding it topples the leader (raft.md §13.2).
+            // Treat a new peer as recently active, or adding it could make the leader fail check-quorum (raft.md §13.2).
             p ??= new PeerProgress(m.Id, m.Directory) { Next = S.Log.Last + 1, Contact = S.CountedNow, AckedRound = S.Reads.Confirmed };
             p.Leaving = false;
             peers.Add(p);
         }
     }
 
-    /// <summary>A committed change: answered, those who left are let go, and a leader that is no voter any more hands over and steps down (T §4.2.2, bug 43).</summary>
+    /// <summary>
+    /// Completes a committed change: answers the proposal and drops the removed peers. A leader that is no longer a voter transfers
+    /// leadership and steps down (T §4.2.2, bug 43).
+    /// </summary>
     private void CompleteChange()
     {
         if (S.Latest.Index > S.Commit) return;
@@ -141,7 +145,7 @@ internal sealed partial class RaftCore
             if (!p.Leaving) continue;
             leaving = true;
             Rules.Reached(Rule.LeavingPeerTold);
-            SendHeartbeat(p); // its last word: the commit that covers its removal
+            SendHeartbeat(p); // the final message tells the peer that its removal is committed
         }
         if (leaving) SyncPeers();
         if (S.SelfVotes) return;

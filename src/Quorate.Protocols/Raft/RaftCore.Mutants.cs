@@ -9,7 +9,10 @@ internal sealed partial class RaftCore
     private readonly List<(WriteSpan Span, ulong Term)> _ghosts = [];
     private PeerProgress[] _formerPeers = [];
 
-    /// <summary>DurableByIndexNotTicket (raft.md, bug 16): writes that were cut from the log, whose completion is taken for that of a later write of the same index and term.</summary>
+    /// <summary>
+    /// Remembers truncated writes for DurableByIndexNotTicket (raft.md, bug 16), which mistakes their completion for that of a later write
+    /// with the same index and term.
+    /// </summary>
     private void KeepGhosts(long first)
     {
         if (!Mutants.On(Mutant.DurableByIndexNotTicket)) return;
@@ -29,7 +32,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    /// <summary>MatchKeptAcrossTerms (raft.md, bug 34).</summary>
+    /// <summary>Restores the match indexes of an earlier term for MatchKeptAcrossTerms (raft.md, bug 34).</summary>
     private void RememberFormerPeers()
     {
         if (!Mutants.On(Mutant.MatchKeptAcrossTerms)) return;

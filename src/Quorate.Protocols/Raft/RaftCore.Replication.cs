@@ -454,7 +454,7 @@ internal sealed partial class RaftCore
         Rules.Reached(Rule.TermOpened, opens);
         if (opens && S.Reads.Open(S.Commit)) StartReadRound();
         foreach (var p in S.Peers)
-            // for follower reads
+            // Notify idle peers at once, because follower reads wait for the commit index.
             if (p.State == ProgressState.Replicate && p.Next > S.Log.Last && p.CommitSent < S.Commit) SendHeartbeat(p);
     }
 

@@ -12,7 +12,7 @@ internal sealed partial class RaftCore
 
     private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
     {
-        // Overtaken by an installed one, told again though the log begins there already, or of a state that is read by nobody.
+        // Ignore a snapshot that was superseded by an installed one, was already reported, or was taken from state that is now lost.
         if (snapshot.Index < S.Snapshot.Index || snapshot.Index <= S.Log.BeginIndex || S.BaseLost) return;
         Invariant.That(snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term), "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log");
         Rules.Reached(Rule.LogCompacted);
@@ -20,7 +20,10 @@ internal sealed partial class RaftCore
         Compact(keepFrom);
     }
 
-    /// <summary>The log begins TrailingBytes behind the snapshot, for followers that lag; and not above what a peer that is being sent a snapshot needs next, or the loop never ends (raft.md §11.7).</summary>
+    /// <summary>
+    /// Compacts the log, keeping TrailingBytes before the snapshot for slow followers. It also keeps, up to a limit, the entries that a
+    /// peer needs after a snapshot in transit; otherwise that peer would need one snapshot after another (raft.md §11.7).
+    /// </summary>
     private void Compact(long keepFrom)
     {
         long begin = Math.Max(TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
@@ -34,7 +37,7 @@ internal sealed partial class RaftCore
         _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
     }
 
-    /// <summary>The smallest begin that leaves at most so many payload bytes behind an index.</summary>
+    /// <summary>Returns the lowest log start that keeps at most this many payload bytes up to the index.</summary>
     private long TrailingBegin(long index, long bytes)
     {
         long low = S.Log.BeginIndex, high = index;
@@ -49,7 +52,10 @@ internal sealed partial class RaftCore
 
     // ---- Sender
 
-    /// <summary>One at a time to a peer; beats go on meanwhile. The host streams the body that it holds under this identity, and tells Undelivered when that fails.</summary>
+    /// <summary>
+    /// Sends the stored snapshot, one at a time per peer, while heartbeats continue. The host streams the body and reports Undelivered if
+    /// that fails.
+    /// </summary>
     private void SendSnapshot(PeerProgress p)
     {
         p.State = ProgressState.Snapshot;
@@ -74,7 +80,7 @@ internal sealed partial class RaftCore
         if (p.State == ProgressState.Snapshot && m.Match < p.SnapshotIndex)
         {
             Rules.Reached(Rule.SnapshotCameToNothing);
-            // It came to nothing there. As after Undelivered nothing is sent now: the next beat tries.
+            // The peer did not install the snapshot. As after Undelivered, the next heartbeat retries.
             p.BecomeProbe(p.Match + 1);
             return;
         }
@@ -83,7 +89,10 @@ internal sealed partial class RaftCore
 
     private bool RequiresSnapshot(PeerProgress p) => p.Next - 1 < S.Log.BeginIndex || p.NeedsSnapshot;
 
-    /// <summary>A peer that lost what its log begins on refused the stored snapshot, or there is none: until a newer one is made, however short the log, it stays marked and serves nobody (storage.md §4.5).</summary>
+    /// <summary>
+    /// Returns whether a peer that lost its base needs a new snapshot, because none is stored or the peer refused it. The peer cannot serve
+    /// clients until one is created, however short the log is (storage.md §4.5).
+    /// </summary>
     private bool WantsSnapshot()
     {
 #if MUTANTS
@@ -110,7 +119,7 @@ internal sealed partial class RaftCore
         AnswerInstall(from.Id, Math.Max(snapshot.Index, S.Commit), tooOld: S.BaseLost);
     }
 
-    /// <summary>A position below the snapshot's says that it came to nothing here; without that word its sender would wait (raft.md §11.7) and this replica lag until then.</summary>
+    /// <summary>Reports a failed installation as a match index below the snapshot's, so the leader stops waiting (raft.md §11.7).</summary>
     private void OnReceiveFailed(ReceiveFailed m)
     {
         Rules.Reached(Rule.SnapshotNotStored);
@@ -119,7 +128,10 @@ internal sealed partial class RaftCore
         if (S.Role == Role.Follower && S.Leader == m.From) AnswerInstall(m.From, S.Commit, tooOld: false);
     }
 
-    /// <summary>Every way its ticket: what it claims must be durable, an older pending write included (raft.md §11.6). Who stands on a lost base claims nothing (storage.md §4.5).</summary>
+    /// <summary>
+    /// Answers once the reported index is durable, even if nothing was installed, because an earlier write may be pending (raft.md §11.6).
+    /// A replica that lost its base reports index 0 (storage.md §4.5).
+    /// </summary>
     private void AnswerInstall(ReplicaId leader, long match, bool tooOld)
     {
         if (S.BaseLost) match = 0;
@@ -149,13 +161,13 @@ internal sealed partial class RaftCore
         }
         else
         {
-            // Whatever stood here is not the leader's: a tail kept under a snapshot that it does not match hides a conflict (bug 14).
+            // The log does not match the snapshot. Discard all of it, because keeping the tail would hide a conflict (bug 14).
             S.Log.Reset(snapshot.Index, snapshot.Term);
             S.Configurations.Clear();
             S.Configurations.Add(m.Configuration);
         }
         S.Spans.Clear();
-        S.Spans.Add(new WriteSpan(1, S.Log.Last, ticket)); // until the switch is durable nothing here is: a crash leaves the old log
+        S.Spans.Add(new WriteSpan(1, S.Log.Last, ticket)); // nothing is durable until the switch is: a crash restores the old log
         S.Snapshot = snapshot;
         S.BaseLost = false;
         S.Commit = S.Applied = snapshot.Index;

@@ -3,16 +3,16 @@ namespace Quorate.Protocols.Raft;
 /// <summary>Gives <see cref="RaftGlobalInvariants"/> access to the disks and logs of all replicas. The simulator implements it.</summary>
 internal interface IRaftWitness
 {
-    /// <summary>The log that a crash now would leave at (member, directory); null when that directory is no more.</summary>
+    /// <summary>Returns the log that would survive a crash in this member's directory, or null if the directory no longer exists.</summary>
     LogMap? DurableLog(ReplicaId id, ulong directory);
 
-    /// <summary>The promise that a crash now would leave.</summary>
+    /// <summary>Returns the promise that would survive a crash.</summary>
     Promise DurablePromise(ReplicaId id);
 
-    /// <summary>The log of whoever leads this term now; null for nobody.</summary>
+    /// <summary>Returns the log of this term's leader, or null if no replica currently leads the term.</summary>
     LogMap? LogOfLeader(ulong term);
 
-    /// <summary>The entry was durable there and is known as damaged since: it stands in the mark.</summary>
+    /// <summary>Returns whether the entry was durable at this replica and has since been marked as damaged.</summary>
     bool IsDamaged(ReplicaId id, long index);
 }
 
@@ -27,16 +27,19 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
     private readonly record struct Decided(ulong Term, ulong CommitTerm, EntryKind Kind, uint Checksum);
 
     private Dictionary<ulong, ReplicaId> _leaders = [];
-    private List<Written> _appended = [];                                // by index: the entry that was appended there first
-    private Dictionary<(long Index, ulong Term), Written> _overwritten = []; // the others
+    private List<Written> _appended = [];                                // the first entry appended at each index
+    private Dictionary<(long Index, ulong Term), Written> _overwritten = []; // later entries at the same index
     private long[] _delivered = new long[8];                             // by replica
     private List<Decided> _decided = [];
 
-    /// <summary>The same history, to go on by itself: for worlds that are explored in every direction.</summary>
+    /// <summary>Copies the history, so that the explorer can continue each branch independently.</summary>
     public RaftGlobalInvariants Copy() =>
         new(witness) { _leaders = new(_leaders), _appended = [.. _appended], _overwritten = new(_overwritten), _delivered = [.. _delivered], _decided = [.. _decided], HighestTermLed = HighestTermLed };
 
-    /// <summary>What of the history can still break a promise: who led which term, and what was decided. Members are called as <paramref name="names"/> says.</summary>
+    /// <summary>
+    /// Adds the history that can still affect an invariant: each term's leader and the committed entries. Member ids are mapped through
+    /// <paramref name="names"/>.
+    /// </summary>
     public void AddTo(ref Fingerprint print, ReadOnlySpan<byte> names)
     {
         for (ulong term = 1; term <= HighestTermLed; term++)
@@ -51,13 +54,13 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
 
     public bool HasLed(ulong term, ReplicaId id) => _leaders.TryGetValue(term, out var leader) && leader == id;
 
-    /// <summary>The highest index that was ever delivered anywhere.</summary>
+    /// <summary>Gets the highest index that any replica has delivered.</summary>
     public long DecidedLast => _decided.Count;
 
-    /// <summary>The highest term that anybody led.</summary>
+    /// <summary>Gets the highest term that has had a leader.</summary>
     public ulong HighestTermLed { get; private set; }
 
-    /// <summary>A replica leads: call it when a step made it so, once a term. True when it is new.</summary>
+    /// <summary>Records that a replica leads a term, and checks its log. Returns true the first time that the term is reported.</summary>
     public bool Led(ReplicaId id, ulong term, LogMap log)
     {
         if (_leaders.TryGetValue(term, out var other))
@@ -75,7 +78,7 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
         return true;
     }
 
-    /// <summary>The same, and that the leader was elected by votes that will not be forgotten.</summary>
+    /// <summary>Records a leader, and also checks that it was elected by durable votes.</summary>
     public bool Led(RaftState leader)
     {
         if (!Led(leader.Self, leader.Term, leader.Log)) return false;
@@ -83,7 +86,7 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
         return true;
     }
 
-    /// <summary>A quorum of the leader's own configuration holds its vote durably, or has gone on to a higher term since (P §5.2).</summary>
+    /// <summary>Checks that a quorum of the leader's configuration durably voted for it or is now in a higher term (P §5.2).</summary>
     private void Elected(RaftState leader)
     {
         int voters = 0, votes = 0;
@@ -98,7 +101,7 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
         Invariant.That(votes >= Quorums.Majorities.Of(voters), "ElectionSafety", $"{leader.Self} leads term {leader.Term} by {votes} votes of {voters}");
     }
 
-    /// <summary>An entry was handed to a replica's journal, behind one of term <paramref name="prevTerm"/>.</summary>
+    /// <summary>Records an entry written to a replica's journal after an entry of term <paramref name="prevTerm"/>.</summary>
     public void Appended(long index, ulong term, ulong prevTerm, EntryKind kind, uint checksum)
     {
         var entry = new Written(term, prevTerm, kind, checksum);
@@ -107,10 +110,10 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
         if (other.Term == 0) _appended[(int)index] = other = entry;
         else if (other.Term != term && _overwritten.TryGetValue((index, term), out var again)) other = again;
         else if (other.Term != term) _overwritten.Add((index, term), other = entry);
-        Invariant.That(other == entry, "LogMatching", $"two entries ({index}, {term})"); // P §5.3; by induction over the entry before
+        Invariant.That(other == entry, "LogMatching", $"two entries ({index}, {term})"); // P §5.3; by induction on the previous entry
     }
 
-    /// <summary>Another configuration rules a replica: none stands above it in its log (P §6; raft.md, bug 46).</summary>
+    /// <summary>Checks that a replica's active configuration is the last one in its log (P §6; raft.md, bug 46).</summary>
     public void Ruled(RaftState s)
     {
         for (long i = Math.Max(s.Latest.Index, s.Log.BeginIndex) + 1; i <= s.Log.Last; i++)
@@ -118,14 +121,14 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
                 Invariant.That(EntryAt(i, term).Kind != EntryKind.Configuration, "ConfigIsLog", $"{s.Self} is ruled by the configuration at {s.Latest.Index}, its log holds one at {i}");
     }
 
-    /// <summary>A replica starts, its state as of this index (of its snapshot).</summary>
+    /// <summary>Records that a replica started from a snapshot at this index.</summary>
     public void Started(ReplicaId id, long index)
     {
         if (id.Value >= _delivered.Length) Array.Resize(ref _delivered, id.Value + 8);
         _delivered[id.Value] = index;
     }
 
-    /// <summary>A snapshot replaced a replica's state.</summary>
+    /// <summary>Records that a replica installed a snapshot, and checks that the snapshot is committed.</summary>
     public void Installed(ReplicaId id, in SnapshotIdentity snapshot)
     {
         Invariant.That(snapshot.Index <= _decided.Count && _decided[(int)snapshot.Index - 1].Term == snapshot.Term, "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is of no decided entry");
@@ -133,7 +136,7 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
         _delivered[id.Value] = snapshot.Index;
     }
 
-    /// <summary>A replica of this current term delivers an entry. The first to deliver is the leader that committed it.</summary>
+    /// <summary>Records and checks a delivery. The first replica to deliver an entry is the leader that committed it.</summary>
     public void Delivered(ReplicaId id, ulong currentTerm, long index, ulong term, EntryKind kind, uint checksum)
     {
         Invariant.That(index == _delivered[id.Value] + 1, "StateMachineSafety", $"{id} delivers {index} behind {_delivered[id.Value]}");
@@ -143,7 +146,7 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
         Invariant.That(d.Term == term && d.Kind == kind && d.Checksum == checksum, "StateMachineSafety", $"{id} delivers ({index}, {term}), decided was term {d.Term}"); // P Figure 3
     }
 
-    /// <summary>A leader counts an index as committed.</summary>
+    /// <summary>Checks that a majority durably holds the entry at the leader's commit index.</summary>
     public void Committed(RaftState leader)
     {
         long index = leader.Commit;
@@ -159,13 +162,17 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
                 if (!m.Voter) continue;
                 voters++;
                 var log = witness.DurableLog(m.Id, m.Directory);
-                if (log is null || log.BeginIndex >= index || log.Matches(index, term) || witness.IsDamaged(m.Id, index)) holders++; // a lost directory held what it acknowledged, and never votes again
+                // A lost directory held what it acknowledged, and never votes again.
+                if (log is null || log.BeginIndex >= index || log.Matches(index, term) || witness.IsDamaged(m.Id, index)) holders++;
             }
             Invariant.That(holders >= Quorums.Majorities.Of(voters), "QuorumDurable", $"{leader.Self} commits ({index}, {term}) held by {holders} of {voters}");
         }
     }
 
-    /// <summary>What stands in a replica now: nobody else leads its term, and its log is what was decided as far as it counts it as committed (P Figure 3), each entry behind the one that it was appended behind.</summary>
+    /// <summary>
+    /// Checks a replica's current state: no other replica leads its term, its committed entries match the history (P Figure 3), and each
+    /// entry still follows the one that it was appended after.
+    /// </summary>
     public void Holds(RaftState s, long configurationIndex)
     {
         if (s.Role == Role.Leader) Invariant.That(HasLed(s.Term, s.Self), "ElectionSafety", $"{s.Self} leads term {s.Term} unseen");
@@ -183,12 +190,12 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
         if (end > s.Log.BeginIndex) Invariant.That(s.Log.Matches(end, _decided[(int)end - 1].Term), "StateMachineSafety", $"{s.Self} holds another entry than the decided one at {end}");
     }
 
-    /// <summary>LogMatching in full: where two logs hold the same (index, term), they are the same from there down (P §5.3).</summary>
+    /// <summary>Checks Log Matching: if two logs share an index and term, they are identical up to that index (P §5.3).</summary>
     public static void Match(RaftState a, RaftState b)
     {
         long from = Math.Max(a.Log.BeginIndex, b.Log.BeginIndex);
         bool same = false;
-        // Runs are few: from the top down, at each index where a run of one of the two ends.
+        // Terms change rarely, so walk backward and compare only where a term ends in either log.
         for (long at = Math.Min(a.Log.Last, b.Log.Last); at > from;)
         {
             a.Log.TryTermOf(at, out ulong mine);
@@ -205,7 +212,7 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
         return entry.Term == term ? entry : _overwritten.GetValueOrDefault((index, term));
     }
 
-    /// <summary>A message leaves its replica: what it claims must survive a crash now.</summary>
+    /// <summary>Checks that everything an outgoing message claims would survive a crash.</summary>
     public void OnSend(ReplicaId from, ulong directory, ReplicaId to, ProtocolMessage message)
     {
         switch (message)
@@ -234,14 +241,17 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
         Invariant.That(leaders.Matches(match, own), "AckDurable", $"{from} acknowledges ({match}, {own}), which is not its leader's"); // bug 6
     }
 
-    /// <summary>An entry left a replica's mark, and no operator said so: its log holds it again, or it never was decided (storage.md §2.4).</summary>
+    /// <summary>Checks that a damaged entry cleared without an operator was either restored or never committed (storage.md §2.4).</summary>
     public void OnDamageCleared(ReplicaId id, LogMap log, DamagedEntry entry)
     {
         if (entry.Index > _decided.Count || _decided[(int)entry.Index - 1].Term != entry.Term) return;
         Invariant.That(log.BeginIndex >= entry.Index || log.Matches(entry.Index, entry.Term), "MarkTruth", $"{id} forgot that it lost {entry}, which is decided");
     }
 
-    /// <summary>A replica's permission grew: when it sent what the proof echoes, nobody led a higher term yet (sessions.md §6.2). Both times are the world's.</summary>
+    /// <summary>
+    /// Checks an extension of the permission to serve: no higher term had a leader when the replica sent the proven timestamp
+    /// (sessions.md §6.2). Both times are simulation times.
+    /// </summary>
     public static void OnServePermitted(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherLedAt) =>
         Invariant.That(higherTerm <= term || higherLedAt >= sentAt, "ServeProven", $"{id} serves by a proof of term {term} for {sentAt}, while term {higherTerm} was led from {higherLedAt}");
 }

@@ -75,7 +75,8 @@ internal static class RaftInvariants
         int uncommitted = 0;
         for (int i = 0; i < s.Configurations.Count; i++)
         {
-            if (s.Configurations[i].Index > Math.Max(s.Commit, s.TermStart)) uncommitted++; // inherited ones may be committed unknown to it
+            // Inherited ones may be committed without the leader knowing.
+            if (s.Configurations[i].Index > Math.Max(s.Commit, s.TermStart)) uncommitted++;
             Invariant.That(s.Configurations[i].Index <= log.Last && (i == 0 || s.Configurations[i].Index > s.Configurations[i - 1].Index), "ConfigIsLog", $"configuration at {s.Configurations[i].Index}"); // P §6
         }
         Invariant.That(uncommitted <= 1 || s.Role != Role.Leader, "OneChangeInFlight", $"{uncommitted} uncommitted configurations"); // T §4.1
@@ -94,7 +95,7 @@ internal static class RaftInvariants
         Invariant.That(last == s.Log.Last, "AckDurable", $"the last pending write ends at {last}, the log at {s.Log.Last}");
     }
 
-    /// <summary>storage.md §2.4, §4.5.</summary>
+    /// <summary>Checks the invariants for damaged entries and a lost base (storage.md §2.4, §4.5).</summary>
     private static void CheckDamaged(RaftState s, RaftShadow shadow)
     {
         Invariant.That(s.Damaged.Count <= shadow.Damaged, "MarkOnlyShrinks", $"{shadow.Damaged} entries, then {s.Damaged.Count}");

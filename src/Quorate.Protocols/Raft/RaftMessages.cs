@@ -28,7 +28,7 @@ internal sealed class RequestVote(ulong term, long lastIndex, ulong lastTerm, bo
     public long LastIndex { get; } = lastIndex;
     public ulong LastTerm { get; } = lastTerm;
 
-    /// <summary>The old leader asked for it: stickiness does not hold it up (T §3.10).</summary>
+    /// <summary>Whether the previous leader requested this election, which overrides leader stickiness (T §3.10).</summary>
     public bool Transfer { get; } = transfer;
 }
 
@@ -50,17 +50,20 @@ internal sealed class Append : RaftMessage
     public required ulong PrevTerm { get; init; }
     public required long Last { get; init; }
 
-    /// <summary>The leader's commit index; the receiver follows it only as far as this message verified (raft.md §5.2.8).</summary>
+    /// <summary>The leader's commit index. The receiver adopts it only as far as this message verifies (raft.md §5.2.8).</summary>
     public required long Commit { get; init; }
 
-    /// <summary>The leader's newest round: an own, increasing number, echoed in the reply (raft.md §8.2).</summary>
+    /// <summary>The leader's latest round, an increasing number that the reply echoes (raft.md §8.2).</summary>
     public required long Round { get; init; }
 
-    /// <summary>The newest send time of this very receiver (in its clock, in its run <see cref="ProvenRun"/>) that is proven to lie before a moment at which this leader led; 0 for none (sessions.md §6.2).</summary>
+    /// <summary>
+    /// The receiver's latest timestamp (on its own clock, in run <see cref="ProvenRun"/>) after which the sender is proven to have been the
+    /// leader, or 0 (sessions.md §6.2).
+    /// </summary>
     public required long ProvenMicros { get; init; }
     public required ulong ProvenRun { get; init; }
 
-    /// <summary>Set by the codec at the receiver: Last - PrevIndex entries, in the codec's own buffer, valid until it decodes again (a step allocates nothing but its messages).</summary>
+    /// <summary>The received entries. To avoid allocation, they are in the codec's buffer, valid until it decodes again.</summary>
     public ReadOnlyMemory<TermedEntry> Entries { get; init; }
 
     public long First => PrevIndex + 1;
@@ -74,7 +77,7 @@ internal sealed class Append : RaftMessage
 /// </summary>
 internal sealed class AppendReply : RaftMessage
 {
-    /// <summary>As <see cref="RejectedPrev"/>: the Append was of an older term and nothing of it was looked at.</summary>
+    /// <summary>The <see cref="RejectedPrev"/> value for an Append that was rejected unread because of its stale term.</summary>
     public const long OnlyTheTerm = -1;
 
     public required ulong Term { get; init; }
@@ -82,14 +85,14 @@ internal sealed class AppendReply : RaftMessage
     public long Match { get; init; }
     public long RejectedPrev { get; init; }
 
-    /// <summary>The replier's largest index with a term not above the rejected one's, and that index's term.</summary>
+    /// <summary>The sender's highest index whose term is not above the rejected entry's, followed by the term at that index.</summary>
     public long HintIndex { get; init; }
     public ulong HintTerm { get; init; }
 
-    /// <summary>Echo of the Append's round.</summary>
+    /// <summary>The round of the Append that this message answers.</summary>
     public required long Round { get; init; }
 
-    /// <summary>The replier's run and monotone time when it wrote this.</summary>
+    /// <summary>The sender's run, followed by its monotonic timestamp for this message.</summary>
     public required ulong Run { get; init; }
     public required long SentMicros { get; init; }
 }
@@ -102,7 +105,7 @@ internal sealed class InstallSnapshot(ulong term, ConfigurationAt configuration,
 {
     public ulong Term { get; } = term;
 
-    /// <summary>The configuration as of the snapshot, not the latest.</summary>
+    /// <summary>The configuration at the snapshot's index, which may not be the latest.</summary>
     public ConfigurationAt Configuration { get; } = configuration;
 }
 
@@ -114,7 +117,7 @@ internal sealed class InstallReply(ulong term, long match, ulong run, long sentM
     public ulong Run { get; } = run;
     public long SentMicros { get; } = sentMicros;
 
-    /// <summary>It lies below what the replier's log begins on, which is lost: the next one may not (storage.md §4.5).</summary>
+    /// <summary>Whether the snapshot is older than the sender's lost base, so that a newer one is needed (storage.md §4.5).</summary>
     public bool TooOld { get; } = tooOld;
 }
 
@@ -127,13 +130,13 @@ internal sealed class TimeoutNow(ulong term) : RaftMessage
 /// <summary>What a voter knows about an entry that another replica lost (storage.md §2.4).</summary>
 internal enum LossEvidence : byte
 {
-    /// <summary>It has it, or stands on a snapshot at or above it, or lost it itself: whether it was acknowledged is not for this voter to deny.</summary>
+    /// <summary>The voter has the entry, has a snapshot covering it, or lost it too. It cannot rule out an acknowledgment.</summary>
     Had = 1,
 
-    /// <summary>Never had it, but has others of the same term.</summary>
+    /// <summary>The voter never had the entry, but may have had others of the same term.</summary>
     NotThisEntry = 2,
 
-    /// <summary>Never had any entry of its term.</summary>
+    /// <summary>The voter never had any entry of that term.</summary>
     NothingOfItsTerm = 3,
 }
 
@@ -145,17 +148,17 @@ internal sealed class LossQuestion(ulong term, ulong run, DamagedEntry[] entries
 {
     public ulong Term { get; } = term;
 
-    /// <summary>The asker's: an answer to an earlier run's question is nobody's.</summary>
+    /// <summary>The sender's run, which lets it ignore answers to queries from an earlier run.</summary>
     public ulong Run { get; } = run;
 
-    /// <summary>The highest of the mark, ascending.</summary>
+    /// <summary>The highest damaged entries, in ascending order.</summary>
     public DamagedEntry[] Entries { get; } = entries;
 }
 
 /// <summary>Answers a loss query once its term is durable. The answer considers entry headers, snapshots and pending writes.</summary>
 internal sealed class LossAnswer(ulong term, ulong asked, ulong run, DamagedEntry[] entries, LossEvidence[] words) : RaftMessage
 {
-    /// <summary>The replier's own, not below <see cref="Asked"/>.</summary>
+    /// <summary>The sender's term, which is at least <see cref="Asked"/>.</summary>
     public ulong Term { get; } = term;
     public ulong Asked { get; } = asked;
     public ulong Run { get; } = run;
@@ -166,7 +169,7 @@ internal sealed class LossAnswer(ulong term, ulong asked, ulong run, DamagedEntr
 /// <summary>Requests a read index for linearizable reads at the sender (T §6.4). It carries no term (raft.md §8.5).</summary>
 internal sealed class ReadIndex(ulong run, long token) : RaftMessage
 {
-    /// <summary>The asker's run and its own number: an answer to an earlier run's question is nobody's.</summary>
+    /// <summary>The sender's run, followed by its request number. Replies to an earlier run are ignored.</summary>
     public ulong Run { get; } = run;
     public long Token { get; } = token;
 }

@@ -116,7 +116,7 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
         w.Int64(end.Index);
     }
 
-    /// <summary>A log never ends below 0.</summary>
+    /// <summary>Reads a log end, and fails the reader if the index is negative.</summary>
     private static LogEnd ReadEnd(ref ByteReader r)
     {
         var end = new LogEnd(r.UInt64(), r.Int64());
@@ -177,7 +177,7 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
 
     private static Ack ReadAck(ref ByteReader r) => new() { Epoch = r.UInt64(), Run = r.UInt64(), Match = r.Int64(), Round = r.Int64(), Activated = r.Int64(), SentMicros = r.Int64() };
 
-    // ---- Synchronisation
+    // ---- Synchronization
 
     private static void WriteAckEpoch(ByteWriter w, AckEpoch m)
     {
@@ -223,7 +223,7 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
         w.WriteSnapshot(m.Body.Snapshot, m.Configuration);
     }
 
-    /// <summary>The body's identity as the leader named it; the token and the length as the receiver's host holds them.</summary>
+    /// <summary>Takes the snapshot's identity from the message, and the body's token and length from the receiving host.</summary>
     private static Snap? ReadSnap(ref ByteReader r, BodyHandle body)
     {
         ulong epoch = r.UInt64();

@@ -76,7 +76,7 @@ internal sealed partial class ZabCore
             return;
         }
         long end = p.IsVoter ? S.Log.Last : Math.Max(S.Commit, p.Begin);
-        if (!p.Opened && p.Next > end) SendPropose(p, p.Next - 1, p.Next - 1); // an empty one opens the stream
+        if (!p.Opened && p.Next > end) SendPropose(p, p.Next - 1, p.Next - 1); // an empty message opens the stream
         var limits = p.StopAndWait ? Window with { MaxMessages = 1 } : Window;
         while (p.TryReserve(S.Log, end, limits, out long first, out long last)) SendPropose(p, first - 1, last);
     }

@@ -8,7 +8,10 @@ namespace Quorate.Protocols.Zab;
 /// </summary>
 internal sealed partial class ZabCore
 {
-    /// <summary>May lead: a voter of weight that knows whose quorums it needs, nothing of its log is damaged, it is not about to stop.</summary>
+    /// <summary>
+    /// Gets whether the member may lead: it is a voter with weight, knows all active configurations, has no damaged entries, and is not
+    /// shutting down.
+    /// </summary>
     private bool MayCampaign => S.SelfVotes && S.Outgoing is null or { VoterCount: > 0 } && (S.Damaged.Count == 0
 #if MUTANTS
         || Mutants.On(Mutant.ZabMarkedStands)
@@ -19,7 +22,7 @@ internal sealed partial class ZabCore
 
     // ---- Phase 0
 
-    /// <summary>Nobody to turn to. An observer waits until a leader calls it; a voter elects. The log stays as it is (F11, L11).</summary>
+    /// <summary>Starts looking for a leader and keeps the log (F11, L11). Voters hold an election; observers are invited.</summary>
     private void StartLooking(string reason)
     {
         Leave();
@@ -39,8 +42,9 @@ internal sealed partial class ZabCore
     }
 
     /// <summary>
-    /// Time is up. An election counts only who takes part, and a voter of a configuration that it has not seen yet does not: it waits to be called. So who has heard of nobody better calls. (Who is asked does not consult its own configuration, storage.md §6.3.)
-    /// The others begin again: what was durable when they voted may be more by now.
+    /// Handles an election timeout. A voter that has not yet seen the configuration that promotes it does not vote and waits to be called,
+    /// so a member that knows of no better candidate calls the voters. (The recipients do not check their own configuration,
+    /// storage.md §6.3.) Other members restart the election, because more of their log may be durable by now.
     /// </summary>
     private void OnInitTimeout()
     {
@@ -52,7 +56,7 @@ internal sealed partial class ZabCore
         else StartLooking("nobody was elected in time");
     }
 
-    /// <summary>The oracle's word.</summary>
+    /// <summary>Acts on the election's result, if there is one.</summary>
     private void Decided(in Vote vote)
     {
         if (vote.Leader.IsNone) return;
@@ -65,7 +69,7 @@ internal sealed partial class ZabCore
     {
         if (m.FromLooker && S.Role == Role.Leader)
         {
-            // It lost its way, or believed a hint that was none: it is back in a round trip, and no epoch passes.
+            // The sender lost contact or acted on a spurious link reset. It rejoins in one round trip, without a new epoch.
             Rules.Reached(Rule.ZabLookerCalledBack);
             if (S.Learner(from.Id) is { } p && p.Directory == from.Directory) SendNewEpoch(p);
         }
@@ -78,7 +82,7 @@ internal sealed partial class ZabCore
         Decided(_election!.Receive(S.CountedNow, from, m, _out));
     }
 
-    /// <summary>What only a leader has goes, and so does the stream from one; whatever was proposed and not decided is unknown, never refused.</summary>
+    /// <summary>Clears the leader state and the incoming stream. Uncommitted proposals are reported as unknown, never refused.</summary>
     private void Leave()
     {
         if (S.Role == Role.Leader || S.EpochChosen || S.Learners.Length > 0) ReleaseLeadership();
@@ -101,9 +105,9 @@ internal sealed partial class ZabCore
         S.EpochStart = S.Counter = 0;
     }
 
-    // ---- Phase 1: the one that was elected
+    // ---- Phase 1: the prospective leader
 
-    /// <summary>L1. It leads nothing yet: it waits until a quorum has turned to it.</summary>
+    /// <summary>Becomes a prospective leader, which waits for CEPOCH from a quorum (L1).</summary>
     private void BecomeProspectiveLeader(string reason)
     {
         Leave();
@@ -120,13 +124,16 @@ internal sealed partial class ZabCore
         S.EarlyCEpochs = [];
         foreach (var e in early)
             if (S.CountedNow - e.At < _options.SilenceMicros && S.Learner(e.Id) is { } p && p.Directory == e.Directory && TrackRun(p, e.Message.Run)) TakeCEpoch(p, e.Message);
-        if (S.Phase != ZabPhase.Discovery || S.Role != Role.Candidate) return; // one of them was ahead
+        if (S.Phase != ZabPhase.Discovery || S.Role != Role.Candidate) return; // an early CEPOCH reported a more recent history
         foreach (var p in S.Learners)
             if (p.IsVoter && !p.SentCEpoch) _out.Send(p.Id, new Call(S.End));
         ChooseEpochIfFollowed();
     }
 
-    /// <summary>L2. CEPOCH: while it looks, a quorum that turned to it makes it a leader whatever its own election says; a leader brings a latecomer in.</summary>
+    /// <summary>
+    /// Handles CEPOCH (L2). A looking member becomes a prospective leader when a quorum follows it, regardless of its own election. A
+    /// leader invites the sender into its epoch.
+    /// </summary>
     private void OnCEpoch(Sender from, CEpoch m)
     {
         S.HighestAccepted = Math.Max(S.HighestAccepted, m.Accepted);
@@ -140,7 +147,7 @@ internal sealed partial class ZabCore
         }
         if (S.Role == Role.Follower)
         {
-            if (m.Turns) SendCEpoch(from.Id, turns: false); // it leads nobody, and says what it knows
+            if (m.Turns) SendCEpoch(from.Id, turns: false); // this member is not a leader, so it only reports its state
             else if (S.Leader == from.Id && S.Phase == ZabPhase.Discovery) StartLooking("the one it turned to leads nobody");
             return;
         }
@@ -152,7 +159,7 @@ internal sealed partial class ZabCore
         }
         else if (m.Accepted > S.Accepted)
         {
-            // F3 forbids it to follow, and who can follow nobody is lost to every quorum: the same leader begins a newer epoch.
+            // F3 forbids the sender to follow this epoch, so it could never join a quorum. Start a newer epoch under the same leader.
             Rules.Reached(Rule.ZabEpochRenewed);
             HandOverTo(S.Self, "a member has accepted a newer epoch");
         }
@@ -167,10 +174,10 @@ internal sealed partial class ZabCore
         p.SentCEpoch = true;
         if (!S.EpochChosen) return;
         if (m.Accepted > S.Accepted) ChooseHigherEpoch();
-        else if (p.State == LearnerState.Away && !p.GotNewEpoch) SendNewEpoch(p); // what is lost goes again with the next beat
+        else if (p.State == LearnerState.Away && !p.GotNewEpoch) SendNewEpoch(p); // the next heartbeat resends a lost NEWEPOCH
     }
 
-    /// <summary>L2: the epoch is chosen when a quorum turned to it, above all that anybody accepted; nobody hears of it before the own acceptance is durable.</summary>
+    /// <summary>Chooses an epoch above all accepted ones once a quorum has sent CEPOCH (L2), and announces it when durable.</summary>
     private void ChooseEpochIfFollowed()
     {
         if (S.EpochChosen || S.Role != Role.Candidate || S.Phase != ZabPhase.Discovery || S.Reached(QuorumPhase.Election, new LearnerValues(S, VoterValue.SentCEpoch, 1)) < 1) return;
@@ -202,11 +209,11 @@ internal sealed partial class ZabCore
         _out.Send(p.Id, new NewEpoch(S.Accepted, S.End, S.Role == Role.Leader), after);
     }
 
-    /// <summary>ACK-E (L3), or a learner's wish for a new stream.</summary>
+    /// <summary>Handles ACK-E (L3), which a learner also sends to request a new stream.</summary>
     private void OnAckEpoch(Sender from, AckEpoch m)
     {
         if (!S.EpochChosen || m.Epoch != S.Accepted || AcceptSender(from, m.Run, m.SentMicros) is not { } p) return;
-        if (p.State != LearnerState.Away && m.Attempt <= p.Attempt) return; // doubled, or overtaken by a later one
+        if (p.State != LearnerState.Away && m.Attempt <= p.Attempt) return; // a duplicate, or superseded by a later attempt
         OpenStream(p, m);
         if (S.Role == Role.Leader)
         {
@@ -229,8 +236,9 @@ internal sealed partial class ZabCore
     }
 
     /// <summary>
-    /// "Follower is ahead of the leader" (L3): its history may hold what is decided. The better one leads at once; nobody has to elect again.
-    /// Whether it has a vote is for its own configuration to say: this member's is as old as its history, and may know it as a learner or not at all.
+    /// Hands over, without an election, to a follower whose history is more recent and may contain committed entries (L3: "Follower is
+    /// ahead of the leader"). The follower's own configuration decides whether it may lead, because the local one is as old as the local
+    /// history and may list the follower as a learner or not at all.
     /// </summary>
     private bool YieldToNewerHistory(ReplicaId id, bool stands, in LogEnd end)
     {
@@ -243,9 +251,9 @@ internal sealed partial class ZabCore
         return true;
     }
 
-    // ---- Phase 1: who turns to it
+    // ---- Phase 1: the follower
 
-    /// <summary>F1, F2.</summary>
+    /// <summary>Follows a prospective leader and sends it CEPOCH (F1, F2).</summary>
     private void FollowCandidate(in Vote vote)
     {
         Leave();
@@ -269,12 +277,12 @@ internal sealed partial class ZabCore
         _out.Send(to, new CEpoch(S.Run, S.Accepted, S.End, new LogEnd(epoch, committed), turns, MayCampaign));
     }
 
-    /// <summary>A prospective leader calls, or says that it is there still.</summary>
+    /// <summary>Handles a prospective leader's invitation, which also serves as its heartbeat.</summary>
     private void OnCall(Sender from, Call m)
     {
         if (S.Leader == from.Id && S.Role == Role.Follower)
         {
-            if (S.Opened) FollowCandidate(new Vote(from.Id, m.End)); // it led, and begins anew
+            if (S.Opened) FollowCandidate(new Vote(from.Id, m.End)); // the leader is starting a new epoch
             else
             {
                 RecordLeaderContact(from);
@@ -282,12 +290,14 @@ internal sealed partial class ZabCore
             }
         }
         else if (Prefers(from, m.End)) FollowCandidate(new Vote(from.Id, m.End));
-        else if (m.End.IsBehind(S.End)) SendCEpoch(from.Id, turns: false); // so that it yields, or learns that it needs no quorum of those who left
+        // The caller then yields, or learns that it needs no quorum of the removed voters.
+        else if (m.End.IsBehind(S.End)) SendCEpoch(from.Id, turns: false);
     }
 
     /// <summary>
-    /// Whoever has no leader takes one that calls, unless the own history is newer (it would have to yield); one that calls or waits itself takes a better one, so that two of them do not wait for each other's followers.
-    /// Nobody leaves an elected leader for it, nor one to whom its promise is on the way.
+    /// Returns whether to follow a prospective leader. A looking member does, unless its own history is more recent. A member in discovery
+    /// switches to a better one, so that two prospective leaders do not wait for each other's followers. A member never leaves an elected
+    /// leader for it, nor a leader to which it has already promised an epoch.
     /// </summary>
     private bool Prefers(in Sender from, in LogEnd end)
     {
@@ -297,14 +307,14 @@ internal sealed partial class ZabCore
         return prefers;
     }
 
-    /// <summary>F3.</summary>
+    /// <summary>Handles NEWEPOCH (F3).</summary>
     private void OnNewEpoch(Sender from, NewEpoch m)
     {
         bool old = m.Epoch < S.Accepted;
         Mutants.Swap(Mutant.ZabOldEpochFollowed, ref old, false);
         if (old)
         {
-            // It is for who hears it to refuse. The leader learns which epoch it needs.
+            // The receiver must refuse an old epoch. The reply tells the leader which epoch it has to exceed.
             Rules.Reached(Rule.ZabOldEpochRefused);
             SendCEpoch(from.Id, turns: S.Role == Role.Follower && S.Leader == from.Id);
             return;
@@ -313,7 +323,7 @@ internal sealed partial class ZabCore
         if (m.Elected ? MayJoin(from, m.Epoch) : mine || Prefers(from, m.End)) Join(from, m.Epoch, m.End);
     }
 
-    /// <summary>A quorum promised this epoch to it. Whoever is elsewhere is with one that lost its quorum.</summary>
+    /// <summary>Returns whether to join an elected leader. A quorum promised it this epoch, so older leaders have lost theirs.</summary>
     private bool MayJoin(in Sender from, ulong epoch)
     {
         Invariant.That(S.Role != Role.Leader || epoch != S.Accepted, "Z-LEADER-ONE", $"{from.Id} and {S.Self} both lead epoch {epoch}");
@@ -321,7 +331,7 @@ internal sealed partial class ZabCore
         return epoch >= S.Accepted;
     }
 
-    /// <summary>acceptedEpoch first, then ACK-E, and from there on only the words of this attempt.</summary>
+    /// <summary>Persists acceptedEpoch and then sends ACK-E. From then on, only messages of this attempt are applied.</summary>
     private void Join(in Sender from, ulong epoch, in LogEnd end)
     {
         bool again = S.Role == Role.Follower && S.Leader == from.Id && S.Phase == ZabPhase.Synchronisation && S.Accepted == epoch && !S.Opened && S.Attempt > 0;
@@ -334,7 +344,8 @@ internal sealed partial class ZabCore
         {
             S.EchoedRound = S.AckedMatch = 0;
             S.AckedGate = Ticket.None;
-            S.AnsweredUpTo = Math.Min(S.AnsweredUpTo, 0); // what was reported went to another leader or epoch: the first acknowledgement claims nothing of it (sessions.md §6.1)
+            // Session activity was reported to another leader or epoch, so the first ACK must not claim it (sessions.md §6.1).
+            S.AnsweredUpTo = Math.Min(S.AnsweredUpTo, 0);
         }
         if (epoch > S.Accepted) Accept(epoch, from.Id, from.Directory);
         S.Phase = ZabPhase.Synchronisation;
@@ -345,19 +356,19 @@ internal sealed partial class ZabCore
         S.SuspectedLeader = ReplicaId.None;
         _election!.OnLeaderFound(from.Id, epoch, end);
         RecordLeaderContact(from);
-        if (again) SendAckEpoch(); // it is on its way, or was lost
+        if (again) SendAckEpoch(); // the earlier ACK-E is in flight or was lost
         else RequestStream();
     }
 
-    /// <summary>A leader's word: silence begins anew. One that was handed over as old moves no timer (DESIGN §3, Time).</summary>
+    /// <summary>Resets the leader timeout. A message that the host flagged as old does not extend it (DESIGN §3, Time).</summary>
     private void RecordLeaderContact(in Sender from)
     {
         if (!from.Old || S.SilenceDeadline == Instant.Never) S.SilenceDeadline = S.CountedNow + _options.SilenceMicros;
     }
 
-    // ---- Without an election
+    // ---- Handover without an election
 
-    /// <summary>The designated one leads, everybody turns to it (§4.2 R3, R6). To itself: the same leader, a new epoch.</summary>
+    /// <summary>Designates the next leader and notifies the learners (§4.2 R3, R6). A handover to itself starts a new epoch.</summary>
     private void HandOverTo(ReplicaId heir, string reason, LogEnd end = default)
     {
         if (end == default) end = S.End;
@@ -384,7 +395,7 @@ internal sealed partial class ZabCore
         else StartLooking("it was designated and may not lead");
     }
 
-    // ---- Links: hints, never proofs
+    // ---- Link changes, which are only hints
 
     private void OnLinkDown(ReplicaId peer)
     {

@@ -10,7 +10,9 @@ namespace Quorate.Protocols.Zab;
 /// </summary>
 internal sealed partial class ZabCore
 {
-    /// <summary>Whoever accepted it acknowledges nothing any more to a leader to whom this member can have acknowledged a lost entry.</summary>
+    /// <summary>
+    /// Returns an epoch whose acceptance stops a voter from acknowledging any leader to which this member acknowledged a lost entry.
+    /// </summary>
     private ulong EpochAboveLosses()
     {
         ulong epoch = S.Accepted;
@@ -20,10 +22,13 @@ internal sealed partial class ZabCore
 
     private long HighestDamagedIndex() => S.Damaged.Count == 0 ? 0 : S.Damaged[^1].Index;
 
-    /// <summary>What the log begins on: it leaves the mark by a leader's snapshot alone (storage.md §4.5).</summary>
+    /// <summary>Returns whether the entry is the log's lost base, which only a leader's snapshot can restore (storage.md §4.5).</summary>
     private bool IsLostBase(in DamagedEntry entry) => S.BaseLost && entry.Index == S.Log.BeginIndex;
 
-    /// <summary>Its deadline runs while no elected leader is heard. Its own accepted epoch does not rise by asking, and who hears a leader does not answer: a member that is cut off disturbs nobody.</summary>
+    /// <summary>
+    /// Asks the voters about the damaged entries while there is no elected leader. An isolated member causes no disruption, because its
+    /// accepted epoch does not increase and voters that are in contact with a leader do not answer.
+    /// </summary>
     private void SendLossQueries()
     {
         S.LossDeadline = Instant.Never;
@@ -48,7 +53,8 @@ internal sealed partial class ZabCore
     {
         if (m.Epoch > S.Accepted)
         {
-            if (S.Role == Role.Leader || (S.FollowsElected && S.CountedNow < S.SilenceDeadline)) return; // a leader brings it past; without accepting its epoch
+            // The leader will repair the damage; do not accept the epoch.
+            if (S.Role == Role.Leader || (S.FollowsElected && S.CountedNow < S.SilenceDeadline)) return;
             S.HighestAccepted = Math.Max(S.HighestAccepted, m.Epoch);
             if (S.EpochChosen) ChooseHigherEpoch();
             else
@@ -62,11 +68,14 @@ internal sealed partial class ZabCore
         var had = new bool[m.Entries.Length];
         for (int i = 0; i < had.Length; i++) had[i] = Had(m.Entries[i]);
 
-        // A crash must not bring back an epoch in which what was denied here could still be acknowledged.
+        // Wait until the epoch is durable. Otherwise a crash could restore an epoch in which a denied entry can still be acknowledged.
         _out.Send(from.Id, new LossAnswer(m.Epoch, m.Run, m.Entries, had), S.PromisePending ? S.PromiseTicket : Ticket.None);
     }
 
-    /// <summary>From headers (the map holds what is damaged, too), snapshots, and what is still on its way to the disk: its acknowledgement may leave after this answer.</summary>
+    /// <summary>
+    /// Determines whether this voter ever had the entry, from headers (including those of damaged entries) and snapshots. Pending writes
+    /// count too, because their acknowledgments may be sent after this answer.
+    /// </summary>
     private bool Had(in DamagedEntry entry) => (S.Log.BeginIndex > 0 && entry.Index <= S.Log.BeginIndex) || S.Log.Matches(entry.Index, entry.Term) || S.Damaged.Contains(entry);
 
     private void OnLossAnswer(Sender from, LossAnswer m)
@@ -74,7 +83,7 @@ internal sealed partial class ZabCore
         if (m.Run != S.Run || m.Asked != S.LossEpoch || S.Damaged.Count == 0) return;
         S.LossAnswers.RemoveAll(a => a.Id == from.Id && a.Directory == from.Directory);
         S.LossAnswers.Add(new LossAnswerOf(from.Id, from.Directory, m));
-        if (S.FollowsElected) return; // it is being brought past
+        if (S.FollowsElected) return; // the leader will repair the damage
 
         long lowest = 0;
         for (int i = S.Damaged.Count - 1; i >= 0 && !IsLostBase(S.Damaged[i]) && WasNeverDecided(S.Damaged[i]); i--)
@@ -86,17 +95,17 @@ internal sealed partial class ZabCore
         if (lowest > 0) DiscardFrom(lowest);
     }
 
-    /// <summary>Those that never had it meet every quorum that can have decided it; this member is not counted.</summary>
+    /// <summary>Returns whether the other voters that never had the entry intersect every quorum that could commit it.</summary>
     private bool WasNeverDecided(in DamagedEntry entry) => QuorumSystem.IntersectsEveryQuorum(S.ConfigurationAsOf(entry.Index).Configuration, QuorumPhase.Write, new NeverHadValues(S, entry));
 
-    /// <summary>The log ends below it now, which is one durable record; what stood above an entry that was never decided was not decided either.</summary>
+    /// <summary>Truncates the log from this index with one record. If an entry was never committed, neither were those after it.</summary>
     private void DiscardFrom(long index)
     {
         S.Damaged.RemoveAll(d => d.Index >= index);
         if (index <= S.Log.Last)
         {
             TruncateFrom(index);
-            S.PromiseTicket = _out.PersistCut(index - 1); // what is promised for this log waits for it
+            S.PromiseTicket = _out.PersistCut(index - 1); // later promises about this log wait for the truncation
         }
         if (S.Damaged.Count > 0) return;
         S.LossAnswers.Clear();
@@ -105,7 +114,7 @@ internal sealed partial class ZabCore
         if (S.Phase == ZabPhase.Looking) StartLooking("it may stand again");
     }
 
-    // ---- The operator's word
+    // ---- Loss accepted by an operator
 
     private void OnAcceptLoss(AcceptLoss m)
     {
@@ -153,7 +162,7 @@ internal sealed partial class ZabCore
         return null;
     }
 
-    /// <summary>The first ranges of the mark.</summary>
+    /// <summary>Formats the first eight ranges of damaged indexes.</summary>
     private string FormatDamagedIndexes()
     {
         var text = new System.Text.StringBuilder();

@@ -35,10 +35,10 @@ internal sealed partial class ZabCore
         : next.VoterCount > Limits.MaxVoters ? "more voters than MaxVoters"
         : QuorumSystem.Validate(next);
 
-    /// <summary>A quorum of the new configuration is connected and lacks next to nothing, or nothing could be decided for as long as it takes (§4.2).</summary>
+    /// <summary>Returns whether a quorum of the new configuration is connected and caught up, so commits will not stall (§4.2).</summary>
     private bool IsCaughtUp(ClusterConfiguration next) => QuorumSystem.Reached(next, QuorumPhase.Write, new CaughtUpValues(S, _options)) >= 1;
 
-    /// <summary>At append, at leader and learner alike: from here on both quorums are asked for (R1, R2).</summary>
+    /// <summary>Adopts a configuration when any member appends it. From then on both quorums are required (R1, R2).</summary>
     private void AdoptConfiguration(long index, in Payload payload)
     {
         var configuration = ClusterConfiguration.Decode(payload.Span);
@@ -47,7 +47,10 @@ internal sealed partial class ZabCore
         OnConfigurationChanged();
     }
 
-    /// <summary>A cut configuration is in force no more: the one before it is, and alone, because nobody proposes a change before the last one is committed. That is written down, for the record that proved it goes.</summary>
+    /// <summary>
+    /// Removes truncated configurations. The previous one then applies alone, because a change is proposed only after the last one is
+    /// committed. This fact is persisted, because the entry that proved it is being truncated.
+    /// </summary>
     private void RollBackConfigurations(long first)
     {
 #if MUTANTS
@@ -68,7 +71,7 @@ internal sealed partial class ZabCore
         if (S.Learners.Length > 0 || S.Role == Role.Leader) SyncLearners();
     }
 
-    /// <summary>Progress for every other member of the configurations in force; one that leaves is told until its removal is known.</summary>
+    /// <summary>Rebuilds the learner list. A removed member stays until its removal is known to be committed.</summary>
     private void SyncLearners()
     {
         var learners = new List<LearnerProgress>();
@@ -88,7 +91,7 @@ internal sealed partial class ZabCore
             if (m.Id == S.Self || learners.Exists(q => q.Id == m.Id)) return;
             var p = S.Learner(m.Id) is { } known && known.Directory == m.Directory ? known : null;
 
-            // A new one counts as heard once, or adding it topples the leader.
+            // Treat a new learner as recently active, or adding it could make the leader fail its quorum check.
             p ??= new LearnerProgress(m.Id, m.Directory) { Contact = S.CountedNow, AckedRound = S.Reads.Confirmed };
             p.Leaving = leaving;
             p.IsVoter = Electors().Counts(m.Id, m.Directory);
@@ -103,9 +106,12 @@ internal sealed partial class ZabCore
         }
     }
 
-    // ---- A configuration is committed
+    // ---- Committed configurations
 
-    /// <summary>From here on its quorums count alone. Written down, because a log cannot say after a restart what of it was committed, and who left may be gone for good (docs/decisions/0032).</summary>
+    /// <summary>
+    /// Makes a committed configuration the only active one. This is persisted, because the log does not show after a restart which entries
+    /// were committed, and the removed voters may never return (docs/decisions/0032).
+    /// </summary>
     private void Activate()
     {
         if (S.Latest.Index > S.Commit || S.Latest.Index <= S.Activated) return;
@@ -121,7 +127,7 @@ internal sealed partial class ZabCore
         S.ActivatedTicket = _out.PersistPromise(new Promise(S.Accepted, S.PromisedTo.Value, S.PromisedToDirectory, (ulong)index));
     }
 
-    /// <summary>Another member knows a configuration to be committed that stands in this log: so does this one now.</summary>
+    /// <summary>Activates the latest configuration if another member reports a committed entry of this log at or after it.</summary>
     private void LearnActivated(in LogEnd committed)
     {
         if (S.Latest.Index <= S.Activated || S.Latest.Index > committed.Index || !S.Log.Matches(committed.Index, committed.Epoch)) return;
@@ -132,7 +138,8 @@ internal sealed partial class ZabCore
     }
 
     /// <summary>
-    /// A change is done when a quorum of the new configuration knows, durably, that it is committed: from then on nobody needs those who left. They hear it last. A leader without a vote hands over to the designated one: the new voter that holds most (R3).
+    /// Completes a change once a quorum of the new configuration durably knows that it is committed. The removed members are then no longer
+    /// needed and get a final ping. A leader that is no longer a voter hands over to the most up-to-date new voter (R3).
     /// </summary>
     private void CompleteChange()
     {
@@ -154,7 +161,7 @@ internal sealed partial class ZabCore
         else StartLooking("it has no vote any more");
     }
 
-    // ---- Hand-over by wish
+    // ---- Requested leadership transfer
 
     private void ProposeTransfer(in Proposal p)
     {
@@ -177,7 +184,7 @@ internal sealed partial class ZabCore
         else if (S.Phase == ZabPhase.Looking && S.SelfVotes && !S.SoleVoter) StartLooking("it does not stand any more");
     }
 
-    /// <summary>The named voter, or the one that holds most among those lately heard.</summary>
+    /// <summary>Returns the named voter or, if none is named, the most up-to-date voter, preferring those that replied recently.</summary>
     private LearnerProgress? ChooseSuccessor(ReplicaId named)
     {
         LearnerProgress? best = null;
@@ -190,7 +197,7 @@ internal sealed partial class ZabCore
         return best;
     }
 
-    /// <summary>Nothing is proposed any more; when the heir holds everything it is designated, and nobody can be ahead of it.</summary>
+    /// <summary>Stops proposing. The successor is designated when it has the whole log, so that no member can be ahead of it.</summary>
     private void BeginHandOver(LearnerProgress heir)
     {
         S.Successor = heir.Id;

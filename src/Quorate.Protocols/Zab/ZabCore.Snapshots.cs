@@ -12,7 +12,7 @@ internal sealed partial class ZabCore
 
     private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
     {
-        // Overtaken by an installed one, told again though the log begins there already, or of a state that is read by nobody.
+        // Ignore a snapshot that was superseded by an installed one, was already reported, or was taken from state that is now lost.
         if (snapshot.Index < S.Snapshot.Index || snapshot.Index <= S.Log.BeginIndex || S.BaseLost) return;
         Invariant.That(snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term), "Z-SNAPSHOT", $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log"); // ZOOKEEPER-1558: never of what is not decided
         Rules.Reached(Rule.ZabLogCompacted);
@@ -20,7 +20,10 @@ internal sealed partial class ZabCore
         Compact(keepFrom);
     }
 
-    /// <summary>The log begins TrailingBytes behind the snapshot, for learners that lag; and not above what one that is being sent a snapshot needs next, or the loop never ends.</summary>
+    /// <summary>
+    /// Compacts the log, keeping TrailingBytes before the snapshot for slow learners. It also keeps, up to a limit, the entries that a
+    /// learner needs after a snapshot in transit; otherwise that learner would need one snapshot after another.
+    /// </summary>
     private void Compact(long keepFrom)
     {
         long begin = Math.Max(TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
@@ -33,7 +36,7 @@ internal sealed partial class ZabCore
         _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
     }
 
-    /// <summary>The smallest begin that leaves at most so many payload bytes behind an index.</summary>
+    /// <summary>Returns the lowest log start that keeps at most this many payload bytes up to the index.</summary>
     private long TrailingBegin(long index, long bytes)
     {
         long low = S.Log.BeginIndex, high = index;
@@ -48,7 +51,10 @@ internal sealed partial class ZabCore
 
     // ---- Sender
 
-    /// <summary>One at a time to a learner; beats go on meanwhile. The host streams the body that it holds under this identity, and tells Undelivered when that fails.</summary>
+    /// <summary>
+    /// Sends the stored snapshot, one at a time per learner, while heartbeats continue. The host streams the body and reports Undelivered
+    /// if that fails.
+    /// </summary>
     private void SendSnapshot(LearnerProgress p)
     {
         Rules.Reached(Rule.ZabSyncedBySnap);
@@ -61,7 +67,10 @@ internal sealed partial class ZabCore
 
     private bool RequiresSnapshot(LearnerProgress p) => p.Next - 1 < S.Log.BeginIndex || p.LostBase > 0;
 
-    /// <summary>A learner that lost what its log begins on needs a snapshot above that; until one is made, however short the log, it stays marked and serves nobody (storage.md §4.5).</summary>
+    /// <summary>
+    /// Returns whether a learner that lost its base needs a newer snapshot than the stored one. The learner cannot serve clients until one
+    /// is created, however short the log is (storage.md §4.5).
+    /// </summary>
     private bool WantsSnapshot()
     {
         foreach (var p in S.Learners)
@@ -72,8 +81,8 @@ internal sealed partial class ZabCore
     // ---- Receiver
 
     /// <summary>
-    /// What a snapshot holds is decided, whoever sent it in whatever epoch; so it is taken when it brings anything. Then the stream is asked for anew, which tells the leader what became of it.
-    /// One durable record replaces log, base and acceptance: never a new state over an old log (ZOOKEEPER-3642).
+    /// Installs a useful snapshot from any sender and epoch, because its content is committed. Requesting a new stream then tells the
+    /// leader the outcome. One record replaces the log, base and accepted epoch, so new state never has an old log (ZOOKEEPER-3642).
     /// </summary>
     private void OnSnap(Sender from, Snap m)
     {
@@ -108,13 +117,13 @@ internal sealed partial class ZabCore
         }
         else
         {
-            // Whatever stood here is not the leader's: a tail kept under a snapshot that it does not match hides a conflict.
+            // The log does not match the snapshot. Discard all of it, because keeping the tail would hide a conflict.
             S.Log.Reset(snapshot.Index, snapshot.Term);
             S.Configurations.Clear();
             S.Configurations.Add(m.Configuration);
         }
         S.Spans.Clear();
-        S.Spans.Add(new WriteSpan(1, S.Log.Last, ticket)); // until the switch is durable nothing here is: a crash leaves the old log
+        S.Spans.Add(new WriteSpan(1, S.Log.Last, ticket)); // nothing is durable until the switch is: a crash restores the old log
         S.PromiseTicket = S.ActivatedTicket = ticket;
         S.Snapshot = snapshot;
         S.BaseLost = false;

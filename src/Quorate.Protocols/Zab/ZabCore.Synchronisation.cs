@@ -8,7 +8,7 @@ namespace Quorate.Protocols.Zab;
 /// </summary>
 internal sealed partial class ZabCore
 {
-    /// <summary>L3 complete. The own ACK-E counts when the acceptance is durable, and with it the whole claimed history.</summary>
+    /// <summary>Becomes the leader once a quorum has promised (L3). Its own ACK-E counts when its epoch and log are durable.</summary>
     private void LeadIfPromised()
     {
         if (!S.EpochChosen || S.Role != Role.Candidate || S.PromisePending || S.Reached(QuorumPhase.Election, new LearnerValues(S, VoterValue.Promised, 1)) < 1) return;
@@ -18,14 +18,15 @@ internal sealed partial class ZabCore
         S.Leader = S.Self;
         S.InitDeadline = Instant.Never;
         S.Reads.BeginLeadership();
-        S.ChangeIndex = S.Outgoing is null ? 0 : S.Latest.Index; // inherited: establishing commits it, and then it is completed as an own one
+        S.ChangeIndex = S.Outgoing is null ? 0 : S.Latest.Index; // an inherited change commits with the epoch and then completes as usual
         _out.Log("leads epoch", (long)S.Accepted);
         OpenEpoch();
         _election!.OnLeaderFound(S.Self, S.Accepted, S.End);
     }
 
     /// <summary>
-    /// NEWLEADER as an entry: ⟨e', 0⟩ stands behind the whole history, and whoever holds it has that, too. It is currentEpoch (docs/decisions/0031). Under ZAB every epoch raises the zxids' (zab.md §9 H1, H2), for one voter, too.
+    /// Appends NEWLEADER as the entry ⟨e', 0⟩. It follows the whole history, so it also serves as currentEpoch (docs/decisions/0031). In
+    /// ZAB every new epoch raises the zxid epoch, even with a single voter (zab.md §9 H1, H2).
     /// </summary>
     private void OpenEpoch()
     {
@@ -40,7 +41,7 @@ internal sealed partial class ZabCore
         }
     }
 
-    /// <summary>What a learner needs to hear first: where its stream goes on; or that there is a leader.</summary>
+    /// <summary>Sends a learner the next message that it needs: an invitation, NEWEPOCH, or the continuation of its stream.</summary>
     private void InviteLearner(LearnerProgress p)
     {
         if (S.Role == Role.Candidate && p.State == LearnerState.Away && !(p.SentCEpoch && S.EpochChosen))
@@ -48,7 +49,8 @@ internal sealed partial class ZabCore
             if (p.IsVoter) _out.Send(p.Id, new Call(S.End));
         }
         else if (p.State == LearnerState.Away) SendNewEpoch(p);
-        else if (S.Role == Role.Candidate) _out.Send(p.Id, new Call(S.End)); // its ACK-E came: it waits, and hears that it does not wait for the dead
+        // The learner sent ACK-E and is waiting; show that this member is alive.
+        else if (S.Role == Role.Candidate) _out.Send(p.Id, new Call(S.End));
         else
         {
             SendEntries(p);
@@ -57,11 +59,13 @@ internal sealed partial class ZabCore
     }
 
     /// <summary>
-    /// L4. One step chooses where the stream begins and joins the learner to it: nothing can be proposed in between (ZOOKEEPER-962). DIFF, TRUNC and SNAP are one rule: from the last entry that both have. Below the begin of the log only a snapshot helps.
+    /// Chooses where a learner's stream starts and adds the learner in the same step, so that no proposal falls in between (L4,
+    /// ZOOKEEPER-962). DIFF, TRUNC and SNAP are one rule: start after the last common entry, or send a snapshot if that was compacted.
     /// </summary>
     private void OpenStream(LearnerProgress p, AckEpoch m)
     {
-        p.StopAndWait = p.State is LearnerState.Streaming && S.Role == Role.Leader; // it lost something on the way: one at a time, until that holds
+        // The last stream lost a message, so send one at a time until one is acknowledged.
+        p.StopAndWait = p.State is LearnerState.Streaming && S.Role == Role.Leader;
         p.State = S.Role == Role.Leader ? LearnerState.Streaming : LearnerState.Waiting;
         p.Attempt = m.Attempt;
         p.Opened = p.Delayed = false;
@@ -74,7 +78,10 @@ internal sealed partial class ZabCore
         Rules.Reached(Rule.ZabSyncedByTrunc, p.Begin >= S.Log.BeginIndex && p.Begin < m.End.Index);
     }
 
-    /// <summary>The end of the longest common prefix: equal (index, epoch) means equal down to the first entry. What is committed there every leader has; below the runs that were sent nothing else is known.</summary>
+    /// <summary>
+    /// Returns the end of the longest common prefix. An equal index and epoch imply equal logs up to there. Before the ranges that the
+    /// learner reported, only its committed entries are known to match, because every leader has them.
+    /// </summary>
     private long LastCommonIndex(AckEpoch m)
     {
         long at = Math.Min(m.Whole, S.Log.Last);
@@ -82,7 +89,7 @@ internal sealed partial class ZabCore
         {
             while (at >= m.Runs[run].First && at > m.Committed)
             {
-                if (!S.Log.TryTermOf(at, out ulong own)) return at; // below the own begin
+                if (!S.Log.TryTermOf(at, out ulong own)) return at; // before the start of the local log
                 if (own == m.Runs[run].Epoch) return at;
                 at = at == S.Log.BeginIndex ? at - 1 : Math.Max(S.Log.FirstOfTermAt(at), m.Runs[run].First) - 1;
             }
@@ -90,7 +97,10 @@ internal sealed partial class ZabCore
         return Math.Min(m.Committed, S.Log.Last);
     }
 
-    /// <summary>Whose word it is: (member, directory) as the own configurations name it, of its newest run. Null: nobody's.</summary>
+    /// <summary>
+    /// Records contact with the sender and returns its progress. Returns null unless the message is from the latest run of a configured
+    /// member and directory.
+    /// </summary>
     private LearnerProgress? AcceptSender(in Sender from, ulong run, long sentMicros)
     {
         if (S.Learner(from.Id) is not { } p || p.Directory != from.Directory || !TrackRun(p, run)) return null;
@@ -98,7 +108,10 @@ internal sealed partial class ZabCore
         return p;
     }
 
-    /// <summary>At a learner's new run all that it acknowledged is forgotten: its disk may have lost what its mark names (storage.md §2.4). False: a word of an older run.</summary>
+    /// <summary>
+    /// Discards a learner's acknowledgments when it has restarted, because its disk may have lost entries (storage.md §2.4). Returns false
+    /// if the message is from an earlier run.
+    /// </summary>
     private static bool TrackRun(LearnerProgress p, ulong run)
     {
         if (run < p.Run) return false;
@@ -114,7 +127,7 @@ internal sealed partial class ZabCore
         return true;
     }
 
-    /// <summary>No quorum spoke for so long: it leads nobody (L10, L11). Answers count, not what was sent.</summary>
+    /// <summary>Steps down if no quorum has replied within the silence timeout (L10, L11).</summary>
     private void CheckQuorum()
     {
         long heard = S.Reached(QuorumPhase.Write, new LearnerValues(S, VoterValue.Contact, S.CountedNow));

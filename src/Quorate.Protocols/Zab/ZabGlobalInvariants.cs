@@ -5,16 +5,16 @@ namespace Quorate.Protocols.Zab;
 /// <summary>Gives <see cref="ZabGlobalInvariants"/> access to the disks and logs of all members. The simulator implements it.</summary>
 internal interface IZabWitness
 {
-    /// <summary>The log that a crash now would leave at (member, directory); null when that directory is no more.</summary>
+    /// <summary>Returns the log that would survive a crash in this member's directory, or null if the directory no longer exists.</summary>
     LogMap? DurableLog(ReplicaId id, ulong directory);
 
-    /// <summary>The acceptance that a crash now would leave.</summary>
+    /// <summary>Returns the accepted epoch that would survive a crash.</summary>
     Promise DurablePromise(ReplicaId id);
 
-    /// <summary>The log of whoever leads this epoch now; null for nobody.</summary>
+    /// <summary>Returns the log of this epoch's leader, or null if no member currently leads the epoch.</summary>
     LogMap? LogOfLeader(ulong epoch);
 
-    /// <summary>The entry was durable there and is known as damaged since: it stands in the mark.</summary>
+    /// <summary>Returns whether the entry was durable at this replica and has since been marked as damaged.</summary>
     bool IsDamaged(ReplicaId id, long index);
 }
 
@@ -30,19 +30,19 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
     private readonly record struct Decided(ulong Epoch, ulong DecidedIn, EntryKind Kind, uint Checksum, ulong ZxidEpoch, long Counter);
 
     private Dictionary<ulong, ReplicaId> _leaders = [];
-    private List<Written> _written = [];                                  // by index: the entry that was written there first
-    private Dictionary<(long Index, ulong Epoch), Written> _overwritten = []; // the others
-    private Dictionary<(long Index, ulong Epoch), long> _numbered = [];   // the counter that its leader gave a proposal
+    private List<Written> _written = [];                                  // the first entry written at each index
+    private Dictionary<(long Index, ulong Epoch), Written> _overwritten = []; // later entries at the same index
+    private Dictionary<(long Index, ulong Epoch), long> _numbered = [];   // the zxid counter that the leader assigned to each proposal
     private long[] _delivered = new long[8];                              // by member
     private List<Decided> _decided = [];
 
-    /// <summary>The same history, to go on by itself: for worlds that are explored in every direction.</summary>
+    /// <summary>Copies the history, so that the explorer can continue each branch independently.</summary>
     public ZabGlobalInvariants Copy() => new(witness)
     {
         _leaders = new(_leaders), _written = [.. _written], _overwritten = new(_overwritten), _numbered = new(_numbered), _delivered = [.. _delivered], _decided = [.. _decided], HighestEpochLed = HighestEpochLed,
     };
 
-    /// <summary>What of the history can still break a promise: who led which epoch, and what was decided.</summary>
+    /// <summary>Adds the history that can still affect an invariant: each epoch's leader and the committed entries.</summary>
     public void AddTo(ref Fingerprint print)
     {
         for (ulong epoch = 1; epoch <= HighestEpochLed; epoch++) print.Add(_leaders.TryGetValue(epoch, out var leader) ? (ulong)leader.Value : 0);
@@ -56,14 +56,14 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
 
     public bool HasLed(ulong epoch, ReplicaId id) => _leaders.TryGetValue(epoch, out var leader) && leader == id;
 
-    /// <summary>The highest index that was ever delivered anywhere.</summary>
+    /// <summary>Gets the highest index that any replica has delivered.</summary>
     public long DecidedLast => _decided.Count;
 
     public ulong HighestEpochLed { get; private set; }
 
     // ---- Leading
 
-    /// <summary>A quorum promised its epoch to this member: call it after each of its steps while it leads. True when it is new.</summary>
+    /// <summary>Records a leader after each of its steps. Returns true the first time that the epoch is reported.</summary>
     public bool Led(ZabState leader)
     {
         ulong epoch = leader.Accepted;
@@ -83,7 +83,7 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
         return true;
     }
 
-    /// <summary>The leader was promised its epoch by a quorum that will not forget it, and that had nothing newer than its history.</summary>
+    /// <summary>Checks that a quorum durably promised the leader its epoch, and that none of them had a more recent history.</summary>
     private void CheckPromises(ZabState leader)
     {
         var promised = new PromisedValues(witness, leader);
@@ -93,7 +93,7 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
         foreach (var m in leader.Configuration.Members)
         {
             if (!m.Voter || m.Id == leader.Self || leader.Learner(m.Id) is not { Promised: true } || witness.DurableLog(m.Id, m.Directory) is not { } log) continue;
-            if (witness.DurablePromise(m.Id).Term != leader.Accepted) continue; // it has gone on since
+            if (witness.DurablePromise(m.Id).Term != leader.Accepted) continue; // the member has since accepted another epoch
             Invariant.That(!history.IsBehind(new LogEnd(log.LastTerm, log.Last)), "Z-ELECT-BEST", $"{leader.Self} leads with a history to {history}, {m.Id} of its quorum has ({log.LastTerm}, {log.Last})"); // Leader.waitForEpochAck
         }
     }
@@ -103,7 +103,8 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
     {
         public long ValueOf(ConfiguredMember voter)
         {
-            if (witness.DurableLog(voter.Id, voter.Directory) is null) return 1; // a lost directory promised what it did, and never does again
+            // A lost directory may have promised, and never promises again.
+            if (witness.DurableLog(voter.Id, voter.Directory) is null) return 1;
             var promise = witness.DurablePromise(voter.Id);
             return promise.Term > leader.Accepted || (promise.Term == leader.Accepted && promise.Vote == leader.Self.Value) ? 1 : 0;
         }
@@ -111,7 +112,7 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
 
     // ---- Writing
 
-    /// <summary>An entry was handed to a member's journal, behind one of epoch <paramref name="prevEpoch"/>.</summary>
+    /// <summary>Records an entry written to a member's journal after an entry of epoch <paramref name="prevEpoch"/>.</summary>
     public void Appended(long index, ulong epoch, ulong prevEpoch, EntryKind kind, uint checksum)
     {
         var entry = new Written(epoch, prevEpoch, kind, checksum);
@@ -120,11 +121,15 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
         if (other.Epoch == 0) _written[(int)index] = other = entry;
         else if (other.Epoch != epoch && _overwritten.TryGetValue((index, epoch), out var again)) other = again;
         else if (other.Epoch != epoch) _overwritten.Add((index, epoch), other = entry);
-        Invariant.That(other == entry, "Z-INTEGRITY", $"two entries ({index}, {epoch})"); // by induction over the entry before: the same (index, epoch), the same history
+        // By induction on the previous entry, an equal index and epoch imply an equal history.
+        Invariant.That(other == entry, "Z-INTEGRITY", $"two entries ({index}, {epoch})");
         Invariant.That((kind == EntryKind.TermOpened) == (prevEpoch != epoch), "Z-LOG-SHAPE", $"{kind} of epoch {epoch} behind epoch {prevEpoch} at {index}"); // an epoch begins with its opening, and has one
     }
 
-    /// <summary>A leader proposed these entries; <paramref name="counter"/> is its own, behind the last of them, and <paramref name="counts"/> says which took a zxid.</summary>
+    /// <summary>
+    /// Records the zxids of proposed entries. <paramref name="counter"/> is the leader's counter after the last entry, and
+    /// <paramref name="counts"/> indicates which entries consumed a zxid.
+    /// </summary>
     public void Numbered(long first, ulong epoch, ReadOnlySpan<bool> counts, long counter)
     {
         for (int i = counts.Length - 1; i >= 0; i--)
@@ -134,16 +139,16 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
         }
     }
 
-    // ---- Deciding
+    // ---- Committing
 
-    /// <summary>A member starts, its state as of this index (of its snapshot).</summary>
+    /// <summary>Records that a member started from a snapshot at this index.</summary>
     public void Started(ReplicaId id, long index)
     {
         if (id.Value >= _delivered.Length) Array.Resize(ref _delivered, id.Value + 8);
         _delivered[id.Value] = index;
     }
 
-    /// <summary>A snapshot replaced a member's state.</summary>
+    /// <summary>Records that a member installed a snapshot, and checks that the snapshot is committed.</summary>
     public void Installed(ReplicaId id, in SnapshotIdentity snapshot)
     {
         Invariant.That(snapshot.Index <= _decided.Count && _decided[(int)snapshot.Index - 1].Epoch == snapshot.Term, "Z-SNAPSHOT", $"snapshot ({snapshot.Index}, {snapshot.Term}) is of no decided entry");
@@ -151,7 +156,10 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
         _delivered[id.Value] = snapshot.Index;
     }
 
-    /// <summary>A member that has accepted this epoch delivers an entry; <paramref name="counts"/>: apply gives it a zxid. The first to deliver is the leader that decided it.</summary>
+    /// <summary>
+    /// Records and checks a delivery. <paramref name="counts"/> indicates whether the entry consumes a zxid when it is applied. The first
+    /// member to deliver an entry is the leader that committed it.
+    /// </summary>
     public void Delivered(ReplicaId id, ulong accepted, long index, ulong epoch, EntryKind kind, uint checksum, bool counts)
     {
         Invariant.That(index == _delivered[id.Value] + 1, "Z-TOTAL", $"{id} delivers {index} behind {_delivered[id.Value]}");
@@ -163,7 +171,8 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
     }
 
     /// <summary>
-    /// The zxid as apply gives it (sessions.md §3.3: "epoch opened" raises the epoch and begins the counter at 0, each counted transaction adds 1): it must be the one that the leader's core gave when it proposed (zab.md §9 H1).
+    /// Computes an entry's zxid as the state machine does, and checks that it equals the one that the leader assigned (zab.md §9 H1).
+    /// "Epoch opened" raises the epoch and resets the counter to 0, and each counted transaction adds 1 (sessions.md §3.3).
     /// </summary>
     private Decided Number(long index, Decided entry, bool counts)
     {
@@ -174,7 +183,10 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
         return entry with { ZxidEpoch = epoch, Counter = counter };
     }
 
-    /// <summary>A leader counts an index as decided: a quorum of every configuration that was in force at it holds it, and nothing of its epoch was decided before its opening.</summary>
+    /// <summary>
+    /// Checks that the leader's commit index is not before its epoch's first entry, and that a quorum of the configuration at that index
+    /// holds the entry.
+    /// </summary>
     public void Committed(ZabState leader)
     {
         long index = leader.Commit;
@@ -183,7 +195,7 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
         Invariant.That(QuorumSystem.Reached(leader.ConfigurationAsOf(index).Configuration, QuorumPhase.Write, new HolderValues(witness, index, epoch)) >= 1, "Z-COMMIT-SAFE", $"{leader.Self} decides ({index}, {epoch}), which no quorum holds");
     }
 
-    /// <summary>The configuration at this index is decided: a quorum of the one before it holds it as well (ATC'12).</summary>
+    /// <summary>Checks that a quorum of the previous configuration also holds a committed configuration entry (ATC'12).</summary>
     public void ConfigurationCommitted(ReplicaId leader, in ConfigurationAt before, long index, ulong epoch) =>
         Invariant.That(QuorumSystem.Reached(before.Configuration, QuorumPhase.Write, new HolderValues(witness, index, epoch)) >= 1, "Z-COMMIT-QUORUM", $"{leader} decides the configuration at {index} without a quorum of the one at {before.Index}");
 
@@ -197,7 +209,7 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
         }
     }
 
-    /// <summary>Another configuration rules a member: none stands above it in its log.</summary>
+    /// <summary>Checks that a member's latest configuration is the last one in its log.</summary>
     public void Ruled(ZabState s)
     {
         for (long i = Math.Max(s.Latest.Index, s.Log.BeginIndex) + 1; i <= s.Log.Last; i++)
@@ -211,14 +223,14 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
         return entry.Epoch == epoch ? entry : _overwritten.GetValueOrDefault((index, epoch));
     }
 
-    /// <summary>In full: what a member counts as decided stands in its log as it was decided.</summary>
+    /// <summary>Checks that every entry that a member considers committed matches the history.</summary>
     public void Holds(ZabState s)
     {
         for (long i = s.Log.First; i <= Math.Min(s.Commit, _decided.Count); i++)
             Invariant.That(s.Log.Matches(i, _decided[(int)i - 1].Epoch), "Z-PREFIX", $"{s.Self} has another entry at {i} than the one of epoch {_decided[(int)i - 1].Epoch}, which is decided");
     }
 
-    // ---- Saying
+    // ---- Messages
 
     /// <summary>A message leaves its member: what it claims must survive a crash now.</summary>
     public void OnSend(ReplicaId from, ulong directory, ReplicaId to, ProtocolMessage message)
@@ -240,7 +252,7 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
         }
     }
 
-    /// <summary>ACK and ACK-LD (F7, F9): durable, and the leader's own.</summary>
+    /// <summary>Checks that the entries covered by ACK or ACK-LD are durable and match the leader's (F7, F9).</summary>
     private void Acknowledged(ReplicaId from, ulong directory, Ack m)
     {
         var log = witness.DurableLog(from, directory);
@@ -250,7 +262,10 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
         Invariant.That(leaders.Matches(m.Match, own), "Z-SYNC-EQUAL", $"{from} acknowledges ({m.Match}, {own}), which is not its leader's"); // ZOOKEEPER-1154
     }
 
-    /// <summary>An entry left a member's mark, and no operator said so: its log holds it again, or nobody needs it there (storage.md §2.4): it never was decided, or was later, by a quorum of others.</summary>
+    /// <summary>
+    /// Checks that a damaged entry cleared without an operator was restored, was never committed, or was committed later by a quorum of
+    /// other members (storage.md §2.4).
+    /// </summary>
     public void OnDamageCleared(ZabState s, DamagedEntry entry)
     {
         if (entry.Index > _decided.Count || _decided[(int)entry.Index - 1].Epoch != entry.Term || s.Log.BeginIndex >= entry.Index || s.Log.Matches(entry.Index, entry.Term)) return;
@@ -258,7 +273,10 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
         Invariant.That(QuorumSystem.Reached(s.ConfigurationAsOf(entry.Index).Configuration, QuorumPhase.Write, others) >= 1, "Z-MARK", $"{s.Self} forgot that it lost {entry}, which is decided, and no quorum of others holds it");
     }
 
-    /// <summary>A member's permission grew: when it sent what the proof echoes, nobody led a greater epoch yet (sessions.md §6.2, zab.md §9 H4). Both times are the world's.</summary>
+    /// <summary>
+    /// Checks an extension of the permission to serve: no higher epoch had a leader when the member sent the proven timestamp
+    /// (sessions.md §6.2, zab.md §9 H4). Both times are simulation times.
+    /// </summary>
     public static void OnServePermitted(ReplicaId id, ulong epoch, long sentAt, ulong higherEpoch, long higherLedAt) =>
         Invariant.That(higherEpoch <= epoch || higherLedAt >= sentAt, "Z-SERVE-PROVEN", $"{id} serves by a proof of epoch {epoch} for {sentAt}, while epoch {higherEpoch} was led from {higherLedAt}");
 }

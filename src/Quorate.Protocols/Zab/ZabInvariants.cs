@@ -73,7 +73,7 @@ internal static class ZabInvariants
             Invariant.That(s.Configurations[i].Index <= log.Last && (i == 0 || s.Configurations[i].Index > s.Configurations[i - 1].Index), "Z-CONFIG-LOG", $"configuration at {s.Configurations[i].Index}");
     }
 
-    /// <summary>storage.md §2.4, §4.5.</summary>
+    /// <summary>Checks the invariants for damaged entries and a lost base (storage.md §2.4, §4.5).</summary>
     private static void CheckDamaged(ZabState s, ZabShadow shadow)
     {
         Invariant.That(s.Damaged.Count <= shadow.Damaged, "Z-MARK", $"{shadow.Damaged} damaged entries, then {s.Damaged.Count}");

@@ -29,11 +29,14 @@ internal sealed class CEpoch(ulong run, ulong accepted, LogEnd end, LogEnd commi
     public ulong Accepted { get; } = accepted;
     public LogEnd End { get; } = end;
 
-    /// <summary>Everything up to here is committed, the newest configuration that the sender knows to be so among it. Whoever holds this very entry knows it, too, and needs no quorum of the configuration before any more.</summary>
+    /// <summary>
+    /// A committed position that covers the sender's latest committed configuration. A receiver that has this entry no longer needs a
+    /// quorum of the previous configuration.
+    /// </summary>
     public LogEnd Committed { get; } = committed;
     public bool Turns { get; } = turns;
 
-    /// <summary>It could lead itself: where its history is the newer one it is yielded to.</summary>
+    /// <summary>Whether the sender may lead. If so, a prospective leader with an older history yields to it.</summary>
     public bool Stands { get; } = stands;
 }
 
@@ -42,10 +45,10 @@ internal sealed class NewEpoch(ulong epoch, LogEnd end, bool elected) : ZabMessa
 {
     public ulong Epoch { get; } = epoch;
 
-    /// <summary>The end of the history that it will bring: who is marked above it gives no promise.</summary>
+    /// <summary>The end of the leader's history. A member with damaged entries beyond it makes no promise.</summary>
     public LogEnd End { get; } = end;
 
-    /// <summary>A quorum has promised this epoch to the sender: whoever is not with it may come at once.</summary>
+    /// <summary>Whether a quorum has already promised this epoch to the sender, so that any member may join at once.</summary>
     public bool Elected { get; } = elected;
 }
 
@@ -59,10 +62,10 @@ internal enum EpochAnswer : byte
 {
     Promised = 1,
 
-    /// <summary>The very same epoch was promised to another prospective leader.</summary>
+    /// <summary>The sender promised the same epoch to another prospective leader.</summary>
     PromisedToAnother = 2,
 
-    /// <summary>The sender lost entries that stood above this leader's history: they may be decided.</summary>
+    /// <summary>The sender lost entries beyond this leader's history, and they may be committed.</summary>
     Marked = 3,
 }
 
@@ -81,16 +84,16 @@ internal sealed class AckEpoch : ZabMessage
     public required EpochAnswer Answer { get; init; }
     public required LogEnd End { get; init; }
 
-    /// <summary>What is committed here: every leader has it.</summary>
+    /// <summary>The sender's commit index. Every leader has the entries up to it.</summary>
     public required long Committed { get; init; }
 
-    /// <summary>The log can be read up to here; <see cref="Runs"/> end at it.</summary>
+    /// <summary>The index up to which the log is readable. <see cref="Runs"/> ends there.</summary>
     public required long Whole { get; init; }
 
-    /// <summary>The newest runs, ascending.</summary>
+    /// <summary>The latest epoch ranges of the log, in ascending order.</summary>
     public required EpochRun[] Runs { get; init; }
 
-    /// <summary>What the log begins on is lost: only a snapshot at or above this index helps (storage.md §4.5). 0: nothing is.</summary>
+    /// <summary>The index of the log's lost base, or 0. Only a snapshot at or above it restores the state (storage.md §4.5).</summary>
     public required long LostBase { get; init; }
     public required long SentMicros { get; init; }
 }
@@ -104,13 +107,15 @@ internal abstract class StreamMessage : ZabMessage
     public required ulong Run { get; init; }
     public required long Attempt { get; init; }
 
-    /// <summary>COMMIT: everything up to here is decided; the learner follows as far as its stream has brought it.</summary>
+    /// <summary>COMMIT: the leader's commit index. The learner adopts it only as far as the stream has verified its log.</summary>
     public required long Commit { get; init; }
 
-    /// <summary>The leader's newest round, echoed in the answer.</summary>
+    /// <summary>The leader's latest round, which the reply echoes.</summary>
     public required long Round { get; init; }
 
-    /// <summary>The newest time of this very learner (its clock, its run) that is proven to lie before a moment at which this leader led (zab.md §9 H4); 0 for none.</summary>
+    /// <summary>
+    /// The learner's latest timestamp (own clock and run) after which the sender is proven to have led, or 0 (zab.md §9 H4).
+    /// </summary>
     public required long ProvenMicros { get; init; }
 }
 
@@ -125,7 +130,7 @@ internal sealed class Propose : StreamMessage
     public required ulong PrevEpoch { get; init; }
     public required long Last { get; init; }
 
-    /// <summary>Set by the codec at the receiver: in its own buffer, valid until it decodes again.</summary>
+    /// <summary>The received entries. They are in the codec's buffer and are valid only until it decodes again.</summary>
     public ReadOnlyMemory<TermedEntry> Entries { get; init; }
 
     public long First => PrevIndex + 1;
@@ -136,7 +141,7 @@ internal sealed class Propose : StreamMessage
 /// <summary>PING: a heartbeat that carries a round. It also serves as COMMIT or UPTODATE when there is nothing else to send.</summary>
 internal sealed class Ping : StreamMessage
 {
-    /// <summary>How far the stream was sent: a learner that is not there lost something. 0: no claim.</summary>
+    /// <summary>The last index sent in the stream, or 0 if not reported. A learner that has not reached it has lost a message.</summary>
     public required long Sent { get; init; }
 }
 
@@ -150,7 +155,7 @@ internal sealed class Ack : ZabMessage
     public required long Match { get; init; }
     public required long Round { get; init; }
 
-    /// <summary>The newest configuration that is known here, durably, to be committed.</summary>
+    /// <summary>The latest configuration that the sender durably knows to be committed.</summary>
     public required long Activated { get; init; }
     public required long SentMicros { get; init; }
 }
@@ -162,7 +167,7 @@ internal sealed class Snap(ulong epoch, ConfigurationAt configuration, BodyHandl
 {
     public ulong Epoch { get; } = epoch;
 
-    /// <summary>The configuration as of the snapshot, not the latest.</summary>
+    /// <summary>The configuration at the snapshot's index, which may not be the latest.</summary>
     public ConfigurationAt Configuration { get; } = configuration;
 }
 
@@ -201,7 +206,7 @@ internal sealed class LossQuestion(ulong epoch, ulong run, DamagedEntry[] entrie
     public ulong Epoch { get; } = epoch;
     public ulong Run { get; } = run;
 
-    /// <summary>The highest of the mark, ascending.</summary>
+    /// <summary>The highest damaged entries, in ascending order.</summary>
     public DamagedEntry[] Entries { get; } = entries;
 }
 

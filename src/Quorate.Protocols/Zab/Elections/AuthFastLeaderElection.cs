@@ -14,7 +14,7 @@ internal sealed class AuthFastLeaderElection : IElection
     private readonly record struct IssuedChallenge(ReplicaId To, long Tag, ulong Number);
 
     private readonly ElectionOptions _options;
-    private readonly Outbox _innerOutbox = new(); // of the election inside, within one step
+    private readonly Outbox _innerOutbox = new(); // collects the inner election's output during one step
     private IElection _votes;
     private List<PendingVote> _pendingVotes = [];
     private List<IssuedChallenge> _challenges = [];
@@ -75,13 +75,13 @@ internal sealed class AuthFastLeaderElection : IElection
 
     public Vote Wake(long now, Outbox outbox)
     {
-        // Who has decided still owes its vote to the others, but not for ever.
+        // A voter that has decided keeps resending its pending votes, but only a limited number of times.
         _pendingVotes.RemoveAll(l => now >= l.Deadline && l.Tries >= 3 && _own.State != ElectionState.Looking);
         for (int i = 0; i < _pendingVotes.Count; i++)
         {
             if (now < _pendingVotes[i].Deadline) continue;
             int tries = Math.Min(_pendingVotes[i].Tries + 1, 5);
-            ulong challenge = tries < 3 ? _pendingVotes[i].Challenge : 0; // its addressee may have begun a new life, which gave out no number yet
+            ulong challenge = tries < 3 ? _pendingVotes[i].Challenge : 0; // the receiver may have restarted and lost the challenge
             _pendingVotes[i] = _pendingVotes[i] with { Tries = tries, Challenge = challenge,
                 Deadline = now + (_options.AnswerMicros << tries) };
             Send(_pendingVotes[i], outbox);
@@ -105,13 +105,14 @@ internal sealed class AuthFastLeaderElection : IElection
                 int at = _pendingVotes.FindIndex(l => l.Tag == m.Tag);
                 if (at < 0 || _pendingVotes[at].To != from.Id) return Vote.None;
                 _pendingVotes.RemoveAt(at);
-                return Post(now, _votes.Receive(now, from, new Notification(m.Word), _innerOutbox), outbox); // ZooKeeper leaves a looker's word out here, and who is in an older round learns of it by silence
+                // Unlike in ZooKeeper, a looking voter's state counts here, so a voter in an older round need not wait for a timeout.
+                return Post(now, _votes.Receive(now, from, new Notification(m.Word), _innerOutbox), outbox);
             default:
                 return Vote.None;
         }
     }
 
-    /// <summary>The same number for the same letter, however often it is asked for; the newest letter of a peer counts.</summary>
+    /// <summary>Returns the challenge for a peer's vote. Repeated requests get the same one; only the latest tag is kept.</summary>
     private ulong ChallengeFor(ReplicaId peer, long tag)
     {
         foreach (var challenge in _challenges)
@@ -145,7 +146,10 @@ internal sealed class AuthFastLeaderElection : IElection
         return decided;
     }
 
-    /// <summary>Puts what the votes want said into letters. One that says the same and is on its way stays: begun anew each time, it would never arrive on a slow link.</summary>
+    /// <summary>
+    /// Turns the inner election's notifications into pending votes. An identical pending vote is kept, because restarting its handshake
+    /// each time could prevent it from ever arriving over a slow link.
+    /// </summary>
     private Vote Post(long now, Vote decided, Outbox outbox)
     {
         foreach (ref readonly var v in _innerOutbox.Actions)
@@ -153,7 +157,8 @@ internal sealed class AuthFastLeaderElection : IElection
             if (v.Kind != OutboxActionKind.Send || v.Message is not Notification { Word: var voterState }) continue;
             _own = voterState;
             var to = v.To;
-            if (voterState.State != ElectionState.Looking || _pendingVotes.Exists(l => l.To == to && l.Word == _own)) continue; // who leads is said in the acknowledgement
+            // The acknowledgment reports a known leader.
+            if (voterState.State != ElectionState.Looking || _pendingVotes.Exists(l => l.To == to && l.Word == _own)) continue;
             _pendingVotes.RemoveAll(l => l.To == to);
             _pendingVotes.Add(new PendingVote(to, ++_lastTag, voterState, 0, 0, now + _options.AnswerMicros));
             Send(_pendingVotes[^1], outbox);

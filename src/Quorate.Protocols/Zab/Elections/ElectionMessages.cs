@@ -3,7 +3,7 @@ namespace Quorate.Protocols.Zab;
 /// <summary>A leader election message. It is advisory and commits the sender to nothing.</summary>
 internal abstract class ElectionMessage : ZabMessage
 {
-    /// <summary>Whoever sends it has no leader.</summary>
+    /// <summary>Gets whether the sender is looking for a leader.</summary>
     public virtual bool FromLooker => false;
 }
 
@@ -24,7 +24,7 @@ internal sealed class Notification(VoterState voterState) : ElectionMessage
 /// <summary>Asks one voter for its vote in LeaderElection (zab.md §3.3).</summary>
 internal sealed class VoteQuery(long election) : ElectionMessage
 {
-    /// <summary>The asker's election: the answer to an earlier one is nobody's.</summary>
+    /// <summary>The sender's election number, which lets it ignore replies from an earlier election.</summary>
     public long Election { get; } = election;
     public override bool FromLooker => true;
 }
@@ -38,7 +38,7 @@ internal sealed class VoteReply(long election, VoterState voterState) : Election
 /// <summary>Requests the challenge for a vote in AuthFastLeaderElection (zab.md §3.4, CREQUEST).</summary>
 internal sealed class ChallengeRequest(long tag) : ElectionMessage
 {
-    /// <summary>The sender's number of the message that it wants to send.</summary>
+    /// <summary>The number that the sender assigned to the vote that it wants to send.</summary>
     public long Tag { get; } = tag;
 }
 

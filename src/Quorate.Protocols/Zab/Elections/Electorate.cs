@@ -25,12 +25,12 @@ internal sealed class Electorate
     public ReplicaId Self { get; }
     public ulong Directory { get; }
 
-    /// <summary>Ascending, this member included.</summary>
+    /// <summary>Gets the voters in ascending order, including this member if it votes.</summary>
     public ReplicaId[] Voters { get; }
 
     public bool Asks(ReplicaId id) => id != Self && Array.IndexOf(Voters, id) >= 0;
 
-    /// <summary>Only the word of (member, directory) as a configuration names it is counted (storage.md §6.3); a stranger is answered and no more.</summary>
+    /// <summary>Returns whether this member and directory is a configured voter (storage.md §6.3). Others only get replies.</summary>
     public bool Counts(ReplicaId id, ulong directory)
     {
         foreach (var c in _inForce)
@@ -38,7 +38,7 @@ internal sealed class Electorate
         return false;
     }
 
-    /// <summary>Who weighs nothing is never proposed (zab.md §4.3).</summary>
+    /// <summary>Returns whether a member may be proposed as leader. A voter of weight 0 may not (zab.md §4.3).</summary>
     public bool MayLead(ReplicaId id)
     {
         foreach (var c in _inForce)
@@ -54,7 +54,8 @@ internal sealed class Electorate
     }
 
     /// <summary>
-    /// An election's quorum must meet every decision, and every other election of the same epoch, too: a ballot of ZAB names no owner. Where sizes are free (Flexible Paxos) the second is not given, so a majority is asked for beside it.
+    /// Returns the highest value that an election quorum has reached. A ZAB epoch has no owner, so election quorums must intersect each
+    /// other as well as every write quorum. Flexible quorums do not guarantee that, so they also require a majority.
     /// </summary>
     public static long ReachedIn<T>(ClusterConfiguration configuration, in T values) where T : struct, IVoterValues
     {

@@ -8,13 +8,13 @@ namespace Quorate.Protocols.Zab;
 internal sealed class FastLeaderElection : IElection
 {
     private readonly ElectionOptions _options;
-    private ReceivedVotes _proposed = new(); // lookers' votes of this round, the own included, and what followers of it say
-    private ReceivedVotes _found = new();    // what members that are not looking say, of whatever round
+    private ReceivedVotes _proposed = new(); // this round's votes from looking voters (including this one) and from followers
+    private ReceivedVotes _found = new();    // the states of members that are not looking, from any round
     private Electorate? _electorate;
     private bool _looking;
     private long _round;
     private Vote _own, _proposal;
-    private VoterState _leader;                 // whom it found: the answer to lookers
+    private VoterState _leader;                 // the leader that was found, which is reported to looking voters
     private long _decideAt = Instant.Never, _repeatAt = Instant.Never, _pause;
 
     public FastLeaderElection(ElectionOptions options) => _options = options;
@@ -74,7 +74,8 @@ internal sealed class FastLeaderElection : IElection
         Mutants.Swap(Mutant.ElectionStrangersCounted, ref counts, true);
         if (!counts)
         {
-            // A stranger, or a member whose configuration is older, counts for nothing. It is told of a newer round and of no other: two that both have the last word would never end.
+            // The vote of a non-voter, or of a member with an older configuration, does not count. Reply only if its round is older;
+            // otherwise two such members could answer each other forever.
             if (voterState.State == ElectionState.Looking && voterState.Round < _round) outbox.Send(from.Id, new Notification(Own));
             return Vote.None;
         }
@@ -93,7 +94,7 @@ internal sealed class FastLeaderElection : IElection
         bool changed = voterState.Round > _round;
         if (changed)
         {
-            // What was proposed in the old round is forgotten with it, the own adopted vote included: its candidate may be gone.
+            // Discard the old round's votes, including the one that this member adopted, because its candidate may have failed.
             Rules.Reached(Rule.ZabNewerRoundJoined);
             _round = voterState.Round;
             _proposed.Clear();
@@ -114,7 +115,10 @@ internal sealed class FastLeaderElection : IElection
         return Count(now);
     }
 
-    /// <summary>Rule J: an ensemble stands. First among the votes of this round, then of any; and only when the leader itself says that it leads, or two lookers persuade each other that a dead one does (ZOOKEEPER-975).</summary>
+    /// <summary>
+    /// Joins an existing ensemble (rule J), checking the votes of this round first and then those of any round. The leader itself must
+    /// confirm that it leads; otherwise looking voters could convince each other to follow a dead leader (ZOOKEEPER-975).
+    /// </summary>
     private Vote ReceiveFromSettled(in Sender from, in VoterState voterState)
     {
         if (voterState.Round == _round)
@@ -137,7 +141,7 @@ internal sealed class FastLeaderElection : IElection
         return joins;
     }
 
-    /// <summary>Decides at once when every voter has spoken; else it waits a moment for who has not, and may be better.</summary>
+    /// <summary>Decides on a proposal with a quorum, at once if all have voted, or after a short wait for a better vote.</summary>
     private Vote Count(long now)
     {
         if (_proposal.Leader.IsNone || !_electorate!.IsQuorum(new ProposersOf(_proposed, _proposal))) return Vote.None;

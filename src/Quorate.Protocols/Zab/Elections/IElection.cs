@@ -3,13 +3,13 @@ namespace Quorate.Protocols.Zab;
 /// <summary>The ZooKeeper election algorithm of a group. All members must use the same one.</summary>
 internal enum ElectionKind : byte
 {
-    /// <summary>FastLeaderElection: votes are pushed when they change.</summary>
+    /// <summary>FastLeaderElection: each voter broadcasts its vote when it changes.</summary>
     Fast,
 
-    /// <summary>LeaderElection: votes are asked for, voter by voter, round by round.</summary>
+    /// <summary>LeaderElection: a looking voter polls the voters one at a time, in rounds.</summary>
     Leader,
 
-    /// <summary>AuthFastLeaderElection: votes are pushed, acknowledged one by one, and believed only from who answered a challenge.</summary>
+    /// <summary>AuthFastLeaderElection: votes are broadcast, acknowledged individually, and trusted only with a valid challenge.</summary>
     Auth,
 }
 
@@ -20,20 +20,23 @@ internal enum ElectionKind : byte
 /// </summary>
 internal interface IElection
 {
-    /// <summary>A new round. <paramref name="own"/> is what this member proposes of itself; <see cref="Vote.None"/> when it does not stand (an observer, a member that is marked or about to stop).</summary>
+    /// <summary>
+    /// Starts a new round. <paramref name="own"/> is the member's vote for itself, or <see cref="Vote.None"/> if it cannot lead because it
+    /// is an observer, has damaged entries or is shutting down.
+    /// </summary>
     Vote StartLooking(long now, in Vote own, Electorate electorate, Outbox outbox);
 
     Vote Receive(long now, in Sender from, ElectionMessage message, Outbox outbox);
 
     Vote Wake(long now, Outbox outbox);
 
-    /// <summary>A leader was found, by this election or by its own call: lookers are answered with it from now on. The epoch is 0 until it is known.</summary>
+    /// <summary>Records an elected or self-announced leader, to report to looking voters. The epoch is 0 until it is known.</summary>
     void OnLeaderFound(ReplicaId leader, ulong epoch, in LogEnd end);
 
-    /// <summary>The link to a voter is new: what was said last may be lost, and is said again.</summary>
+    /// <summary>Resends the last message to a voter that reconnected, because it may have been lost.</summary>
     void OnLinkUp(ReplicaId peer, Outbox outbox);
 
-    /// <summary>Whom it would name now, though no quorum does; none when it does not look.</summary>
+    /// <summary>Gets the current vote, even if no quorum shares it, or none if the member is not looking.</summary>
     Vote CurrentVote { get; }
 
     long NextWake { get; }
@@ -51,7 +54,7 @@ internal readonly record struct Vote(ReplicaId Leader, LogEnd End)
 {
     public static Vote None => default;
 
-    /// <summary>(current epoch, last index, id), greater first. Never the last zxid alone, never the accepted epoch (zab.md §1.1).</summary>
+    /// <summary>Compares (current epoch, last index, id), never the last zxid alone or the accepted epoch (zab.md §1.1).</summary>
     public bool Outranks(in Vote other)
     {
 #if MUTANTS

@@ -14,8 +14,8 @@ internal sealed class LeaderElection : IElection
     private bool _looking;
     private Vote _own, _vote;
     private VoterState _leader;
-    private long _election; // answers to earlier ones are nobody's
-    private int _asked;     // which voter is waited for; past the last one: a pause
+    private long _election; // replies from earlier elections are ignored
+    private int _asked;     // the index of the voter being polled; past the last voter, the pause between rounds
     private long _deadline = Instant.Never;
 
     public LeaderElection(ElectionOptions options) => _options = options;
@@ -52,7 +52,7 @@ internal sealed class LeaderElection : IElection
     public Vote Wake(long now, Outbox outbox)
     {
         if (now < _deadline) return Vote.None;
-        return _asked < _electorate!.Voters.Length ? AskNext(now, outbox) : BeginRound(now, outbox); // a voter that is silent is passed over
+        return _asked < _electorate!.Voters.Length ? AskNext(now, outbox) : BeginRound(now, outbox); // skip a voter that does not reply
     }
 
     public Vote Receive(long now, in Sender from, ElectionMessage message, Outbox outbox)
@@ -88,7 +88,7 @@ internal sealed class LeaderElection : IElection
         return Vote.None;
     }
 
-    /// <summary>The best of the candidates that answered; it leads when a quorum named it already, else it is the next round's vote.</summary>
+    /// <summary>Elects a responsive candidate that has a quorum of votes. Otherwise adopts the best one as the next round's vote.</summary>
     private Vote Tally(long now)
     {
         var best = Vote.None;
@@ -102,13 +102,13 @@ internal sealed class LeaderElection : IElection
 #if MUTANTS
         if (Mutants.On(Mutant.ElectionVoteKept) && best.Leader.IsNone) best = _vote;
 #endif
-        // Nobody that was named answers: back to the own vote, or the dead are voted for until the end of time (ZOOKEEPER-569).
+        // If no candidate replied, revert to the initial vote. Otherwise voters could keep voting for a dead member (ZOOKEEPER-569).
         _vote = best.Leader.IsNone ? _own : best;
         _deadline = now + _options.PauseMicros;
         return Vote.None;
     }
 
-    /// <summary>It did not answer; or it looks itself and names another, though none that is better: it does not stand.</summary>
+    /// <summary>Returns whether a candidate did not reply, or declines to lead by voting for a member that does not outrank it.</summary>
     private bool Declines(in Vote vote) =>
         _heard.Of(vote.Leader) is not { } w || (vote.Leader == _electorate!.Self ? _own.Leader.IsNone : w.State == ElectionState.Looking && w.Vote.Leader != vote.Leader && !w.Vote.Outranks(vote));
 
