@@ -212,7 +212,7 @@ internal sealed class MemoryMember : INetwork, IMeshHandler, IEventLog
         {
             var other = _world.Listening(address);
             if (other != null && _world.Parted(this, other)) return;        // the SYN is lost
-            if (other == null) Arrive(() => mine.Tell("refused"));
+            if (other == null) Arrive(() => mine.Tell("connection refused"));
             else
             {
                 var theirs = new MemoryConnection(_world, other) { Number = ++other._numbers, RemoteAddress = $"{Address.Split(':')[0]}:{50_000 + _numbers}" };
