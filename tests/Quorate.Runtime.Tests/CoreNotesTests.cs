@@ -41,7 +41,7 @@ public partial class CoreNotesTests
     private static string Root([CallerFilePath] string here = "") =>
         Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", ".."));
 
-    [GeneratedRegex(@"\b(_out|outbox)\.Note\([^;]*level: [123]\)")]
+    [GeneratedRegex(@"\b(_out|outbox)\.Log\([^;]*level: [123]\)")]
     private static partial Regex ForOperators();
 
     [GeneratedRegex("\"([^\"]+)\"")]
