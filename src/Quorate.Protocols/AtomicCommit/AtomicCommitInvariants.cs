@@ -14,11 +14,11 @@ internal abstract class AtomicCommitInvariants
         public ReplicaId[] Participants { get; set; } = [];
         public SortedDictionary<ReplicaId, ResourceReply> Votes { get; private init; } = [];
 
-        /// <summary>Whose Yes is durable, and whose commit.</summary>
+        /// <summary>The participants whose Yes vote is durable, and those whose commit is durable.</summary>
         public SortedSet<ReplicaId> Prepared { get; private init; } = [];
         public SortedSet<ReplicaId> Committed { get; private init; } = [];
 
-        /// <summary>Somebody holds on a disk that it commits, in a way that no crash takes back.</summary>
+        /// <summary>Whether a commit decision is durable, so that no crash can reverse it.</summary>
         public bool IsDecided { get; set; }
         public SortedDictionary<ReplicaId, bool> Outcomes { get; private init; } = [];
         public bool? Answered { get; set; }
@@ -30,21 +30,23 @@ internal abstract class AtomicCommitInvariants
         };
     }
 
-    /// <summary>A member's record became durable.</summary>
+    /// <summary>Observes a member's record becoming durable.</summary>
     public abstract void Recorded(ReplicaId by, in Payload record);
 
-    /// <summary>A message leaves its member: nothing but what is durable may be behind it.</summary>
+    /// <summary>Checks that an outgoing message depends only on durable state.</summary>
     public abstract void OnSend(ReplicaId from, ProtocolMessage message);
 
     public abstract AtomicCommitInvariants Copy();
 
-    /// <summary>A client asks for its commit.</summary>
+    /// <summary>Records a client's commit request.</summary>
     public void OnRequested(CommitRequest request) => Of(request.Id).Participants = request.Participants;
 
-    /// <summary>A resource has said how it votes; its first word counts.</summary>
+    /// <summary>Records a resource's vote. Only its first vote counts.</summary>
     public void Voted(ReplicaId by, TransactionId id, ResourceReply vote) => Of(id).Votes.TryAdd(by, vote);
 
-    /// <summary>A resource has done what was decided: AC1 (all the same), AC2 (never otherwise), AC3 (Commit needs all).</summary>
+    /// <summary>
+    /// Checks an outcome that a resource applied: AC1 (all agree), AC2 (never reversed) and AC3 (a commit needs all votes).
+    /// </summary>
     public void Ended(ReplicaId by, TransactionId id, bool commits)
     {
         var t = Of(id);
@@ -59,7 +61,7 @@ internal abstract class AtomicCommitInvariants
             $"{id} {Describe(commits)} at {by}; its client was told that it {Describe(told)}");
     }
 
-    /// <summary>A client is told the outcome.</summary>
+    /// <summary>Checks an outcome that is reported to a client.</summary>
     public void Answered(TransactionId id, bool commits)
     {
         var t = Of(id);
@@ -71,7 +73,7 @@ internal abstract class AtomicCommitInvariants
         t.Answered = commits;
     }
 
-    /// <summary>Whatever of it can still break a promise.</summary>
+    /// <summary>Adds the history that affects later checks to a fingerprint.</summary>
     public void AddTo(ref Fingerprint print)
     {
         foreach (var (id, t) in _known)

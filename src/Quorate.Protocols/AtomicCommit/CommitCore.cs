@@ -10,7 +10,7 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
     private protected Outbox _out = null!;
     private protected long _now;
 
-    /// <summary>For invariants and tests: to be read, never written.</summary>
+    /// <summary>The state, for invariants and tests. Callers must not modify it.</summary>
     public TState State => S;
 
     public ClusterConfiguration Configuration => S.Configuration;
@@ -82,11 +82,11 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
         _now = now.Micros;
     }
 
-    // ---- What is the protocol's own
+    // ---- Protocol-specific members
 
     private protected abstract string Name { get; }
 
-    /// <summary>Goes on with what it had promised before.</summary>
+    /// <summary>Recovers the durable state and resumes unfinished transactions.</summary>
     private protected abstract void Resume(Recovered recovered);
 
     private protected abstract void BeginVote(long proposal, CommitRequest request);
@@ -95,15 +95,15 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
 
     private protected abstract void OnMessage(ReplicaId from, CommitMessage message);
 
-    /// <summary>Of the record of its outcome; none: it is over.</summary>
+    /// <summary>Returns the ticket of a transaction's outcome record, or none if the transaction is finished.</summary>
     private protected abstract Ticket TicketOf(TransactionId id);
 
-    /// <summary>That record is durable.</summary>
+    /// <summary>Handles a transaction's outcome record becoming durable.</summary>
     private protected abstract void OnDecided(TransactionId id);
 
     private protected abstract void OnDue(Due due);
 
-    // ---- What a coordinator says to the participant in the same core waits for the disk like any other word
+    // ---- Sending. A message from a member to itself waits for the disk like any other.
 
     private protected void Send(ReplicaId to, CommitMessage message, Ticket after = default)
     {
@@ -127,9 +127,9 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
         }
     }
 
-    /// <summary>A deadline is a field of whom it is for; here is their order.</summary>
-    /// <param name="former">The deadline until now.</param>
-    /// <param name="at">The new one, which is returned.</param>
+    /// <summary>Moves a deadline in the ordered timer set. The caller stores the result in the transaction.</summary>
+    /// <param name="former">The previous deadline.</param>
+    /// <param name="at">The new deadline, which is returned.</param>
     private protected long Arm(Due former, long at)
     {
         S.Timers.Remove(former);
@@ -137,15 +137,15 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
         return at;
     }
 
-    // ---- The canonical state: deadlines by their order, tickets relative to the durable mark. Transactions name members, which keep
-    //      their names.
+    // ---- Fingerprint. Deadlines count by order and tickets relative to the durable mark. Member IDs are not renamed, because transaction
+    // IDs contain them.
 
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
     {
         print.Add((ulong)S.Self.Value);
         print.Add(S.Run);
         AddTransactions(ref print, durable);
-        foreach (var due in S.Timers) // their order is what counts
+        foreach (var due in S.Timers) // only their order matters
         {
             due.Id.AddTo(ref print);
             print.Add(due.Coordinates);

@@ -32,7 +32,7 @@ internal abstract class CommitState
     public ClusterConfiguration Configuration { get; set; } = ClusterConfiguration.None;
     public Ticket Durable { get; set; }
 
-    /// <summary>Transactions whose outcome is on its way to the disk, in the order of their tickets.</summary>
+    /// <summary>The transactions whose outcome is being persisted, in ticket order.</summary>
     public Queue<TransactionId> Deciding { get; } = new();
 
     public SortedSet<Due> Timers { get; } = [];

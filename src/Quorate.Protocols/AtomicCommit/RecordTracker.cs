@@ -17,7 +17,7 @@ internal sealed class RecordTracker
 
     public void Begin(long first) => First = Next = first;
 
-    /// <summary>A record takes the place of its owner's former one (0: there was none); returns its number.</summary>
+    /// <summary>Returns the number of a new record that supersedes its owner's previous one (0 if there is none).</summary>
     public long Put(RecordOwner owner, long former)
     {
         _needed.Remove(former);
@@ -26,7 +26,7 @@ internal sealed class RecordTracker
     }
 
     /// <summary>
-    /// A record that nobody needs for itself says that its owner's former one is not needed any more; returns its number.
+    /// Returns the number of a closing record, which makes its owner's previous record obsolete and is not itself needed.
     /// </summary>
     public long Close(long former)
     {
@@ -34,14 +34,14 @@ internal sealed class RecordTracker
         return Next++;
     }
 
-    /// <summary>Whose record is to be written anew, so that those around it can go; null: nobody's.</summary>
+    /// <summary>Returns the owner of an old record that should be rewritten to allow truncation, or null.</summary>
     public RecordOwner? FindStale(int dead)
     {
         foreach (var (number, owner) in _needed) return Next - number > 4L * (dead + _needed.Count) ? owner : null;
         return null;
     }
 
-    /// <summary>From which on records are needed, when so many before it are not; 0: they stay.</summary>
+    /// <summary>Returns the first needed record if at least <paramref name="dead"/> obsolete ones precede it, and otherwise 0.</summary>
     public long Truncate(int dead)
     {
         long needed = Next;

@@ -3,34 +3,36 @@ namespace Quorate.Protocols.AtomicCommit;
 /// <summary>A command from a core to the local resource, which holds this member's part of a transaction.</summary>
 internal enum ResourceCommand : byte
 {
-    /// <summary>Can you do either, whatever happens to you? Answered by Yes, ReadOnly, No or NothingHere.</summary>
+    /// <summary>
+    /// Prepare, so that the work can be committed or aborted even after a crash. The reply is Yes, ReadOnly, No or NothingHere.
+    /// </summary>
     Prepare = 1,
 
-    /// <summary>Let it count. Answered by Done, also when that was so before.</summary>
+    /// <summary>Commit the work. The reply is Done, even if it was already committed.</summary>
     Commit,
 
-    /// <summary>Undo it. Answered by Undone, or by NothingHere.</summary>
+    /// <summary>Roll back the work. The reply is Undone or NothingHere.</summary>
     Abort,
 }
 
 /// <summary>A reply or notification from a resource.</summary>
 internal enum ResourceReply : byte
 {
-    /// <summary>It is prepared and survives a crash: only Commit or Abort ends it.</summary>
+    /// <summary>The work is prepared and survives a crash. Only Commit or Abort ends it.</summary>
     Yes = 1,
 
-    /// <summary>It changed nothing; its locks are released, and it is forgotten.</summary>
+    /// <summary>The resource changed nothing, and has released its locks and forgotten the transaction.</summary>
     ReadOnly,
 
-    /// <summary>It cannot, and has undone what it held.</summary>
+    /// <summary>The resource cannot commit and has rolled back.</summary>
     No,
     Done,
     Undone,
 
-    /// <summary>It holds nothing of this transaction: it never did, or lost it, or was done with it long ago.</summary>
+    /// <summary>The resource has no work for the transaction: it never had any, lost it, or finished it earlier.</summary>
     NothingHere,
 
-    /// <summary>Unasked, at every start and whenever it looks: this is still prepared here.</summary>
+    /// <summary>An unsolicited report, at startup and periodically, that the transaction is still prepared.</summary>
     Holds,
 }
 
@@ -44,7 +46,7 @@ internal readonly record struct ResourceMessage(TransactionId Id, byte Code)
 
     public static Told Of(ResourceReply says, TransactionId id) => new(Encode((byte)says, id));
 
-    /// <summary>Throws <see cref="InvariantException"/> when the bytes are none: both ends are this member's own.</summary>
+    /// <summary>Decodes a message. Both ends are local, so malformed bytes throw <see cref="InvariantException"/>.</summary>
     public static ResourceMessage Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);

@@ -3,7 +3,7 @@ namespace Quorate.Protocols.AtomicCommit;
 /// <summary>Leads a transaction, either as its coordinator or as the first surviving participant after a timeout (§4.1, §4.3).</summary>
 internal sealed partial class ThreePhaseCore
 {
-    /// <summary>The coordinator takes part itself: so its own state is one of those that whoever takes over must know.</summary>
+    /// <summary>Starts the vote. The coordinator must be a participant, so that a member that takes over also collects its state.</summary>
     private protected override void BeginVote(long proposal, CommitRequest request)
     {
         var id = request.Id;
@@ -53,14 +53,14 @@ internal sealed partial class ThreePhaseCore
         if (Answered(lead, from)) Decide(t, true, S.Self);
     }
 
-    /// <summary>Who did not answer is dead. This is what no real network promises.</summary>
+    /// <summary>Treats the participants that did not reply as crashed, an assumption that no real network guarantees.</summary>
     private void OnLeadTimeout(Site t, Lead lead)
     {
         if (lead.Step == LeadStep.States) ApplyTerminationRule(t, lead);
         else Decide(t, lead.Step == LeadStep.Acknowledgements, S.Self);
     }
 
-    /// <summary>True when nobody is missing any more.</summary>
+    /// <summary>Records a reply and returns true if it was the last one missing.</summary>
     private static bool Answered(Lead lead, ReplicaId from)
     {
         if (!lead.Missing.Contains(from)) return false;
@@ -70,7 +70,7 @@ internal sealed partial class ThreePhaseCore
 
     // ---- Termination
 
-    /// <summary>Its attempt has a number that is higher than any it knows, and that nobody else takes.</summary>
+    /// <summary>Starts the termination protocol with an attempt number that is unique to this member and above any that it knows.</summary>
     private void TakeOver(Site t, bool ofAll)
     {
         int n = t.Participants.Length, attempt = (t.Attempt / n + 1) * n + Array.IndexOf(t.Participants, S.Self);
@@ -87,7 +87,7 @@ internal sealed partial class ThreePhaseCore
         if (Answered(lead, from)) ApplyTerminationRule(t, lead);
     }
 
-    /// <summary>TR1 to TR4.</summary>
+    /// <summary>Decides or continues from the collected states (TR1 to TR4).</summary>
     private void ApplyTerminationRule(Site t, Lead lead)
     {
         var states = lead.States;

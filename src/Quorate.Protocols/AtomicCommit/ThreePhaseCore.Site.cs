@@ -16,7 +16,7 @@ internal sealed partial class ThreePhaseCore
     {
         if (!S.Sites.TryGetValue(word.Id, out var t))
         {
-            if (word.Reply == ResourceReply.Holds) SendToResource(ResourceCommand.Abort, word.Id); // its Yes was never said
+            if (word.Reply == ResourceReply.Holds) SendToResource(ResourceCommand.Abort, word.Id); // this member never sent a Yes vote
             return;
         }
         if (t.IsDecided)
@@ -50,7 +50,7 @@ internal sealed partial class ThreePhaseCore
                 t.Done = true;
                 Decide(t, false, S.Self);
                 break;
-            case ResourceReply.NothingHere: // no proof that it aborted: this may be a late copy of a question that was answered long ago
+            case ResourceReply.NothingHere: // this does not prove an abort: the request may be a late duplicate for a finished transaction
                 Arm(t, Instant.Never);
                 S.Sites.Remove(t.Id);
                 Send(t.Id.Coordinator, new Voted(t.Id, Vote.No));
@@ -58,7 +58,9 @@ internal sealed partial class ThreePhaseCore
         }
     }
 
-    /// <summary>Who led before the newest attempt is not heard any more: it may be dead, and its words late.</summary>
+    /// <summary>
+    /// Handles a PreCommit. Earlier attempts are ignored, because their leader may have crashed and its messages may be late.
+    /// </summary>
     private void OnPreCommit(ReplicaId from, Site t, PreCommit m)
     {
         bool hears = m.Attempt >= t.Attempt && !t.Restarted;
@@ -74,7 +76,8 @@ internal sealed partial class ThreePhaseCore
     }
 
     /// <summary>
-    /// Who has not voted need not: it undoes its part, and knows nothing more. Its resource may also have been asked by a late copy.
+    /// Drops a transaction on which this participant has not voted, so that the caller rolls it back. No outcome is recorded, because the
+    /// Prepare may have been a late duplicate.
     /// </summary>
     private Site? DropIfUnvoted(Site? t)
     {
@@ -88,7 +91,7 @@ internal sealed partial class ThreePhaseCore
         t = DropIfUnvoted(t);
         if (t is null)
         {
-            SendToResource(ResourceCommand.Abort, m.Id); // before any question that may still come
+            SendToResource(ResourceCommand.Abort, m.Id); // roll back before any late Prepare can arrive
             Send(from, new StateReport(m.Id, m.Attempt, SiteState.Aborted));
             return;
         }
@@ -123,13 +126,14 @@ internal sealed partial class ThreePhaseCore
         }
         if (!t.IsDecided) Decide(t, m.Commits, from);
         Invariant.That(!m.Commits || t.State == SiteState.Committed, "Agreement", $"{m.Id} aborted here, and committed at {from}"); // AC1
-        if (m.Commits != (t.State == SiteState.Committed)) return; // who has forgotten a commit answers a late question with an abort
+        // A member that has forgotten a commit answers a late inquiry with an abort.
+        if (m.Commits != (t.State == SiteState.Committed)) return;
         Send(from, new Acknowledged(m.Id), t.Ticket);
         OnAcknowledged(t, from);
     }
 
     /// <summary>
-    /// Nothing is done about it, and nobody hears of it, before it is durable: also not of an abort, for all may fail at once.
+    /// Records an outcome. Even an abort is applied and announced only once it is durable, because all members may fail at once.
     /// </summary>
     private void Decide(Site t, bool commits, ReplicaId by)
     {
@@ -185,7 +189,9 @@ internal sealed partial class ThreePhaseCore
         TakeOverWithAll(t);
     }
 
-    /// <summary>Who never heard of it, or was restarted before its vote, has not voted: it undoes its part and says so.</summary>
+    /// <summary>
+    /// Answers an inquiry. A participant that does not know the transaction has not voted, so it rolls back and reports an abort.
+    /// </summary>
     private void OnInquiry(ReplicaId from, Site? t, Inquiry m)
     {
         var id = m.Id;
@@ -205,7 +211,7 @@ internal sealed partial class ThreePhaseCore
     }
 
     /// <summary>
-    /// Total failure: when everybody is back, and nobody knows an outcome, nobody had decided. The first in the list takes over.
+    /// Handles a total failure: if all participants have restarted in doubt, none had decided, and the first one takes over.
     /// </summary>
     private void TakeOverWithAll(Site t)
     {

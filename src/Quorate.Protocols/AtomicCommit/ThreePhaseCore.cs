@@ -65,7 +65,7 @@ internal sealed partial class ThreePhaseCore : CommitCore<ThreePhaseState>
 
     private void Arm(Site t, long at) => t.Deadline = Arm(new Due(t.Deadline, false, t.Id), at);
 
-    /// <summary>Somebody leads: the first in the list waits one silence, and each further one a turn more.</summary>
+    /// <summary>Arms the takeover timer. The first participant waits SilenceMicros, and each later one an additional TurnMicros.</summary>
     private void ArmTakeover(Site t)
     {
         if (t.Lead is null) Arm(t, _now + _options.SilenceMicros + Array.IndexOf(t.Participants, S.Self) * _options.TurnMicros);

@@ -22,12 +22,12 @@ internal static class ThreePhaseInvariants
 /// <summary>Gives the invariant checker access to the states of operational sites.</summary>
 internal interface IThreePhaseWitness
 {
-    /// <summary>Somebody that runs, takes part and is uncertain (w) about this transaction; none: nobody is.</summary>
+    /// <summary>Returns an operational participant that is uncertain (w) about the transaction, or none.</summary>
     ReplicaId Uncertain(TransactionId id);
 }
 
 /// <summary>Checks the global invariants that are specific to three-phase commit.</summary>
-/// <param name="witness">Null where silence need not mean death: there 3P1 does not hold.</param>
+/// <param name="witness">The sites' states, or null if a timeout need not imply a crash, in which case 3P1 does not hold.</param>
 internal sealed class ThreePhaseGlobalInvariants(IThreePhaseWitness? witness) : AtomicCommitInvariants
 {
     public override void Recorded(ReplicaId by, in Payload record)

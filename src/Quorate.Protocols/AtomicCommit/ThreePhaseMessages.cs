@@ -18,7 +18,7 @@ internal sealed class StateRequest(TransactionId id, int attempt, ReplicaId[] pa
     public int Attempt { get; } = attempt;
     public ReplicaId[] Participants { get; } = participants;
 
-    /// <summary>All had failed and all are back: who was restarted answers, too.</summary>
+    /// <summary>Whether all participants failed and have restarted, so that restarted ones must also reply.</summary>
     public bool OfAll { get; } = ofAll;
 }
 

@@ -18,7 +18,7 @@ internal sealed record ThreePhaseRecord(TransactionId Id, SiteState State, int A
         return Payload.Of(w.Written.ToArray());
     }
 
-    /// <summary>Throws <see cref="InvariantException"/> when the bytes are none.</summary>
+    /// <summary>Decodes a record, or throws <see cref="InvariantException"/> if it is malformed.</summary>
     public static ThreePhaseRecord Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);

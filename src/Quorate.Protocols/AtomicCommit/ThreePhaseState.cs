@@ -3,13 +3,13 @@ namespace Quorate.Protocols.AtomicCommit;
 /// <summary>Skeen's states (§4).</summary>
 internal enum SiteState : byte
 {
-    /// <summary>q: its resource was asked for a vote.</summary>
+    /// <summary>q: the resource was asked to vote.</summary>
     Asked = 1,
 
-    /// <summary>w: it voted Yes, and knows of nobody else's vote. Nobody has committed.</summary>
+    /// <summary>w: this participant voted Yes and does not know the other votes. No participant has committed.</summary>
     Waiting,
 
-    /// <summary>p: everybody voted Yes. Somebody may have committed.</summary>
+    /// <summary>p: all participants voted Yes. Some may have committed.</summary>
     Committable,
     Committed,
     Aborted,
@@ -24,10 +24,10 @@ internal sealed class Lead
     public required int Attempt { get; init; }
     public LeadStep Step { get; set; }
 
-    /// <summary>Who has not answered in this step.</summary>
+    /// <summary>The participants that have not replied in this step.</summary>
     public required ReplicaId[] Missing { get; set; }
 
-    /// <summary>What was reported (<see cref="LeadStep.States"/>).</summary>
+    /// <summary>The reported states (<see cref="LeadStep.States"/>).</summary>
     public SortedDictionary<ReplicaId, SiteState> States { get; private init; } = [];
 
     public Lead Copy() => new() { Attempt = Attempt, Step = Step, Missing = Missing, States = new(States) };
@@ -40,7 +40,7 @@ internal sealed class Site
     public required ReplicaId[] Participants { get; init; }
     public SiteState State { get; set; } = SiteState.Asked;
 
-    /// <summary>The highest attempt that it answered; it listens to no earlier one.</summary>
+    /// <summary>The highest attempt that this participant has answered. Earlier attempts are ignored.</summary>
     public int Attempt { get; set; }
     public Ticket Ticket { get; set; }
     public long Record { get; set; }
@@ -50,19 +50,21 @@ internal sealed class Site
     /// <summary>The client's request, at the coordinator.</summary>
     public long? Proposal { get; set; }
 
-    /// <summary>Its resource only read and holds nothing: it votes Yes all the same, since it takes part in what follows.</summary>
+    /// <summary>Whether the resource is read-only. The participant still votes Yes, because it takes part in the later phases.</summary>
     public bool IsReadOnly { get; set; }
 
-    /// <summary>It was restarted in doubt: it takes no part until somebody tells it the outcome, or all are as it is.</summary>
+    /// <summary>
+    /// Whether the participant restarted in doubt. It stays passive until it learns the outcome or all others have restarted too.
+    /// </summary>
     public bool Restarted { get; set; }
 
-    /// <summary>Others that said that they are, too.</summary>
+    /// <summary>The other participants that reported restarting in doubt.</summary>
     public ReplicaId[] AlsoRestarted { get; set; } = [];
 
-    /// <summary>Once it is decided: who may not know yet. The outcome is kept for them.</summary>
+    /// <summary>The participants that may not know the outcome yet. It is kept until they acknowledge it.</summary>
     public ReplicaId[] Unacknowledged { get; set; } = [];
 
-    /// <summary>Its resource has done what was decided.</summary>
+    /// <summary>Whether the resource has applied the outcome.</summary>
     public bool Done { get; set; }
 
     public bool IsDecided => State is SiteState.Committed or SiteState.Aborted;

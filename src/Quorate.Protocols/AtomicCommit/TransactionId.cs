@@ -37,7 +37,7 @@ internal readonly record struct TransactionId(ReplicaId Coordinator, ulong Run, 
 /// <summary>A host's request that the coordinator commit a transaction at the given participants.</summary>
 internal sealed record CommitRequest(TransactionId Id, ReplicaId[] Participants)
 {
-    /// <summary>Why this member cannot coordinate it; null: it can.</summary>
+    /// <summary>Returns the reason that this member cannot coordinate the transaction, or null if it can.</summary>
     public string? Validate(ReplicaId self, ClusterConfiguration configuration)
     {
         if (Id.Coordinator != self) return $"{Id} is coordinated by {Id.Coordinator}";
@@ -54,7 +54,7 @@ internal sealed record CommitRequest(TransactionId Id, ReplicaId[] Participants)
         return Payload.Of(w.Written.ToArray());
     }
 
-    /// <summary>Null when the bytes are no such request.</summary>
+    /// <summary>Decodes a request, or returns null if it is malformed.</summary>
     public static CommitRequest? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);

@@ -5,7 +5,7 @@ namespace Quorate.Protocols.AtomicCommit;
 /// </summary>
 internal sealed partial class TwoPhaseCore
 {
-    /// <summary>Rule 1.</summary>
+    /// <summary>Rule 1: validates a commit request and asks the participants to vote.</summary>
     private protected override void BeginVote(long proposal, CommitRequest request)
     {
         var id = request.Id;
@@ -30,10 +30,11 @@ internal sealed partial class TwoPhaseCore
         Arm(t, Math.Min(t.GiveUpAt, _now + _options.RepeatMicros));
     }
 
-    /// <summary>Rule 3: each participant has one vote, the first that is heard.</summary>
+    /// <summary>Rule 3: counts the first vote received from each participant.</summary>
     private void OnVoted(ReplicaId from, Voted m)
     {
-        if (!S.Coordinated.TryGetValue(m.Id, out var t) || t.Phase != CoordinatorPhase.Collecting) return; // who is in doubt asks
+        // A participant in doubt will send an inquiry.
+        if (!S.Coordinated.TryGetValue(m.Id, out var t) || t.Phase != CoordinatorPhase.Collecting) return;
         int at = Array.IndexOf(t.Participants, from);
 #if MUTANTS
         if (Mutants.On(Mutant.CommitVotesCountedTwice) && at >= 0 && t.Votes[at] != Vote.None) at = Array.IndexOf(t.Votes, Vote.None);
@@ -48,7 +49,7 @@ internal sealed partial class TwoPhaseCore
         if (!t.Votes.Contains(Vote.None)) Decide(t);
     }
 
-    /// <summary>Rule 4: who only read needs no outcome. Where nobody else is there, nothing is written.</summary>
+    /// <summary>Rule 4: decides to commit. Read-only participants drop out, and no record is written if none remain.</summary>
     private void Decide(CoordinatorTransaction t)
     {
         t.Participants = [.. t.Participants.Where((_, i) => t.Votes[i] == Vote.Yes)];
@@ -72,7 +73,7 @@ internal sealed partial class TwoPhaseCore
         S.Deciding.Enqueue(t.Id);
     }
 
-    /// <summary>Rule 5: only what is durable is told, to the client and to participants.</summary>
+    /// <summary>Rule 5: notifies the client and the participants once the decision is durable.</summary>
     private void Announce(CoordinatorTransaction t)
     {
         t.Phase = CoordinatorPhase.Committed;
@@ -87,7 +88,7 @@ internal sealed partial class TwoPhaseCore
     }
 
     /// <summary>
-    /// Rule 6: nothing is written, and nobody need acknowledge it. Who misses the word asks, and is told the same by rule 8.
+    /// Rule 6: aborts without a record or acknowledgments. A participant that misses the message learns the outcome by rule 8.
     /// </summary>
     private void Abort(CoordinatorTransaction t, string reason)
     {
@@ -96,7 +97,7 @@ internal sealed partial class TwoPhaseCore
         Drop(t);
     }
 
-    /// <summary>Rule 7: a commit is forgotten when everybody has it on the disk.</summary>
+    /// <summary>Rule 7: forgets a commit once it is durable at all participants.</summary>
     private void OnAcknowledged(ReplicaId from, TransactionId id)
     {
         if (!S.Coordinated.TryGetValue(id, out var t) || t.Phase != CoordinatorPhase.Committed) return;
@@ -110,7 +111,8 @@ internal sealed partial class TwoPhaseCore
     }
 
     /// <summary>
-    /// Rule 8, presumed abort: it commits nothing without a record, so what it does not know was not committed, or everybody has heard.
+    /// Rule 8, presumed abort: every commit has a record, so an unknown transaction either did not commit or was acknowledged by all
+    /// participants.
     /// </summary>
     private void OnInquiryAsCoordinator(ReplicaId from, TransactionId id)
     {

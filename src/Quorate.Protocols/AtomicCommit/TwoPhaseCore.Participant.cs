@@ -3,7 +3,7 @@ namespace Quorate.Protocols.AtomicCommit;
 /// <summary>The participant role. After voting Yes, a participant can only wait and query for the outcome (§2.2 to §2.4).</summary>
 internal sealed partial class TwoPhaseCore
 {
-    /// <summary>Rule 2.</summary>
+    /// <summary>Rule 2: asks the resource to prepare, or repeats the earlier vote.</summary>
     private void OnPrepare(Prepare m)
     {
         if (S.Joined.TryGetValue(m.Id, out var t))
@@ -49,7 +49,7 @@ internal sealed partial class TwoPhaseCore
                 End(t, Outcome.Aborted);
                 Send(t.Id.Coordinator, new Voted(t.Id, Vote.No));
                 break;
-            case ResourceReply.NothingHere when t is { Phase: ParticipantPhase.Asked }: // rule 12: no proof that it aborted
+            case ResourceReply.NothingHere when t is { Phase: ParticipantPhase.Asked }: // rule 12: this does not prove an abort
                 End(t, Outcome.Unknown);
                 Send(t.Id.Coordinator, new Voted(t.Id, Vote.No));
                 break;
@@ -63,12 +63,12 @@ internal sealed partial class TwoPhaseCore
                 End(t, Outcome.Aborted);
                 break;
             case ResourceReply.NothingHere when t is { Phase: ParticipantPhase.Undoing }:
-                End(t, t.Record == 0 ? Outcome.Unknown : Outcome.Aborted); // undone before a crash, or never voted on
+                End(t, t.Record == 0 ? Outcome.Unknown : Outcome.Aborted); // rolled back before a crash, or never voted on
                 break;
             case ResourceReply.Undone when t is null:
                 Remember(word.Id, Outcome.Aborted);
                 break;
-            case ResourceReply.Holds when t is null: // rule 13: its vote was never heard, or this member's records are gone
+            case ResourceReply.Holds when t is null: // rule 13: the resource's vote never arrived, or this member lost its records
 #if MUTANTS
                 if (Mutants.On(Mutant.CommitOrphanIgnored)) break;
 #endif
@@ -95,7 +95,7 @@ internal sealed partial class TwoPhaseCore
         else OnAbort(m.Id, t);
     }
 
-    /// <summary>Rule 9.</summary>
+    /// <summary>Rule 9: records the commit, commits the resource, and acknowledges once the record is durable.</summary>
     private void OnCommit(TransactionId id, ParticipantTransaction? t)
     {
         if (t is null)
@@ -103,10 +103,10 @@ internal sealed partial class TwoPhaseCore
             bool known = S.Outcomes.TryGetValue(id, out var outcome);
             Invariant.That(outcome != Outcome.Aborted, "Agreement", $"{id} is to commit, and was undone here"); // AC1
             if (known) Send(id.Coordinator, new Acknowledged(id), S.LastCommitted);
-            else SendToResource(ResourceCommand.Commit, id); // forgotten once it was done; the resource says so
+            else SendToResource(ResourceCommand.Commit, id); // finished and forgotten; the resource's reply triggers the acknowledgment
             return;
         }
-        if (t.Phase == ParticipantPhase.Asked) return; // a late Prepare came before it: the coordinator repeats this if it must
+        if (t.Phase == ParticipantPhase.Asked) return; // a late Prepare arrived first; the coordinator resends the commit if needed
         // AC1
         Invariant.That(t.Phase != ParticipantPhase.Undoing || t.Record == 0, "Agreement", $"{id} is to commit, and is being undone here");
         if (t.Phase == ParticipantPhase.Undoing) return;
@@ -123,13 +123,15 @@ internal sealed partial class TwoPhaseCore
     }
 
     /// <summary>
-    /// Rule 10: who has committed takes no abort. A late question is answered so by a coordinator that has forgotten the commit.
+    /// Rule 10: handles an abort. A committed participant ignores it, because a coordinator that has forgotten the commit answers a late
+    /// inquiry with an abort.
     /// </summary>
     private void OnAbort(TransactionId id, ParticipantTransaction? t)
     {
         if (t is null)
         {
-            if (!S.Outcomes.ContainsKey(id)) SendToResource(ResourceCommand.Abort, id); // its work may be there, and no Prepare came
+            // The resource may hold work although no Prepare arrived.
+            if (!S.Outcomes.ContainsKey(id)) SendToResource(ResourceCommand.Abort, id);
             return;
         }
         bool takes = t.Phase is ParticipantPhase.Asked or ParticipantPhase.Prepared;
@@ -176,7 +178,9 @@ internal sealed partial class TwoPhaseCore
         Inquire(t);
     }
 
-    /// <summary>Rule 11. While nobody knows, or who does is silent, it waits: this is where two-phase commit blocks.</summary>
+    /// <summary>
+    /// Rule 11: requests the outcome. The participant waits until a member that knows it replies, so two-phase commit can block here.
+    /// </summary>
     private void Inquire(ParticipantTransaction t)
     {
         Send(t.Id.Coordinator, new Inquiry(t.Id, S.Run));
@@ -189,8 +193,9 @@ internal sealed partial class TwoPhaseCore
     }
 
     /// <summary>
-    /// Rule 12: who has not voted undoes its part, which it may do alone, and says so when it is asked again. Who knows nothing says
-    /// nothing: it may have voted, committed and forgotten. Its resource tells one from the other.
+    /// Rule 12: answers a peer's inquiry. A participant that has not voted may roll back unilaterally, and reports the abort when asked
+    /// again. For an unknown transaction it does not reply, because it may have committed and forgotten it. The resource's reply
+    /// distinguishes the two cases.
     /// </summary>
     private void OnInquiryAsParticipant(ReplicaId from, TransactionId id)
     {

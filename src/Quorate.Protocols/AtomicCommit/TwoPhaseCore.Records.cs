@@ -18,14 +18,14 @@ internal sealed partial class TwoPhaseCore
         return _out.PersistRecord(t.Record, new TwoPhaseRecord(kind, t.Id, t.Participants).Encode());
     }
 
-    /// <summary>Nobody waits for this record: without it a start finds the same out again.</summary>
+    /// <summary>Writes a closing record. Nothing waits for it, because recovery reaches the same result without it.</summary>
     private void Close(RecordKind kind, TransactionId id, long former)
     {
         if (former == 0) return;
         _out.PersistRecord(S.Records.Close(former), new TwoPhaseRecord(kind, id, s_noMembers).Encode());
         if (S.Records.FindStale(_options.DeadRecords) is { } owner)
         {
-            // The new one says what the old one said, so whoever waits for that need not wait for this.
+            // The new record repeats the old one, so a message that waits for the old one need not wait for it.
             if (owner.Coordinates) Write(S.Coordinated[owner.Id]);
             else Write(S.Joined[owner.Id]);
         }
@@ -59,9 +59,7 @@ internal sealed partial class TwoPhaseCore
         }
     }
 
-    /// <summary>
-    /// Rule 14: what was decided is told again, what is in doubt is asked for, and a resource is held to what was decided.
-    /// </summary>
+    /// <summary>Rule 14: resends decisions, queries for transactions in doubt, and repeats commits at the resource.</summary>
     private protected override void Resume(Recovered recovered)
     {
         S.RecordsLost = recovered.RecordsLost;

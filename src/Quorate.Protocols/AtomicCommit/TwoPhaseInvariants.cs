@@ -19,7 +19,7 @@ internal static class TwoPhaseInvariants
         foreach (var t in s.Joined.Values)
         {
             bool promised = t.Phase is ParticipantPhase.Prepared or ParticipantPhase.Committed;
-            // TX1: what is in doubt survives
+            // TX1: a transaction in doubt survives a crash
             Invariant.That(!promised || t.Record != 0, "VoteRecorded", $"{t.Id} is {t.Phase} without a record");
             Invariant.That(t.Phase != ParticipantPhase.Prepared || t.Deadline != Instant.Never, "NobodyWaitsForever",
                 $"{t.Id} is in doubt and asks nobody");

@@ -3,19 +3,19 @@ namespace Quorate.Protocols.AtomicCommit;
 /// <summary>The kinds of durable record. Each record is complete and supersedes earlier ones for the same transaction and role.</summary>
 internal enum RecordKind : byte
 {
-    /// <summary>Participant: it voted Yes. Members: all participants.</summary>
+    /// <summary>The participant voted Yes. Members lists all participants.</summary>
     Prepared = 1,
 
-    /// <summary>Participant: it committed, and its resource may have yet to do so.</summary>
+    /// <summary>The participant committed, but its resource may not have done so yet.</summary>
     Committed,
 
-    /// <summary>Participant: nothing is left to do. May be lost: then it is found out again.</summary>
+    /// <summary>The participant has finished. If this record is lost, recovery determines the outcome again.</summary>
     Closed,
 
-    /// <summary>Coordinator: it commits. Members: who must hear so.</summary>
+    /// <summary>The coordinator decided to commit. Members lists the participants to notify.</summary>
     Decided,
 
-    /// <summary>Coordinator: all of them have. May be lost: then they are told again.</summary>
+    /// <summary>All participants acknowledged the commit. If this record is lost, the coordinator notifies them again.</summary>
     Ended,
 }
 
@@ -31,7 +31,7 @@ internal sealed record TwoPhaseRecord(RecordKind Kind, TransactionId Id, Replica
         return Payload.Of(w.Written.ToArray());
     }
 
-    /// <summary>Throws <see cref="InvariantException"/> when the bytes are none.</summary>
+    /// <summary>Decodes a record, or throws <see cref="InvariantException"/> if it is malformed.</summary>
     public static TwoPhaseRecord Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);

@@ -3,13 +3,13 @@ namespace Quorate.Protocols.AtomicCommit;
 /// <summary>The phase of a transaction at its coordinator.</summary>
 internal enum CoordinatorPhase : byte
 {
-    /// <summary>Votes are missing.</summary>
+    /// <summary>The coordinator is waiting for votes.</summary>
     Collecting,
 
-    /// <summary>All voted Yes, and the record of it is not durable yet.</summary>
+    /// <summary>All participants voted Yes, but the decision is not durable yet.</summary>
     Deciding,
 
-    /// <summary>It is committed; not all have acknowledged it.</summary>
+    /// <summary>The transaction is committed, but not all participants have acknowledged it.</summary>
     Committed,
 }
 
@@ -21,7 +21,7 @@ internal sealed class CoordinatorTransaction
 {
     public required TransactionId Id { get; init; }
 
-    /// <summary>From the decision on: who must hear of it and did not acknowledge it yet.</summary>
+    /// <summary>The participants. After the decision, only those that have yet to acknowledge it.</summary>
     public required ReplicaId[] Participants { get; set; }
     public Vote[] Votes { get; set; } = [];
     public CoordinatorPhase Phase { get; set; }
@@ -30,7 +30,7 @@ internal sealed class CoordinatorTransaction
     public long Deadline { get; set; } = Instant.Never;
     public Ticket Ticket { get; set; }
 
-    /// <summary>Its newest record; 0 for none.</summary>
+    /// <summary>The number of the transaction's newest record, or 0.</summary>
     public long Record { get; set; }
 
     public CoordinatorTransaction Copy()
@@ -44,16 +44,16 @@ internal sealed class CoordinatorTransaction
 /// <summary>The phase of a transaction at a participant.</summary>
 internal enum ParticipantPhase : byte
 {
-    /// <summary>Its resource was asked for a vote.</summary>
+    /// <summary>The resource was asked to vote.</summary>
     Asked,
 
-    /// <summary>In doubt: it voted Yes, or is about to, and knows no outcome.</summary>
+    /// <summary>In doubt: the participant has voted Yes, or is about to, and does not know the outcome.</summary>
     Prepared,
 
-    /// <summary>It committed; its resource has yet to say that it is done.</summary>
+    /// <summary>The participant committed and is waiting for the resource to confirm.</summary>
     Committed,
 
-    /// <summary>It heard of the abort; its resource has yet to say so.</summary>
+    /// <summary>The participant learned of an abort and is waiting for the resource to roll back.</summary>
     Undoing,
 }
 
@@ -64,7 +64,7 @@ internal sealed class ParticipantTransaction
     public ReplicaId[] Participants { get; set; } = [];
     public ParticipantPhase Phase { get; set; }
 
-    /// <summary>Of what it says next: its Yes, and later its acknowledgement.</summary>
+    /// <summary>The ticket that the next message waits for: first the Yes vote, and later the acknowledgment.</summary>
     public Ticket Ticket { get; set; }
     public int Inquiries { get; set; }
     public long Deadline { get; set; } = Instant.Never;
@@ -76,7 +76,7 @@ internal sealed class ParticipantTransaction
 /// <summary>The local outcome of a transaction, cached for participants that are in doubt.</summary>
 internal enum Outcome : byte
 {
-    /// <summary>Nobody here can say: its resource held nothing of it. Never kept.</summary>
+    /// <summary>The resource had no work for the transaction, so the outcome is unknown. This value is never cached.</summary>
     Unknown,
     Committed,
     Aborted,
@@ -98,16 +98,16 @@ internal sealed class TwoPhaseState : CommitState
         foreach (var (id, t) in other.Joined) Joined.Add(id, t.Copy());
     }
 
-    /// <summary>Of the newest record of a commit as a participant: no acknowledgement of one that is finished leaves before it.</summary>
+    /// <summary>The ticket of the newest participant commit record. Acknowledgments of finished commits wait for it.</summary>
     public Ticket LastCommitted { get; set; }
 
-    /// <summary>An earlier life's records are gone: it cannot presume anything of those lives.</summary>
+    /// <summary>Whether the records of earlier runs were lost, so that aborts cannot be presumed for those runs.</summary>
     public bool RecordsLost { get; set; }
 
     public SortedDictionary<TransactionId, CoordinatorTransaction> Coordinated { get; } = [];
     public SortedDictionary<TransactionId, ParticipantTransaction> Joined { get; } = [];
 
-    /// <summary>The newest outcomes, and the order in which they came.</summary>
+    /// <summary>The most recent outcomes and their arrival order.</summary>
     public Dictionary<TransactionId, Outcome> Outcomes { get; } = [];
     public Queue<TransactionId> OutcomeOrder { get; } = new();
 

@@ -43,7 +43,7 @@ internal static class TreeCodec
         }
     }
 
-    /// <summary>The payload is copied: the bytes may be used for something else afterwards.</summary>
+    /// <summary>Decodes a message. The payload is copied, so the caller may reuse the buffer.</summary>
     public static TreeMessage? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
@@ -103,11 +103,11 @@ internal static class TreeCodec
     private static long ReadNumber(ref ByteReader r)
     {
         long number = r.Int64();
-        if (number is < 0 or > TreeGraft.AnyAge) r.Fail(); // nobody counts so far
+        if (number is < 0 or > TreeGraft.AnyAge) r.Fail(); // no valid number is this large
         return number;
     }
 
-    /// <summary>Members have small numbers, so most of the set is zeros at its end, which are left out.</summary>
+    /// <summary>Writes a reach without the trailing zeros of its member set. Member IDs are small, so most of the set is omitted.</summary>
     private static void Write(ByteWriter into, in TreeReach reach)
     {
         into.UInt32(reach.Version);

@@ -14,7 +14,9 @@ internal sealed partial class TreeCore
         }
     }
 
-    /// <summary>Others are reached by the source, or not any more: whoever is not reached is told what is here (rule 3).</summary>
+    /// <summary>
+    /// Adopts a newer reach of the source and announces retained messages to the members that it does not reach (rule 3).
+    /// </summary>
     private void Adopt(TreeFlow flow, TreeReach reach, ReplicaId from)
     {
         if (reach.Version <= flow.Reach.Version) return;
@@ -26,7 +28,7 @@ internal sealed partial class TreeCore
     private void OnAnnouncement(TreeFlow flow, ReplicaId from, in TreeRange range)
     {
         if (from == flow.Source && range.First > flow.Next && (flow.Next > 0 || range.Last < range.First))
-            SkipTo(flow, range.First); // what the source does not keep nobody keeps; and whoever is new begins behind it
+            SkipTo(flow, range.First); // no member retains what the source has dropped; a new process starts after it
         if (range.Last < Math.Max(flow.Next, 1)) return;
         flow.Top = Math.Max(flow.Top, range.Last);
         if (S.Up.Has(from)) flow.Holders |= from;
@@ -35,12 +37,12 @@ internal sealed partial class TreeCore
         else ScheduleGraft(flow, flow.Parent.IsNone ? 0 : _options.WaitMicros);
     }
 
-    /// <summary>What was asked for is not all there.</summary>
+    /// <summary>Handles a reply from a peer that did not supply all requested messages.</summary>
     private void OnAnswer(TreeFlow flow, ReplicaId from, in TreeRange range)
     {
         if (flow.Next == 0)
         {
-            if (range.First > 1) SkipTo(flow, range.First); // before that nothing was for this process
+            if (range.First > 1) SkipTo(flow, range.First); // earlier messages predate this process
             return;
         }
         if (range.First > flow.Next)
@@ -50,18 +52,20 @@ internal sealed partial class TreeCore
             if (from == flow.Source || S.Up.IsWithin(flow.Gone)) SkipTo(flow, flow.Floor);
             else SendGraft(flow);
         }
-        else if (range.Last >= flow.Next && flow.Grafts == 0) GraftAgain(flow, from); // it sent as much as one request may bring
+        else if (range.Last >= flow.Next && flow.Grafts == 0) GraftAgain(flow, from); // the reply reached its size limit
         else if (range.Last < flow.Next && !(flow.Holders - flow.Asked).IsEmpty) SendGraft(flow);
     }
 
-    /// <summary>That one has more, and nothing of it is on its way.</summary>
+    /// <summary>Requests more messages from a peer that has them, when none are in flight.</summary>
     private void GraftAgain(TreeFlow flow, ReplicaId whom)
     {
         if (flow.Hint.IsNone) flow.Hint = whom;
         SendGraft(flow);
     }
 
-    /// <summary>Asks for what is missing after that time, unless somebody will be asked anyway: it may be on its way.</summary>
+    /// <summary>
+    /// Schedules a request for missing messages unless one is already scheduled. The delay lets messages in flight arrive.
+    /// </summary>
     private void ScheduleGraft(TreeFlow flow, long delayMicros)
     {
         if (!flow.HasGap || flow.GraftAt != Instant.Never) return;
@@ -74,7 +78,7 @@ internal sealed partial class TreeCore
         S.Lacking.Add(flow);
     }
 
-    /// <summary>There was progress, or nothing is missing any more.</summary>
+    /// <summary>Resets the repair state after progress or when nothing is missing.</summary>
     private void ResetGrafts(TreeFlow flow)
     {
         flow.Asked = flow.Gone = default;
@@ -86,7 +90,7 @@ internal sealed partial class TreeCore
         S.Lacking.Remove(flow);
     }
 
-    /// <summary>One after the other (rule 5).</summary>
+    /// <summary>Requests missing messages from one peer at a time (rule 5).</summary>
     private void SendGraft(TreeFlow flow)
     {
         if (flow.Grafts >= _options.MaxGrafts)
@@ -99,7 +103,7 @@ internal sealed partial class TreeCore
         var whom = ChooseGraftPeer(flow);
         if (whom.IsNone)
         {
-            flow.Asked = default; // all were: next time they are asked again
+            flow.Asked = default; // all peers were asked; start over next time
             return;
         }
         flow.Asked |= whom;
@@ -109,7 +113,8 @@ internal sealed partial class TreeCore
     }
 
     /// <summary>
-    /// Whom the source named, then who said to have it, then anybody; the source before others. Each member begins with another one.
+    /// Prefers the relay that the source named, then peers that announced the message, then any peer. Within a group, the source comes
+    /// first, and each member starts with a different peer to spread the load.
     /// </summary>
     private ReplicaId ChooseGraftPeer(TreeFlow flow)
     {
@@ -124,7 +129,7 @@ internal sealed partial class TreeCore
         return left.Lowest;
     }
 
-    /// <summary>Nobody brought it. What waits behind it is delivered, with the gap that is said.</summary>
+    /// <summary>Abandons a missing message and delivers the buffered ones after it, reporting the gap.</summary>
     private void GiveUp(TreeFlow flow)
     {
         if (flow.Early.Count > 0)
@@ -132,7 +137,7 @@ internal sealed partial class TreeCore
             SkipTo(flow, flow.Early[0].Number);
             return;
         }
-        flow.Top = 0; // it may still come
+        flow.Top = 0; // the message may still arrive
         ResetGrafts(flow);
     }
 
@@ -152,7 +157,7 @@ internal sealed partial class TreeCore
     private void OnGraft(ReplicaId from, TreeGraft m)
     {
         if (m.Source == S.Self && m.Incarnation > S.Own.Incarnation) RaiseIncarnation(m.Incarnation);
-        if (!S.Up.Has(from)) return; // nothing can be sent there: it will ask others
+        if (!S.Up.Has(from)) return; // no link to the requester, which will ask other peers
         if (S.Find(m.Source) is not { Next: > 0 } flow || flow.Incarnation < m.Incarnation)
         {
             Send(from, new TreeHave([new TreeRange(m.Source, m.Incarnation, 1, 0)], answers: true));
@@ -182,7 +187,7 @@ internal sealed partial class TreeCore
         else if (m.Before == 0 && HasEagerCapacity(flow)) flow.Eager |= from;
     }
 
-    /// <summary>A source has so many at most; a relay has room for everybody who asks it.</summary>
+    /// <summary>Returns whether another eager peer may be added. A source is limited to MaxDirect, and a relay has no limit.</summary>
     private bool HasEagerCapacity(TreeFlow flow)
     {
         int max = flow == S.Own ? _options.MaxDirect : int.MaxValue;

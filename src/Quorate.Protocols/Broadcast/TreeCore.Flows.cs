@@ -5,7 +5,7 @@ internal sealed partial class TreeCore
 {
     private long OldestAt => S.Order.Peek().Kept[0].At;
 
-    /// <summary>Whoever is here so long was here when everything that others still keep was published.</summary>
+    /// <summary>Whether this process has run for longer than the retention time, so that no retained message predates it.</summary>
     private bool IsSettled => S.Now - S.BeganAt > _options.KeepMicros;
 
     private void OnGossip(ReplicaId from, TreeGossip m)
@@ -32,11 +32,11 @@ internal sealed partial class TreeCore
         flow.Early.Insert(at, packet);
         S.EarlyBytes += packet.Bytes;
         Advance(flow);
-        while (S.EarlyBytes > _options.EarlyBytes) GiveUp(flow); // of this flow: the others did not grow
+        while (S.EarlyBytes > _options.EarlyBytes) GiveUp(flow); // only this flow has grown
         ScheduleGraft(flow, flow.Parent == from ? 0 : _options.WaitMicros);
     }
 
-    /// <summary>The flow of that source in that life; null when the message says nothing here.</summary>
+    /// <summary>Gets or creates the flow of a source's incarnation, or returns null if the message must be ignored.</summary>
     private TreeFlow? FlowOf(ReplicaId from, ReplicaId source, ulong life)
     {
         var flow = S.Find(source);
@@ -45,7 +45,7 @@ internal sealed partial class TreeCore
         Mutants.Swap(Mutant.TreeOldLifeHeard, ref isOver, false);
         if (isOver)
         {
-            // An earlier life is over. Whoever speaks of it is told the new one; the source itself then rises above it (rule 2).
+            // The incarnation is superseded. Announce the newer one to the sender; if that is the source, it moves above it (rule 2).
             if (S.Up.Has(from)) ScheduleAnnouncement(flow!, MemberSet.Of(from), _options.AnnounceMicros);
             return null;
         }
@@ -60,7 +60,7 @@ internal sealed partial class TreeCore
         return flow;
     }
 
-    /// <summary>Others remember a later life of this member: its clock, or its disk, is from before that.</summary>
+    /// <summary>Moves above an incarnation of this member that peers remember, after its clock or disk was set back.</summary>
     private void RaiseIncarnation(ulong above)
     {
         var old = S.Own;
@@ -69,7 +69,7 @@ internal sealed partial class TreeCore
         S.Put(S.Own);
     }
 
-    /// <summary>A life is over. What came of it before its turn is delivered now, since nobody waits for the rest.</summary>
+    /// <summary>Ends an incarnation. Its buffered messages are delivered now, because the gaps will not be repaired.</summary>
     private void End(TreeFlow flow)
     {
         while (flow.Early.Count > 0) SkipTo(flow, flow.Early[0].Number);
@@ -79,7 +79,7 @@ internal sealed partial class TreeCore
         S.Order = new Queue<TreeFlow>(S.Order.Where(f => f != flow));
     }
 
-    /// <summary>Delivers all whose turn it is.</summary>
+    /// <summary>Delivers all buffered messages that are next in order.</summary>
     private void Advance(TreeFlow flow)
     {
         int done = 0;
@@ -101,7 +101,7 @@ internal sealed partial class TreeCore
         ScheduleGraft(flow, _options.WaitMicros);
     }
 
-    /// <summary>Keeps a delivered message for those who lack it, and passes it on (rule 11).</summary>
+    /// <summary>Retains a delivered message for repairs and forwards it (rule 11).</summary>
     private void RetainAndForward(TreeFlow flow, in TreePacket packet)
     {
         var others = S.Up - packet.From - flow.Source;
@@ -134,11 +134,13 @@ internal sealed partial class TreeCore
         return at < flow.Kept.Count && flow.Kept[at].Number == number;
     }
 
-    /// <summary>Two bring the same messages. One of them is enough: the source itself, or else whoever did it before (rule 6).</summary>
+    /// <summary>
+    /// Prunes one of two peers that deliver the same messages. The source is preferred, and then the current parent (rule 6).
+    /// </summary>
     private void OnDuplicate(TreeFlow flow, ReplicaId from, ReplicaId first)
     {
         Duplicates++;
-        if (from == first) return; // it answered twice
+        if (from == first) return; // the same peer sent it twice
         bool stays = from == flow.Source || !S.Up.Has(first) || (first != flow.Source && flow.Parent == from);
         Mutants.Swap(Mutant.TreeSourceForgone, ref stays, false);
         flow.Parent = stays ? from : first;

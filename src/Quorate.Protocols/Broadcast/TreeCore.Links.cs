@@ -3,12 +3,12 @@ namespace Quorate.Protocols.Broadcast;
 /// <summary>Tracks links and announces available messages to the peers that need them.</summary>
 internal sealed partial class TreeCore
 {
-    /// <summary>From now on something can be sent to that member. Whether it can send here is another matter.</summary>
+    /// <summary>Reports that the outgoing link to a member is up. The incoming link is independent.</summary>
     public void Up(Instant now, ReplicaId peer, TreeOutbox into)
     {
         Enter(now, into);
         if (peer == S.Self || peer.IsNone) return;
-        if (S.Up.Has(peer)) RemovePeer(peer); // what was on the old link may be lost
+        if (S.Up.Has(peer)) RemovePeer(peer); // messages on the old link may have been lost
         S.Up |= peer;
         UpdateReach();
         if (HasEagerCapacity(S.Own)) S.Own.Eager |= peer;
@@ -21,7 +21,7 @@ internal sealed partial class TreeCore
         if (ranges.Count > 0) Send(peer, new TreeHave(ranges)); // rule 8
     }
 
-    /// <summary>Nothing can be sent to that member any more, and what was sent last may be lost.</summary>
+    /// <summary>Reports that the outgoing link to a member is down. The last messages sent on it may have been lost.</summary>
     public void Down(Instant now, ReplicaId peer, TreeOutbox into)
     {
         Enter(now, into);
@@ -32,15 +32,15 @@ internal sealed partial class TreeCore
         if (Mutants.On(Mutant.TreeDownUntold)) return;
 #endif
 
-        // What it lacks of the own messages it can only have from others, and they have to know that (rule 3).
+        // The peer can now get this member's messages only from others, so they must learn the new reach (rule 3).
         if (S.Own.Kept.Count > 0) ScheduleAnnouncement(S.Own, S.Up, _options.AnnounceMicros);
-        // it may have ended in the middle
+        // The peer may have failed after sending a message to only some members.
         if (S.Find(peer) is { Kept.Count: > 0 } flow) ScheduleAnnouncement(flow, LazyPeers(flow), _options.AnnounceMicros);
     }
 
     /// <summary>
-    /// A message of this core was not sent: the link is gone, or its queue was full. Nothing is sent in its place now, only later, so a
-    /// host may call this while it goes through the outbox.
+    /// Reports that a message was not sent because the link is down or its queue is full. This sends nothing immediately, so the host may
+    /// call it while iterating over the outbox.
     /// </summary>
     public void Unsent(Instant now, ReplicaId to, TreeMessage message, TreeOutbox into)
     {
@@ -52,7 +52,7 @@ internal sealed partial class TreeCore
         switch (message)
         {
             case TreeGossip m when S.Find(m.Source) is { } flow && flow.Incarnation == m.Incarnation:
-                flow.Eager -= to; // what comes next would come before its turn: it asks when there is room again (rule 7)
+                flow.Eager -= to; // later messages would arrive out of order; the peer requests them after the announcement (rule 7)
                 ScheduleAnnouncement(flow, MemberSet.Of(to), _options.RetryMicros);
                 break;
             case TreeHave m:
@@ -79,7 +79,9 @@ internal sealed partial class TreeCore
 
     private void UpdateReach() => S.Own.Reach = new TreeReach(S.Own.Reach.Version + 1, S.Up);
 
-    /// <summary>Whom the source does not reach itself: they have its messages from others, or not at all (rule 3).</summary>
+    /// <summary>
+    /// Returns the peers that the source does not send to directly, which depend on other members for its messages (rule 3).
+    /// </summary>
     private MemberSet LazyPeers(TreeFlow flow)
     {
         if (flow == S.Own) return S.Up - flow.Eager;
@@ -96,7 +98,7 @@ internal sealed partial class TreeCore
         S.AnnounceAt = Math.Min(S.AnnounceAt, S.Now + delayMicros);
     }
 
-    /// <summary>One message a member, however much there is to tell (rule 4).</summary>
+    /// <summary>Sends each peer one announcement that covers all sources (rule 4).</summary>
     private void SendAnnouncements()
     {
         var owed = S.ToAnnounce;
@@ -115,7 +117,7 @@ internal sealed partial class TreeCore
         }
     }
 
-    /// <summary>What is here of a flow, for that member.</summary>
+    /// <summary>Returns the range of a flow's available messages, to announce to a member.</summary>
     private TreeRange RangeOf(TreeFlow flow, ReplicaId to)
     {
         long first = flow.Kept.Count > 0 ? flow.Kept[0].Number : Math.Max(flow.Next, 1);
@@ -123,7 +125,9 @@ internal sealed partial class TreeCore
             flow == S.Own ? RelayFor(to) : default);
     }
 
-    /// <summary>Who has the own messages for a member that they do not go to: each of the eager ones has its share (rule 9).</summary>
+    /// <summary>
+    /// Returns the relay for a member that this source does not send to directly. The eager peers share these members (rule 9).
+    /// </summary>
     private ReplicaId RelayFor(ReplicaId of)
     {
         if (S.Own.Eager.Has(of) || S.Own.Eager.Count < _options.MaxDirect) return ReplicaId.None;

@@ -8,7 +8,7 @@ internal sealed partial class TreeCore
     private readonly TreeOptions _options;
     private readonly TreeState S = new();
     private readonly TreeShadow _shadow = new();
-    private TreeOutbox _out = null!; // of the step under way
+    private TreeOutbox _out = null!; // the outbox of the current step
 
     public TreeCore(TreeOptions options)
     {
@@ -18,29 +18,27 @@ internal sealed partial class TreeCore
 
     public TreeOptions Options => _options;
 
-    /// <summary>For invariants, tests and the simulator: to be read, never written.</summary>
+    /// <summary>The state, for invariants, tests and the simulator. Callers must not modify it.</summary>
     public TreeState State => S;
 
-    /// <summary>Its messages have this name. It may have been raised above that of the start (rule 2).</summary>
+    /// <summary>The incarnation in this member's messages. It may have been raised since the start (rule 2).</summary>
     public ulong Incarnation => S.Own.Incarnation;
 
-    /// <summary>Messages that came too late to be delivered: a later one was there already.</summary>
+    /// <summary>The number of messages dropped because they arrived after a later one was delivered.</summary>
     public long Late { get; private set; }
 
-    /// <summary>Messages that came a second time.</summary>
+    /// <summary>The number of duplicate messages received.</summary>
     public long Duplicates { get; private set; }
 
     public void CheckInvariants() => TreeInvariants.CheckLocal(this, _shadow);
 
     // ---- The inputs
 
-    /// <param name="now">When.</param>
-    /// <param name="self">This member.</param>
-    /// <param name="life">
-    /// Above that of any earlier start of this member, also over lost disks: the wall clock's milliseconds will do. It names messages
-    /// (source, life, number) once and for ever.
-    /// </param>
-    /// <param name="into">Takes what the step wants.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="self">This member's ID.</param>
+    /// <param name="life">The incarnation, which permanently identifies messages together with the source and number. It must exceed that
+    /// of every earlier start, even after a disk loss. Wall-clock milliseconds work.</param>
+    /// <param name="into">Receives the output of this step.</param>
     public void Start(Instant now, ReplicaId self, ulong life, TreeOutbox into)
     {
         _out = into;
@@ -51,7 +49,7 @@ internal sealed partial class TreeCore
         S.Put(S.Own);
     }
 
-    /// <summary>To all other members. Nobody may change the payload's bytes afterwards.</summary>
+    /// <summary>Publishes a message to all other members. The caller must not modify the payload afterward.</summary>
     public void Publish(Instant now, ReadOnlyMemory<byte> payload, TreeOutbox into)
     {
         Enter(now, into);
@@ -80,14 +78,15 @@ internal sealed partial class TreeCore
             if (S.Now >= S.Lacking[i].GraftAt) SendGraft(S.Lacking[i]);
     }
 
-    /// <summary>Monotone micros of the next deadline. Never: nothing is kept, missing or to be told.</summary>
+    /// <summary>The monotonic time of the next deadline in microseconds, or Never if nothing is retained, missing or unannounced.</summary>
     public long NextWake
     {
         get
         {
             long earliest = S.AnnounceAt;
             foreach (var flow in S.Lacking) earliest = Math.Min(earliest, flow.GraftAt);
-            return S.Order.Count == 0 ? earliest : Math.Min(earliest, OldestAt + _options.KeepMicros * 5 / 4); // many at once
+            // Wake up late so that messages expire in batches.
+            return S.Order.Count == 0 ? earliest : Math.Min(earliest, OldestAt + _options.KeepMicros * 5 / 4);
         }
     }
 

@@ -15,7 +15,7 @@ internal static class TreeInvariants
         var s = core.State;
         long kept = 0, early = 0;
         int count = 0;
-        bool isWhole = shadow.Checks++ % 32 == 0; // all that is kept is added up now and then only
+        bool isWhole = shadow.Checks++ % 32 == 0; // sum the retained bytes only occasionally
         foreach (var flow in s.Flows)
         {
             ref var seen = ref shadow.Seen[flow.Source.Value];

@@ -1,17 +1,17 @@
 namespace Quorate.Protocols.Broadcast;
 
 /// <summary>The members that a source reaches directly (rule 3). It is attached to every message.</summary>
-/// <param name="Version">Grows with each change in one life of the source.</param>
-/// <param name="Members">Who has a link from the source.</param>
+/// <param name="Version">Increases with each change within one incarnation of the source.</param>
+/// <param name="Members">The members to which the source has a link.</param>
 internal readonly record struct TreeReach(uint Version, MemberSet Members);
 
 /// <summary>The range of one source's messages that the sender can supply.</summary>
-/// <param name="Source">Who published them.</param>
-/// <param name="Incarnation">In which of its lives.</param>
-/// <param name="First">The first one; above <paramref name="Last"/>: none any more.</param>
-/// <param name="Last">The last one that the sender knows.</param>
-/// <param name="Reach">The source's, as far as the sender knows.</param>
-/// <param name="Ask">Whom to ask for them; none: the sender.</param>
+/// <param name="Source">The publisher.</param>
+/// <param name="Incarnation">The publisher's incarnation.</param>
+/// <param name="First">The first available number. The range is empty if it exceeds <paramref name="Last"/>.</param>
+/// <param name="Last">The last number that the sender knows.</param>
+/// <param name="Reach">The source's reach, as known to the sender.</param>
+/// <param name="Ask">The member to request the messages from, or none for the sender.</param>
 internal readonly record struct TreeRange(
     ReplicaId Source, ulong Incarnation, long First, long Last, TreeReach Reach = default, ReplicaId Ask = default);
 
@@ -24,7 +24,7 @@ internal sealed class TreeGossip(ReplicaId source, ulong life, long number, Tree
     public ReplicaId Source { get; } = source;
     public ulong Incarnation { get; } = life;
 
-    /// <summary>From 1 on, without gaps, in one life of the source.</summary>
+    /// <summary>The message number, consecutive from 1 within an incarnation of the source.</summary>
     public long Number { get; } = number;
 
     public TreeReach Reach { get; } = reach;
@@ -36,7 +36,7 @@ internal sealed class TreeHave(IReadOnlyList<TreeRange> ranges, bool answers = f
 {
     public IReadOnlyList<TreeRange> Ranges { get; } = ranges;
 
-    /// <summary>It answers a <see cref="TreeGraft"/>, whose messages are not all here.</summary>
+    /// <summary>Whether this is the reply to a <see cref="TreeGraft"/> that could not be fully satisfied.</summary>
     public bool Answers { get; } = answers;
 }
 
@@ -48,13 +48,13 @@ internal sealed class TreeGraft(ReplicaId source, ulong life, long after, long b
     public ReplicaId Source { get; } = source;
     public ulong Incarnation { get; } = life;
 
-    /// <summary>From the next one on.</summary>
+    /// <summary>The exclusive lower bound of the requested numbers.</summary>
     public long After { get; } = after;
 
-    /// <summary>Up to the one before this, and no more; 0: all, and each new one from now on.</summary>
+    /// <summary>The exclusive upper bound, or 0 to request all messages, including future ones.</summary>
     public long Before { get; } = before;
 
-    /// <summary>Only what came so recently: what was published before the asking process began is not for it.</summary>
+    /// <summary>The maximum age of the requested messages, which excludes those that predate the requesting process.</summary>
     public long AgeMicros { get; } = ageMicros;
 }
 

@@ -4,11 +4,12 @@ namespace Quorate.Protocols.Broadcast;
 internal readonly record struct TreeSend(ReplicaId To, TreeMessage Message);
 
 /// <summary>A message to deliver to local subscribers.</summary>
-/// <param name="Source">Who published it.</param>
-/// <param name="Incarnation">In which of its lives. In a new one the numbers begin again, and the last ones of the old one may be lost.</param>
-/// <param name="Number">Orders the messages of one life.</param>
-/// <param name="Payload">As it was published.</param>
-/// <param name="Missed">So many messages between the last one of that life and this one will never come.</param>
+/// <param name="Source">The publisher.</param>
+/// <param name="Incarnation">The publisher's incarnation. A new one restarts the numbers, and the last messages of the old one may be
+/// lost.</param>
+/// <param name="Number">The message's position within the incarnation.</param>
+/// <param name="Payload">The published payload.</param>
+/// <param name="Missed">The number of messages lost between the previous delivery of this incarnation and this one.</param>
 internal readonly record struct TreeDelivery(ReplicaId Source, ulong Incarnation, long Number, ReadOnlyMemory<byte> Payload, long Missed);
 
 /// <summary>The output of one step of a <see cref="TreeCore"/>. The host clears it between steps.</summary>
@@ -16,7 +17,7 @@ internal sealed class TreeOutbox
 {
     public List<TreeSend> Messages { get; } = [];
 
-    /// <summary>In the order in which users must see them.</summary>
+    /// <summary>The deliveries, in the order in which subscribers must receive them.</summary>
     public List<TreeDelivery> Deliveries { get; } = [];
 
     public void Clear()

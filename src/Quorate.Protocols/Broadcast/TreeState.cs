@@ -1,14 +1,14 @@
 namespace Quorate.Protocols.Broadcast;
 
 /// <summary>A message held by this member.</summary>
-/// <param name="Message">As it came: it goes on as the same object.</param>
-/// <param name="From">Who brought it first.</param>
-/// <param name="At">When it was delivered here.</param>
+/// <param name="Message">The received message, which is forwarded as the same object.</param>
+/// <param name="From">The peer that supplied it first.</param>
+/// <param name="At">The time of local delivery.</param>
 internal readonly record struct TreePacket(TreeGossip Message, ReplicaId From, long At)
 {
     public long Number => Message.Number;
 
-    /// <summary>What it takes in memory.</summary>
+    /// <summary>The approximate size in memory.</summary>
     public long Bytes => Message.Payload.Length + 200;
 }
 
@@ -34,7 +34,7 @@ internal sealed class TreeMessageBuffer
         return first;
     }
 
-    /// <summary>Where the first one above that number stands.</summary>
+    /// <summary>Returns the index of the first message with a higher number.</summary>
     public int IndexAfter(long number)
     {
         int low = 0, high = Count;
@@ -54,48 +54,48 @@ internal sealed class TreeFlow(ReplicaId source, ulong life)
     public ReplicaId Source { get; } = source;
     public ulong Incarnation { get; } = life;
 
-    /// <summary>The one whose turn it is; all below were delivered, or never will be. 0: it is not known where the flow begins.</summary>
+    /// <summary>The next number to deliver, or 0 if the start is unknown. All lower numbers were delivered or abandoned.</summary>
     public long Next { get; set; }
 
-    /// <summary>The last one that somebody said to have.</summary>
+    /// <summary>The highest number that any peer has announced.</summary>
     public long Top { get; set; }
 
-    /// <summary>Something of this life was delivered here: from then on what is missed is counted.</summary>
+    /// <summary>Whether a message of this incarnation was delivered. Gaps are counted only after that.</summary>
     public bool HasDelivered { get; set; }
 
-    /// <summary>Given up since the last delivery.</summary>
+    /// <summary>The number of messages abandoned since the last delivery.</summary>
     public long Missed { get; set; }
 
     public TreeReach Reach { get; set; }
     public TreeMessageBuffer Kept { get; } = new();
 
-    /// <summary>Came before their turn, in their order.</summary>
+    /// <summary>The messages received out of order, sorted by number.</summary>
     public List<TreePacket> Early { get; } = [];
 
-    /// <summary>Eager: each new message goes there.</summary>
+    /// <summary>The eager peers, to which each new message is forwarded.</summary>
     public MemberSet Eager { get; set; }
 
-    /// <summary>They have to be told what is here.</summary>
+    /// <summary>The peers that are due an announcement.</summary>
     public MemberSet ToAnnounce { get; set; }
 
-    /// <summary>Who brings the messages.</summary>
+    /// <summary>The peer that forwards this source's messages to this member.</summary>
     public ReplicaId Parent { get; set; }
 
-    // ---- While something is missing
+    // ---- Gap repair
 
-    /// <summary>They said that they have it.</summary>
+    /// <summary>The peers that announced the missing messages.</summary>
     public MemberSet Holders { get; set; }
 
-    /// <summary>Asked since the last progress.</summary>
+    /// <summary>The peers asked since the last progress.</summary>
     public MemberSet Asked { get; set; }
 
-    /// <summary>They do not have it any more.</summary>
+    /// <summary>The peers that no longer have the missing message.</summary>
     public MemberSet Gone { get; set; }
 
-    /// <summary>The first one that those still have.</summary>
+    /// <summary>The lowest number that those peers still have.</summary>
     public long Floor { get; set; } = long.MaxValue;
 
-    /// <summary>Whom to ask first.</summary>
+    /// <summary>The peer to ask first.</summary>
     public ReplicaId Hint { get; set; }
 
     public int Grafts { get; set; }
@@ -124,31 +124,31 @@ internal sealed class TreeState
     public long Now;
     public long BeganAt;
 
-    /// <summary>Something can be sent to them.</summary>
+    /// <summary>The members with a working outgoing link.</summary>
     public MemberSet Up;
 
-    /// <summary>Its own messages.</summary>
-    public TreeFlow Own = null!; // since Start
+    /// <summary>The flow of this member's own messages.</summary>
+    public TreeFlow Own = null!; // set by Start
 
-    /// <summary>One a source, in the order in which they were first heard of; the own one is among them.</summary>
+    /// <summary>One flow per source, including this member, in order of first contact.</summary>
     public List<TreeFlow> Flows = [];
     private readonly TreeFlow?[] _bySource = new TreeFlow?[256];
 
-    /// <summary>Those that lack something.</summary>
+    /// <summary>The flows that have a gap.</summary>
     public List<TreeFlow> Lacking = [];
 
-    /// <summary>Whose message was kept first, second and so on: the oldest goes first.</summary>
+    /// <summary>The flow of each retained message, oldest first, which is the eviction order.</summary>
     public Queue<TreeFlow> Order = [];
     public long KeptBytes;
     public long EarlyBytes;
 
-    /// <summary>Somebody has to tell them something, by <see cref="AnnounceAt"/>.</summary>
+    /// <summary>The peers that are due an announcement by <see cref="AnnounceAt"/>.</summary>
     public MemberSet ToAnnounce;
     public long AnnounceAt = Instant.Never;
 
     public TreeFlow? Find(ReplicaId source) => _bySource[source.Value];
 
-    /// <summary>In the place of an earlier life.</summary>
+    /// <summary>Adds a flow, replacing that of the source's earlier incarnation.</summary>
     public void Put(TreeFlow flow)
     {
         int at = Find(flow.Source) is { } old ? Flows.IndexOf(old) : Flows.Count;

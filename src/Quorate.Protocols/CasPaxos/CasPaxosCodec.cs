@@ -10,7 +10,7 @@ internal sealed class CasPaxosCodec : IProtocolCodec
 {
     public const byte Format = 1;
 
-    /// <summary>A state is at most the largest value and what stands beside it.</summary>
+    /// <summary>The maximum size of a state: the largest value plus its metadata.</summary>
     private const int MaxStateBytes = Limits.MaxRegisterBytes + 64 * 1024;
 
     /// <summary>The message kinds of the wire format.</summary>

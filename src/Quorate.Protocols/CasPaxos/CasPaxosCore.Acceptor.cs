@@ -5,7 +5,7 @@ namespace Quorate.Protocols.CasPaxos;
 /// <summary>The acceptor role: makes promises and votes for each register, without interpreting its value.</summary>
 internal sealed partial class CasPaxosCore
 {
-    /// <summary>Rule 2 (1b).</summary>
+    /// <summary>Rule 2 (phase 1b): promises a ballot and reports the last vote.</summary>
     private void OnPrepare(ReplicaId from, RegisterPrepare m)
     {
         if (S.LogSpaceLow) return;
@@ -24,7 +24,7 @@ internal sealed partial class CasPaxosCore
         _out.Send(from, new RegisterPromise(m.Key, m.Ballot, accepted, register.Acceptor.Value), after);
     }
 
-    /// <summary>Rule 4 (2b).</summary>
+    /// <summary>Paxos rule 4 (phase 2b): votes for a state, unless a higher ballot was promised.</summary>
     private void OnAccept(ReplicaId from, RegisterAccept m)
     {
         if (S.LogSpaceLow) return;
@@ -53,7 +53,9 @@ internal sealed partial class CasPaxosCore
         _out.Send(from, new RegisterReport(m.Key, m.Token, acceptor.Accepted, acceptor.Value), after > S.EpochTicket ? after : S.EpochTicket);
     }
 
-    /// <summary>What this acceptor holds of a register; of an unknown one nothing, and nothing is kept of it before something is promised.</summary>
+    /// <summary>
+    /// Returns a register's acceptor state. An unknown register gets an empty state, which is not stored until a promise or vote.
+    /// </summary>
     private Register RegisterOf(string key) => S.Registers.TryGetValue(key, out var register) ? register : new Register { Acceptor = new Acceptor { Value = Payload.Empty } };
 
     private void Promise(string key, Register register, Ballot ballot)
@@ -75,6 +77,7 @@ internal sealed partial class CasPaxosCore
         register.Ticket = Persist(RegisterRecord.Of(key, register.Acceptor));
         if (RegisterState.IsLive(register.Acceptor.Value)) UnmarkDeleted(key);
         else MarkDeleted(key);
-        if (key == Epoch.Key && register.Acceptor.Value.Length > 0) ScheduleGroupCheck(); // the next epoch may be decided, and whoever proposed it may be gone
+        // The next epoch may be decided, and its proposer may have failed.
+        if (key == Epoch.Key && register.Acceptor.Value.Length > 0) ScheduleGroupCheck();
     }
 }

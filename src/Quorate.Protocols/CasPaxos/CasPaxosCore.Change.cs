@@ -4,9 +4,10 @@ namespace Quorate.Protocols.CasPaxos;
 internal sealed partial class CasPaxosCore
 {
     /// <summary>
-    /// Rule 4. What is refused, and what only reads, proposes the current state again: an answer must be as stable as a change (paxos.md, bug 8).
-    /// Rule 7: a change that is there already is not made again (bug 9): by its client's number, or, of an anonymous one, by the number of the first ballot in which this proposer proposed it. Nor is one that was refused made later, by a member that its client had asked before.
-    /// No result: nobody can say any more whether it took effect.
+    /// Rule 4: applies a change to the current state. A read or a refused change proposes the current state again, because its result must
+    /// be as stable as a write (paxos.md, bug 8). Rule 7: a recorded change is not applied again (bug 9). It is identified by the client's
+    /// sequence number or, if anonymous, by its first ballot. A refused change is never applied later by a member that the client had tried
+    /// before. A null result means that the outcome is unknown.
     /// </summary>
     private (Payload State, RegisterResult? Result) Evaluate(Attempt attempt, in Payload currentBytes)
     {
@@ -24,19 +25,20 @@ internal sealed partial class CasPaxosCore
             if (before.Sequence == sequence && !refused) return (same, new RegisterResult(RegisterOutcome.Done, before.Version, Payload.Empty));
             if (change.Client != 0 && before.Sequence > sequence) return (same, null);
         }
-        if (current.Forgotten >= attempt.FirstVersion) return (same, null); // its own change may be among those that were forgotten
-        if (change.Key == Epoch.Key && Epoch.Of(current)?.Number > S.Epoch.Number) return (same, status); // rule 12: an epoch has one successor, and it is decided
+        if (current.Forgotten >= attempt.FirstVersion) return (same, null); // this change may have been evicted from the client list
+        // Rule 12: the epoch's only successor is already decided.
+        if (change.Key == Epoch.Key && Epoch.Of(current)?.Number > S.Epoch.Number) return (same, status);
 
         bool deletes = change.Kind is ChangeKind.Delete or ChangeKind.DeleteIf;
         bool conditionHolds = change.Kind is not (ChangeKind.WriteIf or ChangeKind.DeleteIf) || status.Version == change.Version;
         if (conditionHolds && (!deletes || current.Live))
         {
-            if (refused) return (same, null); // it was refused for what stood here then
+            if (refused) return (same, null); // it was refused against an earlier state
             long version = attempt.Ballot.Number;
             return (current.Next(!deletes, change.Value, version, client, sequence, _options.MaxClients).Encode(), new RegisterResult(RegisterOutcome.Done, version, Payload.Empty));
         }
         if (conditionHolds) status = status with { Outcome = RegisterOutcome.NotFound };
-        bool remembers = change.Client != 0 && !refused; // who has no name asks nobody else
+        bool remembers = change.Client != 0 && !refused; // an anonymous change is not retried at other members
 #if MUTANTS
         remembers &= !Mutants.On(Mutant.RegisterRefusalForgotten);
 #endif

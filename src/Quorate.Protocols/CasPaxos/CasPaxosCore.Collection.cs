@@ -10,7 +10,7 @@ namespace Quorate.Protocols.CasPaxos;
 /// </summary>
 internal sealed partial class CasPaxosCore
 {
-    /// <summary>It has no value: to be collected after a while, by whoever gets to it first.</summary>
+    /// <summary>Schedules a register without a value for collection. The delay is randomized, and any member may collect it.</summary>
     private void MarkDeleted(string key)
     {
         if (S.Deleted.ContainsKey(key)) return;
@@ -31,7 +31,10 @@ internal sealed partial class CasPaxosCore
         foreach (string key in S.Deleted.Keys.ToArray()) UnmarkDeleted(key);
     }
 
-    /// <summary>Not while the group changes, and not while a newcomer catches up: it may have read what is to be erased, and is asked nothing before it votes (README rule 14).</summary>
+    /// <summary>
+    /// Whether collection may run. It must wait during a membership change and while a member is joining, because that member may have
+    /// copied the register and takes no part in collection until it votes (README rule 14).
+    /// </summary>
     private bool MayCollect => S.Votes && S.Change is null && S.RescannedUntil <= S.LastNow
         && !S.Epoch.HasJoiningMember;
 
@@ -40,14 +43,15 @@ internal sealed partial class CasPaxosCore
         if (S.Collecting is not null || S.Ready.Count == 0 || S.LastNow < S.CollectAgainAt) return;
         if (!MayCollect)
         {
-            S.CollectAgainAt = S.LastNow + (S.Epoch.HasJoiningMember ? _options.CollectPauseMicros : 2 * _options.RoundTimeoutMicros); // the next epoch looks at once
+            // Entering the next epoch triggers an earlier retry.
+            S.CollectAgainAt = S.LastNow + (S.Epoch.HasJoiningMember ? _options.CollectPauseMicros : 2 * _options.RoundTimeoutMicros);
             return;
         }
         string key = S.Ready.Min!;
         S.Ready.Remove(key);
         S.Deleted.Remove(key);
         if (!S.Registers.ContainsKey(key)) return;
-        MarkDeleted(key); // until it is erased
+        MarkDeleted(key); // stays scheduled until it is erased
         S.Collecting = new Collection { Key = key, Token = ++S.LastToken };
         BeginStep(S.Collecting, CollectStep.Ask);
         CollectAnswered(S.Self, 0);
@@ -83,11 +87,11 @@ internal sealed partial class CasPaxosCore
                 break;
         }
         if (c.OwnTicket.IsNone || c.OwnTicket > S.Durable) return;
-        c.OwnTicket = Ticket.None; // nothing of its own was left to erase
+        c.OwnTicket = Ticket.None; // no local write is pending
         CollectAnswered(S.Self, S.Ages.Age);
     }
 
-    /// <summary>Step a is done: all hold the deletion of this ballot. Unless it has a value by now.</summary>
+    /// <summary>Completes step a: all acceptors voted in this ballot. Collection stops if the register has a value again.</summary>
     private void Confirmed(string key, Attempt attempt)
     {
         if (S.Collecting is not { Step: CollectStep.Confirm } c || c.Key != key) return;
@@ -134,20 +138,23 @@ internal sealed partial class CasPaxosCore
         }
     }
 
-    /// <summary>Somebody is away, or it changed meanwhile: again later, after pauses that double, so that a group that lacks a member stays quiet.</summary>
+    /// <summary>
+    /// Retries collection later, because a member is unavailable or the register changed. The exponential backoff limits traffic while a
+    /// member is down.
+    /// </summary>
     private void CollectFailed()
     {
         if (S.Collecting is not { } c) return;
         S.Collecting = null;
         S.CollectPause = Math.Clamp(S.CollectPause * 2, _options.RoundTimeoutMicros, Math.Max(_options.RoundTimeoutMicros, _options.CollectPauseMicros));
         S.CollectAgainAt = S.LastNow + S.CollectPause / 2 + S.Rng.Below(S.CollectPause);
-        if (!S.Deleted.Remove(c.Key, out long due)) return; // it has a value, or is erased
+        if (!S.Deleted.Remove(c.Key, out long due)) return; // the register has a value again or was erased
         S.Timers.Remove(new Due(due, DueKind.Collect, c.Key));
         S.Deleted.Add(c.Key, S.CollectAgainAt);
         S.Ready.Add(c.Key);
     }
 
-    // ---- What everybody does for a collector
+    // ---- Handling a collector's requests
 
     private void OnCollectRequest(ReplicaId from, CollectRequest m)
     {
@@ -159,14 +166,17 @@ internal sealed partial class CasPaxosCore
             case CollectStep.Fence: after = FenceAges(m.Ages); break;
             case CollectStep.Erase:
                 Erase(m.Key, m.Confirmed);
-                after = _out.LastTicket; // of an erasure that was asked for twice, too
+                after = _out.LastTicket; // also covers the earlier erasure if this request is a duplicate
                 break;
             default: break;
         }
         _out.Send(from, new CollectReply(m.Key, m.Token, m.Step, S.Ages.Age), after);
     }
 
-    /// <summary>Step b. What it has proposed of the register and cannot follow any more is unknown; what it has not proposed yet begins anew, above.</summary>
+    /// <summary>
+    /// Step b: raises the age and the floor. A change already proposed for the register ends as Unknown, and one not yet proposed restarts
+    /// with a higher ballot.
+    /// </summary>
     private Ticket IncrementAge(string key, Ballot confirmed)
     {
         S.Ages = S.Ages with { Age = S.Ages.Age + 1, Floor = Math.Max(S.Ages.Floor, confirmed.Round) };
@@ -186,14 +196,16 @@ internal sealed partial class CasPaxosCore
         return ticket;
     }
 
-    /// <summary>Step c.</summary>
+    /// <summary>Step c: durably raises the minimum age accepted from each proposer.</summary>
     private Ticket FenceAges((ReplicaId Id, long Age)[] ages)
     {
         S.Ages = S.Ages.WithLeast(ages);
         return Persist(RegisterRecord.Of(S.Ages));
     }
 
-    /// <summary>Step d: only the very deletion that all voted for, and only while nothing above it was promised: a promise is never forgotten.</summary>
+    /// <summary>
+    /// Step d: erases the register if it still holds the confirmed tombstone and no higher promise, which must never be lost.
+    /// </summary>
     private void Erase(string key, Ballot confirmed)
     {
         if (!S.Registers.TryGetValue(key, out var register) || register.Acceptor.Accepted != confirmed) return;

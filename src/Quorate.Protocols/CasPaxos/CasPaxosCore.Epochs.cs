@@ -10,21 +10,24 @@ internal sealed partial class CasPaxosCore
 {
     private long EpochOf(Ballot ballot) => ballot.Round / _options.EpochRounds;
 
-    /// <summary>The lowest own ballot of this epoch above a round; none when the epoch has no more. Since an epoch has rounds of its own, a member that comes back with another directory, and knows nothing of the ballots that it used, never uses one again (paxos.md, bug 2).</summary>
+    /// <summary>
+    /// Returns this member's lowest ballot of this epoch above a round, or none if the rounds are exhausted. Each epoch has its own rounds,
+    /// so a member that returns with a new directory never reuses a ballot (paxos.md, bug 2).
+    /// </summary>
     private Ballot Above(long round)
     {
         var ballot = Ballot.Above(Math.Max(round, S.Epoch.Number * _options.EpochRounds), S.Self);
         return EpochOf(ballot) == S.Epoch.Number ? ballot : Ballot.None;
     }
 
-    /// <summary>No ballot of some register is left in this epoch: the next one is opened, with the same members.</summary>
+    /// <summary>Schedules a new epoch with the same members, because a register has run out of ballots in this one.</summary>
     private void OnRoundsExhausted()
     {
         S.RoundsSpent = true;
         ScheduleGroupCheck();
     }
 
-    /// <summary>Requests only: an answer names the ballot or the token that it is to, and those are of one epoch.</summary>
+    /// <summary>Checks the epoch of a request. A reply needs no check, because its ballot or token belongs to one epoch.</summary>
     private bool IsOfThisEpoch(RegisterMessage message)
     {
         long epoch = message switch
@@ -42,7 +45,7 @@ internal sealed partial class CasPaxosCore
         return epoch == S.Epoch.Number;
     }
 
-    /// <summary>Rule 11: what counts is (member, directory) of the own epoch.</summary>
+    /// <summary>Rule 11: accepts a sender only if the current epoch names its (member, directory) pair.</summary>
     private bool AcceptsSender(in Sender from)
     {
         if (S.InactiveReason is not null) return false;
@@ -56,14 +59,14 @@ internal sealed partial class CasPaxosCore
 
     private void SendEpoch(ReplicaId to) => _out.Send(to, new EpochTold(S.Epoch));
 
-    /// <summary>Whoever knows a newer one than is told says so.</summary>
+    /// <summary>Enters a newer epoch, or replies with the local epoch if the sender's is older.</summary>
     private void OnEpochReceived(ReplicaId from, Epoch epoch)
     {
         if (epoch.Number < S.Epoch.Number) SendEpoch(from);
         else Enter(epoch);
     }
 
-    /// <summary>This state of the group's own register is chosen.</summary>
+    /// <summary>Enters the epoch stored in a chosen state of the reserved register.</summary>
     private void Decided(in Payload state)
     {
         if (Epoch.Of(RegisterState.Decode(state)) is { } epoch) Enter(epoch);
@@ -78,7 +81,8 @@ internal sealed partial class CasPaxosCore
         S.Ages = RegisterAges.None with { Epoch = next.Number };
         S.Listed = null;
         S.RoundsSpent = false;
-        S.EpochTicket = Persist(Payload.Of(next.Configuration.Encode()), EntryKind.Configuration); // whatever is promised in it has a later ticket
+        // Every promise in this epoch gets a later ticket.
+        S.EpochTicket = Persist(Payload.Of(next.Configuration.Encode()), EntryKind.Configuration);
         foreach (var m in left.Configuration.Members)
             if (m.Id != S.Self && next.Configuration.Find(m.Id) is null) SendEpoch(m.Id);
         foreach (var m in next.Configuration.Members)
@@ -100,8 +104,9 @@ internal sealed partial class CasPaxosCore
     private bool Joins(Epoch epoch) => epoch.Configuration.Find(S.Self) is { Voter: false } me && me.Directory == S.Directory;
 
     /// <summary>
-    /// Rule 14: a newcomer begins empty. One that was removed and is added again may hold registers that were deleted and collected while it was away (paxos.md, bug 18).
-    /// Forgotten before the epoch is written down: whoever stops between the two is a voter of an epoch that can decide nothing any more, never a newcomer with an old state.
+    /// Rule 14: empties a joining member. One that was removed and added again may hold registers that were collected in the meantime
+    /// (paxos.md, bug 18). They are erased before the epoch is persisted, so a crash in between leaves a voter of an obsolete epoch, never
+    /// a joining member with old state.
     /// </summary>
     private void ForgetRegisters()
     {
@@ -117,7 +122,7 @@ internal sealed partial class CasPaxosCore
         ForgetDeleted();
     }
 
-    /// <summary>Takes its place in the epoch.</summary>
+    /// <summary>Determines whether this member is a voter, joining or inactive in the current epoch.</summary>
     private void UpdateRole()
     {
         var me = S.Epoch.Configuration.Find(S.Self);
@@ -132,7 +137,10 @@ internal sealed partial class CasPaxosCore
         else _out.Log("stands aside, promises nothing and proposes nothing: " + aside, level: 2);
     }
 
-    /// <summary>Nothing goes on over the end of an epoch: what a majority of the old one promised says nothing in the new one. What was proposed may have taken effect, and is found when it is tried again (rule 7).</summary>
+    /// <summary>
+    /// Abandons all ballots when an epoch ends, because its promises do not count in the next one. A proposed change may have taken effect,
+    /// which its retry detects (rule 7).
+    /// </summary>
     private void LeaveBallots()
     {
         foreach (string key in S.Proposers.Keys.ToArray())
@@ -151,7 +159,7 @@ internal sealed partial class CasPaxosCore
         if (S.InactiveReason is not null) ForgetDeleted();
     }
 
-    /// <summary>Who stands aside tries nothing that has not begun.</summary>
+    /// <summary>Fails all queued changes with Busy, because this member is inactive.</summary>
     private void Refuse(Proposer proposer)
     {
         while (proposer.Queue.TryDequeue(out var wanted))
@@ -161,7 +169,10 @@ internal sealed partial class CasPaxosCore
         }
     }
 
-    /// <summary>Rule 14: a newcomer keeps what it reads, in the ballot that a majority voted in. It is no vote: nobody counts it, and whoever asks for the last vote later gets a true answer.</summary>
+    /// <summary>
+    /// Rule 14: stores a state that a joining member read, under the ballot that chose it. The copy is not counted as a vote, but it is a
+    /// valid answer to a later query for the last vote.
+    /// </summary>
     private void KeepCopy(string key, Ballot accepted, in Payload state)
     {
         var register = RegisterOf(key);

@@ -10,11 +10,13 @@ internal sealed partial class CasPaxosCore
     private void OnLinkUp(ReplicaId peer, ulong directory)
     {
         S.Linked[peer] = directory;
-        if (S.Epoch.Number > 0 || S.InactiveReason is not null) SendEpoch(peer); // epoch 0 is the formed list, which everybody has
-        if (!S.Votes || MayBeDecided() || HasReplacedDirectory()) ScheduleGroupCheck(); // it may have come back with another directory, or be the one that was lacking for a majority
+        // Every member already has epoch 0, the bootstrap configuration.
+        if (S.Epoch.Number > 0 || S.InactiveReason is not null) SendEpoch(peer);
+        // The peer may have a new directory or may complete a majority.
+        if (!S.Votes || MayBeDecided() || HasReplacedDirectory()) ScheduleGroupCheck();
     }
 
-    /// <summary>After a random wait, so that not all of them begin the same change at once.</summary>
+    /// <summary>Schedules a membership check after a random delay, so that members do not all start the same change at once.</summary>
     private void ScheduleGroupCheck() => ScheduleGroupCheckIn(_options.RoundTimeoutMicros);
 
     private void ScheduleGroupCheckIn(long micros) =>
@@ -26,18 +28,18 @@ internal sealed partial class CasPaxosCore
         ScheduleGroupCheckIn(S.GroupCheckBackoff);
     }
 
-    /// <summary>Is there something to be done about the group? When there is nothing it does not look again until something happens.</summary>
+    /// <summary>Starts a membership change if one is needed. Otherwise no further check runs until an event schedules one.</summary>
     private void CheckGroup()
     {
         S.GroupCheckAt = Instant.Never;
         if (S.InactiveReason is not null)
         {
             foreach (var m in S.Epoch.Configuration.Members)
-                if (m.Id != S.Self) SendEpoch(m.Id); // whoever knows a newer one answers with it
+                if (m.Id != S.Self) SendEpoch(m.Id); // a member with a newer epoch replies with it
             BackOffGroupCheck();
             return;
         }
-        if (S.Change is not null) return; // its end looks again
+        if (S.Change is not null) return; // ending the change schedules another check
         if (MayBeDecided())
         {
             Enqueue(new Wanted(new RegisterChange(ChangeKind.Read, Epoch.Key), [], S.LastNow + _options.RequestTimeoutMicros, 0));
@@ -46,10 +48,10 @@ internal sealed partial class CasPaxosCore
         else if (NextStep() is { } next) BeginChange(next, 0);
     }
 
-    /// <summary>The own acceptor voted for a successor of this epoch, and nobody has told that it was chosen.</summary>
+    /// <summary>Returns whether the local acceptor voted for a successor epoch that is not yet known to be chosen.</summary>
     private bool MayBeDecided() => S.Registers.TryGetValue(Epoch.Key, out var register) && Epoch.Of(RegisterState.Decode(register.Acceptor.Value))?.Number > S.Epoch.Number;
 
-    /// <summary>What the group does by itself; null when all is as it should be, or when it would leave no majority.</summary>
+    /// <summary>Returns the next automatic membership change, or null if none is needed or it would leave no majority.</summary>
     private ClusterConfiguration? NextStep()
     {
         var present = S.Epoch.Configuration;
@@ -85,7 +87,10 @@ internal sealed partial class CasPaxosCore
 
     private ClusterConfiguration? Possible(ClusterConfiguration next) => Unreachable(next) is null ? next : null;
 
-    /// <summary>Why this configuration could decide nothing: the group would be stuck in it. Links are hints, so this saves an operator from a mistake and proves nothing.</summary>
+    /// <summary>
+    /// Returns an error if a configuration has no reachable majority, which would block the group. Link state is only a hint, so this check
+    /// catches operator mistakes but guarantees nothing.
+    /// </summary>
     private string? Unreachable(ClusterConfiguration next)
     {
         int here = 0;
@@ -97,7 +102,7 @@ internal sealed partial class CasPaxosCore
                 $"the change would leave no majority: only {here} of {voters} voters are reachable");
     }
 
-    /// <summary>An operator's word.</summary>
+    /// <summary>Handles an operator's request to change the membership.</summary>
     private void ProposeGroupChange(in Proposal p)
     {
         string? wrong = S.InactiveReason is { } aside ? "this member is not participating: " + aside
@@ -112,15 +117,15 @@ internal sealed partial class CasPaxosCore
 
     private void BeginChange(ClusterConfiguration next, long proposal)
     {
-        if (S.Collecting is not null) CollectFailed(); // it begins anew when this is done
+        if (S.Collecting is not null) CollectFailed(); // collection restarts after the change
         var change = S.Change = new GroupChange { Next = next, Proposal = proposal, GiveUpAt = S.LastNow + _options.RequestTimeoutMicros };
-        bool rescans = !S.Votes || S.Voters > 1; // a lone voter's own vote is a majority
+        bool rescans = !S.Votes || S.Voters > 1; // a single voter is a majority by itself
         Mutants.Swap(Mutant.RegisterRescanSkipped, ref rescans, false);
         if (rescans) RequestPage(change);
         else Decide(change);
     }
 
-    /// <summary>Every register is confirmed in this epoch: the next one may be decided, by this one (rule 12).</summary>
+    /// <summary>Proposes the next epoch once the rescan has confirmed every register in this one (rule 12).</summary>
     private void Decide(GroupChange change)
     {
         change.Decides = true;

@@ -32,7 +32,7 @@ internal sealed partial class CasPaxosCore
         AddCollection(ref print, durable);
         foreach (var due in S.Timers)
         {
-            print.Add((ulong)due.What); // in the order of their times
+            print.Add((ulong)due.What); // in deadline order
             Add(ref print, due.Key);
         }
     }

@@ -34,7 +34,7 @@ internal sealed partial class CasPaxosCore
         if (proposer.IsIdle) S.Proposers.Remove(key);
     }
 
-    /// <summary>Rule 1, or rule 8 with a ballot in hand.</summary>
+    /// <summary>Starts a ballot with phase 1 (rule 1), or skips to phase 2 with a cached ballot (rule 8).</summary>
     private void BeginBallot(string key, Proposer proposer, Attempt attempt)
     {
         attempt.Ballots++;
@@ -68,11 +68,13 @@ internal sealed partial class CasPaxosCore
             Promise(key, register, attempt.Ballot);
             AwaitOwn(key, attempt, register.Ticket);
         }
-        SendToOthers(new RegisterPrepare(key, attempt.Ballot, S.Ages.Age), attempt.OwnTicket); // after the own promise: no ballot is used twice (paxos.md §2)
+        // Sent after the local promise is durable, so that no ballot is reused (paxos.md §2).
+        SendToOthers(new RegisterPrepare(key, attempt.Ballot, S.Ages.Age), attempt.OwnTicket);
     }
 
     /// <summary>
-    /// Rule 8: the next ballot, if its promises still stand. It is taken out before it is used: a ballot whose Accept was sent with one state must never be sent with another, whatever became of the first (paxos.md, bug 2).
+    /// Rule 8: takes the cached ballot if it is still valid. It is removed before use, because a ballot must never be sent with two
+    /// different states, whatever happened to the first (paxos.md, bug 2).
     /// </summary>
     private NextBallot? TakeNext(Proposer proposer, Register register, Attempt attempt)
     {
@@ -89,13 +91,13 @@ internal sealed partial class CasPaxosCore
         return register.Acceptor.Promised == next.Ballot && next.Ticket <= S.Durable && !attempt.Wanted.Confirms ? next : null;
     }
 
-    /// <summary>Rule 3: a quorum promised.</summary>
+    /// <summary>Rule 3: counts a promise and starts phase 2 when a quorum has promised.</summary>
     private void OnPromise(ReplicaId from, string key, Ballot ballot, Ballot accepted, in Payload state)
     {
         if (!S.Proposers.TryGetValue(key, out var proposer) || proposer.Attempt is not { Phase: ProposerPhase.Preparing } attempt) return;
         bool counts = ballot == attempt.Ballot;
         Mutants.Swap(Mutant.PaxosStalePromiseCounted, ref counts, ballot.Owner == S.Self);
-        if (!counts) return; // of another ballot, or of an earlier life (paxos.md, bug 6)
+        if (!counts) return; // for another ballot or from an earlier run (paxos.md, bug 6)
         attempt.Promises.Add(from, accepted, state);
         if (attempt.Promises.Count >= Quorum) ProposeState(key, proposer, attempt, attempt.Promises.Value);
     }
@@ -129,7 +131,7 @@ internal sealed partial class CasPaxosCore
         AbandonIfNoQuorum(key, proposer, attempt);
     }
 
-    /// <summary>Rule 5: enough voted.</summary>
+    /// <summary>Rule 5: counts a vote and finishes when enough acceptors have voted.</summary>
     private void OnVote(ReplicaId from, string key, Ballot ballot)
     {
         if (!S.Proposers.TryGetValue(key, out var proposer) || proposer.Attempt is not { Phase: ProposerPhase.Accepting } attempt || ballot != attempt.Ballot) return;
@@ -158,7 +160,7 @@ internal sealed partial class CasPaxosCore
         if (key == Epoch.Key) Decided(attempt.State);
     }
 
-    /// <summary>Rule 8.</summary>
+    /// <summary>Rule 8: caches the ballot that was promised along with the votes.</summary>
     private void KeepNext(Proposer proposer, Attempt attempt, Register register)
     {
         if (attempt.Next.IsNone || register.Acceptor.Accepted != attempt.Ballot || register.Acceptor.Promised != attempt.Next || S.Proposers.Count > Limits.MaxCachedBallots) return;
@@ -167,7 +169,7 @@ internal sealed partial class CasPaxosCore
         proposer.Next = new NextBallot(attempt.Next, attempt.State, durable);
     }
 
-    /// <summary>Rule 6: refused. The ballot is given up when those that are left are no quorum.</summary>
+    /// <summary>Rule 6: counts a rejection and abandons the ballot if the remaining acceptors cannot form a quorum.</summary>
     private void OnConflict(ReplicaId from, RegisterConflict m)
     {
         if (!S.Proposers.TryGetValue(m.Key, out var proposer) || EpochOf(m.Promised) > S.Epoch.Number) return;
@@ -183,7 +185,7 @@ internal sealed partial class CasPaxosCore
         if (attempt.Phase is ProposerPhase.Preparing or ProposerPhase.Accepting && S.Voters - attempt.Conflicts.Count < needed) AbandonBallot(key, proposer, attempt);
     }
 
-    /// <summary>A random wait, from a width that doubles (paxos.md §4.8); or nobody waits any more.</summary>
+    /// <summary>Retries after a randomized exponential backoff (paxos.md §4.8), or gives up if the request has timed out.</summary>
     private void AbandonBallot(string key, Proposer proposer, Attempt attempt)
     {
         attempt.OwnTicket = Ticket.None;
@@ -200,13 +202,13 @@ internal sealed partial class CasPaxosCore
     private void AttemptDue(string key)
     {
         if (!S.Proposers.TryGetValue(key, out var proposer) || proposer.Attempt is not { } attempt) return;
-        attempt.Deadline = Instant.Never; // taken off the timers
+        attempt.Deadline = Instant.Never; // the caller already removed the timer
         if (attempt.Phase != ProposerPhase.Waiting) AbandonBallot(key, proposer, attempt);
         else if (attempt.Wanted.GiveUpAt <= S.LastNow) GiveUp(key, proposer, attempt);
         else BeginBallot(key, proposer, attempt);
     }
 
-    /// <summary>Rule 7: once it was proposed nobody can say that it did not happen.</summary>
+    /// <summary>Rule 7: fails a change. If it was ever proposed, it may have taken effect, so the result is Unknown.</summary>
     private void GiveUp(string key, Proposer proposer, Attempt attempt)
     {
         SetDeadline(key, attempt, Instant.Never);
@@ -222,7 +224,7 @@ internal sealed partial class CasPaxosCore
         if (wanted.Decides) EndChange(answer, answer == AnswerKind.Busy ? "no majority answered in time" : null);
     }
 
-    /// <summary>Number 0 is nobody's: the rescan reads by it.</summary>
+    /// <summary>Reports a result. Proposal number 0 is reserved for the reads of a rescan.</summary>
     private void Answer(string key, long proposal, in Payload result)
     {
         if (proposal == 0) RescanRead(key, done: true);
@@ -242,7 +244,7 @@ internal sealed partial class CasPaxosCore
         if (micros != Instant.Never) S.Timers.Add(new Due(micros, DueKind.Attempt, key));
     }
 
-    // ---- The own promise and vote: through its acceptor, counted when durable
+    // ---- Local promises and votes, which count once they are durable
 
     private void AwaitOwn(string key, Attempt attempt, Ticket ticket)
     {
@@ -258,7 +260,8 @@ internal sealed partial class CasPaxosCore
             attempt.OwnTicket = Ticket.None;
             var acceptor = RegisterOf(key).Acceptor;
             if (attempt.Phase == ProposerPhase.Accepting) OnVote(S.Self, key, attempt.Ballot);
-            else if (acceptor.Promised == attempt.Ballot) OnPromise(S.Self, key, attempt.Ballot, acceptor.Accepted, acceptor.Value); // overtaken meanwhile, it would report a vote above its own ballot
+            // If a higher ballot intervened, the last vote could be above this ballot.
+            else if (acceptor.Promised == attempt.Ballot) OnPromise(S.Self, key, attempt.Ballot, acceptor.Accepted, acceptor.Value);
         }
         if (proposer.Round is { OwnMissing: true }) ReportOwn(key, proposer);
     }

@@ -16,7 +16,7 @@ internal sealed partial class CasPaxosCore
         if (proposer.Round is null) BeginRound(key, proposer);
     }
 
-    /// <summary>A read joins the next round, never one that has begun: what was reported before it was asked proves nothing for it.</summary>
+    /// <summary>Starts a query for the waiting reads. A read never joins a running query, whose reports may predate it.</summary>
     private void BeginRound(string key, Proposer proposer)
     {
         var round = proposer.Round = new ReadRound { Token = ++S.LastToken, Reads = proposer.Reads, Deadline = S.LastNow + _options.RoundTimeoutMicros };
@@ -77,7 +77,10 @@ internal sealed partial class CasPaxosCore
         if (key == Epoch.Key) Decided(bytes);
     }
 
-    /// <summary>They differ: a change is under way, or was left half done. The identity ends it before anything is answered (paxos.md, bug 8).</summary>
+    /// <summary>
+    /// Runs the reads as an identity change because the reports differ. This completes any concurrent or interrupted change before a result
+    /// is returned (paxos.md, bug 8).
+    /// </summary>
     private void ReadByChange(string key, Proposer proposer)
     {
         var reads = proposer.Round!.Reads;
@@ -100,7 +103,9 @@ internal sealed partial class CasPaxosCore
         else if (proposer.IsIdle) S.Proposers.Remove(key);
     }
 
-    /// <summary>No quorum said enough in time: those that still wait ask again, as one round with whoever came since.</summary>
+    /// <summary>
+    /// Handles a query timeout. If a quorum replied without agreeing, the reads run as a change. Otherwise they join a new query.
+    /// </summary>
     private void ReadsDue(string key)
     {
         if (!S.Proposers.TryGetValue(key, out var proposer) || proposer.Round is not { } round) return;

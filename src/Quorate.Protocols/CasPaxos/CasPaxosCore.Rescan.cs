@@ -45,12 +45,12 @@ internal sealed partial class CasPaxosCore
         foreach (var p in change.Pages.Values)
             if (p.More && (change.Until is null || string.CompareOrdinal(p.Held[^1].Key, change.Until) < 0)) change.Until = p.Held[^1].Key;
         Compare(change);
-        change.Deadline = Instant.Never; // reads have their own
+        change.Deadline = Instant.Never; // reads have their own deadlines
         change.GiveUpAt = S.LastNow + _options.RequestTimeoutMicros;
         ContinueReads(change);
     }
 
-    /// <summary>What is to be read of the registers up to where every page reaches.</summary>
+    /// <summary>Compares the pages up to the last key that all of them cover, and queues the registers that must be read.</summary>
     private void Compare(GroupChange change)
     {
         var named = new SortedDictionary<string, (Ballot Highest, int Count)>(StringComparer.Ordinal);
@@ -83,7 +83,7 @@ internal sealed partial class CasPaxosCore
         else Decide(change);
     }
 
-    /// <summary>A read of the rescan ended; false: no majority answered.</summary>
+    /// <summary>Completes one read of the rescan. <paramref name="done"/> is false if no majority replied.</summary>
     private void RescanRead(string key, bool done)
     {
         if (S.Change is not { Reads: true } change || !change.Reading.Remove(key)) return;
@@ -97,18 +97,21 @@ internal sealed partial class CasPaxosCore
         else RequestPage(change);
     }
 
-    // ---- Who is asked
+    // ---- The acceptor
 
     private void OnRescanRequest(ReplicaId from, RescanRequest m)
     {
-        if (S.Collecting is not null) CollectFailed(); // the change goes first
+        if (S.Collecting is not null) CollectFailed(); // a membership change takes priority
         S.RescannedUntil = S.LastNow + 2 * _options.RoundTimeoutMicros;
         var after = _out.LastTicket;
         Mutants.Swap(Mutant.RegisterRescanUngated, ref after, Ticket.None);
         _out.Send(from, PageAfter(m.After, m.Token), after);
     }
 
-    /// <summary>The own registers behind a key. Which there are is listed once an epoch: what came into being in the epoch itself needs no rescan.</summary>
+    /// <summary>
+    /// Returns a page of the local registers after a key. The key list is reused for later pages, because registers created in this epoch
+    /// need no rescan.
+    /// </summary>
     private RescanReply PageAfter(string after, long token)
     {
         if (S.Listed is null || after.Length == 0) S.Listed = [.. S.Registers.Keys];

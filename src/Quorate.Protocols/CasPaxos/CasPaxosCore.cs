@@ -11,7 +11,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
     private readonly CasPaxosOptions _options;
     private readonly CasPaxosState S;
     private readonly CasPaxosShadow _shadow;
-    private Outbox _out = null!; // of the step under way
+    private Outbox _out = null!; // the outbox of the current step
 
     public CasPaxosCore(CasPaxosOptions options)
     {
@@ -29,7 +29,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
 
     public CasPaxosOptions Options => _options;
 
-    /// <summary>For invariants, tests and the simulator: to be read, never written.</summary>
+    /// <summary>The state, for invariants, tests and the simulator. Callers must not modify it.</summary>
     public CasPaxosState State => S;
 
     public ClusterConfiguration Configuration => S.Epoch.Configuration;
@@ -49,11 +49,12 @@ internal sealed partial class CasPaxosCore : IProtocolCore
         S.Rng = new Prng(recovered.Seed);
         S.Log = recovered.Log.Copy();
         S.Snapshot = recovered.Snapshot;
-        S.LastToken = (long)((recovered.Run << 32) & long.MaxValue); // rule 9: no answer to a question of an earlier run is one to this run's
-        // What is damaged here may have been a promise that others count on; a member that lost any of it begins anew under another directory (storage.md §2.1, decision 0013).
+        S.LastToken = (long)((recovered.Run << 32) & long.MaxValue); // rule 9: tokens differ from those of earlier runs
+        // A damaged record may have been a promise that others rely on. A member that lost any record must start again with a new directory
+        // (storage.md §2.1, decision 0013).
         Invariant.That(recovered.Mark.Count == 0, "RecordsWhole", "the own records are damaged, and this is still the directory that they were promised under");
         RecoverLog();
-        // The terms of the own log are its epochs, from 1 on.
+        // The term of a local log entry is its epoch plus 1.
         S.Epoch = new Epoch(Math.Max(0, (long)S.Log.LastTerm - 1), recovered.Configurations.Count > 0 ? recovered.Configurations[^1].Configuration : ClusterConfiguration.None);
         foreach (var record in recovered.Records) Recover(record);
         if (S.Ages.Epoch != S.Epoch.Number) S.Ages = RegisterAges.None with { Epoch = S.Epoch.Number };
@@ -168,14 +169,18 @@ internal sealed partial class CasPaxosCore : IProtocolCore
         }
     }
 
-    /// <summary>Nobody leads, everybody may propose; there is no permission to serve to run out, since nothing is answered from memory.</summary>
+    /// <summary>
+    /// Returns the status. Every member may propose, and the permission to serve never expires, because every read asks a quorum.
+    /// </summary>
     public ReplicaStatus StatusAt(Instant now) =>
         new(Role.Peer, 0, ReplicaId.None, S.InactiveReason is null && !S.LogSpaceLow ? (int)Math.Max(0, _options.MaxQueuedBytes - S.QueuedBytes) : 0, Instant.Never, S.Delivered, S.Delivered, 0);
 
-    /// <summary>Of promises and of votes alike: two of them always meet, those of neighbouring epochs too (FPX; README rule 13).</summary>
+    /// <summary>
+    /// The quorum size of both phases. Any two quorums intersect, including those of adjacent epochs (FPX; README rule 13).
+    /// </summary>
     private int Quorum => Majorities.Of(S.Voters);
 
-    // ---- What every input goes through
+    // ---- Common input handling
 
     private void Enter(Instant now, Outbox outbox)
     {
@@ -192,7 +197,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
             case LogSpace m: S.LogSpaceLow = m.Low; break;
             case LinkUp m: OnLinkUp(m.Peer, m.Directory); break;
             case LinkDown m: S.Linked.Remove(m.Peer); break;
-            default: break; // what is lost is found out by time-outs; what was applied is known
+            default: break; // timeouts detect lost messages, and the applied position is already known
         }
     }
 
@@ -202,7 +207,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
             if (m.Voter && m.Id != S.Self) _out.Send(m.Id, message, after);
     }
 
-    // ---- The own log: the newest record of a key counts
+    // ---- The local log, in which the newest record for a key wins
 
     private void RecoverLog()
     {
@@ -212,7 +217,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
             _out.PersistLogBegin(S.Snapshot.Index, S.Snapshot.Term, S.Snapshot);
         }
         Invariant.That(S.Snapshot.Index >= S.Log.BeginIndex, "BoundaryKnown", "the log begins above every snapshot");
-        S.Delivered = S.Log.Last; // the host has applied what it gave back
+        S.Delivered = S.Log.Last; // the host has already applied the recovered records
     }
 
     private void Recover(in Payload record)
@@ -248,6 +253,6 @@ internal sealed partial class CasPaxosCore : IProtocolCore
         if (snapshot.Index <= S.Log.BeginIndex) return;
         S.Snapshot = snapshot;
         S.Log.BeginAt(snapshot.Index);
-        _out.PersistLogBegin(snapshot.Index, snapshot.Term, snapshot); // nobody else reads this log: nothing stays behind the snapshot
+        _out.PersistLogBegin(snapshot.Index, snapshot.Term, snapshot); // no other member reads this log, so no trailing entries are kept
     }
 }

@@ -6,10 +6,13 @@ namespace Quorate.Protocols.CasPaxos;
 /// <summary>Gives the invariant checker access to the durable state of simulated replicas.</summary>
 internal interface ICasPaxosWitness
 {
-    /// <summary>What a crash now would leave of a register at an acceptor; nothing when it holds none.</summary>
+    /// <summary>Returns the acceptor state that would survive a crash now, or null if the member does not hold the register.</summary>
     Acceptor? DurableAcceptor(ReplicaId id, string key);
 
-    /// <summary>The last vote that a member holds durably under this directory; none when it holds nothing of the register, null when that directory is gone for good, so that nobody can vote by it any more.</summary>
+    /// <summary>
+    /// Returns a member's last durable vote in a directory. It is none if the member lacks the register, and null if the directory is
+    /// permanently lost and can no longer vote.
+    /// </summary>
     Ballot? HeldBy(ReplicaId id, ulong directory, string key);
 }
 
@@ -36,13 +39,13 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
     private Dictionary<long, Epoch> _epochs = new() { [0] = new Epoch(0, formed) };
     private ulong _facts;
 
-    /// <summary>Deletions that acceptors have erased, ever.</summary>
+    /// <summary>The total number of tombstones that acceptors have erased.</summary>
     public long Erasures { get; private set; }
 
-    /// <summary>The newest epoch that anybody has entered.</summary>
+    /// <summary>The newest epoch that any replica has entered.</summary>
     public Epoch Newest { get; private set; } = new(0, formed);
 
-    /// <summary>The same history, to go on by itself: for worlds that are explored in every direction.</summary>
+    /// <summary>Copies the history, for explorations that branch.</summary>
     public CasPaxosGlobalInvariants Copy()
     {
         return new CasPaxosGlobalInvariants(witness, formed, epochRounds)
@@ -52,7 +55,7 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
         };
     }
 
-    /// <summary>Equal for histories of the same facts, in whatever order they came about.</summary>
+    /// <summary>Adds a hash of the recorded facts that does not depend on their order.</summary>
     public void AddTo(ref Fingerprint print) => print.Add(_facts);
 
     private void Fact(int what, string key, long a, long b = 0, long c = 0)
@@ -71,7 +74,9 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
     private int QuorumOf(Ballot ballot) => Majorities.Of(MembersOf(ballot).VoterCount);
 
     /// <summary>
-    /// A replica enters an epoch. There is one of each number; and QuorumsMeet (FPX): its majorities meet those of the epoch before, which may still decide; and every one of them that can still come together has somebody who holds what was chosen of each register, or something later.
+    /// Checks an epoch that a replica enters. Each number must identify one epoch. For QuorumsMeet (FPX), its majorities must intersect
+    /// those of the previous epoch, which may still decide. Every majority that can still form must also hold each register's chosen state
+    /// or a later one.
     /// </summary>
     public void Entered(Epoch epoch)
     {
@@ -87,7 +92,7 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
         Fact(7, Epoch.Key, epoch.Number);
         foreach (var (key, chosen) in _chosen)
         {
-            if (!chosen.State.Live) continue; // a deletion may be collected
+            if (!chosen.State.Live) continue; // a tombstone may have been collected
             int others = 0;
             foreach (var m in epoch.Configuration.Members)
                 if (m.Voter && witness.HeldBy(m.Id, m.Directory, key) is { } held && held < chosen.Ballot) others++;
@@ -95,7 +100,10 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
         }
     }
 
-    /// <summary>Two majorities that share nobody take first whom the other configuration does not have, and then halve the rest.</summary>
+    /// <summary>
+    /// Returns whether all majorities of two configurations intersect. In the worst case, each majority first takes the voters that the
+    /// other configuration lacks, and the two then split the shared voters.
+    /// </summary>
     public static bool AlwaysMeet(ClusterConfiguration a, ClusterConfiguration b)
     {
         int both = a.Members.Count(m => m.Voter && b.IsVoter(m.Id, m.Directory));
@@ -103,7 +111,7 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
         return Math.Max(0, ofA) + Math.Max(0, ofB) > both;
     }
 
-    /// <summary>A message leaves its replica: what it claims must survive a crash now.</summary>
+    /// <summary>Checks that the claims of an outgoing message would survive a crash now.</summary>
     public void OnSend(ReplicaId from, ulong directory, ProtocolMessage message)
     {
         switch (message)
@@ -119,14 +127,17 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
         }
     }
 
-    /// <summary>An acceptor's record became durable: its promise and its vote are facts from here on, whether anybody hears of them or not. Null: erased; <paramref name="before"/> is what stood there. What a newcomer keeps counts in no epoch.</summary>
+    /// <summary>
+    /// Records an acceptor's durable promise and vote, which count even if no message reports them. A null record is an erasure, and
+    /// <paramref name="before"/> is the erased state. A joining member's copies count in no epoch.
+    /// </summary>
     public void Recorded(ReplicaId id, ulong directory, string key, Acceptor? record, in Acceptor before)
     {
         if (record is not { } acceptor)
         {
             if (!Newest.Configuration.IsVoter(id, directory))
             {
-                _promised.Remove((id, directory, key)); // it begins empty (README rule 14)
+                _promised.Remove((id, directory, key)); // a joining member starts empty (README rule 14)
                 return;
             }
             Invariant.That(before.Promised <= before.Accepted, "PromiseDurable", $"{id} erased {key} as of {before.Accepted} and forgot that it had promised {before.Promised}"); // README rule 10 (d)
@@ -141,7 +152,8 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
         if (acceptor.Promised > acceptor.Accepted && MembersOf(acceptor.Promised).IsVoter(id, directory)) Add(key, acceptor.Promised, id, acceptor);
         if (acceptor.Accepted.IsNone) return;
         var at = (key, acceptor.Accepted);
-        if (!_proposed.ContainsKey(at)) Propose(key, acceptor.Accepted, acceptor.Value); // the proposer's own vote may be durable before anything of it left
+        // The proposer's local vote may be durable before any Accept is sent.
+        if (!_proposed.ContainsKey(at)) Propose(key, acceptor.Accepted, acceptor.Value);
         Invariant.That(_proposed[at].Checksum == acceptor.Value.Checksum, "BallotUnique", $"two states of {key} in ballot {acceptor.Accepted}"); // bug 2
         if (MembersOf(acceptor.Accepted).IsVoter(id, directory)) Voted(id, directory, key, acceptor.Accepted);
     }
@@ -157,10 +169,10 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
         if (votes.Count >= QuorumOf(ballot)) Choose(key, ballot, _proposed[(key, ballot)].State);
     }
 
-    /// <summary>What was acknowledged of a register before a question was asked; given back with its answer.</summary>
+    /// <summary>Returns a register's acknowledged state at the time of a request, to be passed back with the result.</summary>
     public (long Version, bool Live) OnRequested(string key) => _acknowledged.GetValueOrDefault(key);
 
-    /// <summary>A change or read is answered: what it saw is not older than what was acknowledged before it was asked (ReadFresh).</summary>
+    /// <summary>Checks that a result is not older than any acknowledged before the request (ReadFresh).</summary>
     public void Answered(RegisterChange change, RegisterResult result, (long Version, bool Live) before)
     {
         bool writes = result.Outcome == RegisterOutcome.Done && change.Kind != ChangeKind.Read;
@@ -183,7 +195,7 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
         Fact(4, key, ballot.Number, from.Value);
     }
 
-    /// <summary>Tallies are replaced, never changed: a copy of this history shares them.</summary>
+    /// <summary>Counts a promise. Tallies are replaced rather than modified, because copies of this history share them.</summary>
     private void Add(string key, Ballot ballot, ReplicaId from, in Acceptor acceptor)
     {
         var tally = _promises.TryGetValue((key, ballot), out var counted) ? counted.Copy() : new PromiseTally();
@@ -203,7 +215,9 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
         if (_chosen.TryGetValue(key, out var chosen) && chosen.Ballot < ballot) Invariant.That(DescendsFrom(key, state, chosen.State), "ChosenStable", $"version {state.Version} of {key} in {ballot} does not follow from {chosen.State.Version}, chosen in {chosen.Ballot}"); // P2b
     }
 
-    /// <summary>Some quorum promised this ballot, and the state is that of the highest vote that it reported, or one change on.</summary>
+    /// <summary>
+    /// Returns whether a quorum promised the ballot and the state equals its highest reported vote or is one change after it.
+    /// </summary>
     private bool IsBound(string key, Ballot ballot, RegisterState state)
     {
         if (!_promises.TryGetValue((key, ballot), out var tally)) return false;
@@ -224,7 +238,7 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
         var state = RegisterState.Decode(bytes);
         _proposed.Add((key, ballot), new Proposed(bytes.Checksum, state));
         Fact(6, key, ballot.Number, bytes.Checksum, state.Version);
-        if (state.Version != ballot.Number) return; // the identity
+        if (state.Version != ballot.Number) return; // an identity change creates no version
         _versions.Add((key, state.Version), state);
         if (!state.Live) _deleted[key] = Math.Max(_deleted.GetValueOrDefault(key), state.Version);
         foreach (var c in state.Clients)
@@ -238,7 +252,8 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
 
     private void Choose(string key, Ballot ballot, RegisterState state)
     {
-        if (ballot <= _collected.GetValueOrDefault(key)) return; // a vote that only comes to light with a disk that was away: what follows from it was deleted and collected
+        // A late vote from a disk that was unavailable; the register has since been deleted and collected.
+        if (ballot <= _collected.GetValueOrDefault(key)) return;
         if (_chosen.TryGetValue(key, out var chosen))
         {
             var (older, newer) = chosen.Ballot < ballot ? (chosen.State, state) : (state, chosen.State);
@@ -248,7 +263,10 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
         _chosen[key] = (ballot, state);
     }
 
-    /// <summary>A deleted register that was collected leaves nothing to descend from: what begins at nothing follows from a deletion.</summary>
+    /// <summary>
+    /// Returns whether a state descends from another. A chain that starts from an empty register descends from any tombstone, because
+    /// collection erases the link.
+    /// </summary>
     private bool DescendsFrom(string key, RegisterState state, RegisterState ancestor)
     {
         if (ancestor.Version == 0) return true;

@@ -39,7 +39,7 @@ internal static class CasPaxosInvariants
             if (s.Proposers.TryGetValue(key, out var proposer)) CheckProposer(s, key, proposer, register);
         }
         Invariant.That(s.Epoch.Number >= shadow.Epoch, "EpochsInOrder", $"epoch {shadow.Epoch}, then {s.Epoch.Number}");
-        if (s.Epoch.Number > shadow.Epoch) shadow.Ages = RegisterAges.None; // they are of one epoch
+        if (s.Epoch.Number > shadow.Epoch) shadow.Ages = RegisterAges.None; // ages restart in each epoch
         shadow.Epoch = s.Epoch.Number;
         Invariant.That(s.Ages.Age >= shadow.Ages.Age && s.Ages.Floor >= shadow.Ages.Floor, "AgesGrow", $"{shadow.Ages}, then {s.Ages}");
         foreach (var (id, age) in shadow.Ages.Min) Invariant.That(s.Ages.MinOf(id) >= age, "AgesGrow", $"listened to {id} from age {age} on, then from {s.Ages.MinOf(id)}");

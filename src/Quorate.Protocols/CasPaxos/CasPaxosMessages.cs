@@ -29,7 +29,7 @@ internal sealed class RegisterAccept(string key, Ballot ballot, Payload state, B
     public Ballot Ballot { get; } = ballot;
     public Payload State { get; } = state;
 
-    /// <summary>Promised along with the vote, for the proposer's next change; none: nothing more than the ballot (CAS §2.2.1).</summary>
+    /// <summary>The ballot promised along with the vote for the proposer's next change, or none (CAS §2.2.1).</summary>
     public Ballot Next { get; } = next;
     public long Age { get; } = age;
 }
@@ -55,7 +55,7 @@ internal sealed class RegisterQuery(string key, long epoch, long token) : Regist
 {
     public long Epoch { get; } = epoch;
 
-    /// <summary>The reader's, never used twice: an answer to an earlier question is no proof.</summary>
+    /// <summary>The reader's token. It is never reused, because a reply to an earlier query may be stale.</summary>
     public long Token { get; } = token;
 }
 
@@ -70,19 +70,19 @@ internal sealed class RegisterReport(string key, long token, Ballot accepted, Pa
 /// <summary>The steps of collecting a deleted register (CAS §3.1), in order.</summary>
 internal enum CollectStep : byte
 {
-    /// <summary>"Are you there?" Nothing is written while somebody is away.</summary>
+    /// <summary>Checks that all members are available. Nothing is written until they are.</summary>
     Ask = 1,
 
-    /// <summary>To every proposer: forget what you know of it, propose above this ballot, be older.</summary>
+    /// <summary>Every proposer drops its cached ballot, raises its floor above the confirmed ballot, and increments its age.</summary>
     Age = 2,
 
-    /// <summary>To every acceptor: take no message from before that.</summary>
+    /// <summary>Every acceptor starts rejecting messages with lower ages.</summary>
     Fence = 3,
 
-    /// <summary>To every acceptor: erase it, if it still is what was confirmed.</summary>
+    /// <summary>Every acceptor erases the register if it still holds the confirmed tombstone.</summary>
     Erase = 4,
 
-    /// <summary>Between Ask and Age, at the collector: an identity change for which every acceptor votes. Never sent.</summary>
+    /// <summary>The collector runs an identity change for which all acceptors must vote. This step follows Ask and is never sent.</summary>
     Confirm = 5,
 }
 
@@ -91,14 +91,14 @@ internal sealed class CollectRequest(string key, long epoch, long token, Collect
 {
     public long Epoch { get; } = epoch;
 
-    /// <summary>The collector's, never used twice.</summary>
+    /// <summary>The collector's token, which is never reused.</summary>
     public long Token { get; } = token;
     public CollectStep Step { get; } = step;
 
     /// <summary>The ballot in which every acceptor voted for the deletion.</summary>
     public Ballot Confirmed { get; } = confirmed;
 
-    /// <summary>Fence: the ages to ask for from now on.</summary>
+    /// <summary>For the Fence step, the minimum age to accept from each proposer.</summary>
     public (ReplicaId Id, long Age)[] Ages { get; } = ages;
 }
 
@@ -108,7 +108,7 @@ internal sealed class CollectReply(string key, long token, CollectStep step, lon
     public long Token { get; } = token;
     public CollectStep Step { get; } = step;
 
-    /// <summary>Age: the answerer's own, now.</summary>
+    /// <summary>For the Age step, the sender's new age.</summary>
     public long Age { get; } = age;
 }
 
@@ -126,10 +126,10 @@ internal sealed class RescanRequest(long epoch, long token, string after) : Regi
 {
     public long Epoch { get; } = epoch;
 
-    /// <summary>The asker's, never used twice.</summary>
+    /// <summary>The requester's token, which is never reused.</summary>
     public long Token { get; } = token;
 
-    /// <summary>The last key of the page before; empty: from the first one on.</summary>
+    /// <summary>The last key of the previous page, or empty for the first page.</summary>
     public string After { get; } = after;
 }
 
@@ -141,6 +141,6 @@ internal sealed class RescanReply(long token, (string Key, Ballot Accepted)[] he
     public long Token { get; } = token;
     public (string Key, Ballot Accepted)[] Held { get; } = held;
 
-    /// <summary>Others follow behind the last one.</summary>
+    /// <summary>Whether more keys follow this page.</summary>
     public bool More { get; } = more;
 }

@@ -15,13 +15,15 @@ internal sealed record CasPaxosOptions
     /// <summary>The maximum range of the random backoff.</summary>
     public long BackoffMaxMicros { get; init; } = Limits.BallotBackoffMaxMicros;
 
-    /// <summary>A vote promises its proposer the next ballot too, so that its next change of that register takes one round trip (CAS §2.2.1).</summary>
+    /// <summary>
+    /// Whether a vote also promises the next ballot, so that the proposer's next change takes one round trip (CAS §2.2.1).
+    /// </summary>
     public bool OneRoundTrip { get; init; } = true;
 
-    /// <summary>Clients whose last change a register remembers.</summary>
+    /// <summary>The number of clients whose last change a register remembers.</summary>
     public int MaxClients { get; init; } = Limits.MaxRegisterClients;
 
-    /// <summary>Bytes of changes that wait here.</summary>
+    /// <summary>The maximum size of the changes queued at this member.</summary>
     public int MaxQueuedBytes { get; init; } = Limits.MaxQueuedRegisterBytes;
 
     /// <summary>The delay between a deletion and its collection. A change retried after that may take effect twice.</summary>
@@ -33,7 +35,7 @@ internal sealed record CasPaxosOptions
     /// <summary>The ballot rounds per epoch, equal on all members. A proposer that exhausts them starts the next epoch.</summary>
     public long EpochRounds { get; init; } = Limits.RegisterEpochRounds;
 
-    /// <summary>Registers that one page of a rescan names at most.</summary>
+    /// <summary>The maximum number of registers in one page of a rescan.</summary>
     public int RescanKeys { get; init; } = Limits.RegisterRescanKeys;
 
     /// <summary>The maximum backoff between automatic membership changes.</summary>

@@ -14,10 +14,12 @@ internal sealed class Register
 /// <summary>A change queued at a proposer, with the proposals that wait for it. Reads that found no agreement share one entry.</summary>
 internal sealed record Wanted(RegisterChange Change, long[] Proposals, long GiveUpAt, int Bytes)
 {
-    /// <summary>Confirms a deletion on every acceptor before it is collected (CAS §3.1, step a); nobody is answered.</summary>
+    /// <summary>
+    /// Whether this change confirms a tombstone on all acceptors for a collection (CAS §3.1, step a). No client waits for it.
+    /// </summary>
     public bool Confirms { get; init; }
 
-    /// <summary>Decides the next epoch; the change of the group hears of it.</summary>
+    /// <summary>Whether this change decides the next epoch. Its result completes the membership change.</summary>
     public bool Decides { get; init; }
 }
 
@@ -27,15 +29,15 @@ internal sealed class Attempt
     public required Wanted Wanted { get; init; }
     public ProposerPhase Phase;
     public Ballot Ballot;
-    public int Ballots;              // that it has begun
-    public long FirstVersion;        // the number of the first ballot in which it was proposed; 0: in none yet, so nothing happened
+    public int Ballots;              // the number of ballots started
+    public long FirstVersion;        // the first ballot in which the change was proposed, or 0 if it never was
     public PromiseTally Promises = new();
     public VoteTally Votes = new();
     public VoteTally Conflicts = new();
     public Ballot Next;              // promised along with the votes
     public Payload State = Payload.Empty;
     public RegisterResult? Result;
-    public Ticket OwnTicket;         // the own promise or vote counts when this one is durable
+    public Ticket OwnTicket;         // the local promise or vote counts once this ticket is durable
     public long Deadline;
     public long Backoff;
 
@@ -61,7 +63,7 @@ internal sealed class ReadRound
     public long Token;
     public List<(long Proposal, long GiveUpAt)> Reads = [];
     public PromiseTally Reports = new();
-    public bool OwnMissing;          // the own last vote was not durable yet when it began
+    public bool OwnMissing;          // the local report is waiting for the last vote to become durable
     public long Deadline;
 
     public ReadRound Copy()
@@ -81,7 +83,7 @@ internal sealed class Proposer
     public NextBallot? Next;
     public ReadRound? Round;
     public List<(long Proposal, long GiveUpAt)> Reads = []; // for the next round
-    public long RoundSeen;           // the highest round that anybody named
+    public long RoundSeen;           // the highest round seen
 
     public bool IsIdle => Attempt is null && Queue.Count == 0 && Next is null && Round is null && Reads.Count == 0;
 
@@ -124,22 +126,22 @@ internal sealed class GroupChange
 {
     public required ClusterConfiguration Next { get; init; }
 
-    /// <summary>Who is answered; 0: the group's own idea.</summary>
+    /// <summary>The proposal to answer, or 0 for an automatic change.</summary>
     public long Proposal { get; init; }
     public long GiveUpAt;
     public bool Decides;             // the rescan is done
 
-    // ---- Rescan: the page under way
+    // ---- Rescan: the current page
     public long Token;
-    public string After = "";        // behind this key
-    public string? Until;            // up to this one; null: to the end
+    public string After = "";        // the page starts after this key
+    public string? Until;            // the page's last key, or null for the final page
     public SortedDictionary<ReplicaId, RescanReply> Pages = [];
-    public Queue<string> ToRead = new(); // on which no majority agrees, or which a newcomer lacks
+    public Queue<string> ToRead = new(); // keys on which no majority agrees, or which a joining member lacks
     public SortedSet<string> Reading = new(StringComparer.Ordinal);
-    public bool Reads;               // its keys are being read
+    public bool Reads;               // the page's keys are being read
     public bool ReadFailed;
-    public long Scanned;              // registers so far
-    public Ticket OwnTicket;         // the own page counts when this one is durable
+    public long Scanned;              // the number of registers scanned so far
+    public Ticket OwnTicket;         // the local page counts once this ticket is durable
     public long Deadline = Instant.Never;
 
     public GroupChange Copy()
@@ -161,7 +163,7 @@ internal sealed class CasPaxosState
     public Prng Rng;
     public long LastNow;
 
-    // ---- The own log
+    // ---- The local log
     public LogMap Log = new();
     public SnapshotIdentity Snapshot;
     public Ticket Durable;
@@ -173,20 +175,22 @@ internal sealed class CasPaxosState
     public Epoch Epoch = new(0, ClusterConfiguration.None);
     public Ticket EpochTicket;
 
-    /// <summary>Why it neither promises nor proposes; null when it takes part.</summary>
+    /// <summary>The reason that this member neither promises nor proposes, or null if it is active.</summary>
     public string? InactiveReason;
 
-    /// <summary>It counts in quorums; else it stands aside or is a newcomer, which proposes and keeps what it reads.</summary>
+    /// <summary>
+    /// Whether this member counts in quorums. Otherwise it is inactive or joining. A joining member proposes and keeps what it reads.
+    /// </summary>
     public bool Votes;
     public int Voters;
 
     // ---- The group, volatile
-    public SortedDictionary<ReplicaId, ulong> Linked = []; // directories of those that are there
+    public SortedDictionary<ReplicaId, ulong> Linked = []; // the directories of connected peers
     public GroupChange? Change;
     public string[]? Listed;         // keys for rescans of this epoch, sorted
     public long GroupCheckAt = Instant.Never;
     public long GroupCheckBackoff;
-    public long RescannedUntil;      // somebody changes the group
+    public long RescannedUntil;      // until then, another member is assumed to be changing the membership
     public bool RoundsSpent;         // some register has no ballot left in this epoch
     public bool LossLogged;
 
@@ -197,13 +201,13 @@ internal sealed class CasPaxosState
     // ---- Proposer, volatile
     public SortedDictionary<string, Proposer> Proposers = new(StringComparer.Ordinal);
     public SortedSet<Due> Timers = new(DueOrder.Instance);
-    public Queue<(Ticket Ticket, string Key)> OwnWrites = new(); // of whose durability a proposer waits to hear
+    public Queue<(Ticket Ticket, string Key)> OwnWrites = new(); // local writes that a proposer is waiting for
     public long QueuedBytes;
     public long LastToken;
 
     // ---- Collection, volatile
-    public SortedDictionary<string, long> Deleted = new(StringComparer.Ordinal); // registers without a value, and when each is due
-    public SortedSet<string> Ready = new(StringComparer.Ordinal);                // those that are
+    public SortedDictionary<string, long> Deleted = new(StringComparer.Ordinal); // registers without a value, with their collection times
+    public SortedSet<string> Ready = new(StringComparer.Ordinal);                // registers that are due for collection
     public Collection? Collecting;
     public long CollectPause;
     public long CollectAgainAt;

@@ -12,7 +12,8 @@ internal sealed record Epoch(long Number, ClusterConfiguration Configuration)
     private const byte Format = 1;
 
     /// <summary>
-    /// Why this configuration cannot follow; null when it can. Of two neighbours every majority of the one must meet every majority of the other (QuorumsMeet), and it does when they differ by one voter at most, a voter being a member with its directory.
+    /// Returns an error if a configuration cannot follow this one, and otherwise null. Majorities of adjacent epochs must intersect
+    /// (QuorumsMeet), so at most one voter, a (member, directory) pair, may differ.
     /// </summary>
     public string? ValidateSuccessor(ClusterConfiguration next)
     {
@@ -33,7 +34,7 @@ internal sealed record Epoch(long Number, ClusterConfiguration Configuration)
         return others > 1 ? "only one voter can change at a time" : null;
     }
 
-    /// <summary>Somebody with a directory has no vote yet and is catching up.</summary>
+    /// <summary>Whether a member has a directory but is still catching up and does not vote.</summary>
     public bool HasJoiningMember
     {
         get
@@ -58,7 +59,7 @@ internal sealed record Epoch(long Number, ClusterConfiguration Configuration)
         into.Sized(Configuration.Encode());
     }
 
-    /// <summary>Fails the reader, and is null, on what is no epoch.</summary>
+    /// <summary>Decodes an epoch. If it is malformed, fails the reader and returns null.</summary>
     public static Epoch? Read(ref ByteReader from)
     {
         byte format = from.Byte();
@@ -69,7 +70,9 @@ internal sealed record Epoch(long Number, ClusterConfiguration Configuration)
         return null;
     }
 
-    /// <summary>What the group's own register holds; null while it holds nothing: the formed list rules.</summary>
+    /// <summary>
+    /// Returns the epoch in the reserved register, or null if the register is empty and the bootstrap configuration applies.
+    /// </summary>
     public static Epoch? Of(RegisterState state)
     {
         if (!state.Live) return null;

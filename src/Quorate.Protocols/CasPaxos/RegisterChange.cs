@@ -65,7 +65,8 @@ public sealed record RegisterChange(ChangeKind Kind, string Key, Payload Value =
         var key = r.Sized();
         var value = r.Sized();
         if (!r.Ok || !r.AtEnd || kind is < ChangeKind.Read or > ChangeKind.DeleteIf || version < 0 || client >= FirstProposer) return null;
-        if (key.Length is 0 or > Limits.MaxRegisterKeyBytes || key[0] == 0 || value.Length > Limits.MaxRegisterBytes) return null; // from NUL on keys are the group's own
+        // Keys that start with NUL are reserved.
+        if (key.Length is 0 or > Limits.MaxRegisterKeyBytes || key[0] == 0 || value.Length > Limits.MaxRegisterBytes) return null;
         return new RegisterChange(kind, System.Text.Encoding.UTF8.GetString(key), Payload.Of(value.ToArray()), version, client, sequence);
     }
 }

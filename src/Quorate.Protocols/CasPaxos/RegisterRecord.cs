@@ -9,7 +9,7 @@ namespace Quorate.Protocols.CasPaxos;
 /// </summary>
 internal static class RegisterRecord
 {
-    /// <summary>The key under which <see cref="RegisterAges"/> stands.</summary>
+    /// <summary>The key of the <see cref="RegisterAges"/> record.</summary>
     public const string OwnKey = "";
 
     public static Payload Of(string key, in Acceptor acceptor)
@@ -35,7 +35,9 @@ internal static class RegisterRecord
         return Payload.Of(w.Written.ToArray());
     }
 
-    /// <summary>What a record says: of a register, of the ages, or that a register is gone (both null).</summary>
+    /// <summary>
+    /// Decodes a record and returns its key. It holds an acceptor state, the ages, or an erasure, for which both are null.
+    /// </summary>
     public static string Read(in Payload record, out Acceptor? acceptor, out RegisterAges? ages)
     {
         var r = new ByteReader(record.Span);
@@ -54,9 +56,9 @@ internal static class RegisterRecord
 /// from each proposer. Ages restart at 0 in each epoch, because ballots of earlier epochs are rejected anyway.
 /// </summary>
 /// <param name="Epoch">The epoch's number.</param>
-/// <param name="Age">Rises with each collection; stands in every Prepare and Accept.</param>
-/// <param name="Floor">No own ballot of a register without a record is at or below this round.</param>
-/// <param name="Min">By proposer, sorted: the age that its messages must have at least.</param>
+/// <param name="Age">This replica's age, which increases with each collection and is sent in every Prepare and Accept.</param>
+/// <param name="Floor">The round that every new local ballot must exceed, including for registers without a record.</param>
+/// <param name="Min">The minimum age accepted from each proposer, sorted by ID.</param>
 internal sealed record RegisterAges(long Epoch, long Age, long Floor, (ReplicaId Id, long Age)[] Min)
 {
     public static RegisterAges None { get; } = new(0, 0, 0, []);
@@ -68,7 +70,7 @@ internal sealed record RegisterAges(long Epoch, long Age, long Floor, (ReplicaId
         return 0;
     }
 
-    /// <summary>Never lowers any.</summary>
+    /// <summary>Returns a copy with the given minimum ages. No minimum is ever lowered.</summary>
     public RegisterAges WithLeast(IReadOnlyList<(ReplicaId Id, long Age)> ages)
     {
         var all = new SortedDictionary<ReplicaId, long>();

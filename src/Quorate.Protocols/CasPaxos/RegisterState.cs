@@ -4,9 +4,9 @@ namespace Quorate.Protocols.CasPaxos;
 /// The last decided change of one client. A proposer's anonymous changes use <see cref="RegisterChange.FirstProposer"/> plus its ID as the
 /// client.
 /// </summary>
-/// <param name="Client">Whose.</param>
-/// <param name="Sequence">Its number of the change.</param>
-/// <param name="Version">The number of the ballot in which it took effect; below 0: of the one in which it was refused.</param>
+/// <param name="Client">The client ID.</param>
+/// <param name="Sequence">The client's sequence number for the change.</param>
+/// <param name="Version">The number of the ballot in which the change took effect, or the negated number if it was refused.</param>
 internal readonly record struct ClientChange(ulong Client, long Sequence, long Version)
 {
     public bool Refused => Version < 0;
@@ -21,7 +21,7 @@ internal sealed class RegisterState
 {
     public const byte Format = 1;
 
-    /// <summary>No register: nothing was ever accepted, or what was is collected.</summary>
+    /// <summary>The state of a register that was never written or has been collected.</summary>
     public static RegisterState None { get; } = new(false, 0, 0, Payload.Empty, [], 0);
 
     public RegisterState(bool live, long version, long previous, Payload value, ClientChange[] clients, long forgotten)
@@ -29,21 +29,21 @@ internal sealed class RegisterState
         (Live, Version, Previous, Value, Clients, Forgotten) = (live, version, previous, value, clients, forgotten);
     }
 
-    /// <summary>It has a value; else it is deleted (a tombstone).</summary>
+    /// <summary>Whether the register has a value. Otherwise this state is a tombstone.</summary>
     public bool Live { get; }
 
     /// <summary>The number of the ballot in which this value was computed.</summary>
     public long Version { get; }
 
-    /// <summary>The version that it replaced; 0 for none.</summary>
+    /// <summary>The version that this one replaced, or 0.</summary>
     public long Previous { get; }
 
     public Payload Value { get; }
 
-    /// <summary>By client.</summary>
+    /// <summary>The last change of each client, sorted by client ID.</summary>
     public ClientChange[] Clients { get; }
 
-    /// <summary>The newest version whose client was forgotten, because others changed the register since.</summary>
+    /// <summary>The newest ballot whose entry was evicted from Clients because other clients changed the register.</summary>
     public long Forgotten { get; }
 
     public bool TryFind(ulong client, out ClientChange change)
@@ -65,7 +65,9 @@ internal sealed class RegisterState
         return new RegisterState(live, version, Version, live ? value : Payload.Empty, clients, forgotten);
     }
 
-    /// <summary>The same value, and that a change was refused: whoever is still trying it elsewhere must not make it any more.</summary>
+    /// <summary>
+    /// Returns a state with the same value that records a refused change, so that a concurrent attempt cannot apply it later.
+    /// </summary>
     public RegisterState Refuse(ulong client, long sequence, long ballot, int maxClients)
     {
         var clients = Remember(new ClientChange(client, sequence, -ballot), maxClients, out long forgotten);
@@ -112,7 +114,9 @@ internal sealed class RegisterState
         return Payload.Of(w.Written.ToArray());
     }
 
-    /// <summary>Empty bytes are no register. The checksum was verified on the way in: bytes that are no state break an invariant.</summary>
+    /// <summary>
+    /// Decodes a state. An empty payload means no register. The checksum was already verified, so malformed bytes violate an invariant.
+    /// </summary>
     public static RegisterState Decode(in Payload payload)
     {
         if (payload.Length == 0) return None;

@@ -13,7 +13,7 @@ internal static class Logarithm
         2000,
     ];
 
-    /// <summary>1000 · log10(n), within one part in fifty above 100, and never falling; 0 for whatever is below 2.</summary>
+    /// <summary>Returns 1000 · log10(n), or 0 if n is below 2. The result never decreases with n and is accurate to 2% above 100.</summary>
     public static int Log10(int n)
     {
         int whole = 0;

@@ -24,14 +24,14 @@ internal readonly record struct PeerId(ulong Value) : IComparable<PeerId>
 internal readonly record struct Incarnation(uint Start, uint Counter) : IComparable<Incarnation>
 {
     /// <summary>
-    /// Nobody speaks so often between two messages. A larger step is a damaged or forged number, and at the top no refutation is possible
-    /// any more (rule 13).
+    /// The largest plausible increase between two messages. A larger one is corrupt or forged, and the maximum value could never be refuted
+    /// (rule 13).
     /// </summary>
     public const uint MaxStep = 1 << 20;
 
     public Incarnation Next => new(Start, Counter + 1);
 
-    /// <summary>Whether a peer that was at <paramref name="known"/> can have come here.</summary>
+    /// <summary>Returns whether a peer could plausibly have advanced from <paramref name="known"/> to this incarnation.</summary>
     public bool CanFollow(Incarnation known) =>
         Start <= known.Start ? Start < known.Start || Counter <= known.Counter || Counter - known.Counter <= MaxStep
             : Start - known.Start <= MaxStep && Counter <= MaxStep;
@@ -51,13 +51,13 @@ internal enum PeerState : byte
 {
     Alive = 1,
 
-    /// <summary>It did not answer; it may refute that.</summary>
+    /// <summary>The peer did not reply to a probe. It can still refute the suspicion.</summary>
     Suspect,
 
-    /// <summary>It did not refute in time.</summary>
+    /// <summary>The peer did not refute a suspicion in time.</summary>
     Dead,
 
-    /// <summary>It said so itself.</summary>
+    /// <summary>The peer announced its departure.</summary>
     Left,
 }
 
@@ -69,19 +69,19 @@ internal enum PeerKind : byte
 }
 
 /// <summary>The metadata that a peer publishes about itself. Other peers never change it.</summary>
-/// <param name="Kind">Member or client.</param>
-/// <param name="Address">A member's, for clients; a client's as its member sees it.</param>
-/// <param name="Version">Of its software.</param>
-/// <param name="Labels">zone=a, and whatever else is said of where it stands.</param>
-/// <param name="Load">0 to 255. A change of the load alone waits for its turn (rule 14).</param>
-/// <param name="Name">For people.</param>
+/// <param name="Kind">Whether the peer is a member or a client.</param>
+/// <param name="Address">A member's address for clients, or a client's address as seen by its member.</param>
+/// <param name="Version">The peer's software version.</param>
+/// <param name="Labels">Labels that describe the peer's location, such as zone=a.</param>
+/// <param name="Load">The load, from 0 to 255. Updates that change only the load are rate-limited (rule 14).</param>
+/// <param name="Name">A human-readable name.</param>
 internal sealed record PeerProperties(
     PeerKind Kind, string Address, string Version = "", string Labels = "", byte Load = 0, string Name = "")
 {
-    /// <summary>UTF-8 bytes of each text.</summary>
+    /// <summary>The maximum size of each string in UTF-8 bytes.</summary>
     public const int MaxTextBytes = 255;
 
-    /// <summary>The text, or as much of its beginning as fits.</summary>
+    /// <summary>Truncates a string to the maximum size.</summary>
     public static string Fit(string text)
     {
         int length = Math.Min(text.Length, MaxTextBytes); // a character has at least one byte; this bounds the loop
@@ -89,7 +89,7 @@ internal sealed record PeerProperties(
         return length < text.Length && char.IsHighSurrogate(text[length - 1]) ? text[..(length - 1)] : text[..length];
     }
 
-    /// <summary>Refuses what does not fit into a message.</summary>
+    /// <summary>Throws if a string is too long for a message.</summary>
     public void Check()
     {
         Check(Address, "address");

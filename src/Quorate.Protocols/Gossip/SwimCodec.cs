@@ -166,7 +166,7 @@ internal static class SwimCodec
 
     private static string ReadText(ref ByteReader r) => Encoding.UTF8.GetString(r.Bytes(r.Byte()));
 
-    /// <summary>They come in the order of the ids, each once: the receiver walks along its own table.</summary>
+    /// <summary>Reads summaries, which must be strictly ascending by ID because the receiver merges them with its table.</summary>
     private static PeerSummary[] ReadSummaries(ref ByteReader r)
     {
         var holdings = new PeerSummary[r.Count(SummaryBytes)];

@@ -6,12 +6,12 @@ namespace Quorate.Protocols.Gossip;
 /// </summary>
 internal sealed partial class SwimCore
 {
-    /// <summary>A client is connected here, or says something new about itself.</summary>
-    /// <param name="now">When.</param>
-    /// <param name="client">The number that it drew when it started.</param>
-    /// <param name="connection">How many connections it has had with this one.</param>
-    /// <param name="properties">What it says of itself.</param>
-    /// <param name="outbox">Of this step.</param>
+    /// <summary>Reports that a client connected to this member or changed its properties.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="client">The random ID that the client chose at startup.</param>
+    /// <param name="connection">The client's connection count, including this connection.</param>
+    /// <param name="properties">The properties that the client publishes.</param>
+    /// <param name="outbox">Receives the output of this step.</param>
     public void Connect(Instant now, PeerId client, uint connection, PeerProperties properties, SwimOutbox outbox)
     {
         properties.Check();
@@ -20,7 +20,7 @@ internal sealed partial class SwimCore
         if (client == S.Self || S.Leaving || known is { Owner.IsNone: false } && known.Owner == client) return;
         if (known is null && S.Peers.Count >= _options.MaxPeers) return;
         if (known is { IsConnected: true } && known.Incarnation.Start == connection && known.Properties == properties) return;
-        if (known is not null && known.Incarnation.Start > connection) return; // it has gone elsewhere since
+        if (known is not null && known.Incarnation.Start > connection) return; // the client has since reconnected
         var incarnation = known?.Incarnation.Start == connection ? known.Incarnation.Next : new Incarnation(connection, 0);
         if (known is null) S.Peers.Insert(~S.IndexOf(client), known = new SwimPeer(client));
         known.IsConnected = true;
@@ -55,7 +55,7 @@ internal sealed partial class SwimCore
                     MarkAlive(known, new Rumor(known.Id, PeerState.Alive, rumor.Incarnation.Next, S.Self, known.Properties));
                 return true;
             }
-            known.IsConnected = rumor.Incarnation == known.Incarnation; // else it is connected elsewhere by now
+            known.IsConnected = rumor.Incarnation == known.Incarnation; // otherwise the client has connected elsewhere
             return false;
         }
         bool isStranger = rumor.State == PeerState.Alive && rumor.By == S.Self && known is not { IsLive: true };
@@ -66,7 +66,7 @@ internal sealed partial class SwimCore
         return true;
     }
 
-    /// <summary>Its member is gone, or began anew: the client has to come back elsewhere.</summary>
+    /// <summary>Suspects the clients of a member that failed, left or restarted, because they must reconnect.</summary>
     private void LoseClientsOf(PeerId member)
     {
         Mutants.Swap(Mutant.SwimClientOutlivesMember, ref member, PeerId.None);
@@ -78,7 +78,9 @@ internal sealed partial class SwimCore
         }
     }
 
-    /// <summary>Its member saw the connection break. Where the member itself is gone, its clients may find out much later.</summary>
+    /// <summary>
+    /// Returns how long a client has to reconnect. It gets longer if its member failed, because it may notice that much later.
+    /// </summary>
     private long ReconnectTimeout(SwimPeer client, PeerId accuser) =>
         accuser == client.Owner ? _options.ShortestSuspicionMicros(S.Participants) : _options.MoveMicros;
 }

@@ -3,7 +3,7 @@ namespace Quorate.Protocols.Gossip;
 /// <summary>Probes one peer at a time (rules 4, 6, 9, 11).</summary>
 internal sealed partial class SwimCore
 {
-    private readonly List<PeerId> _sample = []; // of one draw; empty between steps
+    private readonly List<PeerId> _sample = []; // scratch list for random sampling
 
     private void AdvanceProbe()
     {
@@ -50,7 +50,7 @@ internal sealed partial class SwimCore
         return PeerId.None;
     }
 
-    /// <summary>A newcomer gets a random place, so that everybody is probed within two rounds.</summary>
+    /// <summary>Inserts a new peer at a random position in the round, so that every peer is probed within two rounds.</summary>
     private void EnterRound(PeerId id)
     {
         int at = (int)S.Rng.Below(S.Round.Count + 1);

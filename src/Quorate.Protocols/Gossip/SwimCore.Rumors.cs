@@ -6,12 +6,12 @@ internal sealed partial class SwimCore
     private static readonly Comparison<SwimPeer> s_freshFirst =
         (a, b) => a.Sends != b.Sends ? a.Sends.CompareTo(b.Sends) : b.Order.CompareTo(a.Order);
 
-    private readonly List<Rumor> _piggyback = []; // of one message; empty between steps
+    private readonly List<Rumor> _piggyback = []; // scratch list for the rumors of one message
 
-    /// <summary>How often each peer sends a rumour: enough that all but certainly everybody hears it.</summary>
+    /// <summary>How many times each peer sends a rumor, which is enough to reach all peers with high probability.</summary>
     private int MaxSends => _options.RetransmitFactor * ((Logarithm.Log10(S.Participants + 1) + 999) / 1000);
 
-    /// <summary>The row has news: they take the place of the older ones about that peer (rule 16).</summary>
+    /// <summary>Starts disseminating a peer's current state, replacing any older rumor about it (rule 16).</summary>
     private void Spread(SwimPeer peer, PeerId by)
     {
         peer.By = by;

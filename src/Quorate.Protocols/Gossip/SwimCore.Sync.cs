@@ -3,7 +3,7 @@ namespace Quorate.Protocols.Gossip;
 /// <summary>Compares whole tables periodically to repair missed rumors and to heal partitions (rule 17).</summary>
 internal sealed partial class SwimCore
 {
-    /// <summary>Rows that one message brings; the next comparison brings more.</summary>
+    /// <summary>The maximum number of rows in one message. Later comparisons transfer the rest.</summary>
     public const int MaxRows = 500;
 
     private void Sync()
@@ -14,8 +14,8 @@ internal sealed partial class SwimCore
         bool alone = _sample.Count == 0;
         if (Sample(_sample, 1) == 1) RequestSync(_sample[0]);
 
-        // And one of those that are lost: after a partition nobody else would look for the other side. A seed that left may be back, and
-        // whoever was apart meanwhile has nobody else to ask.
+        // Also contact one lost peer, or a partition would never heal. Seeds that left are included: they may have returned, and an
+        // isolated peer has no other contact.
         _sample.Clear();
         foreach (var peer in S.Peers)
             if (peer.State == PeerState.Dead && (peer.Owner == peer.Id || peer.Owner.IsNone)) _sample.Add(peer.Id);
@@ -26,11 +26,13 @@ internal sealed partial class SwimCore
         S.SyncAt = S.Now + S.Rng.Between(pause * 3 / 4, pause * 5 / 4);
     }
 
-    /// <summary>Whoever asks introduces itself: the other one may never have heard of it.</summary>
+    /// <summary>Starts a table comparison. The request introduces this peer, which the receiver may not know.</summary>
     private void RequestSync(PeerId of) =>
         Send(new SyncAsk(S.Self, of, TableFingerprint()) { Rumors = Piggyback(of, introduces: true) });
 
-    /// <summary>Of who is there, and by which word. Ends are forgotten at different times, so they are not in it.</summary>
+    /// <summary>
+    /// Hashes the live peers and their incarnations. Tombstones are excluded because peers forget them at different times.
+    /// </summary>
     private ulong TableFingerprint()
     {
         var print = new Fingerprint();
@@ -47,7 +49,7 @@ internal sealed partial class SwimCore
         Send(new SyncDigest(S.Self, message.From, holdings) { Rumors = Piggyback(message.From) });
     }
 
-    /// <summary>A suspicion is no part of it: it travels by rumours alone.</summary>
+    /// <summary>Summarizes a row. A suspect is reported as alive, because suspicions spread only as rumors.</summary>
     private static PeerSummary SummaryOf(SwimPeer peer) =>
         peer.IsLive ? new PeerSummary(peer.Id, PeerState.Alive, peer.PropertiesIncarnation)
             : new PeerSummary(peer.Id, peer.State, peer.Incarnation);
@@ -61,7 +63,7 @@ internal sealed partial class SwimCore
         var rows = new List<Rumor>();
         var wanted = new List<PeerId>();
         int mine = 0;
-        foreach (var theirs in message.Holdings) // both are in the order of the ids
+        foreach (var theirs in message.Holdings) // both lists are sorted by ID
         {
             while (mine < S.Peers.Count && S.Peers[mine].Id.CompareTo(theirs.Id) < 0) Offer(S.Peers[mine++], rows);
             if (mine < S.Peers.Count && S.Peers[mine].Id == theirs.Id) Compare(S.Peers[mine++], theirs, message.From, rows, wanted);
@@ -73,7 +75,9 @@ internal sealed partial class SwimCore
         if (rows.Count + wanted.Count > 0) Send(new SyncRows(S.Self, message.From, rows, wanted));
     }
 
-    /// <summary>An end that the other one does not know, or has forgotten, is nothing to it (rule 10).</summary>
+    /// <summary>
+    /// Offers a row that the other peer lacks, unless it is a tombstone, which that peer may already have forgotten (rule 10).
+    /// </summary>
     private static void Offer(SwimPeer peer, List<Rumor> rows)
     {
         if (peer.IsLive) rows.Add(RowOf(peer));

@@ -6,13 +6,13 @@ internal sealed partial class SwimCore
     private void OnRumor(in Rumor rumor)
     {
         if (rumor.Id == S.Self) OnRumorAboutSelf(rumor);
-        else if (AnswerForClient(rumor)) return; // by this member, for its client
+        else if (AnswerForClient(rumor)) return; // handled on behalf of a local client
         else if (rumor.State == PeerState.Alive) OnAlive(rumor);
         else if (rumor.State == PeerState.Suspect) OnSuspect(rumor);
         else OnDeadOrLeft(rumor);
     }
 
-    /// <summary>Somebody believes an end of it, or remembers a life that it forgot: it speaks above that (rule 3).</summary>
+    /// <summary>Refutes a rumor that this peer is suspect or gone, or has an incarnation that it does not remember (rule 3).</summary>
     private void OnRumorAboutSelf(in Rumor rumor)
     {
         var own = S.Own.Incarnation;
@@ -60,7 +60,7 @@ internal sealed partial class SwimCore
         RaiseEvent(peer);
     }
 
-    /// <summary>What it says of itself.</summary>
+    /// <summary>Updates a peer's properties and owner, and adjusts the set of participants.</summary>
     private void UpdateProperties(SwimPeer peer, in Rumor word, bool tookPart)
     {
         (peer.PropertiesIncarnation, peer.Properties, peer.Owner) = (word.Incarnation, word.Properties, word.By);
@@ -69,7 +69,9 @@ internal sealed partial class SwimCore
         if (!tookPart) EnterRound(peer.Id);
     }
 
-    /// <summary>An accusation of that very word may have come before it: then its properties are news all the same.</summary>
+    /// <summary>
+    /// Returns whether an alive rumor is outdated. Its properties may still be new if an accusation overtook it, and are then applied.
+    /// </summary>
     private bool IsStaleRumor(SwimPeer peer, in Rumor rumor)
     {
         bool old = rumor.Incarnation <= peer.Incarnation;
@@ -84,7 +86,7 @@ internal sealed partial class SwimCore
 
     private void OnSuspect(in Rumor rumor)
     {
-        // Of an unknown one there is nothing to doubt, and against an end a suspicion says nothing.
+        // Ignore a suspicion about a peer that is unknown, dead or departed.
         if (S.Find(rumor.Id) is not { IsLive: true } peer) return;
         if (rumor.Incarnation < peer.Incarnation || !IsPlausible(rumor, peer.Incarnation)) return;
         if (peer.State == PeerState.Suspect && rumor.Incarnation == peer.Incarnation)
@@ -102,7 +104,7 @@ internal sealed partial class SwimCore
         RaiseEvent(peer);
     }
 
-    /// <summary>Each of the first independent accusers shortens the suspicion, and everybody hears of each (rule 7).</summary>
+    /// <summary>Counts an independent accuser. Each of the first few shortens the suspicion and is disseminated (rule 7).</summary>
     private void Confirm(SwimPeer peer, PeerId by)
     {
         bool counts = peer.IsParticipant && !peer.Accusers.Contains(by);
@@ -119,7 +121,7 @@ internal sealed partial class SwimCore
         if (!IsPlausible(rumor, peer?.Incarnation)) return;
         if (peer is null)
         {
-            // It is remembered all the same: an old word that it lives may be on its way (rule 10).
+            // Keep a tombstone even for an unknown peer, because a stale alive rumor may still be in flight (rule 10).
             peer = new SwimPeer(rumor.Id);
             S.Peers.Insert(~S.IndexOf(rumor.Id), peer);
         }
@@ -139,7 +141,7 @@ internal sealed partial class SwimCore
         if (tookPart) LoseClientsOf(peer.Id);
     }
 
-    /// <summary>A number that nobody can have reached is damaged or forged, and could never be refuted (rule 13).</summary>
+    /// <summary>Rejects an implausibly high incarnation, which is corrupt or forged and might never be refuted (rule 13).</summary>
     private bool IsPlausible(in Rumor rumor, Incarnation? known)
     {
         bool plausible = rumor.Incarnation.CanFollow(known ?? new Incarnation(rumor.Incarnation.Start, 0));
@@ -152,7 +154,9 @@ internal sealed partial class SwimCore
 
     // ---- Time
 
-    /// <summary>Where fewer could confirm it, nobody waits for them: the suspicion is short from the beginning (rule 7).</summary>
+    /// <summary>
+    /// The number of confirmations to wait for. It is 0 if there are too few peers, so the suspicion starts short (rule 7).
+    /// </summary>
     private int Confirmations
     {
         get
@@ -163,7 +167,9 @@ internal sealed partial class SwimCore
         }
     }
 
-    /// <summary>From the longest to the shortest, by the logarithm of the confirmations.</summary>
+    /// <summary>
+    /// Returns the suspicion timeout, which falls logarithmically from the longest to the shortest as confirmations arrive.
+    /// </summary>
     private long SuspicionMicros(int confirmed)
     {
         long min = _options.ShortestSuspicionMicros(S.Participants);

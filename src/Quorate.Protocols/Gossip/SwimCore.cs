@@ -1,11 +1,11 @@
 namespace Quorate.Protocols.Gossip;
 
 /// <summary>The parameters with which a peer starts.</summary>
-/// <param name="Self">Who it is.</param>
-/// <param name="Start">Larger than at any start before (rule 1).</param>
-/// <param name="Properties">What it says about itself.</param>
-/// <param name="Seeds">Whom it asks about the others, now and whenever it lost one of them.</param>
-/// <param name="Seed">Of all its chance.</param>
+/// <param name="Self">This peer's ID.</param>
+/// <param name="Start">The start number, which must exceed that of every earlier start (rule 1).</param>
+/// <param name="Properties">The properties that this peer publishes.</param>
+/// <param name="Seeds">The peers to contact at startup and after losing them.</param>
+/// <param name="Seed">The seed of the random number generator.</param>
 internal sealed record SwimStartOptions(PeerId Self, uint Start, PeerProperties Properties, IReadOnlyList<PeerId> Seeds, ulong Seed);
 
 /// <summary>
@@ -17,16 +17,18 @@ internal sealed partial class SwimCore
     private readonly SwimOptions _options;
     private readonly SwimShadow _shadow = new();
     private readonly SwimState S = new();
-    private SwimOutbox _out = null!; // of the step under way
+    private SwimOutbox _out = null!; // the outbox of the current step
 
     public SwimCore(SwimOptions options) => _options = options;
 
     public SwimOptions Options => _options;
 
-    /// <summary>For invariants, tests and the simulator: to be read, never written.</summary>
+    /// <summary>The state, for invariants, tests and the simulator. Callers must not modify it.</summary>
     public SwimState State => S;
 
-    /// <summary>The own one. Its start may have been raised: the host keeps the highest, and begins its next life above it.</summary>
+    /// <summary>
+    /// This peer's incarnation. Its start number may have been raised, so the host must keep the highest and restart above it.
+    /// </summary>
     public Incarnation Incarnation => S.Own.Incarnation;
 
     /// <summary>Whether the departure has been announced, so that the process can exit.</summary>
@@ -78,7 +80,7 @@ internal sealed partial class SwimCore
         }
     }
 
-    /// <summary>A message to that peer could not even be sent.</summary>
+    /// <summary>Reports that a message to a peer could not be sent.</summary>
     public void Unsent(Instant now, PeerId to, SwimOutbox outbox)
     {
         Enter(now, outbox);
@@ -90,7 +92,7 @@ internal sealed partial class SwimCore
             return;
         }
 #endif
-        ProbeIndirectly(probe); // no answer will come, and it says nothing about this peer's own health (rule 6)
+        ProbeIndirectly(probe); // no reply will come, and the failure says nothing about local health (rule 6)
     }
 
     /// <summary>Reports that the link to a peer broke. That peer is probed next.</summary>
@@ -118,7 +120,7 @@ internal sealed partial class SwimCore
         if (S.Own.Properties! with { Load = properties.Load } != properties) AnnounceSelf(S.Own.Incarnation.Next, properties);
         else
         {
-            // Loads change all the time, and each change would go to everybody (rule 14).
+            // The load changes constantly and every update reaches all peers, so updates are rate-limited (rule 14).
             bool news = properties.Load != S.Own.Properties!.Load;
             S.Waiting = news ? properties : null;
             S.LoadAt = news ? S.AnnouncedAt + _options.LoadMicros * S.Participants : Instant.Never;
@@ -151,7 +153,7 @@ internal sealed partial class SwimCore
         if (S.Now >= S.LeaveBy) StopAnnouncingLeave();
     }
 
-    /// <summary>Monotone micros of the next deadline.</summary>
+    /// <summary>The monotonic time of the next deadline, in microseconds.</summary>
     public long NextWake
     {
         get
@@ -162,12 +164,12 @@ internal sealed partial class SwimCore
             if (S.IndirectProbes.Count > 0) earliest = Math.Min(earliest, S.IndirectProbes[0].NackAt);
             if (earliest == Instant.Never) return Instant.Never;
 
-            // A gap counts only so much, so a farther deadline needs a look in between.
+            // A gap between inputs counts only up to a limit, so a later deadline needs an intermediate wake-up.
             return S.LastMicros + Math.Clamp(earliest - S.Now, 0, _options.MaxCountedGapMicros * 3 / 4);
         }
     }
 
-    // ---- What every input goes through
+    // ---- Common input handling
 
     private void Enter(Instant now, SwimOutbox outbox)
     {
@@ -191,7 +193,7 @@ internal sealed partial class SwimCore
         Spread(S.Own, S.Self);
     }
 
-    /// <summary>Nobody takes its word any more; the others will find out.</summary>
+    /// <summary>Stops announcing the departure after its timeout. The other peers will detect it by probing.</summary>
     private void StopAnnouncingLeave()
     {
         S.LeaveBy = Instant.Never;

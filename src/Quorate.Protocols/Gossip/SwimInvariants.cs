@@ -24,7 +24,7 @@ internal static class SwimInvariants
         (shadow.Leaving, shadow.Own) = (s.Leaving, s.Own.Incarnation);
     }
 
-    /// <summary>M2 and M5: at one incarnation a row goes from alive to suspect to dead to left and never back.</summary>
+    /// <summary>M2 and M5: within one incarnation, a row only moves from alive to suspect to dead to left.</summary>
     private static void CheckOrder(SwimState s, SwimShadow shadow)
     {
         int was = 0, here = 0;
@@ -45,7 +45,7 @@ internal static class SwimInvariants
         foreach (var peer in s.Peers) shadow.Rows.Add((peer.Id, peer.State, peer.Incarnation));
     }
 
-    /// <summary>M7: one rumour a peer, and each has an end.</summary>
+    /// <summary>M7: there is at most one rumor per peer, and each is sent a bounded number of times.</summary>
     private static void CheckRumors(SwimCore core, SwimState s, SwimShadow shadow)
     {
         int max = core.Options.RetransmitFactor * ((Logarithm.Log10(shadow.MaxParticipants + 1) + 999) / 1000);

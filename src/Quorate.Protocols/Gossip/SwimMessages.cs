@@ -1,17 +1,17 @@
 namespace Quorate.Protocols.Gossip;
 
 /// <summary>An update about one peer.</summary>
-/// <param name="Id">About whom.</param>
-/// <param name="State">What is said.</param>
-/// <param name="Incarnation">Up to which of its own words that holds.</param>
-/// <param name="By">Who says so: its own word, a suspicion's accuser, who declared it dead.</param>
-/// <param name="Properties">With <see cref="PeerState.Alive"/>, and with nothing else.</param>
+/// <param name="Id">The peer that the rumor is about.</param>
+/// <param name="State">The reported state.</param>
+/// <param name="Incarnation">The incarnation that the state applies to.</param>
+/// <param name="By">The originator: the peer itself or its member, an accuser, or the peer that declared it dead.</param>
+/// <param name="Properties">The peer's properties. They are set only for <see cref="PeerState.Alive"/>.</param>
 internal readonly record struct Rumor(PeerId Id, PeerState State, Incarnation Incarnation, PeerId By, PeerProperties? Properties = null);
 
 /// <summary>A summary of one row of the peer table.</summary>
-/// <param name="Id">Who.</param>
+/// <param name="Id">The peer's ID.</param>
 /// <param name="State">Alive (or suspect), dead or left.</param>
-/// <param name="Incarnation">Of its newest properties; of its end, when it is gone.</param>
+/// <param name="Incarnation">The incarnation of its newest properties, or the one in which it died or left.</param>
 internal readonly record struct PeerSummary(PeerId Id, PeerState State, Incarnation Incarnation);
 
 /// <summary>

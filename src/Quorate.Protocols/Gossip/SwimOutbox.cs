@@ -9,7 +9,7 @@ internal sealed class SwimOutbox
     public List<SwimMessage> Messages { get; } = [];
     public List<PeerEvent> Events { get; } = [];
 
-    /// <summary>For the trace and the operator.</summary>
+    /// <summary>Diagnostic events for traces and operators.</summary>
     public List<SwimDiagnostic> Diagnostics { get; } = [];
 
     public void Clear()
@@ -23,16 +23,16 @@ internal sealed class SwimOutbox
 /// <summary>The kind of a <see cref="SwimDiagnostic"/>.</summary>
 internal enum SwimDiagnosticKind : byte
 {
-    /// <summary>It was accused and raised its incarnation.</summary>
+    /// <summary>This peer refuted an accusation by raising its incarnation.</summary>
     Refuted = 1,
 
-    /// <summary>A probe found nobody.</summary>
+    /// <summary>A probe received no reply.</summary>
     ProbeFailed,
 
-    /// <summary>An incarnation that cannot be true was refused.</summary>
+    /// <summary>An implausible incarnation was rejected.</summary>
     Implausible,
 
-    /// <summary>A message for somebody else came here.</summary>
+    /// <summary>A message addressed to another peer was received.</summary>
     Misdirected,
 }
 

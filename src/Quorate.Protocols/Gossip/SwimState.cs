@@ -7,58 +7,58 @@ internal sealed class SwimPeer(PeerId id)
     public PeerState State { get; set; }
     public Incarnation Incarnation { get; set; }
 
-    /// <summary>Null: only its end was heard of.</summary>
+    /// <summary>The peer's properties, or null if only its death or departure is known.</summary>
     public PeerProperties? Properties { get; set; }
 
     /// <summary>The incarnation that <see cref="Properties"/> came with. An accusation may know a later one.</summary>
     public Incarnation PropertiesIncarnation { get; set; }
 
-    /// <summary>Who said the newest word.</summary>
+    /// <summary>The originator of the newest rumor.</summary>
     public PeerId By { get; set; }
 
-    /// <summary>Who speaks for it: itself, or the member that a client is connected to (rule 18). None: only its end is known.</summary>
+    /// <summary>The peer itself, or the member that a client is connected to (rule 18). It is None if only a tombstone is known.</summary>
     public PeerId Owner { get; set; }
 
-    /// <summary>It is a client that is connected here.</summary>
+    /// <summary>Whether the peer is a client connected to this member.</summary>
     public bool IsConnected { get; set; }
 
-    /// <summary>How often the rumour was sent.</summary>
+    /// <summary>How many times the rumor has been sent.</summary>
     public int Sends { get; set; }
 
-    /// <summary>Whether the rumour is still sent.</summary>
+    /// <summary>Whether the rumor is still being disseminated.</summary>
     public bool Hot { get; set; }
 
-    /// <summary>Orders the rumours: a later one goes first among equals.</summary>
+    /// <summary>The rumor's sequence number. Of rumors sent equally often, the newest goes first.</summary>
     public long Order { get; set; }
 
     public long SuspectedAt { get; set; }
 
-    /// <summary>When a suspicion becomes a death, or when a dead one is forgotten.</summary>
+    /// <summary>The time at which a suspect is declared dead or a tombstone is removed.</summary>
     public long Deadline { get; set; } = Instant.Never;
 
-    /// <summary>Who suspects it: the first one, and then whoever confirmed it independently.</summary>
+    /// <summary>The first accuser, followed by the peers that confirmed the suspicion independently.</summary>
     public List<PeerId> Accusers { get; } = [];
 
     public bool IsLive => State is PeerState.Alive or PeerState.Suspect;
 
-    /// <summary>It answers probes, and passes rumours on.</summary>
+    /// <summary>Whether the peer answers probes and forwards rumors.</summary>
     public bool IsParticipant => IsLive && Owner == Id;
 }
 
 /// <summary>The probe in progress. At most one runs at a time.</summary>
-/// <param name="Target">Who is asked.</param>
-/// <param name="Number">What the answer names.</param>
+/// <param name="Target">The probed peer.</param>
+/// <param name="Number">The number that the reply must carry.</param>
 internal readonly record struct Probe(PeerId Target, uint Number)
 {
     public bool Answered { get; init; }
 
-    /// <summary>When others are asked to try; Never: they were.</summary>
+    /// <summary>The time at which indirect probes start, or Never if they have started.</summary>
     public long AskOthersAt { get; init; }
 
-    /// <summary>When it has failed, if nobody answered: with the next probe, or before.</summary>
+    /// <summary>The time at which an unanswered probe fails. It is no later than the start of the next probe.</summary>
     public long EndsAt { get; init; }
 
-    /// <summary>Helpers of which nothing was heard yet.</summary>
+    /// <summary>The number of intermediaries that have not replied yet.</summary>
     public int Silent { get; init; }
 
     public bool HadHelpers { get; init; }
@@ -71,31 +71,31 @@ internal readonly record struct IndirectProbe(uint Number, PeerId For, uint Thei
 internal sealed class SwimState
 {
     public PeerId Self;
-    public SwimPeer Own = null!; // its own row of the table, once it started
+    public SwimPeer Own = null!; // this peer's row, set by Start
     public Prng Rng;
 
-    /// <summary>Monotone micros without what the process slept.</summary>
+    /// <summary>The monotonic time in microseconds, excluding long process pauses.</summary>
     public long Now;
 
     public long LastMicros;
 
-    /// <summary>Everybody, by id.</summary>
+    /// <summary>All known peers, sorted by ID.</summary>
     public List<SwimPeer> Peers = [];
 
-    /// <summary>Who takes part, the own row among them.</summary>
+    /// <summary>The number of participants, including this peer.</summary>
     public int Participants;
 
-    /// <summary>The first deadline of a row, or earlier.</summary>
+    /// <summary>A lower bound on the earliest deadline of any row.</summary>
     public long PeerAt = Instant.Never;
 
-    /// <summary>Whom to find first, and again after everybody was lost.</summary>
+    /// <summary>The peers to contact at startup and after losing them.</summary>
     public PeerId[] Seeds = [];
 
-    /// <summary>Whom to probe, in this order, and then in another one.</summary>
+    /// <summary>The probe order, which is reshuffled after each round.</summary>
     public List<PeerId> Round = [];
     public int NextOfRound;
 
-    /// <summary>Others believe that they are gone: they are probed first (rule 11).</summary>
+    /// <summary>Peers that are reported to be gone and are probed first (rule 11).</summary>
     public List<PeerSummary> Doubted = [];
 
     public Probe? Probe;
@@ -103,7 +103,7 @@ internal sealed class SwimState
     public long ProbeAt = Instant.Never;
     public List<IndirectProbe> IndirectProbes = [];
 
-    /// <summary>0: well. Each point makes its probes slower (rule 9).</summary>
+    /// <summary>The local health score, where 0 is healthy. Each point slows this peer's probes (rule 9).</summary>
     public int Health;
 
     public List<SwimPeer> Hot = [];
@@ -113,7 +113,7 @@ internal sealed class SwimState
 
     public long SyncAt = Instant.Never;
 
-    /// <summary>A new load waits for its turn.</summary>
+    /// <summary>Properties with a new load that the rate limit is holding back.</summary>
     public PeerProperties? Waiting;
     public long LoadAt = Instant.Never;
     public long AnnouncedAt;
@@ -127,7 +127,7 @@ internal sealed class SwimState
         return at >= 0 ? Peers[at] : null;
     }
 
-    /// <summary>Where it stands; less than 0: the complement of where it belongs.</summary>
+    /// <summary>Returns a peer's index, or the bitwise complement of its insertion point.</summary>
     public int IndexOf(PeerId id)
     {
         int low = 0, high = Peers.Count - 1;

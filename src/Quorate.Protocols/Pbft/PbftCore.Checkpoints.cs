@@ -123,7 +123,7 @@ internal sealed partial class PbftCore
         {
             if (e.Number <= S.Electorates[^1].Number) continue;
             S.Electorates.Add(e);
-            // these votes were counted against the previous electorate
+            // These votes were counted against the previous electorate.
             while (S.Checkpoints.Count > 0 && S.Checkpoints.Last().Key is var voted && voted > e.Above) S.Checkpoints.Remove(voted);
         }
         if (TakesOver(proof)) S.Handovers.Add(proof);

@@ -39,7 +39,7 @@ internal sealed partial class PbftCore
         if (S.Active)
         {
             wants |= passedOver;
-            // the primary is silent or has left its view
+            // The primary is silent or has left its view.
             wants |= !S.IsPrimary && (S.CountedNow - Math.Max(S.ViewSince, S.Peer(S.Primary)?.LastContact ?? 0) >= timeout || S.Peer(S.Primary)?.LastStatus?.View > S.View);
             wants |= _options.MonitorsPrimary && !S.IsPrimary && S.Pace.IsSlow;
             wants |= FillsTooSlowly(timeout);

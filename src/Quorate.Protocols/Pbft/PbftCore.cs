@@ -94,7 +94,7 @@ internal sealed partial class PbftCore : IProtocolCore
     {
         bool serves = S.InactiveReason is null && S.VoterIndex >= 0 && !S.StateLost;
         long until = !serves ? 0 : S.Electorate.Voters.Length == 1 ? Instant.Never : S.MayServeUntil;
-        // each Byzantine member may delay a request during its turn as primary
+        // MayBeHeldBack: each Byzantine member may delay a request during its turn as primary.
         return new ReplicaStatus(Role.Peer, 0, serves && S.Active ? S.Primary.Id : ReplicaId.None, serves ? MayPropose() : 0, until, S.Executed, Math.Max(S.Executed, ProvenCommit()), 0, S.Mark.Count, S.Mark.Count == 0 ? 0 : S.Mark[^1].Index, OrdersRequests: true, MayBeHeldBack: Byzantine.Faults(S.Electorate.Voters.Length) * MaxTimeoutFactor * S.Timeout);
     }
 

@@ -7,7 +7,7 @@ namespace Quorate.Protocols.Totem;
 /// </summary>
 internal sealed class AgreedCore : IProtocolCore
 {
-    /// <summary>Applied deliveries are forgotten by so many bytes, or entries.</summary>
+    /// <summary>Applied deliveries are discarded once this many bytes or entries have accumulated.</summary>
     private const int ForgetBytes = 1024 * 1024, ForgetEntries = 16_384;
 
     private readonly TotemOptions _options;
@@ -36,10 +36,10 @@ internal sealed class AgreedCore : IProtocolCore
         Ring = other.Ring.Fork();
     }
 
-    /// <summary>To be read, never written.</summary>
+    /// <summary>The ring. Callers must not modify it.</summary>
     public TotemRing Ring { get; }
 
-    /// <summary>Who is on the ring.</summary>
+    /// <summary>The members of the current ring.</summary>
     public ClusterConfiguration Configuration => _present;
 
     public long NextWake => Ring.NextWake;
@@ -90,7 +90,7 @@ internal sealed class AgreedCore : IProtocolCore
 
     public void Durable(Instant now, Ticket upTo, Outbox outbox)
     {
-        Ring.Enter(now, outbox); // nothing waits for the memory
+        Ring.Enter(now, outbox); // the log is in memory, so nothing waits for durability
         DrainEvents(outbox);
     }
 
@@ -111,7 +111,7 @@ internal sealed class AgreedCore : IProtocolCore
 
     private int MayPropose() => (int)Math.Clamp(Math.Max(_options.MaxUncommittedBytes - Ring.State.QueueBytes, Ring.State.Waiting == 0 ? _options.MaxEntryBytes : 0), 0, int.MaxValue);
 
-    /// <summary>What the ring told, until it tells nothing more.</summary>
+    /// <summary>Handles the ring's events until it produces no more.</summary>
     private void DrainEvents(Outbox outbox)
     {
         long first = _log.Last + 1;
@@ -142,7 +142,9 @@ internal sealed class AgreedCore : IProtocolCore
         }
     }
 
-    /// <summary>Each member with the directory that it drew at its start: who came back with nothing is another one.</summary>
+    /// <summary>
+    /// Creates a configuration entry. Each member picks a new directory at startup, so a restarted one counts as a new member.
+    /// </summary>
     private Entry Change(RingMemberInfo[] members, ConfiguredMember[] before)
     {
         _present = new ClusterConfiguration(members.Select(s => new ConfiguredMember(s.Id, s.Directory, true, _members.Find(s.Id)?.Address ?? "")), before);

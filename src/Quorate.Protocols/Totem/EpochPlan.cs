@@ -6,13 +6,14 @@ namespace Quorate.Protocols.Totem;
 /// A member's description of its durable log, sent as its first message on a new ring (totem.md §10 P3). The log does not change until the
 /// epoch is planned.
 /// </summary>
-/// <param name="Id">Whose.</param>
-/// <param name="Directory">Words count for (member, directory), as votes do.</param>
-/// <param name="Claim">The newest entry that it ever held for certain, damaged ones counted.</param>
-/// <param name="IsIntact">Nothing of it is damaged, and its base is there: it may be the one that all others follow.</param>
-/// <param name="Newest">The newest configuration in it, decided or not.</param>
-/// <param name="Base">What it begins behind: decided for certain.</param>
-/// <param name="Configurations">Of a log that is not whole: every configuration by which something in it can have been decided; none when that is not known.</param>
+/// <param name="Id">The reporting member.</param>
+/// <param name="Directory">The member's directory. Like a vote, a report counts for a (member, directory) pair.</param>
+/// <param name="Claim">The newest entry that the log is known to have held, including damaged entries.</param>
+/// <param name="IsIntact">Whether the log is undamaged and has its base snapshot, so that an epoch can start from it.</param>
+/// <param name="Newest">The newest configuration in the log, decided or not.</param>
+/// <param name="Base">The position after which the log starts. It is known to be decided.</param>
+/// <param name="Configurations">For a damaged log, every configuration that may have decided one of its entries. Empty if they are
+/// unknown.</param>
 internal sealed record LogReport(ReplicaId Id, ulong Directory, LogClaim Claim, bool IsIntact, ConfigurationAt Newest, LogClaim Base, ClusterConfiguration[] Configurations)
 {
     public byte[] Encode()
@@ -32,7 +33,7 @@ internal sealed record LogReport(ReplicaId Id, ulong Directory, LogClaim Claim, 
         return w.Written.ToArray();
     }
 
-    /// <summary>Null when the bytes are none.</summary>
+    /// <summary>Decodes a report, or returns null if it is malformed.</summary>
     public static LogReport? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
@@ -54,14 +55,15 @@ internal sealed record LogReport(ReplicaId Id, ulong Directory, LogClaim Claim, 
 }
 
 /// <summary>The initial log of an epoch: the best member's log, followed by an entry that opens the term.</summary>
-/// <param name="Best">Whose log it is.</param>
-/// <param name="Claim">Where that ends.</param>
-/// <param name="Configuration">In force in this epoch: the newest in that log (totem.md §17 H4).</param>
+/// <param name="Best">The member whose log is used.</param>
+/// <param name="Claim">The end of that log.</param>
+/// <param name="Configuration">The epoch's configuration, which is the newest one in that log (totem.md §17 H4).</param>
 internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfiguration Configuration)
 {
     /// <summary>
-    /// The same words give the same plan, and everybody hears them in the same order: the first words that are enough decide it, so that nobody waits for the slowest disk. Null: not yet.
-    /// Enough are an election's and a decision's quorum of the configuration, of members whose logs do not claim more than the best one (P1; README, "Why it is safe").
+    /// Plans the epoch, or returns null if more reports are needed. All members receive the reports in the same order and use the first
+    /// sufficient set, so they agree without waiting for the slowest disk. The set needs an election quorum and a write quorum of logs that
+    /// claim no more than the best one (P1; README, "Why it is safe").
     /// </summary>
     public static EpochPlan? Of(IReadOnlyList<LogReport> words)
     {

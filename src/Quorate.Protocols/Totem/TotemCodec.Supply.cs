@@ -37,7 +37,7 @@ internal sealed partial class TotemCodec
         for (long i = m.Prev + 1; i <= m.Last; i++)
         {
             if (entries.Read(i, out var e) is var read and not EntryRead.Here) return read;
-            if (e.Term < term) return EntryRead.Gone; // another epoch cut it since: the range is gone
+            if (e.Term < term) return EntryRead.Gone; // a later epoch truncated the range
             w.Byte((byte)((byte)e.Kind | (e.Term == term ? 0 : NewTerm)));
             if (e.Term != term) w.UInt64(term = e.Term);
             w.UInt32(e.Checksum);
@@ -77,7 +77,9 @@ internal sealed partial class TotemCodec
         return new Supply { Run = run, Number = number, Matches = matches, Prev = prev, PrevTerm = prevTerm, Last = prev + count, Decided = decided, SnapshotComes = (flags & 2) != 0, Entries = entries.AsMemory(0, count) };
     }
 
-    /// <summary>What the message before left behind the new entries is forgotten, or its chunks would live on.</summary>
+    /// <summary>
+    /// Returns the entry buffer. Leftover entries of the previous message are cleared, so that their chunks can be freed.
+    /// </summary>
     private TermedEntry[] EntryBuffer(int count)
     {
         if (_entries.Length < count) _entries = new TermedEntry[Math.Max(count, _entries.Length * 2)];
@@ -92,7 +94,7 @@ internal sealed partial class TotemCodec
         w.WriteSnapshot(m.Body.Snapshot, m.Configuration);
     }
 
-    /// <summary>The body's identity as its sender named it; the token and the length as the receiver's host holds them.</summary>
+    /// <summary>Combines the snapshot identity from the sender with the token and length from the receiving host.</summary>
     private static SupplySnapshot? ReadSnapshot(ref ByteReader r, BodyHandle body)
     {
         if (MessageFields.ReadSnapshot(ref r) is not { } offered) return null;

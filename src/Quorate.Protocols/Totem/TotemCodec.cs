@@ -8,7 +8,7 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
 {
     public const byte Format = 1;
 
-    /// <summary>Members of one ring.</summary>
+    /// <summary>The maximum number of members on a ring.</summary>
     public const int MaxMembers = 128;
 
     private const int MinEntryBytes = 9, MinMemberInfoBytes = 2;
@@ -70,7 +70,7 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
         return r.Ok && r.AtEnd ? message : null;
     }
 
-    // ---- Small things
+    // ---- Fields
 
     private static void Write(ByteWriter w, in RingId ring)
     {
@@ -81,7 +81,7 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
 
     private static RingId ReadRing(ref ByteReader r) => new(new ReplicaId(r.Byte()), r.UInt64(), r.UInt64());
 
-    /// <summary>A byte says which of the four words are not empty.</summary>
+    /// <summary>Writes a mask byte followed by the nonzero ones of the set's four words.</summary>
     private static void Write(ByteWriter w, in MemberSet set)
     {
         w.Byte((byte)((set.A != 0 ? 1 : 0) | (set.B != 0 ? 2 : 0) | (set.C != 0 ? 4 : 0) | (set.D != 0 ? 8 : 0)));
@@ -96,7 +96,7 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
         int words = r.Byte();
         if (words > 15) r.Fail();
         var set = new MemberSet((words & 1) != 0 ? r.UInt64() : 0, (words & 2) != 0 ? r.UInt64() : 0, (words & 4) != 0 ? r.UInt64() : 0, (words & 8) != 0 ? r.UInt64() : 0);
-        if ((set.A & 1) != 0 || (set.D & 1UL << 63) != 0) r.Fail(); // 0 and 255 are nobody's numbers
+        if ((set.A & 1) != 0 || (set.D & 1UL << 63) != 0) r.Fail(); // 0 and 255 are not valid member IDs
         return set;
     }
 
@@ -108,7 +108,7 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
 
     private static LogClaim ReadClaim(ref ByteReader r) => new(r.UInt64(), r.Int64());
 
-    // ---- Messages in order
+    // ---- Regular messages
 
     private static void Write(ByteWriter w, Regular m)
     {
@@ -140,7 +140,7 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
         if (r.Failed || ring.IsNone || seq < 1 || origin.IsNone || content is < RingContent.Entries or > RingContent.Old) return null;
         if (content == RingContent.Old)
         {
-            if (inner || ReadRegular(ref r, chunks, inner: true) is not { } old) return null; // one within one, never more
+            if (inner || ReadRegular(ref r, chunks, inner: true) is not { } old) return null; // messages nest only one level deep
             return new Regular { Ring = ring, Seq = seq, Origin = origin, Content = content, Old = old };
         }
         var entries = new Entry[r.Count(MinEntryBytes)];
@@ -155,7 +155,9 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
         return r.Failed || entries.Length == 0 ? null : new Regular { Ring = ring, Seq = seq, Origin = origin, Content = content, Safe = (what & 0x80) != 0, Entries = entries };
     }
 
-    /// <summary>The checksum was made where the bytes entered the cluster: nothing rotten is passed on.</summary>
+    /// <summary>
+    /// Validates an entry against the checksum computed where it entered the cluster, so that corruption does not spread.
+    /// </summary>
     private bool IsSound(EntryKind kind, ReadOnlySpan<byte> payload, uint checksum) =>
         kind is EntryKind.Command or EntryKind.TermOpened or EntryKind.Configuration && payload.Length <= maxEntryBytes && Crc32C.Of(payload) == checksum;
 
@@ -219,7 +221,7 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
         return r.Failed || ring.IsNone || !sound ? null : new Token(ring, number, t, requests, marks);
     }
 
-    // ---- Greetings
+    // ---- Join and Probe
 
     private static void WriteGreeting(ByteWriter w, Greeting m)
     {
@@ -303,7 +305,7 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
                 ? new RingMemberInfo(id) { Filled = true, Directory = r.UInt64(), Run = r.UInt64(), Old = ReadRing(ref r), Aru = r.Int64(), High = r.Int64(), Stable = r.Int64(), Obliged = ReadSet(ref r) }
                 : new RingMemberInfo(id);
             bool ascends = !id.IsNone && id.Value < 255 && (i == 0 || id > ringMembers[i - 1].Id);
-            // filled in passing, in order
+            // Members fill in their entries in ring order as the token passes.
             bool sound = ringMembers[i].Aru >= 0 && ringMembers[i].Aru <= ringMembers[i].High && ringMembers[i].Filled == i < hop;
             if (r.Failed || !ascends || !sound) return null;
         }

@@ -6,10 +6,10 @@ namespace Quorate.Protocols.Totem;
 /// </summary>
 internal sealed partial class TotemCore
 {
-    /// <summary>A ring stands. Until its log is planned nothing of the own log changes.</summary>
+    /// <summary>Resets the epoch state for a newly installed ring. The local log does not change until the epoch is planned.</summary>
     private void BeginEpoch()
     {
-        PersistBatch(); // what still came of the old ring: the own word speaks of it
+        PersistBatch(); // the log report must include the last entries of the old ring
         S.Epoch = 0;
         S.Plan = null;
         S.LogReports.Clear();
@@ -37,7 +37,7 @@ internal sealed partial class TotemCore
         Ring.Submit(RingContent.LogWord, safe: false, new Entry(EntryKind.Command, Payload.Of(LogReport.Encode())));
     }
 
-    /// <summary>What it would say of its log now.</summary>
+    /// <summary>The report that describes the current local log.</summary>
     public LogReport LogReport => new(S.Self, S.Directory, S.Claim, S.IsIntact, S.Latest, new LogClaim(S.Log.BeginTerm, S.Log.BeginIndex), S.IsIntact || S.Claim.Last > S.Log.Last ? [] : [.. S.Configurations.Select(c => c.Configuration)]);
 
     private void OnLogReport(Regular message)
@@ -45,7 +45,7 @@ internal sealed partial class TotemCore
         if (S.Epoch != 0 || message.Ring != Ring.State.Settled.Id || LogReport.Decode(message.Entries[0].Payload.Span) is not { } word || word.Id != message.Origin) return;
         S.LogReports.RemoveAll(w => w.Id == word.Id);
         S.LogReports.Add(word);
-        Ring.AddPeers(word.Newest.Configuration); // so that those who are missing are spoken to
+        Ring.AddPeers(word.Newest.Configuration); // so that absent members are contacted
 #if MUTANTS
         if (Mutants.On(Mutant.VotersOfAWordKept) && word.Claim > S.Claim) S.HeardVoters = word.Newest.Configuration;
 #endif
@@ -59,7 +59,8 @@ internal sealed partial class TotemCore
         S.Plan = plan;
         S.TermStart = plan.Claim.Last + 1;
         S.NextIndex = S.TermStart + 1;
-        foreach (var word in S.LogReports) S.Decided = Math.Max(S.Decided, word.Base.Last); // or who lost its base waits for a snapshot that nobody can make
+        // Otherwise a member that lost its base would wait for a snapshot that no member can create.
+        foreach (var word in S.LogReports) S.Decided = Math.Max(S.Decided, word.Base.Last);
         S.LogReports.Clear();
         _out.Log("epoch planned: term, begins at, best member", (long)S.Epoch, S.TermStart, plan.Best.Value);
         bool has = S.IsIntact && S.Claim == plan.Claim;
@@ -68,7 +69,9 @@ internal sealed partial class TotemCore
         else Rules.Reached(Rule.LogTakenFromTheBest);
     }
 
-    /// <summary>P5, the switch: one record. From here on this log is the epoch's, and counts for it as far as it is durable.</summary>
+    /// <summary>
+    /// P5: appends the entry that opens the term. With this one record the log joins the epoch, and its durable part counts.
+    /// </summary>
     private void OpenTerm() => AppendEntry(S.Epoch, TermOpened(), AllMembers);
 
     private Entry TermOpened() => new(EntryKind.TermOpened, Payload.Of([S.Plan!.Configuration.VoterCount > 1 ? (byte)1 : (byte)0]));

@@ -11,15 +11,16 @@ internal sealed partial class TotemCore
         if (Ring.State.Peer(e.Peer) is not { } peer) return;
         bool votes = Ring.MayVote(peer);
         bool far = IsOpen && peer.Greeting is { } handshake && MissingBytes(handshake.Claim) > _options.FarBehindBytes;
-        bool settled = S.Epoch != 0 || Ring.State.CountedNow - Ring.State.InstalledAt > _options.ConsensusMicros; // before, this member may not know who votes
+        // Until then, this member may not know the voters.
+        bool settled = S.Epoch != 0 || Ring.State.CountedNow - Ring.State.InstalledAt > _options.ConsensusMicros;
         if (e.Better && votes && !far && settled) Ring.Admit(e.Peer);
         else if (e.Asks) Ring.Answer(e.Peer, feeds: IsOpen && (far || !votes) && IsNamed(peer.Id, peer.Directory));
     }
 
-    /// <summary>Payload bytes that a log which ends there lacks.</summary>
+    /// <summary>Returns the payload bytes missing from a log that ends at the given claim.</summary>
     private long MissingBytes(LogClaim claim) => claim.Last < S.Log.BeginIndex ? long.MaxValue : S.Log.BytesOf(Math.Min(claim.Last, S.Log.Last) + 1, S.Log.Last);
 
-    /// <summary>By a configuration of this log: who was removed is told so, too.</summary>
+    /// <summary>Returns whether any configuration in the log names a member, so that a removed member can learn of its removal.</summary>
     private bool IsNamed(ReplicaId id, ulong directory)
     {
         foreach (var c in S.Configurations)
@@ -38,7 +39,7 @@ internal sealed partial class TotemCore
 
     private void ForgetFetcher(ReplicaId id) => S.Fetchers.RemoveAll(f => f.Id == id);
 
-    /// <summary>What was said to it may be lost. Not at once again: whatever stopped it may still be there.</summary>
+    /// <summary>Schedules a retry of an undelivered reply. The retry is delayed because the cause may persist.</summary>
     private void FeedLater(ReplicaId to)
     {
         int at = S.Fetchers.FindIndex(f => f.Id == to);
@@ -71,13 +72,13 @@ internal sealed partial class TotemCore
         if (NeedsSnapshot(m)) return AnswerWithSnapshot(fetcher);
         if (!S.Log.Matches(m.Prev, m.PrevTerm))
         {
-            // Below what was asked, always: where this log begins nothing further back is known, and a snapshot is the answer to the next question.
+            // The hint is always below the requested index. If it falls before the start of this log, the next request gets a snapshot.
             long hint = Math.Min(S.Log.LastAtMost(Math.Min(m.Prev, S.Log.Last), m.PrevTerm), m.Prev - 1);
             if (!S.Log.TryTermOf(hint, out ulong hintTerm)) hintTerm = m.PrevTerm;
             _out.Send(fetcher.Id, new Supply { Run = m.Run, Number = m.Number, Matches = false, Prev = hint, PrevTerm = hintTerm, Last = hint, Decided = 0 });
             return fetcher with { Answered = true };
         }
-        if (to <= m.Prev) return fetcher; // nothing new: it hears when there is
+        if (to <= m.Prev) return fetcher; // reply later, when there are new entries
         long last = Math.Min(to, Math.Min(S.Log.LastWithin(m.Prev + 1, _options.SupplyBytes), m.Prev + _options.SupplyEntries));
         Rules.Reached(Rule.FedBesideTheRing, !onRing);
         _out.Send(fetcher.Id, new Supply { Run = m.Run, Number = m.Number, Matches = true, Prev = m.Prev, PrevTerm = m.PrevTerm, Last = last, Decided = S.Commit });
@@ -87,7 +88,7 @@ internal sealed partial class TotemCore
     private Fetcher AnswerWithSnapshot(Fetcher fetcher)
     {
         var m = fetcher.Request;
-        if (S.Snapshot.Index <= m.Prev || S.Snapshot.Index < m.SnapshotFrom) return fetcher; // one is wanted (Standing)
+        if (S.Snapshot.Index <= m.Prev || S.Snapshot.Index < m.SnapshotFrom) return fetcher; // WantsSnapshot asks the host for a newer one
         Rules.Reached(Rule.SnapshotSupplied);
         _out.Send(fetcher.Id, new Supply { Run = m.Run, Number = m.Number, Matches = false, Prev = 0, PrevTerm = 0, Last = 0, Decided = 0, SnapshotComes = true });
         _out.Send(fetcher.Id, new SupplySnapshot(S.ConfigurationAsOf(S.Snapshot.Index), new BodyHandle(S.Snapshot, 0, 0)));
@@ -95,7 +96,9 @@ internal sealed partial class TotemCore
         return fetcher with { Answered = true, Snapshot = S.Snapshot.Index };
     }
 
-    /// <summary>Somebody needs a snapshot above the one that is stored, so one is made whether it is due or not (storage.md §4.5).</summary>
+    /// <summary>
+    /// Returns whether a peer needs a snapshot newer than the stored one, so that the host creates one early (storage.md §4.5).
+    /// </summary>
     private bool WantsSnapshot()
     {
         foreach (var f in S.Fetchers)

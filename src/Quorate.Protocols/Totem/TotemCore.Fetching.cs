@@ -6,7 +6,7 @@ namespace Quorate.Protocols.Totem;
 /// </summary>
 internal sealed partial class TotemCore
 {
-    /// <summary>On a ring whose log is planned.</summary>
+    /// <summary>Whether this member is on an operational ring whose epoch is planned.</summary>
     private bool IsOnEpoch => S.Epoch != 0 && Ring.State.Phase == RingPhase.Operational && Ring.State.Settled.Id.Number == S.Epoch;
 
     private bool IsMissingEntries => !S.Installed || S.Log.Last + 1 < (S.Ahead.Count > 0 ? S.Ahead[0].First : S.NextIndex);
@@ -16,7 +16,7 @@ internal sealed partial class TotemCore
         if (S.Source.IsNone && IsOnEpoch && IsMissingEntries && !DiskLags) FetchFrom(S.Plan!.Best != S.Self ? S.Plan.Best : Ring.State.Settled.Successor(S.Self));
     }
 
-    /// <summary>Somebody on a running ring feeds this member, which is outside.</summary>
+    /// <summary>Starts fetching from a ring member that offered entries, while this member is outside the ring.</summary>
     private void OnOffer(ReplicaId from)
     {
         if (S.Source.IsNone && Ring.State.Phase == RingPhase.Gather) FetchFrom(from);
@@ -45,7 +45,9 @@ internal sealed partial class TotemCore
         });
     }
 
-    /// <summary>No answer, or the link is gone: on the ring the next member that has it, outside whoever offers next.</summary>
+    /// <summary>
+    /// Switches source after a timeout or link failure. A ring member tries the next member; an outsider waits for a new offer.
+    /// </summary>
     private void FetchElsewhere()
     {
         var former = S.Source;
@@ -66,9 +68,11 @@ internal sealed partial class TotemCore
         S.Staged = null;
     }
 
-    // ---- What comes
+    // ---- Replies
 
-    /// <summary>Not while a ring forms or its log is not planned yet: what this member said of its own log must stay true.</summary>
+    /// <summary>
+    /// Whether fetched entries may be stored. From entering a ring until its epoch is planned, the log must stay as reported.
+    /// </summary>
     private bool MayTake => IsOnEpoch || Ring.State.Phase == RingPhase.Gather;
 
     private void OnSupply(Sender from, Supply m)
@@ -78,7 +82,8 @@ internal sealed partial class TotemCore
         if (from.Id != S.Source || !asked || !MayTake) return;
         if (m.SnapshotComes)
         {
-            S.FetchDeadline = Ring.State.CountedNow + 60 * _options.FetchMicros; // a body takes its time; a broken link ends it sooner
+            // A snapshot takes longer; a broken link ends the wait early.
+            S.FetchDeadline = Ring.State.CountedNow + 60 * _options.FetchMicros;
             return;
         }
         if (m.Matches) TakeSupply(m);
@@ -87,7 +92,10 @@ internal sealed partial class TotemCore
         else StopFetching();
     }
 
-    /// <summary>The logs differ there: on with the own largest index not above the answer's in index and term, so that both skip whole terms. What was delivered is the same everywhere.</summary>
+    /// <summary>
+    /// Backtracks after a mismatch to the highest local entry whose index and term do not exceed those of the reply, so that both sides
+    /// skip whole terms. Delivered entries are identical on all members.
+    /// </summary>
     private void StepBack(Supply m)
     {
         if (S.Staged is not null) DiscardStaged();
@@ -120,7 +128,9 @@ internal sealed partial class TotemCore
         DeliverTo(Math.Min(m.Decided, Math.Min(m.Last, S.Log.Last)));
     }
 
-    /// <summary>The same came by the ring since it was asked for, and a snapshot may hold it by now.</summary>
+    /// <summary>
+    /// Returns whether an entry is already here. It may have arrived through the ring, and been compacted, since the request.
+    /// </summary>
     private bool HoldsAlready(long index, ulong term) => index <= S.IntactTo && (index <= S.Log.BeginIndex || S.Log.Matches(index, term));
 
     private void OpenTermWhenReached()
@@ -128,9 +138,12 @@ internal sealed partial class TotemCore
         if (IsOnEpoch && !S.Installed && S.IsIntact && S.Claim == S.Plan!.Claim) OpenTerm();
     }
 
-    // ---- When something of the own log has to go
+    // ---- Replacing a suffix of the local log
 
-    /// <summary>P5, totem.md §17 H2: kept aside until all of it can take its place in one record. A log that is shorter for a moment would forget what it acknowledged, should the power go in that moment.</summary>
+    /// <summary>
+    /// P5, totem.md §17 H2: stages entries until they can replace the old suffix in one record. Truncating first would lose acknowledged
+    /// entries if the power failed in between.
+    /// </summary>
     private void Stage(long first, ReadOnlySpan<TermedEntry> entries)
     {
         if (S.Staged is null)
@@ -165,7 +178,11 @@ internal sealed partial class TotemCore
         _out.PersistStage(S.Staged!.Last - run.Length + 1, term, run);
     }
 
-    /// <summary>On the ring with the entry that opens its term. Outside, where all of it is decided: when it covers what this log ever held, or differs from it, by which that was never decided.</summary>
+    /// <summary>
+    /// Returns whether the staged entries may replace the suffix. On a ring, they must include the entry that opens the term. Outside a
+    /// ring, they are all decided and must either cover everything that this log held or conflict with it, which proves that the suffix was
+    /// never decided.
+    /// </summary>
     private bool MayAdopt()
     {
         if (IsOnEpoch) return S.Staged!.LastTerm == S.Epoch;
@@ -194,7 +211,7 @@ internal sealed partial class TotemCore
         Ring.AddPeers(S.Configuration);
     }
 
-    /// <summary>What the journal forgets from this index on, the map and everything beside it forget, too.</summary>
+    /// <summary>Truncates the log map and related state from an index, to match the journal.</summary>
     private void CutMap(long first)
     {
         Invariant.That(first > S.Commit, "NoTruncateBelowCommit", $"cut from {first}, committed {S.Commit}");

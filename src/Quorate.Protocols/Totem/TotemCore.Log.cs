@@ -5,7 +5,7 @@ namespace Quorate.Protocols.Totem;
 /// <summary>Appends ordered messages to the log and decides entries once a quorum has stored them (totem.md §10 P2, P6, P11).</summary>
 internal sealed partial class TotemCore
 {
-    private Entry[] _batch = []; // entries of one write; emptied before a step ends
+    private Entry[] _batch = []; // the entries of one write; empty between steps
     private int _batchCount;
     private ulong _batchTerm;
     private MemberSet _batchOwed;
@@ -19,10 +19,11 @@ internal sealed partial class TotemCore
         else Ring.Submit(RingContent.Entries, safe: false, new Entry(EntryKind.Command, p.Payload));
     }
 
-    // ---- The ring's order
+    // ---- Ordered messages
 
     /// <summary>
-    /// P6: the next places of the epoch. A configuration closes it: what the ring ordered behind one is dropped by everybody, and proposed again (totem.md §17 H4). Behind a hole nothing counts, for others may have what is missing.
+    /// P6: assigns the epoch's next indexes to ordered entries. A configuration entry closes the epoch: all members drop later entries,
+    /// which are proposed again (totem.md §17 H4). Entries after a gap are also dropped, because other members may have the missing ones.
     /// </summary>
     private void TakeEntries(Regular message, bool behindHole)
     {
@@ -49,7 +50,10 @@ internal sealed partial class TotemCore
         S.ReformDue = Ring.State.Phase == RingPhase.Operational && Ring.State.Settled.Id.Number == S.Epoch;
     }
 
-    /// <summary>Into the log when it ends right before them; else they wait. Past a limit what is decided is dropped, and fetched like everything that is missing.</summary>
+    /// <summary>
+    /// Appends entries that directly follow the log, and otherwise buffers them. Beyond a limit, decided entries are dropped from the
+    /// buffer and fetched later.
+    /// </summary>
     private void Place(long first, ReadOnlyMemory<Entry> entries, ReplicaId origin)
     {
         if (S.Installed && S.Log.Last >= first - 1 && !DiskLags)
@@ -60,7 +64,8 @@ internal sealed partial class TotemCore
         Rules.Reached(Rule.OrderedAheadOfTheLog);
         S.Ahead.Add(new AheadOfLog(first, entries, origin));
         foreach (ref readonly var e in entries.Span) S.AheadBytes += e.Payload.Length;
-        while (S.AheadBytes > _options.AheadBytes && S.Ahead[0] is var oldest && oldest.First + oldest.Entries.Length - 1 <= S.Decided) DropAhead(); // a quorum has it; what is not decided may be nowhere else
+        // A quorum has these entries, whereas undecided ones may exist only here.
+        while (S.AheadBytes > _options.AheadBytes && S.Ahead[0] is var oldest && oldest.First + oldest.Entries.Length - 1 <= S.Decided) DropAhead();
     }
 
     private void DropAhead()
@@ -69,7 +74,7 @@ internal sealed partial class TotemCore
         S.Ahead.RemoveAt(0);
     }
 
-    /// <summary>What was missing came: the rest follows.</summary>
+    /// <summary>Appends buffered entries once the gap before them is filled.</summary>
     private void PlaceAhead()
     {
         while (S.Ahead.Count > 0 && S.Installed && S.Ahead[0].First <= S.Log.Last + 1 && !DiskLags)
@@ -80,12 +85,14 @@ internal sealed partial class TotemCore
         }
     }
 
-    /// <summary>So much waits for the own disk that memory would not hold it: others decide meanwhile, and the rest is fetched later.</summary>
+    /// <summary>
+    /// Whether too much data is waiting for the local disk. The others then decide without this member, which fetches later.
+    /// </summary>
     private bool DiskLags => S.Log.BytesOf(S.DurableIndex + 1, S.Log.Last) > _options.FarBehindBytes;
 
-    // ---- The own log
+    // ---- The local log
 
-    /// <summary>Into the map and the batch; <see cref="PersistBatch"/> follows in the same step.</summary>
+    /// <summary>Adds an entry to the log map and the batch. <see cref="PersistBatch"/> must follow in the same step.</summary>
     private void AppendEntry(ulong term, in Entry entry, in MemberSet owed)
     {
         if (term != _batchTerm) PersistBatch();
@@ -119,10 +126,14 @@ internal sealed partial class TotemCore
 
     // ---- Decisions
 
-    /// <summary>Who hears of what did not come by the ring: any of them may need it to decide.</summary>
+    /// <summary>
+    /// The members to notify about entries that did not arrive through the ring. Any of them may need the acknowledgment.
+    /// </summary>
     private MemberSet AllMembers => Ring.State.Phase == RingPhase.Operational ? Ring.State.Settled.Members : default;
 
-    /// <summary>P2, P11: how far the own log of this epoch survives a crash: written on the token, and told at once to those whose entries these are.</summary>
+    /// <summary>
+    /// P2, P11: publishes the durable position in this epoch on the token, and sends it directly to the entries' origins.
+    /// </summary>
     private void PublishHeld()
     {
         if (S.Epoch == 0 || Ring.State.Settled.Id.Number != S.Epoch || !S.Installed) return;
@@ -133,7 +144,9 @@ internal sealed partial class TotemCore
         S.Owed = default;
     }
 
-    /// <summary>A moving token brings everybody what they need to decide for themselves. One that rests does not: then whoever has it says so.</summary>
+    /// <summary>
+    /// Announces the decided position while this member holds a resting token. A moving token lets members decide on their own.
+    /// </summary>
     private void PublishDecided()
     {
         if (!IsOpen || Ring.State.Settled is { Holding: false } or { Alone: true } || S.Decided <= S.DecidedPublished) return;
@@ -142,7 +155,8 @@ internal sealed partial class TotemCore
     }
 
     /// <summary>
-    /// Decided is what a quorum holds durably in this epoch, beginning with the entry that opened it; everything inherited below is decided with that one (README, "Why it is safe"), or known to be by what a log begins behind. Between two rings nothing is (P7).
+    /// Decides the entries that a quorum holds durably in this epoch, starting with the entry that opened it. Inherited entries are decided
+    /// with that entry (README, "Why it is safe") or are known to be decided from a log's base. Nothing is decided between rings (P7).
     /// </summary>
     private void Decide()
     {

@@ -24,7 +24,7 @@ internal sealed partial class TotemCore
             CutMap(lowest);
             S.AcceptedTicket = _out.PersistCut(lowest - 1);
         }
-        S.LogReportSent = false; // the ring hears the new word
+        S.LogReportSent = false; // send a new log report
         S.LogReportTicket = S.AcceptedTicket;
         if (S.AcceptedTicket <= S.Durable) AnswerAcceptedLoss();
     }

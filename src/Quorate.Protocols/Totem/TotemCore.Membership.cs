@@ -35,12 +35,12 @@ internal sealed partial class TotemCore
         foreach (var m in next.Members)
             if (m.Voter && !S.Configuration.IsVoter(m.Id, m.Directory)) changed++;
 
-        // Another directory in a voter's place is two changes: one alone makes two quorums that do not meet (storage.md §6.3).
+        // Replacing a voter's directory counts as two changes; in one step, the quorums might not intersect (storage.md §6.3).
         if (changed > 1) return "more than one voter would change";
         return Overlap.Always(S.Configuration, next) ? null : "quorums before and after the change need not meet";
     }
 
-    /// <summary>A learner that would be promoted and lacks more than a little, or did not speak lately.</summary>
+    /// <summary>Returns a learner that would be promoted but is too far behind or has not been in contact recently, or null.</summary>
     private ReplicaId? NotCaughtUp(ClusterConfiguration next)
     {
         foreach (var m in next.Members)
@@ -52,7 +52,7 @@ internal sealed partial class TotemCore
         return null;
     }
 
-    /// <summary>The own change has its place.</summary>
+    /// <summary>Records the log position of the locally proposed change.</summary>
     private void RecordChange(long index)
     {
         if (S.ChangeProposal != 0) S.ChangeAt = new LogClaim(S.Epoch, index);
@@ -67,7 +67,10 @@ internal sealed partial class TotemCore
         S.ChangeProposal = 0;
     }
 
-    /// <summary>A new ring stands, and the change had no place on the old one: it was never ordered, or came behind another one, or others have it behind a hole that this member sees.</summary>
+    /// <summary>
+    /// Reports Unknown for a change that got no local position on the old ring. It was never ordered, followed another change, or lies
+    /// after a gap that other members may not have.
+    /// </summary>
     private void LoseTrackOfChange()
     {
         if (S.ChangeProposal == 0 || S.ChangeAt.Last != 0) return;

@@ -26,7 +26,7 @@ internal sealed partial class TotemCore
             _out.Answer(proposal, AnswerKind.ReadAt, S.Decided);
             return;
         }
-        long due = ring.Visits + (ring.Holding ? 1 : 2); // a token that is on its way may have passed somebody before the question
+        long due = ring.Visits + (ring.Holding ? 1 : 2); // a token in flight may have passed some members before the read arrived
         Mutants.Swap(Mutant.ReadAfterHalfARotation, ref due, ring.Visits + 1);
         bool joins = S.Reads.Count > 0 && S.Reads[^1].Visit == due;
         S.Reads.Add(new WaitingRead(proposal, due));
@@ -34,7 +34,8 @@ internal sealed partial class TotemCore
     }
 
     /// <summary>
-    /// Each member wrote on the token how far its log is durable after the question was asked, so whatever was decided before it is covered by what a quorum holds now; and all of them were still on this ring, so nothing was decided elsewhere.
+    /// Completes the reads whose rotation has finished. Every member wrote its durable position after the read arrived, which covers all
+    /// earlier decisions. All members were still on this ring, so no other ring decided anything.
     /// </summary>
     private void AnswerReads()
     {

@@ -7,13 +7,17 @@ internal sealed partial class TotemCore
 {
     private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
     {
-        if (snapshot.Index <= S.Snapshot.Index || S.BaseLost) return; // overtaken by an installed one; or of a state that is read by nobody
+        // Superseded by an installed snapshot, or taken from an unusable state.
+        if (snapshot.Index <= S.Snapshot.Index || S.BaseLost) return;
         Invariant.That(snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term), "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log");
         S.Snapshot = snapshot;
         Compact(keepFrom);
     }
 
-    /// <summary>The log begins TrailingBytes behind the snapshot, for who lags; and not above what somebody to whom a snapshot is on its way needs next, or that never ends.</summary>
+    /// <summary>
+    /// Compacts the log, keeping TrailingBytes before the snapshot for lagging members. It also keeps the entries that follow a snapshot in
+    /// transit, because the receiver might otherwise never catch up.
+    /// </summary>
     private void Compact(long keepFrom)
     {
         long begin = Math.Max(TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
@@ -26,7 +30,7 @@ internal sealed partial class TotemCore
         _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
     }
 
-    /// <summary>The smallest begin that leaves at most so many payload bytes behind an index.</summary>
+    /// <summary>Returns the lowest log start that keeps at most the given number of payload bytes up to an index.</summary>
     private long TrailingBegin(long index, long bytes)
     {
         long low = S.Log.BeginIndex, high = index;
@@ -45,14 +49,15 @@ internal sealed partial class TotemCore
         if (!MayTake) return;
         if (S.BaseLost ? snapshot.Index < S.Log.BeginIndex : snapshot.Index <= S.Commit)
         {
-            if (!S.Source.IsNone) FetchFrom(S.Source); // it came too late: on from where this member is now
+            if (!S.Source.IsNone) FetchFrom(S.Source); // the snapshot is outdated; continue from the current position
             return;
         }
         PersistBatch();
         bool keepTail = S.Log.Matches(snapshot.Index, snapshot.Term);
         Rules.Reached(Rule.SnapshotInstalled);
         DiscardStaged();
-        long sure = S.Installed ? Math.Min(S.DurableIndex, snapshot.Index) : 0; // a crash before the switch is durable leaves the old log: of this epoch, it is the same as far as it goes
+        // A crash before the switch is durable leaves the old log. If that belongs to this epoch, it is a prefix of the new one.
+        long sure = S.Installed ? Math.Min(S.DurableIndex, snapshot.Index) : 0;
         var ticket = _out.PersistSwitch(m.Body, keepTail);
         _out.DeliverInstall(m.Body);
         if (keepTail)
@@ -64,7 +69,7 @@ internal sealed partial class TotemCore
         }
         else
         {
-            // It is decided, and what stood here differs: nothing of that ever was.
+            // The snapshot is decided and conflicts with the local log, so the conflicting entries were never decided.
             S.Log.Reset(snapshot.Index, snapshot.Term);
             S.Configurations.Clear();
             S.Configurations.Add(m.Configuration);

@@ -9,7 +9,7 @@ internal sealed partial class TotemCore : IProtocolCore
     private readonly TotemOptions _options;
     private readonly TotemShadow _shadow = new();
     private TotemState S = new();
-    private Outbox _out = null!; // of the step under way
+    private Outbox _out = null!; // the outbox of the current step
 
     public TotemCore(TotemOptions options)
     {
@@ -27,7 +27,7 @@ internal sealed partial class TotemCore : IProtocolCore
 
     public TotemOptions Options => _options;
 
-    /// <summary>For invariants, tests and the simulator: to be read, never written.</summary>
+    /// <summary>The state, for invariants, tests and the simulator. Callers must not modify it.</summary>
     public TotemState State => S;
     public TotemRing Ring { get; }
 
@@ -51,10 +51,10 @@ internal sealed partial class TotemCore : IProtocolCore
         S.Configurations.AddRange(recovered.Configurations);
         RecoverLog();
 
-        // A joiner's first configuration is an entry that may yet be cut: below it, it knows nobody.
+        // A joining member's first configuration entry may still be truncated, which leaves it with an empty configuration.
         if (S.Configurations.Count == 0 || S.Configurations[0].Index > S.Snapshot.Index) S.Configurations.Insert(0, new ConfigurationAt(0, ClusterConfiguration.None));
         S.Commit = S.Applied = S.Decided = Math.Max(S.Snapshot.Index, S.Log.BeginIndex);
-        _out.PersistStage(1, 0, []); // what an earlier life staged is nobody's now, and must not hold the journal's oldest segment
+        _out.PersistStage(1, 0, []); // discard entries staged before the restart, which would pin the journal's oldest segment
         Ring.Start(now, recovered, outbox);
         Ring.AddPeers(S.Configuration);
         _out.Log("recovered: term, last, commit", (long)S.Log.LastTerm, S.Log.Last, S.Commit);
@@ -136,10 +136,15 @@ internal sealed partial class TotemCore : IProtocolCore
             Math.Max(S.ProvenCommit, alone ? S.Commit : 0), S.Configurations.Count == 0 ? 0 : S.Latest.Index, S.Mark.Count, S.Mark.Count == 0 ? 0 : S.Mark[^1].Index, WantsSnapshot(), OrdersRequests: true);
     }
 
-    /// <summary>This member's ring decides: what opened its epoch is decided here, and no configuration has closed it since.</summary>
+    /// <summary>
+    /// Whether this member's ring can decide: the epoch's opening entry is committed here, and the epoch has not been closed.
+    /// </summary>
     public bool IsOpen => S.Epoch != 0 && Ring.State.Phase == RingPhase.Operational && Ring.State.Settled.Id.Number == S.Epoch && S.Commit >= S.TermStart && S.Installed && !S.Closed;
 
-    /// <summary>The only place where limits are tested (sessions.md §2.4): an idle ring always offers one entry of the largest size.</summary>
+    /// <summary>
+    /// Returns how many bytes may be proposed. Limits are checked only here (sessions.md §2.4). An idle ring always accepts one entry of
+    /// the maximum size.
+    /// </summary>
     private int MayPropose()
     {
         if (!IsOpen || S.Retiring || !S.Plan!.Configuration.IsVoter(S.Self, S.Directory)) return 0;
@@ -149,7 +154,7 @@ internal sealed partial class TotemCore : IProtocolCore
         return (int)Math.Clamp(room, 0, int.MaxValue);
     }
 
-    // ---- What every input goes through
+    // ---- Common input handling
 
     private void Enter(Instant now, Outbox outbox)
     {
@@ -164,7 +169,7 @@ internal sealed partial class TotemCore : IProtocolCore
             case LinkUp m:
                 Ring.OnLinkUp(m);
                 ForgetFetcher(m.Peer);
-                if (S.Source == m.Peer) FetchFrom(m.Peer); // question or answer may be gone with the old link
+                if (S.Source == m.Peer) FetchFrom(m.Peer); // the request or reply may have been lost with the old link
                 break;
             case LinkDown m:
                 Ring.OnLinkDown(m.Peer);
@@ -183,18 +188,18 @@ internal sealed partial class TotemCore : IProtocolCore
                 if (S.Source == m.From) FetchFrom(m.From);
                 break;
             case LogSpace m: S.LogSpaceLow = m.Low; break;
-            case Answered: break; // it speaks of a leader; where nobody leads the members' pulses prove what they heard (sessions.md §8)
+            case Answered: break; // applies only to leaders; session heartbeats replace it here (sessions.md §8)
             case AcceptLoss m: OnAcceptLoss(m); break;
             case Retire:
                 S.Retiring = true;
                 Ring.Withdraw("shutdown");
                 break;
-            case Delayed: break; // entries that are read from a disk hold up nobody but who fetches them
+            case Delayed: break; // reading entries from disk delays only the member that fetches them
             default: _out.Log("host message dropped"); break;
         }
     }
 
-    /// <summary>The end of each step: what the ring told is taken, written, decided and said, until nothing follows from it any more.</summary>
+    /// <summary>Ends a step: handles ring events, persists, decides and sends until no new events arise.</summary>
     private void DrainEvents()
     {
         int next = 0;
@@ -220,7 +225,9 @@ internal sealed partial class TotemCore : IProtocolCore
         Feed();
     }
 
-    /// <summary>Who votes, by this log and no other: what is heard of newer ones counts as long as somebody is there who has them.</summary>
+    /// <summary>
+    /// Passes the local log's claim and voters to the ring. A newer configuration counts only while a peer that has it is reachable.
+    /// </summary>
     private void UpdateRing()
     {
         Ring.State.Claim = S.Claim;
@@ -230,7 +237,10 @@ internal sealed partial class TotemCore : IProtocolCore
 #endif
     }
 
-    /// <summary>A changed configuration is in force from the next ring on; whoever has no vote in it leaves, once it knows that this is decided (totem.md §17 H4).</summary>
+    /// <summary>
+    /// Forms a new ring so that a changed configuration takes effect. A member that is no longer a voter leaves once it knows that the
+    /// change is decided (totem.md §17 H4).
+    /// </summary>
     private void ReformIfDue()
     {
         if (S.ReformDue) Ring.Reform("the configuration changes");
@@ -247,11 +257,13 @@ internal sealed partial class TotemCore : IProtocolCore
             case RingEventKind.Installed: BeginEpoch(); break;
             case RingEventKind.Knock: OnKnock(e); break;
             case RingEventKind.Offer: OnOffer(e.Peer); break;
-            case RingEventKind.Transitional: break; // what comes of the old ring from here on stays in the log as undecided (totem.md §10 P7)
+            case RingEventKind.Transitional: break; // later entries of the old ring stay in the log as undecided (totem.md §10 P7)
         }
     }
 
-    /// <summary>What was proposed and not ordered belongs to a ring that is no more: the host proposes it again when the next term is open.</summary>
+    /// <summary>
+    /// Drops unordered proposals and fails pending reads after a ring is lost. The host retries when the next term opens.
+    /// </summary>
     private void LoseRing()
     {
         Ring.DropQueue();
@@ -266,21 +278,22 @@ internal sealed partial class TotemCore : IProtocolCore
         var snapshot = S.Snapshot;
         if (snapshot.Index > 0 && !S.Log.Matches(snapshot.Index, snapshot.Term) && snapshot.Index >= S.Log.BeginIndex)
         {
-            // The log ends below the snapshot or differs at it: the snapshot is the base.
+            // The log ends before the snapshot or conflicts with it, so the snapshot becomes the base.
             S.Log.Reset(snapshot.Index, snapshot.Term);
             S.Configurations.RemoveAll(c => c.Index > snapshot.Index);
             _out.PersistLogBegin(snapshot.Index, snapshot.Term, snapshot);
         }
         else if (snapshot.Index < S.Log.BeginIndex)
         {
-            // No whole snapshot reaches the log's begin (storage.md §4.5). The map stays: how far this replica acknowledged is what it must not fall behind.
+            // No intact snapshot reaches the start of the log (storage.md §4.5). Keep the log map, because this replica must not fall
+            // behind what it acknowledged.
             Invariant.That(S.Mark.Count > 0, "BoundaryKnown", "the log begins above every snapshot, and nothing is marked as damaged");
             S.BaseLost = true;
             S.Snapshot = default;
         }
     }
 
-    // ---- Print
+    // ---- Fingerprint
 
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
     {

@@ -5,13 +5,13 @@ namespace Quorate.Protocols.Totem;
 /// <summary>Gives <see cref="TotemGlobalInvariants"/> access to the durable state of simulated replicas.</summary>
 internal interface ITotemWitness
 {
-    /// <summary>The log that a crash now would leave at (member, directory); null when that directory is no more.</summary>
+    /// <summary>Returns the log that would survive a crash now, or null if the directory no longer exists.</summary>
     LogMap? DurableLog(ReplicaId id, ulong directory);
 
-    /// <summary>The promise that a crash now would leave.</summary>
+    /// <summary>Returns the promise that would survive a crash now.</summary>
     Promise DurablePromise(ReplicaId id);
 
-    /// <summary>The entry was durable there and is known as damaged since.</summary>
+    /// <summary>Returns whether an entry was durable at a member and has since been found damaged.</summary>
     bool IsDamaged(ReplicaId id, long index);
 }
 
@@ -26,15 +26,15 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
     private readonly record struct Decided(ulong Term, ulong Epoch);
 
     private SortedDictionary<ulong, (RingId Ring, EpochPlan Plan, ReplicaId First)> _epochs = [];
-    private List<Written> _appended = [];                                  // by index: the entry that was appended there first
-    private Dictionary<(long Index, ulong Term), Written> _overwritten = []; // the others
+    private List<Written> _appended = [];                                  // the first entry appended at each index
+    private Dictionary<(long Index, ulong Term), Written> _overwritten = []; // entries of other terms at the same index
     private List<Decided> _decided = [];
-    private long[] _delivered = new long[8];                                        // by replica
+    private long[] _delivered = new long[8];                                        // the last delivered index of each replica
 
-    /// <summary>For worlds that branch.</summary>
+    /// <summary>Copies the history, for simulations that branch.</summary>
     public TotemGlobalInvariants Copy() => new(witness) { _epochs = new(_epochs), _appended = [.. _appended], _overwritten = new(_overwritten), _decided = [.. _decided], _delivered = [.. _delivered], DecidedEpoch = DecidedEpoch };
 
-    /// <summary>What of the history can still break a promise: which log each epoch began with, and what was decided.</summary>
+    /// <summary>Adds the history that affects later checks: the initial log of each epoch and the decided entries.</summary>
     public void AddTo(ref Fingerprint print)
     {
         foreach (var (epoch, (_, plan, _)) in _epochs)
@@ -51,13 +51,16 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
         }
     }
 
-    /// <summary>The highest index that anybody ever knew to be decided.</summary>
+    /// <summary>The highest index that any replica has known to be decided.</summary>
     public long DecidedLast => _decided.Count;
 
     /// <summary>The newest epoch in which anything was decided.</summary>
     public ulong DecidedEpoch { get; private set; }
 
-    /// <summary>A replica planned an epoch. Its number is one ring's, its log the same everywhere, and everything that was decided in an older one is in it (README, "Why it is safe").</summary>
+    /// <summary>
+    /// Checks a planned epoch: its number belongs to one ring, and its initial log is the same on all replicas and contains every earlier
+    /// decision (README, "Why it is safe").
+    /// </summary>
     public void Planned(ReplicaId id, RingId ring, EpochPlan plan, LogMap? bestLog)
     {
         if (!_epochs.TryAdd(ring.Number, (ring, plan, id)))
@@ -73,7 +76,7 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
         }
     }
 
-    /// <summary>An entry was handed to a replica's journal, behind one of term <paramref name="prevTerm"/>.</summary>
+    /// <summary>Records an entry passed to a replica's journal after one of term <paramref name="prevTerm"/>.</summary>
     public void Appended(long index, ulong term, ulong prevTerm, EntryKind kind, uint checksum)
     {
         var entry = new Written(term, prevTerm, kind, checksum);
@@ -82,17 +85,17 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
         if (other.Term == 0) _appended[(int)index] = other = entry;
         else if (other.Term != term && _overwritten.TryGetValue((index, term), out var again)) other = again;
         else if (other.Term != term) _overwritten.Add((index, term), other = entry);
-        Invariant.That(other == entry, "LogMatching", $"two entries ({index}, {term})"); // by induction over the entry before
+        Invariant.That(other == entry, "LogMatching", $"two entries ({index}, {term})"); // by induction on the previous entry
     }
 
-    /// <summary>A replica starts, its state as of this index (of its snapshot).</summary>
+    /// <summary>Records that a replica started from a snapshot at the given index.</summary>
     public void Started(ReplicaId id, long index)
     {
         if (id.Value >= _delivered.Length) Array.Resize(ref _delivered, id.Value + 8);
         _delivered[id.Value] = index;
     }
 
-    /// <summary>A snapshot replaced a replica's state.</summary>
+    /// <summary>Checks a snapshot that replaced a replica's state.</summary>
     public void Installed(ReplicaId id, in SnapshotIdentity snapshot)
     {
         Invariant.That(snapshot.Index <= _decided.Count && _decided[(int)snapshot.Index - 1].Term == snapshot.Term, "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is of no decided entry");
@@ -100,7 +103,9 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
         _delivered[id.Value] = snapshot.Index;
     }
 
-    /// <summary>A replica's commit grew from there. Whoever is first saw it decided: a quorum of its epoch's voters holds it durably.</summary>
+    /// <summary>
+    /// Checks a replica's newly committed entries. On an entry's first commit, a quorum of the epoch must hold it durably.
+    /// </summary>
     public void Committed(TotemState s, long from)
     {
         for (long i = Math.Max(from, s.Log.BeginIndex) + 1; i <= s.Commit; i++)
@@ -116,7 +121,7 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
         }
     }
 
-    /// <summary>A replica applies an entry.</summary>
+    /// <summary>Checks an entry that a replica applies.</summary>
     public void Delivered(ReplicaId id, long index, ulong term, EntryKind kind, uint checksum)
     {
         Invariant.That(index == _delivered[id.Value] + 1, "StateMachineSafety", $"{id} delivers {index} behind {_delivered[id.Value]}");
@@ -138,11 +143,12 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
         public long ValueOf(ConfiguredMember voter)
         {
             var log = witness.DurableLog(voter.Id, voter.Directory);
-            return log is null || log.BeginIndex >= index || log.Matches(index, term) || witness.IsDamaged(voter.Id, index) ? 1 : 0; // a lost directory held what it said, and never counts again
+            // A lost directory is assumed to have held what it reported, and never counts again.
+            return log is null || log.BeginIndex >= index || log.Matches(index, term) || witness.IsDamaged(voter.Id, index) ? 1 : 0;
         }
     }
 
-    /// <summary>A message leaves its replica: what it claims must survive a crash now.</summary>
+    /// <summary>Checks that the claims of an outgoing message would survive a crash now.</summary>
     public void OnSend(ReplicaId from, ulong directory, ProtocolMessage message)
     {
         switch (message)
@@ -162,7 +168,7 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
         Invariant.That(log is not null && log.Last >= held && log.LastTerm >= epoch, "DurableAruNotAboveDurable", $"{from} holds {held} of epoch {epoch}, it says; durable is ({log?.Last}, {log?.LastTerm})"); // P2, race 22
     }
 
-    /// <summary>What stands in a replica now is what was decided, as far as it counts it as decided.</summary>
+    /// <summary>Checks that a replica's log matches the history and that its committed entries are the decided ones.</summary>
     public void Holds(TotemState s)
     {
         ulong before = s.Log.BeginTerm;
@@ -182,7 +188,10 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
         return entry.Term == term ? entry : _overwritten.GetValueOrDefault((index, term));
     }
 
-    /// <summary>A replica's permission grew: when it sent what the proof echoes, no newer epoch had decided anything (sessions.md §6.2). Both times are the world's.</summary>
+    /// <summary>
+    /// Checks an extended permission to serve: no newer epoch had decided anything when the echoed message was sent (sessions.md §6.2).
+    /// Both times are in simulation time.
+    /// </summary>
     public static void Permitted(ReplicaId id, ulong epoch, long sentAt, ulong newerEpoch, long newerAt) =>
         Invariant.That(newerEpoch <= epoch || newerAt >= sentAt, "ServeProven", $"{id} serves by a proof of epoch {epoch} for {sentAt}, while epoch {newerEpoch} decided from {newerAt}");
 }

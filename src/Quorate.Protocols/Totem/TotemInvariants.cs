@@ -44,7 +44,8 @@ internal static class TotemInvariants
         ulong term = log.BeginTerm;
         foreach (var run in log.Runs)
         {
-            Invariant.That(run.Term > term || run.First == log.First, "EpochsRise", $"run ({run.First}, {run.Term}) behind term {term}"); // so the last entry's term is the newest epoch that it adopted
+            // So the last entry's term is the newest adopted epoch.
+            Invariant.That(run.Term > term || run.First == log.First, "EpochsRise", $"run ({run.First}, {run.Term}) behind term {term}");
             term = run.Term;
         }
         Ticket ticket = default;

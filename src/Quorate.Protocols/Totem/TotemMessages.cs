@@ -18,13 +18,13 @@ internal readonly record struct RingId(ReplicaId Representative, ulong Run, ulon
 /// <summary>The kind of content in a <see cref="Regular"/>. The ring does not interpret the payload.</summary>
 internal enum RingContent : byte
 {
-    /// <summary>What was proposed here, in order.</summary>
+    /// <summary>Proposed entries, in order.</summary>
     Entries = 1,
 
-    /// <summary>The primary layer's own: what a member says of its log (<see cref="LogWord"/>).</summary>
+    /// <summary>A member's log report, used by the log layer.</summary>
     LogWord = 2,
 
-    /// <summary>A message of an old ring, told again while the new one forms (T95 §5, recovery).</summary>
+    /// <summary>A message of an old ring, retransmitted while the new one forms (T95 §5, recovery).</summary>
     Old = 3,
 }
 
@@ -35,43 +35,48 @@ internal sealed class Regular : TotemMessage
 {
     public required RingId Ring { get; init; }
 
-    /// <summary>From 1, without a hole.</summary>
+    /// <summary>The sequence number, consecutive from 1.</summary>
     public required long Seq { get; init; }
     public required ReplicaId Origin { get; init; }
     public required RingContent Content { get; init; }
 
-    /// <summary>Delivered only when every member of the ring has it, or in a transitional configuration; else in agreed order.</summary>
+    /// <summary>
+    /// Whether delivery waits until all members have the message, or for a transitional configuration. Otherwise it is agreed.
+    /// </summary>
     public bool Safe { get; init; }
 
     public Entry[] Entries { get; init; } = [];
 
-    /// <summary><see cref="RingContent.Old"/>: the message, of the ring that it was ordered on.</summary>
+    /// <summary>For <see cref="RingContent.Old"/>, the original message with its original ring.</summary>
     public Regular? Old { get; init; }
 }
 
 /// <summary>The token's fields (T95 §4), which the holder updates.</summary>
 internal struct TokenFields
 {
-    /// <summary>seq: the highest that was given out.</summary>
+    /// <summary>seq: the highest sequence number assigned.</summary>
     public long Seq;
 
-    /// <summary>aru: everybody has everything up to here, as far as the token knows; and who last lowered it, none when nobody holds it down.</summary>
+    /// <summary>
+    /// aru: all members have all messages up to here, as far as the token knows. AruHolder is the member that lowered it, if any.
+    /// </summary>
     public long Aru;
     public ReplicaId AruHolder;
 
-    /// <summary>fcc: messages that the others sent during the last rotation. backlog: messages that wait at all members together.</summary>
+    /// <summary>fcc and backlog: the messages sent during the last rotation, and the total waiting at all members.</summary>
     public int Sent;
     public int Waiting;
 
-    /// <summary>Ours: who ordered last. An idle token rests there, so long.</summary>
+    /// <summary>Extension: the last member that ordered a message, where an idle token rests, and the length of the rest.</summary>
     public ReplicaId RestsAt;
     public int RestMicros;
 
-    /// <summary>Ours: so many members more may not let it rest: somebody waits for a whole rotation.</summary>
+    /// <summary>Extension: the number of hops before the token may rest, because a member is waiting for a full rotation.</summary>
     public int Hurry;
 
     /// <summary>
-    /// Only while messages of old rings are told again. Done: who has told all that it had to. InstallSeq: when all were done, the highest seq by then; -1 before. Complete: who has everything up to it.
+    /// Recovery progress. Done lists the members that have retransmitted all old messages. InstallSeq is the highest seq when all were
+    /// done, or -1. Complete lists the members that have all messages up to InstallSeq.
     /// </summary>
     public MemberSet Done;
     public long InstallSeq;
@@ -85,14 +90,17 @@ internal sealed class Token(RingId ring, long number, TokenFields words, long[] 
 {
     public RingId Ring { get; } = ring;
 
-    /// <summary>token_seq: grows with each hop.</summary>
+    /// <summary>token_seq: increases with each hop.</summary>
     public long Number { get; } = number;
     public TokenFields Fields { get; } = words;
 
-    /// <summary>rtr list: what somebody misses.</summary>
+    /// <summary>rtr list: the sequence numbers requested for retransmission.</summary>
     public long[] Requests { get; } = requests;
 
-    /// <summary>What the layer above says at each member, by its seat; each writes its own only. For the primary: how far its log of this epoch is durable (totem.md §10 P11).</summary>
+    /// <summary>
+    /// One value per member, in ring order, written only by that member. The log layer stores the member's durable position in this epoch
+    /// (totem.md §10 P11).
+    /// </summary>
     public long[] Marks { get; } = marks;
 }
 
@@ -115,10 +123,12 @@ internal abstract class Greeting : TotemMessage
 {
     public required ulong Run { get; init; }
 
-    /// <summary>Grows over a run: an older greeting that comes late is dropped.</summary>
+    /// <summary>Increases within a run, so that a late, older message is dropped.</summary>
     public required long Number { get; init; }
 
-    /// <summary>Whom the sender heard lately; and of those, who says that it hears the sender.</summary>
+    /// <summary>
+    /// The members that the sender recently received from. Mutual lists those that also report receiving from the sender.
+    /// </summary>
     public required MemberSet Heard { get; init; }
     public required MemberSet Mutual { get; init; }
 
@@ -134,18 +144,20 @@ internal sealed class Join : Greeting
     /// <summary>The highest ring number that the sender knows of.</summary>
     public required ulong RingNumber { get; init; }
 
-    /// <summary>proc_set and fail_set: everybody that is spoken of, and who of them is believed to have failed.</summary>
+    /// <summary>proc_set and fail_set: the candidates for the ring, and those of them considered failed.</summary>
     public required MemberSet Proposed { get; init; }
     public required MemberSet Failed { get; init; }
 
-    /// <summary>Peers to whom the sender's link was reset.</summary>
+    /// <summary>The peers whose link from the sender was reset.</summary>
     public required MemberSet Down { get; init; }
 
-    /// <summary>Who votes, as far as the sender's log tells; whose log is newer knows better. And whether they have a quorum in that ring.</summary>
+    /// <summary>
+    /// The voters according to the sender's log; a newer log takes precedence. Quorate tells whether the ring has a quorum of them.
+    /// </summary>
     public required MemberSet Voters { get; init; }
     public required bool Quorate { get; init; }
 
-    /// <summary>The sender takes no seat: it stops, or lacks too much. Nobody waits for it.</summary>
+    /// <summary>Whether the sender declines to join, because it is shutting down. The others do not wait for it.</summary>
     public required bool Aside { get; init; }
 
     public override MemberSet Members => Proposed - Failed;
@@ -159,10 +171,12 @@ internal sealed class Probe : Greeting
     public required RingId Ring { get; init; }
     public required MemberSet On { get; init; }
 
-    /// <summary>The sender's log is running, and this much of it is decided; 0: it is not.</summary>
+    /// <summary>The sender's decided position, or 0 if its ring cannot decide.</summary>
     public required long Decided { get; init; }
 
-    /// <summary>You lack too much for a seat, or have no vote: fetch from me.</summary>
+    /// <summary>
+    /// Whether the receiver should fetch from the sender instead of joining, because it is too far behind or not a voter.
+    /// </summary>
     public required bool Feeds { get; init; }
 
     public override MemberSet Members => On;
@@ -175,15 +189,17 @@ internal sealed record RingMemberInfo(ReplicaId Id)
     public ulong Directory { get; init; }
     public ulong Run { get; init; }
 
-    /// <summary>The ring that it was on; everything up to Aru came from there, and nothing behind High.</summary>
+    /// <summary>The member's previous ring. It has all of that ring's messages up to Aru and none after High.</summary>
     public RingId Old { get; init; }
     public long Aru { get; init; }
     public long High { get; init; }
 
-    /// <summary>Every member of the old ring had everything up to here.</summary>
+    /// <summary>All members of the old ring had all messages up to this sequence number.</summary>
     public long Stable { get; init; }
 
-    /// <summary>Whose messages it delivers behind a hole, because somebody else may have done so (T95: my_deliver_memb).</summary>
+    /// <summary>
+    /// The members whose messages it must deliver even after a gap, because others may have done so (T95: my_deliver_memb).
+    /// </summary>
     public MemberSet Obliged { get; init; }
 }
 
@@ -192,10 +208,10 @@ internal sealed class CommitToken(RingId ring, int hop, RingMemberInfo[] ringMem
 {
     public RingId Ring { get; } = ring;
 
-    /// <summary>0 at its maker; grows with each hop. What is not above the last one seen is a copy.</summary>
+    /// <summary>The hop count, starting at 0. A token whose count is not above the last one seen is a duplicate.</summary>
     public int Hop { get; } = hop;
 
-    /// <summary>In ring order: ascending.</summary>
+    /// <summary>The members in ring order, which is ascending by ID.</summary>
     public RingMemberInfo[] MemberInfos { get; } = ringMembers;
 }
 
@@ -221,15 +237,17 @@ internal sealed class Fetch : TotemMessage
 {
     public required ulong Run { get; init; }
 
-    /// <summary>The asker's own, growing: an answer to an earlier question is nobody's.</summary>
+    /// <summary>The requester's increasing request number. Replies to earlier requests are ignored.</summary>
     public required long Number { get; init; }
 
-    /// <summary>The ring that both are on; none when the asker is outside. On the ring it gets the whole log, outside it what is decided.</summary>
+    /// <summary>
+    /// The requester's ring, or none if it is outside. A ring member may fetch the whole log, an outsider only decided entries.
+    /// </summary>
     public required RingId Ring { get; init; }
     public required long Prev { get; init; }
     public required ulong PrevTerm { get; init; }
 
-    /// <summary>What its log begins on is lost, and a snapshot below this would not help (storage.md §4.5); 0: it needs none.</summary>
+    /// <summary>The lowest useful snapshot index if the requester lost its base snapshot (storage.md §4.5), and otherwise 0.</summary>
     public long SnapshotFrom { get; init; }
 }
 
@@ -239,7 +257,7 @@ internal sealed class Fetch : TotemMessage
 /// </summary>
 internal sealed class Supply : TotemMessage
 {
-    /// <summary>The question's: an answer to an earlier life of the asker is nobody's, too.</summary>
+    /// <summary>The run from the request, so that replies to an earlier run of the requester are ignored.</summary>
     public required ulong Run { get; init; }
     public required long Number { get; init; }
     public required bool Matches { get; init; }
@@ -247,13 +265,13 @@ internal sealed class Supply : TotemMessage
     public required ulong PrevTerm { get; init; }
     public required long Last { get; init; }
 
-    /// <summary>Everything up to here is decided.</summary>
+    /// <summary>The sender's decided position.</summary>
     public required long Decided { get; init; }
 
-    /// <summary>No log here reaches back so far: a snapshot comes, which may take its time.</summary>
+    /// <summary>Whether a snapshot follows, which may take a while, because the log does not reach back far enough.</summary>
     public bool SnapshotComes { get; init; }
 
-    /// <summary>Set by the codec at the receiver: Last - Prev entries, in the codec's own buffer, valid until it decodes again.</summary>
+    /// <summary>The Last - Prev entries, set by the receiver's codec. They are valid only until it decodes the next Supply.</summary>
     public ReadOnlyMemory<TermedEntry> Entries { get; init; }
 
     public int Count => (int)(Last - Prev);

@@ -3,57 +3,60 @@ namespace Quorate.Protocols.Totem;
 /// <summary>Settings of a Totem group (totem.md §17 H6).</summary>
 internal sealed record TotemOptions
 {
-    /// <summary>Without the token for so long a member looks for a new ring.</summary>
+    /// <summary>The token loss timeout, after which a member starts forming a new ring.</summary>
     public long TokenMicros { get; init; } = 150_000;
 
-    /// <summary>Without a sign that the next member got it, the token is sent again.</summary>
+    /// <summary>How long a member waits for evidence that its successor received the token before resending it.</summary>
     public long RetransmitMicros { get; init; } = 30_000;
 
-    /// <summary>An idle token rests so long; each rest in which nothing was ordered makes the next twice as long, up to the second.</summary>
+    /// <summary>How long an idle token rests. Each rest without new messages doubles the next one, up to LongestRestMicros.</summary>
     public int RestMicros { get; init; } = 20_000;
     public int LongestRestMicros { get; init; } = 100_000;
 
-    /// <summary>How long members that look for a ring wait for each other before they go on without.</summary>
+    /// <summary>How long members that form a ring wait for consensus before they exclude the unresponsive ones.</summary>
     public long ConsensusMicros { get; init; } = 180_000;
 
-    /// <summary>Who answers nobody for so long while a ring is looked for is left out, when the others are a quorum.</summary>
+    /// <summary>The time after which a member that has sent no Join is excluded, if the others form a quorum.</summary>
     public long SilenceMicros { get; init; } = 60_000;
 
-    /// <summary>Between two Joins; and of who can form no ring by itself.</summary>
+    /// <summary>The interval between Joins. WanderMicros applies instead while the proposed members cannot form a ring.</summary>
     public long JoinMicros { get; init; } = 10_000;
     public long WanderMicros { get; init; } = 60_000;
 
-    /// <summary>Between two Probes to who is not on the ring.</summary>
+    /// <summary>The interval between Probes to non-members.</summary>
     public long ProbeMicros { get; init; } = 200_000;
 
-    /// <summary>Who was heard within this time counts as heard.</summary>
+    /// <summary>How long a member counts as reachable after its last message.</summary>
     public long HeardMicros { get; init; } = 150_000;
 
-    /// <summary>After a reset link to a member of the ring: so long the token may still come before a new ring is looked for.</summary>
+    /// <summary>The shortened token loss timeout after a link to a ring member is reset.</summary>
     public long HintMicros { get; init; } = 10_000;
 
-    /// <summary>So long one member may lack what all others have, before they go on without it (T95: fail to receive).</summary>
+    /// <summary>How long a member may lack messages that all others have before it is excluded (T95: fail to receive).</summary>
     public long FailToReceiveMicros { get; init; } = 1_000_000;
 
-    /// <summary>How much of a gap between two inputs counts against others (DESIGN §3, Time): half of TokenMicros, so that what waits is read before a ring is given up.</summary>
+    /// <summary>
+    /// The most that a gap between inputs counts toward timeouts (DESIGN §3, Time). It is half of TokenMicros, so that queued messages are
+    /// read before a ring is abandoned.
+    /// </summary>
     public long MaxCountedGapMicros { get; init; } = 75_000;
 
-    /// <summary>Messages of one visit of the token (max_messages), of all members in one rotation (window_size), and kept for who lacks them.</summary>
+    /// <summary>The message limits per token visit (max_messages), per rotation (window_size), and for the retransmission buffer.</summary>
     public int MaxMessages { get; init; } = 17;
     public int WindowMessages { get; init; } = 50;
     public int BufferMessages { get; init; } = 1_000;
 
-    /// <summary>Messages that leave behind the token (the accelerated ring's window); 0: none.</summary>
+    /// <summary>The number of messages sent after the token is forwarded (the accelerated ring's window).</summary>
     public int AcceleratedMessages { get; init; } = 8;
 
-    /// <summary>Payload bytes of one message (a larger entry travels alone), and of one visit.</summary>
+    /// <summary>The maximum payload size of one message and of one token visit. A larger entry gets a message of its own.</summary>
     public int MessageBytes { get; init; } = 64 * 1024;
     public int VisitBytes { get; init; } = Limits.MaxAppendBytes;
 
-    /// <summary>The ring alone: messages are delivered when every member has them, and not as soon as they stand in order.</summary>
+    /// <summary>For a ring without a log, whether messages are delivered only once all members have them (safe delivery).</summary>
     public bool Safe { get; init; }
 
-    /// <summary>How long a member may serve after it sent what a proof echoes (sessions.md §6.2).</summary>
+    /// <summary>How long a member may serve after sending a token that completed a rotation (sessions.md §6.2).</summary>
     public long ServeWithoutLeaderMicros { get; init; } = Limits.ServeWithoutLeaderMicros;
 
     public int MaxEntryBytes { get; init; } = Limits.MaxEntryBytes;
@@ -61,23 +64,25 @@ internal sealed record TotemOptions
     public long TrailingBytes { get; init; } = Limits.TrailingBytes;
     public int MaxPendingReads { get; init; } = 10_000;
 
-    /// <summary>A member that lacks more gets no seat on a running ring: it is fed beside it (totem.md §17 H5).</summary>
+    /// <summary>The lag beyond which a member must catch up outside the ring before it joins (totem.md §17 H5).</summary>
     public long FarBehindBytes { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>What came in order and cannot be put into the log yet: past it the oldest is dropped and fetched later.</summary>
+    /// <summary>
+    /// The maximum size of ordered entries that cannot be appended yet. Beyond it, decided ones are dropped and fetched later.
+    /// </summary>
     public long AheadBytes { get; init; } = 8 * 1024 * 1024;
 
-    /// <summary>Payload bytes of one answer to who fetches, and entries.</summary>
+    /// <summary>The maximum payload size and number of entries in one Supply.</summary>
     public int SupplyBytes { get; init; } = Limits.MaxAppendBytes;
     public int SupplyEntries { get; init; } = 16_384;
 
-    /// <summary>An answer to who fetches that has not come by then is asked for again, elsewhere.</summary>
+    /// <summary>The fetch timeout, after which the request is sent to another member.</summary>
     public long FetchMicros { get; init; } = 1_000_000;
 
     /// <summary>A learner may be promoted when it lacks at most this many payload bytes.</summary>
     public long CaughtUpBytes { get; init; } = 1024 * 1024;
 
-    /// <summary>What would make rings that never hold; null when all is well.</summary>
+    /// <summary>Returns an error if the settings would prevent stable rings, and otherwise null.</summary>
     public string? Validate()
     {
         if (TokenMicros <= 4 * RetransmitMicros) return "TokenMicros must be more than four times RetransmitMicros";

@@ -23,7 +23,7 @@ internal sealed record Fetcher(ReplicaId Id, Fetch Request, bool Answered = fals
 /// </summary>
 internal sealed class TotemState
 {
-    // Durable: mirrors of what was persisted, ahead of the disk by what is in Spans.
+    // Durable state. These copies are ahead of the disk by the writes in Spans.
 
     public LogMap Log = new();
 
@@ -41,46 +41,52 @@ internal sealed class TotemState
     public Ticket Durable;
     public List<LogSpan> Spans = [];
 
-    /// <summary>The mark (storage.md §2.4), and whether the base of the log is lost (§4.5).</summary>
+    /// <summary>The damaged entries (storage.md §2.4), and whether the log's base snapshot is lost (§4.5).</summary>
     public List<DamagedEntry> Mark = [];
     public bool BaseLost;
 
-    /// <summary>Everything up to Decided is decided; up to Commit it was delivered. Applied &lt;= Commit &lt;= Decided.</summary>
+    /// <summary>The last decided, delivered and applied indexes. Applied &lt;= Commit &lt;= Decided.</summary>
     public long Decided;
     public long Commit;
     public long Applied;
 
-    /// <summary>The epoch in which Commit last rose. For promises: in the same step a closed epoch may have been left.</summary>
+    /// <summary>The epoch in which Commit last advanced. The invariants need it because the same step may leave that epoch.</summary>
     public ulong CommittedIn;
 
-    // The epoch of the present ring.
+    // The epoch of the current ring.
 
-    /// <summary>The ring's number, once the epoch is planned; 0 before. Kept when the ring breaks, until there is another: its last messages still come.</summary>
+    /// <summary>
+    /// The ring's number once the epoch is planned, and 0 before. It is kept until the next ring is installed, because the last messages of
+    /// a broken ring are still delivered.
+    /// </summary>
     public ulong Epoch;
     public EpochPlan? Plan;
 
-    /// <summary>What members said of their logs, one word each, in ring order; when this member may say its own, and that it did.</summary>
+    /// <summary>One log report per member, in delivery order. The local report is sent once LogReportTicket is durable.</summary>
     public List<LogReport> LogReports = [];
     public Ticket LogReportTicket;
     public bool LogReportSent;
 
-    /// <summary>Where the epoch's log begins: the index of its "term opened".</summary>
+    /// <summary>The index of the entry that opens the epoch's term.</summary>
     public long TermStart;
 
-    /// <summary>The place of the next entry that the ring orders; what could not be put there yet; and that a configuration closed the epoch: nothing behind it counts.</summary>
+    /// <summary>
+    /// The index for the next ordered entry. Ahead buffers entries that cannot be appended yet. Closed means that the epoch has ended and
+    /// later entries are dropped.
+    /// </summary>
     public long NextIndex;
     public List<AheadOfLog> Ahead = [];
     public long AheadBytes;
     public bool Closed;
 
-    /// <summary>Who is to hear how far this log is durable; and how far everybody heard from here that things are decided.</summary>
+    /// <summary>The members to notify of the durable position, and the last decided position announced to all members.</summary>
     public MemberSet Owed;
     public long DecidedPublished;
 
-    /// <summary>The ring has to form anew, for a configuration closed its epoch.</summary>
+    /// <summary>Whether a new ring must form because a configuration entry closed the epoch.</summary>
     public bool ReformDue;
 
-    // Requests of the host.
+    // Requests from the host.
 
     public List<WaitingRead> Reads = [];
     public long ChangeProposal;
@@ -90,40 +96,43 @@ internal sealed class TotemState
     public bool LogSpaceLow;
     public bool Retiring;
 
-    /// <summary>Own real time: the permission counts suspension in full.</summary>
+    /// <summary>The end of the permission to serve, in monotonic time, so that a process pause counts in full.</summary>
     public long MayServeUntil;
     public long ProvenCommit;
 
-    // What this member fetches, and who fetches from it.
+    // Fetching from and supplying other members.
 
     public ReplicaId Source;
     public long FetchNumber;
 
-    /// <summary>Behind this index it asks. Staged: what came and is not in the log yet, because something of the log has to go for it; it begins behind where the two are the same.</summary>
+    /// <summary>
+    /// The index after which entries are requested. Staged holds fetched entries that will replace a suffix of the log, starting where the
+    /// two logs diverge.
+    /// </summary>
     public long FetchPrev;
     public LogMap? Staged;
     public List<ConfigurationAt> StagedConfigurations = [];
     public long FetchDeadline = Instant.Never;
     public List<Fetcher> Fetchers = [];
 
-    /// <summary>When those whose answers did not leave are answered again.</summary>
+    /// <summary>The time at which undelivered replies are retried.</summary>
     public long FeedDeadline = Instant.Never;
 
 #if MUTANTS
-    /// <summary>Of the planted bug that keeps them.</summary>
+    /// <summary>Used only by the planted bug that keeps the voters from a peer's log report.</summary>
     public ClusterConfiguration? HeardVoters;
 #endif
 
     public ConfigurationAt Latest => Configurations[^1];
     public ClusterConfiguration Configuration => Configurations.Count == 0 ? ClusterConfiguration.None : Configurations[^1].Configuration;
 
-    /// <summary>The log is the epoch's: it holds what opened it.</summary>
+    /// <summary>Whether the log contains the entry that opens the current epoch.</summary>
     public bool Installed => Epoch != 0 && Log.LastTerm == Epoch;
 
-    /// <summary>Highest index such that everything up to it survives a crash here.</summary>
+    /// <summary>The highest index up to which the local log is durable.</summary>
     public long DurableIndex => Spans.Count == 0 ? Log.Last : Spans[0].First - 1;
 
-    /// <summary>The log can be read up to here: the first damaged entry stands above.</summary>
+    /// <summary>The last index before the first damaged entry.</summary>
     public long IntactTo
     {
         get
@@ -135,7 +144,9 @@ internal sealed class TotemState
         }
     }
 
-    /// <summary>The newest entry that it ever held for certain: what is damaged counts, or it would forget what it acknowledged.</summary>
+    /// <summary>
+    /// The newest entry that the log is known to have held. Damaged entries count, because they may have been acknowledged.
+    /// </summary>
     public LogClaim Claim
     {
         get
@@ -149,7 +160,7 @@ internal sealed class TotemState
 
     public bool IsIntact => Mark.Count == 0 && !BaseLost;
 
-    /// <summary>The configuration that ruled at an index: the last one not above it.</summary>
+    /// <summary>Returns the configuration in effect at an index.</summary>
     public ConfigurationAt ConfigurationAsOf(long index)
     {
         for (int i = Configurations.Count - 1; i > 0; i--)

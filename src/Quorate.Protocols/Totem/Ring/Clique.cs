@@ -6,10 +6,10 @@ namespace Quorate.Protocols.Totem;
 /// </summary>
 internal static class Clique
 {
-    /// <summary>Beyond so many branches the worst connected go first, without going back.</summary>
+    /// <summary>The number of branches after which the search drops the worst-connected members without backtracking.</summary>
     private const int MaxBranches = 2_000;
 
-    /// <summary>The order of rings: one that can decide before one that cannot, then the larger, then the one with the lowest member that the other lacks.</summary>
+    /// <summary>Ranks two rings: first by having a quorum, then by size, then by the lowest member that the other ring lacks.</summary>
     public static bool IsBetter(in MemberSet a, in MemberSet b, Func<MemberSet, bool> quorate)
     {
         bool mine = quorate(a), others = quorate(b);
@@ -17,7 +17,10 @@ internal static class Clique
         return a.Count != b.Count ? a.Count > b.Count : a.Has((a - b | (b - a)).Lowest);
     }
 
-    /// <summary>The best set with <paramref name="self"/> in it whose members all hear each other; <paramref name="heard"/> says whom each of them hears.</summary>
+    /// <summary>
+    /// Returns the best fully connected set that includes <paramref name="self"/>. <paramref name="heard"/> returns the members that a
+    /// given member receives from.
+    /// </summary>
     public static MemberSet Best(MemberSet among, ReplicaId self, Func<ReplicaId, MemberSet> heard, Func<MemberSet, bool> quorate)
     {
         var ids = among.ToArray();

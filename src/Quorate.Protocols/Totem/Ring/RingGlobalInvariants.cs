@@ -8,13 +8,13 @@ namespace Quorate.Protocols.Totem;
 /// </summary>
 internal sealed class RingGlobalInvariants
 {
-    /// <param name="Ring">On which ring it was ordered.</param>
-    /// <param name="Seq">Where, with its place in the message.</param>
-    /// <param name="At">Its place in the message.</param>
-    /// <param name="Origin">Whose it is.</param>
-    /// <param name="Safe">To be delivered when all have it.</param>
-    /// <param name="BeforeSeq">The last message that its origin had delivered by then: it may rest on that and all before it, so many.</param>
-    /// <param name="Before">How many.</param>
+    /// <param name="Ring">The ring that ordered the message.</param>
+    /// <param name="Seq">The sequence number.</param>
+    /// <param name="At">The entry's index within the ring message.</param>
+    /// <param name="Origin">The sender.</param>
+    /// <param name="Safe">Whether safe delivery was requested.</param>
+    /// <param name="BeforeSeq">The last sequence number that the origin had delivered. The message may depend on all up to it.</param>
+    /// <param name="Before">The number of messages that the origin had delivered.</param>
     private readonly record struct Place(RingId Ring, long Seq, int At, ReplicaId Origin, bool Safe, long BeforeSeq, int Before);
 
     /// <summary>What one member sent and delivered on one ring.</summary>
@@ -39,13 +39,13 @@ internal sealed class RingGlobalInvariants
     private readonly Dictionary<(RingId Ring, ReplicaId Member), RingTenure> _stays = [];
     private readonly RingTenure?[] _now = new RingTenure?[256];
 
-    /// <summary>Messages that were delivered anywhere, and of those in a transitional configuration.</summary>
+    /// <summary>The number of deliveries on all members, and how many of them were in a transitional configuration.</summary>
     public long Deliveries { get; private set; }
     public long TransitionalDeliveries { get; private set; }
 
     public static ulong NumberOf(ReadOnlySpan<byte> payload) => BinaryPrimitives.ReadUInt64LittleEndian(payload);
 
-    /// <summary>A message leaves a member.</summary>
+    /// <summary>Records a message that a member sends.</summary>
     public void OnSend(ReplicaId from, Regular m)
     {
         if (m.Content != RingContent.Entries) return;
@@ -80,7 +80,7 @@ internal sealed class RingGlobalInvariants
         Invariant.That((place.Seq, place.At).CompareTo((ringTenure.Last.Seq, ringTenure.Last.At)) > 0 || ringTenure.Delivered.Count == 0, "TotalOrder", $"{id} delivers {place.Seq} of {ringTenure.Ring} behind {ringTenure.Last.Seq}"); // EVS 4
         int first = ringTenure.Seqs.BinarySearch(place.BeforeSeq + 1);
         if (first < 0) first = ~first;
-        while (first > 0 && ringTenure.Seqs[first - 1] > place.BeforeSeq) first--; // several of one message have one place
+        while (first > 0 && ringTenure.Seqs[first - 1] > place.BeforeSeq) first--; // entries of one message share a sequence number
         Invariant.That(first >= place.Before, "CausalOrder", $"{id} delivers {message} of {place.Origin}, which had delivered {place.Before} messages up to {place.BeforeSeq}, and has {first} of them"); // EVS 4
         ringTenure.Last = place;
         ringTenure.Delivered.Add(message);
@@ -90,7 +90,7 @@ internal sealed class RingGlobalInvariants
         if (place.Safe) Owe(ringTenure, message, ringTenure.Transitional ? ringTenure.Together : ringTenure.Members, id);
     }
 
-    /// <summary>EVS 5: whoever is in the configuration in which somebody delivers a safe message delivers it, too, unless it crashes.</summary>
+    /// <summary>EVS 5: if a member delivers a safe message, every member of that configuration must deliver it or crash.</summary>
     private void Owe(RingTenure ringTenure, ulong message, MemberSet owed, ReplicaId by)
     {
         if (!_safe.TryGetValue(ringTenure.Ring, out var list)) _safe.Add(ringTenure.Ring, list = []);
@@ -136,7 +136,7 @@ internal sealed class RingGlobalInvariants
             if (owed.Has(id)) CheckSafe(id, old, message, by);
     }
 
-    /// <summary>Its process ended: it owes nothing any more.</summary>
+    /// <summary>Records that a member's process stopped, which releases it from its delivery obligations.</summary>
     public void Stopped(ReplicaId id)
     {
         if (_now[id.Value] is not { } ringTenure) return;

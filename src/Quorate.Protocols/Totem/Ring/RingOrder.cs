@@ -21,23 +21,23 @@ internal sealed class RingOrder
 
     // ---- Messages. Discarded <= Stable, Delivered; Delivered <= Aru <= High
 
-    /// <summary>my_aru: everything up to here came.</summary>
+    /// <summary>my_aru: all messages up to this sequence number have been received.</summary>
     public long Aru;
 
     /// <summary>high_seq_received.</summary>
     public long High;
 
-    /// <summary>The highest safe message that came.</summary>
+    /// <summary>The highest sequence number of a received safe message.</summary>
     public long HighSafe;
 
-    /// <summary>high_delivered: handed to the layer above.</summary>
+    /// <summary>high_delivered: the last message delivered to the layer above.</summary>
     public long Delivered;
 
-    /// <summary>Every member has everything up to here: two visits of the token said so (T12).</summary>
+    /// <summary>Every member has all messages up to this sequence number, as confirmed by two token visits (T12).</summary>
     public long Stable;
     public long Discarded;
 
-    /// <summary>Whose messages are delivered behind a hole (<see cref="RingMemberInfo.Obliged"/>).</summary>
+    /// <summary>The members whose messages are delivered even after a gap (<see cref="RingMemberInfo.Obliged"/>).</summary>
     public MemberSet Obliged;
 
     // ---- Token
@@ -50,10 +50,10 @@ internal sealed class RingOrder
     public List<long> Requests = [];
     public long[] Marks;
 
-    /// <summary>The most that somebody on the ring said was decided on it.</summary>
+    /// <summary>The highest decided position that any member reported on this ring.</summary>
     public long Decided;
 
-    /// <summary>At the last visit: aru as it was sent on, seq, messages that this member ordered (my_trc) and left waiting (my_pbl).</summary>
+    /// <summary>Values from the last visit: the forwarded aru, seq, and the messages sent (my_trc) and left waiting (my_pbl).</summary>
     public long AruSent;
     public long SeqSeen;
     public int OrderedLast;
@@ -61,11 +61,14 @@ internal sealed class RingOrder
     public int Ordered;
     public int OrderedBytes;
 
-    /// <summary>The copy that is sent again, and when it left, in own real time.</summary>
+    /// <summary>The forwarded token, kept for retransmission, and the local monotonic time at which it was sent.</summary>
     public Token? Passed;
     public long PassedAt;
 
-    /// <summary>Somebody asked that the token go on; whom this member asked; and that it wants it to go round without a rest.</summary>
+    /// <summary>
+    /// Whether a peer requested the token. Asked is the member that this one requested it from, and HurryNext requests a full rotation
+    /// without a rest.
+    /// </summary>
     public bool Wanted;
     public ReplicaId Asked;
     public bool HurryNext;
@@ -73,15 +76,15 @@ internal sealed class RingOrder
     /// <summary>The visit in which the ring was installed here.</summary>
     public long InstalledAt;
 
-    /// <summary>T8: since when aru has stood still while somebody held it down.</summary>
+    /// <summary>T8: the time since which a member has kept aru from advancing.</summary>
     public long StuckSince = Instant.Never;
 
-    /// <summary>While the ring forms: messages of the old one that this member has to tell again.</summary>
+    /// <summary>The messages of the old ring that this member must retransmit during recovery.</summary>
     public List<Regular> Exchange = [];
 
     public bool Alone => MemberInfos.Length == 1;
 
-    /// <summary>The message with this place, if it is kept here.</summary>
+    /// <summary>Gets the message with a sequence number, or null if it is not stored here.</summary>
     public Regular? this[long seq] => seq > Discarded && seq - Discarded <= _received.Count ? _received[(int)(seq - Discarded) - 1] : null;
 
     public int IndexOf(ReplicaId id)
@@ -91,10 +94,10 @@ internal sealed class RingOrder
         return -1;
     }
 
-    /// <summary>The next higher member, round.</summary>
+    /// <summary>Returns the next higher member, wrapping around.</summary>
     public ReplicaId Successor(ReplicaId id) => MemberInfos[(IndexOf(id) + 1) % MemberInfos.Length].Id;
 
-    /// <summary>False when it is here already, or too far ahead to be kept: it is asked for when its time comes.</summary>
+    /// <summary>Stores a message. Returns false for a duplicate or for a message too far ahead, which is requested again later.</summary>
     public bool Store(Regular message, int max)
     {
         long at = message.Seq - Discarded - 1;
@@ -107,7 +110,7 @@ internal sealed class RingOrder
         return true;
     }
 
-    /// <summary>T13: what every member has and this one delivered is kept no longer.</summary>
+    /// <summary>T13: discards the messages that all members have and this member has delivered.</summary>
     public void Discard()
     {
         long upTo = Math.Min(Stable, Delivered);

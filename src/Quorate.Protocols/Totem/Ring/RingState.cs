@@ -1,18 +1,18 @@
 namespace Quorate.Protocols.Totem;
 
-/// <summary>T95 §5: four states.</summary>
+/// <summary>The four protocol states (T95 §5).</summary>
 internal enum RingPhase : byte
 {
-    /// <summary>Who is there?</summary>
+    /// <summary>The members agree on the membership of the next ring.</summary>
     Gather,
 
-    /// <summary>The commit token goes round for the first time.</summary>
+    /// <summary>The commit token makes its first rotation.</summary>
     Commit,
 
-    /// <summary>The new ring runs, and carries old rings' messages only.</summary>
+    /// <summary>The new ring runs but carries only messages of the old rings.</summary>
     Recovery,
 
-    /// <summary>The ring orders.</summary>
+    /// <summary>The ring orders new messages.</summary>
     Operational,
 }
 
@@ -26,21 +26,21 @@ internal sealed class RingPeer(ReplicaId id)
     public ulong Directory;
     public ulong Run;
 
-    /// <summary>Judged time of its last word; a word handed over as old does not count.</summary>
+    /// <summary>The counted time of the peer's last message. Messages flagged as old do not count.</summary>
     public long LastContact = -1_000_000_000;
 
-    /// <summary>The link was reset and does not stand again yet; and when.</summary>
+    /// <summary>Whether the link is down, and since when.</summary>
     public bool Down;
     public long DownAt;
 
-    /// <summary>Its last greeting, and its number; it is never written again.</summary>
+    /// <summary>The peer's last Join or Probe, which is immutable, and its number.</summary>
     public Greeting? Greeting;
     public long GreetingNumber;
 
-    /// <summary>That was a Join, and it came in this search for a ring.</summary>
+    /// <summary>Whether the peer has sent a Join during the current Gather phase.</summary>
     public bool JoinedIn;
 
-    /// <summary>Times that it fell off a ring of ours lately, and until when it waits for the next seat.</summary>
+    /// <summary>How often the peer recently dropped out of this member's ring, and when it last did. Both delay its readmission.</summary>
     public int Dropouts;
     public long DroppedAt;
 
@@ -50,35 +50,38 @@ internal sealed class RingPeer(ReplicaId id)
 /// <summary>The complete state of a <see cref="TotemRing"/>.</summary>
 internal sealed class RingState
 {
-    /// <summary>Durable, with what the layer above keeps in the same record. Term: the highest ring number that this member entered; it only grows.</summary>
+    /// <summary>The durable record, shared with the layer above. Term is the highest ring number entered and never decreases.</summary>
     public Promise Promise;
 
     public ReplicaId Self;
     public ulong Directory;
     public ulong Run;
 
-    /// <summary>Real monotone time of the last input, and the time that counts against others (DESIGN §3).</summary>
+    /// <summary>The monotonic time of the last input, and the counted time used for timeouts (DESIGN §3).</summary>
     public long LastNow;
     public long CountedNow;
 
     public RingPhase Phase;
 
-    /// <summary>The last ring that was installed here; and the one that forms, in Commit and Recovery only. So the old ring is kept once, whatever becomes of attempts (totem.md §12 race 5).</summary>
+    /// <summary>
+    /// The last installed ring. Forming is set only in Commit and Recovery, so the old ring is saved once, however many attempts fail
+    /// (totem.md §12 race 5).
+    /// </summary>
     public RingOrder Settled = new(default, []);
     public long InstalledAt;
     public RingOrder? Forming;
 
-    /// <summary>Ascending by number.</summary>
+    /// <summary>The peers, sorted by ID.</summary>
     public List<RingPeer> Peers = [];
 
-    /// <summary>What waits for the token; <see cref="QueueBytes"/> are its payload bytes.</summary>
+    /// <summary>The messages waiting for the token. <see cref="QueueBytes"/> is their payload size.</summary>
     public List<Submission> Queue = [];
     public int QueueFirst;
     public long QueueBytes;
 
     // Gather
 
-    /// <summary>proc_set and fail_set; kept until a ring is installed. This member is never in the second.</summary>
+    /// <summary>proc_set and fail_set, kept until a ring is installed. This member is never in its own fail_set.</summary>
     public MemberSet Proposed;
     public MemberSet Failed;
     public long GatherSince;
@@ -86,32 +89,35 @@ internal sealed class RingState
     public long GreetingNumber;
     public MemberSet HeardSent;
 
-    /// <summary>This member takes no seat for now; it is still heard of.</summary>
+    /// <summary>Whether this member currently declines to join rings. It still sends Joins.</summary>
     public bool IsWithdrawn;
 
-    /// <summary>The highest ring number heard of.</summary>
+    /// <summary>The highest ring number seen.</summary>
     public ulong HighestNumber;
 
-    /// <summary>The newest commit token seen, and the copy that is sent again.</summary>
+    /// <summary>The newest commit token seen, kept for retransmission.</summary>
     public CommitToken? Committed;
 
-    // Said by the layer above
+    // Set by the layer above
 
-    /// <summary>Who votes: a ring without a quorum of them forms only when somebody else knows better. Null: any ring may form (the ring alone).</summary>
+    /// <summary>
+    /// The voters. A ring without a quorum of them forms only if another member's configuration allows it. If null, as for a ring without a
+    /// log, any ring may form.
+    /// </summary>
     public ClusterConfiguration? Voters;
     public LogClaim Claim;
     public long Decided;
 
-    /// <summary>No ring with this number or a lower one is entered any more: it was entered, or the log holds what such a ring decided.</summary>
+    /// <summary>The highest ring number that was entered or appears in the log. Only higher numbers may be entered.</summary>
     public ulong Entered => Math.Max(Promise.Term, Claim.Term);
 
-    /// <summary>What is written on the token for this member.</summary>
+    /// <summary>The durable position that this member writes on the token.</summary>
     public long Mark;
 
-    /// <summary>Own real time: when this member sent something, and every member of its ring went on in this ring afterwards.</summary>
+    /// <summary>The local monotonic time of a send after which every member is known to have still been on this ring.</summary>
     public long ProvenMicros = long.MinValue;
 
-    // Deadlines in judged time
+    // Deadlines in counted time
 
     public long LossDeadline = Instant.Never;
     public long RetransmitDeadline = Instant.Never;
@@ -122,7 +128,7 @@ internal sealed class RingState
 
     public int Waiting => Queue.Count - QueueFirst;
 
-    /// <summary>The ring whose token counts now.</summary>
+    /// <summary>The ring whose token is currently accepted.</summary>
     public RingOrder? ActiveRing => Phase switch { RingPhase.Operational => Settled, RingPhase.Recovery => Forming, _ => null };
 
     public RingPeer? Peer(ReplicaId id)

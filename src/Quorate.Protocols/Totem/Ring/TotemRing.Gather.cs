@@ -5,10 +5,13 @@ namespace Quorate.Protocols.Totem;
 /// <summary>Agrees on the members of the next ring, including over one-way links (T95 §5; totem.md §6.1, G1 to G8).</summary>
 internal sealed partial class TotemRing
 {
-    /// <summary>Rounds without an agreement, after which a member goes alone: the one that it counts on may have another ring (G5).</summary>
+    /// <summary>
+    /// The number of rounds without consensus after which a member proceeds alone, because the peer that it waits for may be on another
+    /// ring (G5).
+    /// </summary>
     private const int MaxFailedRounds = 2;
 
-    /// <summary>G1. What was proposed and who failed is kept over attempts; both are forgotten when a ring is installed.</summary>
+    /// <summary>G1: enters the Gather phase. The proposed and failed sets are kept across attempts until a ring is installed.</summary>
     private void EnterGather(string reason)
     {
         _out.Log("forming a new ring: " + reason, (long)S.Promise.Term);
@@ -18,11 +21,11 @@ internal sealed partial class TotemRing
             turning.Holding = false;
             turning.Passed = null;
         }
-        if (S.Phase == RingPhase.Operational) S.Proposed = Voting(S.Proposed); // a vote may have gone while the ring stood
+        if (S.Phase == RingPhase.Operational) S.Proposed = Voting(S.Proposed); // a voter may have been removed while the ring ran
         S.Phase = RingPhase.Gather;
         S.Forming = null;
         S.Committed = null;
-        S.Mark = 0; // it speaks of the ring that is left
+        S.Mark = 0; // the mark refers to the previous ring
         S.LossDeadline = S.RetransmitDeadline = S.RestDeadline = S.ProbeDeadline = Instant.Never;
         S.GatherSince = S.CountedNow;
         S.FailedRounds = 0;
@@ -32,7 +35,7 @@ internal sealed partial class TotemRing
         Agree();
     }
 
-    /// <summary>The layer above wants another ring: of everybody who may be there and votes.</summary>
+    /// <summary>Starts forming a ring of all voters that may be reachable, at the request of the layer above.</summary>
     public void Reform(string reason)
     {
         S.Proposed = MemberSet.Of(S.Self);
@@ -51,7 +54,7 @@ internal sealed partial class TotemRing
         EnterGather(reason);
     }
 
-    // ---- Saying
+    // ---- Sending
 
     private void SendJoin()
     {
@@ -126,7 +129,7 @@ internal sealed partial class TotemRing
         return true;
     }
 
-    // ---- Hearing
+    // ---- Receiving
 
     private void OnJoin(Sender from, Join join)
     {
@@ -146,7 +149,10 @@ internal sealed partial class TotemRing
         else if (S.Phase == RingPhase.Operational) OnForeignGreeting(peer, join);
     }
 
-    /// <summary>Not so when it was said before the ring stood; nor does who excludes this member disturb a good ring: it will see for itself (race 14).</summary>
+    /// <summary>
+    /// Returns whether a Join shows that its sender left the ring. A Join that predates the ring does not. One that excludes this member is
+    /// also ignored, so that it cannot disrupt a working ring (race 14).
+    /// </summary>
     private bool HasLeft(RingOrder ring, Join join)
     {
         bool accuses = join.Failed.Has(S.Self);
@@ -155,7 +161,10 @@ internal sealed partial class TotemRing
         return !accuses && join.RingNumber >= ring.Id.Number;
     }
 
-    /// <summary>G2: what it proposes is added to what this member does. Who is accused and is heard here stays: the end of the round decides, the same way at everybody.</summary>
+    /// <summary>
+    /// G2: merges a peer's proposal into the local one. An accused member that is reachable from here stays until the round ends, when all
+    /// members apply the same rule.
+    /// </summary>
     private void Merge(RingPeer peer, Join join)
     {
         peer.JoinedIn = true;
@@ -169,7 +178,7 @@ internal sealed partial class TotemRing
         else
         {
             if (join.Failed.Has(S.Self)) return;
-            if (!MayVote(peer)) return; // a learner, or nobody
+            if (!MayVote(peer)) return; // a learner or a non-member
             S.Proposed = Voting(S.Proposed | join.Proposed | peer.Id);
             S.Failed |= (join.Failed - Heard()) & S.Proposed;
         }
@@ -185,14 +194,17 @@ internal sealed partial class TotemRing
         bool known = Mutual().Has(peer.Id) && S.HeardSent.Has(peer.Id);
         peer.Greeting = probe;
         S.HighestNumber = Math.Max(S.HighestNumber, probe.Ring.Number);
-        if (S.Phase == RingPhase.Gather && !known) SendJoin(); // so that its ring hears at once that both hear each other
+        if (S.Phase == RingPhase.Gather && !known) SendJoin(); // tell the peer's ring immediately that the link works both ways
         if (S.Phase == RingPhase.Operational && !S.Settled.Members.Has(peer.Id)) OnForeignGreeting(peer, probe);
         if (S.Phase == RingPhase.Gather && probe.Feeds) _events.Add(new RingEvent(RingEventKind.Offer, probe.Ring, Peer: peer.Id));
     }
 
     // ---- Agreement
 
-    /// <summary>G2.1: everybody in the ring that this member proposes proposes the same one, and hears everybody else in it. The lowest makes the commit token (C1).</summary>
+    /// <summary>
+    /// G2.1: checks for consensus, which requires all proposed members to propose the same ring and receive from each other. The lowest
+    /// member then creates the commit token (C1).
+    /// </summary>
     private void Agree()
     {
         var ring = S.Proposed - S.Failed;
@@ -237,7 +249,10 @@ internal sealed partial class TotemRing
         Agree();
     }
 
-    /// <summary>No ring can come of this: all is open again, for whoever comes (ours: alone it forms no ring that could decide nothing).</summary>
+    /// <summary>
+    /// Restarts ring formation with all reachable voters when the candidates cannot form a ring. Unlike in T95, a member does not form a
+    /// singleton ring that could not decide.
+    /// </summary>
     private void BeginAnew()
     {
         Rules.Reached(Rule.SearchBegunAnew);
@@ -249,7 +264,10 @@ internal sealed partial class TotemRing
 
     private MemberSet HeardBy(ReplicaId id) => id == S.Self ? Heard() : S.Peer(id) is { Greeting: { } handshake } peer && Hears(peer) ? handshake.Heard : default;
 
-    /// <summary>A ring alone waits a little for company. Where there are voters, a quorum of them: by this member's configuration or, when that is old, by that of somebody who agrees.</summary>
+    /// <summary>
+    /// Returns whether a ring may form. With voters, it needs a quorum under the local configuration or, in case that is outdated, under
+    /// that of an agreeing peer. Without voters, a single member first waits briefly for others.
+    /// </summary>
     private bool MayForm(in MemberSet ring)
     {
         if (S.Voters is null) return ring.Count > 1 || S.Peers.Count == 0 || S.CountedNow - S.GatherSince >= 3 * _options.JoinMicros;
@@ -263,7 +281,7 @@ internal sealed partial class TotemRing
 
     public bool MayVote(RingPeer peer) => S.Voters is null || KnownVoters().Has(peer.Id);
 
-    /// <summary>This member and those of the others that vote.</summary>
+    /// <summary>Returns this member and the voters among the given members.</summary>
     private MemberSet Voting(in MemberSet members) => S.Voters is null ? members : (members & KnownVoters()) | S.Self;
 
     /// <summary>
@@ -295,7 +313,10 @@ internal sealed partial class TotemRing
         return voters;
     }
 
-    /// <summary>Two such rings always share a member, of whatever kind the quorums are: who may decide there must meet who may elect, and the other way round (totem.md §10 P1).</summary>
+    /// <summary>
+    /// Returns whether a ring has both an election quorum and a write quorum. The two kinds always intersect, so any two such rings share a
+    /// member (totem.md §10 P1).
+    /// </summary>
     private bool IsQuorate(MemberSet ring)
     {
         if (S.Voters is not { } voters) return false;
@@ -314,15 +335,16 @@ internal sealed partial class TotemRing
         }
     }
 
-    // ---- Who is outside
+    // ---- Members outside the ring
 
     /// <summary>Reports a greeting from a non-member to the layer above, including whether merging would produce a better ring.</summary>
     private void OnForeignGreeting(RingPeer peer, Greeting handshake)
     {
         var mine = S.Settled.Members;
         var theirs = handshake.Members;
-        bool looking = handshake is Join; // what it proposes is no ring yet
-        var hears = looking ? handshake.Mutual & handshake.Heard : handshake.Mutual; // who looks for a ring is answered all the time: what it heard long ago counts no more
+        bool looking = handshake is Join; // the proposed members are not a ring yet
+        // A joining peer gets constant replies, so its older contacts do not count.
+        var hears = looking ? handshake.Mutual & handshake.Heard : handshake.Mutual;
         bool better = (mine.IsWithin(hears) && (looking || Clique.IsBetter(mine | peer.Id, theirs, IsQuorate)))
             || (theirs.IsWithin(Mutual()) && Clique.IsBetter(theirs | S.Self, mine, IsQuorate));
         Mutants.Swap(Mutant.OneWayLinksIgnored, ref better, true);
@@ -332,7 +354,7 @@ internal sealed partial class TotemRing
         _events.Add(new RingEvent(RingEventKind.Knock, Peer: peer.Id, Better: better && !waits && handshake is not Join { Aside: true }, Asks: looking || !handshake.Heard.Has(S.Self)));
     }
 
-    /// <summary>It gets a seat: the ring forms anew with it.</summary>
+    /// <summary>Forms a new ring that includes the given member.</summary>
     public void Admit(ReplicaId id)
     {
         Rules.Reached(Rule.Admitted);
@@ -341,7 +363,7 @@ internal sealed partial class TotemRing
         if (S.Peer(id) is { Greeting: Join join } peer) Merge(peer, join);
     }
 
-    /// <summary>It hears that there is a ring, and who is on it.</summary>
+    /// <summary>Sends a Probe that tells a member about the current ring.</summary>
     public void Answer(ReplicaId id, bool feeds)
     {
         if (S.Phase == RingPhase.Operational) _out.Send(id, MakeProbe(feeds));

@@ -3,23 +3,24 @@ namespace Quorate.Protocols.Totem;
 /// <summary>Orders messages on an operational ring (T95 §4; totem.md §4, T1 to T14, and §5).</summary>
 internal sealed partial class TotemRing
 {
-    /// <summary>rtr entries of one token.</summary>
+    /// <summary>The maximum number of retransmission requests (rtr) on one token.</summary>
     public const int MaxRequests = 30;
 
-    // ---- The token comes
+    // ---- Receiving the token
 
     private void OnToken(Sender from, Token token)
     {
         RecordContact(from);
-        if (S.ActiveRing is not { } ring || token.Ring != ring.Id || from.Old) return; // of a ring that is left, or from before a pause (totem.md §17 H7)
+        // From a previous ring, or from before a pause (totem.md §17 H7).
+        if (S.ActiveRing is not { } ring || token.Ring != ring.Id || from.Old) return;
         bool copy = token.Number <= ring.TokenNumber;
         Rules.Reached(Rule.TokenCopyDropped, copy);
-        if (copy) return; // T1: it restarts nothing
+        if (copy) return; // T1: a duplicate restarts no timer
         if (token.Marks.Length != ring.Marks.Length) return;
         Visit(ring, token);
     }
 
-    /// <summary>One visit: repair, order, then let it go or let it rest.</summary>
+    /// <summary>Handles a token visit: retransmits, orders new messages, and then forwards or holds the token.</summary>
     private void Visit(RingOrder ring, Token token)
     {
         TakeToken(ring, token);
@@ -39,7 +40,8 @@ internal sealed partial class TotemRing
         }
         else
         {
-            // The token first, the last messages behind it: the next member works while they travel (the accelerated ring, totem.md §14 A1).
+            // Forward the token before the last messages, so that the successor works while they are in flight (the accelerated ring,
+            // totem.md §14 A1).
             SendOrdered(ring, _options.AcceleratedMessages);
             Pass(ring);
             SendOrdered(ring, 0);
@@ -59,22 +61,24 @@ internal sealed partial class TotemRing
         ring.Requests.Clear();
         ring.Requests.AddRange(token.Requests);
         for (int i = 0; i < ring.Marks.Length; i++) ring.Marks[i] = Math.Max(ring.Marks[i], token.Marks[i]);
-        ring.Token.Sent -= ring.OrderedLast; // from here on what the others sent, and what waits at them
+        ring.Token.Sent -= ring.OrderedLast; // Sent and Waiting now count only the other members
         ring.Token.Waiting -= ring.WaitingLast;
         ring.Ordered = ring.OrderedBytes = 0;
 
-        // T12: what was all received when this member sent the token on and still is now that it comes back; in between every member could have lowered it.
+        // T12: a message is stable if aru covered it both when this member forwarded the token and now, because every member could have
+        // lowered aru in between.
         long stable = Math.Min(ring.AruSent, token.Fields.Aru);
         Mutants.Swap(Mutant.SafeOnOneVisit, ref stable, token.Fields.Aru);
         ring.Stable = Math.Max(ring.Stable, stable);
         if (ring.Passed is not null && S.Phase == RingPhase.Operational) S.ProvenMicros = Math.Max(S.ProvenMicros, ring.PassedAt);
         Mutants.Swap(Mutant.ProvenByReceipt, ref S.ProvenMicros, S.LastNow);
-        if (ring.Token.Exchanging && S.Phase == RingPhase.Operational && ring.Visits > ring.InstalledAt) ring.Token = ring.Token with { Done = default, InstallSeq = -1, Complete = default }; // everybody has installed it by now
+        // All members have installed the ring by now.
+        if (ring.Token.Exchanging && S.Phase == RingPhase.Operational && ring.Visits > ring.InstalledAt) ring.Token = ring.Token with { Done = default, InstallSeq = -1, Complete = default };
         ring.Passed = null;
         S.LossDeadline = S.RetransmitDeadline = Instant.Never;
     }
 
-    /// <summary>T3: whoever has what somebody misses tells it again.</summary>
+    /// <summary>T3: retransmits the requested messages that this member has.</summary>
     private void Resend(RingOrder ring)
     {
         for (int i = ring.Requests.Count - 1; i >= 0; i--)
@@ -89,7 +93,7 @@ internal sealed partial class TotemRing
 
     // ---- New messages
 
-    /// <summary>T4: what waits gets its places, as far as flow control lets it.</summary>
+    /// <summary>T4: assigns sequence numbers to waiting messages, as far as flow control allows.</summary>
     private void Order(RingOrder ring)
     {
         if (S.Waiting == 0) return;
@@ -107,7 +111,10 @@ internal sealed partial class TotemRing
         if (S.Waiting == 0) DropQueue();
     }
 
-    /// <summary>totem.md §5: the least of its own limit, what is left of the window, its fair share of that, and the room to keep what somebody may lack. Never below nothing.</summary>
+    /// <summary>
+    /// Returns how many messages this visit may send (totem.md §5): the minimum of the per-visit limit, the remaining window, this member's
+    /// fair share and the free retransmission buffer. It is never negative.
+    /// </summary>
     private int Allowance(RingOrder ring)
     {
         int window = _options.WindowMessages - ring.Token.Sent;
@@ -120,16 +127,17 @@ internal sealed partial class TotemRing
         return (int)Math.Clamp(room, 0, Math.Max(0, allowed));
     }
 
-    /// <summary>Messages that what waits will make.</summary>
+    /// <summary>The estimated number of messages needed for the waiting entries.</summary>
     private int Backlog => S.Waiting == 0 ? 0 : 1 + (int)(S.QueueBytes / _options.MessageBytes);
 
-    /// <summary>As many entries of one kind as fit into one message.</summary>
+    /// <summary>Packs as many waiting entries of one kind as fit into one message.</summary>
     private Regular TakeWaiting(RingOrder ring)
     {
         var first = S.Queue[S.QueueFirst];
         int count = 0, bytes = 0;
         while (S.QueueFirst + count < S.Queue.Count && S.Queue[S.QueueFirst + count] is var next && next.Content == first.Content && next.Safe == first.Safe
-            && (count == 0 || (bytes + next.Entry.Payload.Length <= _options.MessageBytes && first.Content == RingContent.Entries))) // what a member says of itself stands alone
+            // A member's report gets a message of its own.
+            && (count == 0 || (bytes + next.Entry.Payload.Length <= _options.MessageBytes && first.Content == RingContent.Entries)))
         {
             bytes += next.Entry.Payload.Length;
             count++;
@@ -150,7 +158,7 @@ internal sealed partial class TotemRing
         return message;
     }
 
-    /// <summary>All but the last so many.</summary>
+    /// <summary>Multicasts the ordered messages, except for the last <paramref name="keep"/>.</summary>
     private void SendOrdered(RingOrder ring, int keep)
     {
         int count = Math.Max(0, _ordered.Count - keep);
@@ -158,9 +166,12 @@ internal sealed partial class TotemRing
         _ordered.RemoveRange(0, count);
     }
 
-    // ---- The token goes
+    // ---- Forwarding the token
 
-    /// <summary>Everything is everywhere, nobody waits, and this member ordered last: its next message need not wait for the token (ours; T14 rests at the representative).</summary>
+    /// <summary>
+    /// Returns whether the ring is idle and this member sent last. It then holds the token, so that its next message need not wait. In T14,
+    /// the token rests at the representative instead.
+    /// </summary>
     private bool MayRest(RingOrder ring) =>
         S.Phase == RingPhase.Operational && !ring.Wanted && S.Waiting == 0 && ring.Token is { Waiting: <= 0, Hurry: 0, Exchanging: false } && ring.Token.RestsAt == S.Self && ring.Requests.Count == 0 && ring.Stable >= ring.HighSafe;
 
@@ -196,7 +207,7 @@ internal sealed partial class TotemRing
         S.RetransmitDeadline = S.CountedNow + _options.RetransmitMicros + rests;
     }
 
-    /// <summary>T6: who lacks something lowers aru; only who lowered it may raise it again.</summary>
+    /// <summary>T6: lowers aru if this member lacks a message. Only the member that lowered aru may raise it again.</summary>
     private void SettleAru(RingOrder ring, ref TokenFields token)
     {
         bool mine = token.AruHolder == S.Self || token.AruHolder.IsNone;
@@ -205,7 +216,10 @@ internal sealed partial class TotemRing
         else if (mine) (token.Aru, token.AruHolder) = (ring.Aru, ring.Aru == token.Seq ? ReplicaId.None : S.Self);
     }
 
-    /// <summary>T7: only what the token had named when it was here the last time; younger messages may still be on their way, and behind an accelerated token they are.</summary>
+    /// <summary>
+    /// T7: requests missing messages up to the seq of the previous visit. Newer ones may still be in flight, especially with an accelerated
+    /// token.
+    /// </summary>
     private void AskForMissing(RingOrder ring)
     {
         for (long seq = ring.Aru + 1; seq <= ring.SeqSeen && ring.Requests.Count < MaxRequests; seq++)
@@ -216,7 +230,10 @@ internal sealed partial class TotemRing
         }
     }
 
-    /// <summary>T8, in time and not in rotations (totem.md §17 H6): who cannot receive does not stop the ring for ever; the others go on without it.</summary>
+    /// <summary>
+    /// T8: excludes a member that fails to receive, so that it cannot block the ring. The limit is a time rather than a number of rotations
+    /// (totem.md §17 H6).
+    /// </summary>
     private bool IsStuck(RingOrder ring)
     {
         bool moves = ring.Token.AruHolder.IsNone || ring.Token.Aru > ring.AruSent;
@@ -229,7 +246,7 @@ internal sealed partial class TotemRing
         return true;
     }
 
-    /// <summary>T10: until the next member shows that it has it. The copy is harmless.</summary>
+    /// <summary>T10: resends the token until there is evidence that the successor received it. Duplicates are harmless.</summary>
     private void Retransmit()
     {
         S.RetransmitDeadline = Instant.Never;
@@ -240,7 +257,7 @@ internal sealed partial class TotemRing
         S.RetransmitDeadline = S.CountedNow + _options.RetransmitMicros;
     }
 
-    // ---- What others say beside the token
+    // ---- Messages other than the token
 
     private void OnRegular(Sender from, Regular message)
     {
@@ -252,13 +269,16 @@ internal sealed partial class TotemRing
             if (!S.Settled.Store(message, _options.BufferMessages)) return;
             if (S.Phase != RingPhase.Operational) return;
             if (S.Settled.Passed is { } passed && message.Seq > passed.Fields.Seq) S.RetransmitDeadline = Instant.Never;
-            if (!S.Settled.Asked.IsNone && message.Seq == S.Settled.High && message.Origin != S.Settled.Asked) AskForToken(S.Settled); // it went to somebody else meanwhile, and may rest there
+            // The token has moved to another member and may rest there.
+            if (!S.Settled.Asked.IsNone && message.Seq == S.Settled.High && message.Origin != S.Settled.Asked) AskForToken(S.Settled);
             DeliverAgreed(S.Settled);
         }
         else if (S.Forming is { } forming && message.Ring == forming.Id && forming.Store(message, _options.BufferMessages) && message.Old is { } old) TakeOld(forming, old);
     }
 
-    /// <summary>T11, T12: agreed messages as they come in order, safe ones when all have them; one that waits holds up what is behind it.</summary>
+    /// <summary>
+    /// T11, T12: delivers agreed messages in order, and safe messages once all members have them. A waiting message blocks all later ones.
+    /// </summary>
     private void DeliverAgreed(RingOrder ring)
     {
         while (ring[ring.Delivered + 1] is { } message && (!message.Safe || message.Seq <= ring.Stable))
@@ -274,7 +294,7 @@ internal sealed partial class TotemRing
         if (S.Phase != RingPhase.Operational || m.Ring != S.Settled.Id) return;
         Rules.Reached(Rule.RestCancelled, S.Settled.Holding);
         if (S.Settled.Holding) Pass(S.Settled);
-        else S.Settled.Wanted = true; // it is on its way here
+        else S.Settled.Wanted = true; // the token is in flight to this member
     }
 
     private void OnHeld(Sender from, Held m)
@@ -286,9 +306,9 @@ internal sealed partial class TotemRing
         S.Settled.Decided = Math.Max(S.Settled.Decided, m.Decided);
     }
 
-    // ---- What the layer above wants
+    // ---- Requests from the layer above
 
-    /// <summary>What this member writes on the token for itself, and who hears it at once.</summary>
+    /// <summary>Sets this member's mark for the token and sends it immediately to the given members.</summary>
     public void PublishMark(long mark, MemberSet to, long decided)
     {
         if (S.Phase != RingPhase.Operational) return;
@@ -298,7 +318,7 @@ internal sealed partial class TotemRing
         foreach (var id in (to & S.Settled.Members) - S.Self) _out.Send(id, held ??= new Held(S.Settled.Id, mark, decided));
     }
 
-    /// <summary>Nothing more is submitted in this step: a resting token takes it at once, another one is asked for.</summary>
+    /// <summary>Ends a step's submissions. Orders them immediately if this member holds the token, and otherwise requests it.</summary>
     public void Flush()
     {
         if (S.Phase != RingPhase.Operational || S.Waiting == 0) return;
@@ -315,7 +335,7 @@ internal sealed partial class TotemRing
         else if (ring.Asked.IsNone && ring.WaitingLast == 0) AskForToken(ring);
     }
 
-    /// <summary>It may rest at whoever ordered last; its patience ends sooner now, for somebody is waiting.</summary>
+    /// <summary>Requests the token from the last sender, where it may be resting, and shortens the token loss timeout.</summary>
     private void AskForToken(RingOrder ring)
     {
         ring.Asked = ring.High > ring.SeqSeen && ring[ring.High] is { } newest ? newest.Origin : ring.Token.RestsAt;
@@ -323,7 +343,7 @@ internal sealed partial class TotemRing
         S.LossDeadline = Math.Min(S.LossDeadline, S.CountedNow + _options.TokenMicros);
     }
 
-    /// <summary>Lets the token go once round without a rest.</summary>
+    /// <summary>Makes the token complete one rotation without resting.</summary>
     public void HurryToken()
     {
         if (S.Phase != RingPhase.Operational || S.Settled.Alone) return;
@@ -332,7 +352,7 @@ internal sealed partial class TotemRing
         else AskForToken(S.Settled);
     }
 
-    /// <summary>A ring of one has no token to wait for.</summary>
+    /// <summary>Orders and delivers messages on a single-member ring, which needs no token.</summary>
     private void OrderAlone(RingOrder ring)
     {
         while (S.Waiting > 0)

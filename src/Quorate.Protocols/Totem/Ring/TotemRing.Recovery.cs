@@ -8,7 +8,7 @@ internal sealed partial class TotemRing
 {
     // ---- The commit token
 
-    /// <summary>C1. The number is above that of every ring that anybody here entered.</summary>
+    /// <summary>C1: creates the commit token, with a ring number above all that the members have entered.</summary>
     private void MakeCommitToken(in MemberSet ring)
     {
         ulong number = Math.Max(S.Entered, S.HighestNumber) + 1;
@@ -21,7 +21,7 @@ internal sealed partial class TotemRing
         if (from.Old) return;
         if (S.Phase == RingPhase.Gather)
         {
-            // G8: the ring that this member proposes, too, and a number that it never entered.
+            // G8: accept only the ring that this member proposes, with a number that it has not entered.
             var ring = default(MemberSet);
             foreach (var ringMember in token.MemberInfos) ring |= ringMember.Id;
             bool mine = !S.IsWithdrawn && ring.Has(S.Self) && ring == S.Proposed - S.Failed && token.Hop < token.MemberInfos.Length;
@@ -42,7 +42,8 @@ internal sealed partial class TotemRing
     }
 
     /// <summary>
-    /// C2. The ring's number is durable before this member says anything about its log on that ring; the token need not wait for the disk (README, "Why it is safe"). What stands about the old ring is said once and changes no more until the new one stands or is given up.
+    /// C2: enters a ring. The ring number must be durable before the log report, but the token need not wait for it (README, "Why it is
+    /// safe"). The information about the old ring stays fixed until the new one is installed or abandoned.
     /// </summary>
     private void EnterCommit(CommitToken token)
     {
@@ -74,9 +75,12 @@ internal sealed partial class TotemRing
         S.RetransmitDeadline = S.CountedNow + _options.RetransmitMicros;
     }
 
-    // ---- Old rings' messages
+    // ---- Messages of old rings
 
-    /// <summary>C3, R1: every seat is filled. Where members that come from one ring do not all have the same of it, each tells what it has.</summary>
+    /// <summary>
+    /// C3, R1: handles the completed commit token. If members of the same old ring hold different messages, each retransmits the ones that
+    /// it has.
+    /// </summary>
     private void EnterRecovery(CommitToken token)
     {
         var ring = S.Forming!;
@@ -96,10 +100,13 @@ internal sealed partial class TotemRing
         Forward(token);
     }
 
-    /// <summary>Those who come from this member's old ring.</summary>
+    /// <summary>Returns the members that come from this member's old ring.</summary>
     private IEnumerable<RingMemberInfo> Together(RingMemberInfo[] ringMembers) => ringMembers.Where(s => s.Old == S.Settled.Id);
 
-    /// <summary>Old rings of which somebody here has more than somebody else, or a hole. By all their numbers: a member does not know what it never heard of (race 18).</summary>
+    /// <summary>
+    /// Finds the old rings whose members hold different messages or have gaps. It compares the sequence numbers of all members, because a
+    /// member cannot detect on its own that it missed the last messages (race 18).
+    /// </summary>
     private static bool Uneven(RingMemberInfo[] ringMembers, out List<RingId> rings)
     {
         rings = [];
@@ -119,7 +126,7 @@ internal sealed partial class TotemRing
         return rings.Count > 0;
     }
 
-    /// <summary>R2, R5: in this state the ring orders old messages and nothing else.</summary>
+    /// <summary>R2, R5: orders messages of the old ring. No new messages are ordered during recovery.</summary>
     private void ResendOldMessages(RingOrder ring)
     {
         int max = Allowance(ring) - ring.Ordered, told = 0;
@@ -128,7 +135,7 @@ internal sealed partial class TotemRing
         ring.Exchange.RemoveRange(0, Math.Max(0, told));
     }
 
-    /// <summary>R3. What somebody else told this member need not tell.</summary>
+    /// <summary>R3: stores a retransmitted old message, which this member then need not retransmit.</summary>
     private void TakeOld(RingOrder forming, Regular old)
     {
         if (old.Ring != S.Settled.Id) return;
@@ -151,7 +158,8 @@ internal sealed partial class TotemRing
         if (!token.Complete.Has(S.Self))
         {
             token.Complete |= S.Self;
-            // From now on somebody may install the ring and deliver all of it to its users: so must this member, even if the ring breaks before it does (EVS 5).
+            // Another member may now install the ring and deliver these messages, so this member must deliver them too, even if the ring
+            // breaks first (EVS 5).
             foreach (var ringMember in Together(ring.MemberInfos)) S.Settled.Obliged |= ringMember.Obliged | ringMember.Id;
         }
         bool complete = ring.Members.IsWithin(token.Complete);
@@ -159,9 +167,9 @@ internal sealed partial class TotemRing
         if (complete) Install(ring);
     }
 
-    // ---- The new ring stands
+    // ---- Installing the new ring
 
-    /// <summary>totem.md §6.4: what is left of the old ring, in this order; then the new one.</summary>
+    /// <summary>Delivers the rest of the old ring and then installs the new one (totem.md §6.4).</summary>
     private void Install(RingOrder ring)
     {
         var old = S.Settled;
@@ -184,8 +192,9 @@ internal sealed partial class TotemRing
     }
 
     /// <summary>
-    /// 1 As on the old ring: everything in order, safe messages as far as somebody knows that all have them. 2 The transitional configuration: those of the old ring who are here. 3 The rest, which all of these have;
-    /// behind a hole only from members that never had what is missing, for anybody else's message may rest on it (EVS 4, 5).
+    /// Delivers the rest of the old ring in three steps: (1) messages in order, with safe ones only as far as some member knows them to be
+    /// stable; (2) the transitional configuration; (3) the remaining messages. After a gap, only messages from members that never had the
+    /// missing one are delivered, because others may depend on it (EVS 4, 5).
     /// </summary>
     private void DeliverOld(RingOrder old, RingMemberInfo[] ringMembers)
     {
@@ -215,14 +224,19 @@ internal sealed partial class TotemRing
         }
     }
 
-    /// <summary>Who falls off again and again waits longer for the next seat, so that links that come and go do not stop everybody (totem.md §8).</summary>
+    /// <summary>
+    /// Counts a dropout. Repeated dropouts delay readmission, so that a flapping link does not stall the ring (totem.md §8).
+    /// </summary>
     private void RecordDropout(RingPeer peer)
     {
         peer.Dropouts = S.CountedNow - peer.DroppedAt < 32 * _options.TokenMicros ? peer.Dropouts + 1 : 1;
         peer.DroppedAt = S.CountedNow;
     }
 
-    /// <summary>C4: the commit token came back for the second time, so everybody has seen every seat. The first token of the ring begins at its maker, once.</summary>
+    /// <summary>
+    /// C4: creates the ring's first token, once, at the representative. The commit token has returned twice, so all members have seen the
+    /// complete membership.
+    /// </summary>
     private void MakeToken()
     {
         var ring = S.ActiveRing!;

@@ -3,31 +3,33 @@ namespace Quorate.Protocols.Totem;
 /// <summary>The kind of a <see cref="RingEvent"/>.</summary>
 internal enum RingEventKind : byte
 {
-    /// <summary>A message, in order.</summary>
+    /// <summary>A message, delivered in order.</summary>
     Message,
 
-    /// <summary>These members of the old ring go together into the new one; what follows is delivered among them only (EVS).</summary>
+    /// <summary>
+    /// The members that move together from the old ring to the new one. The next messages are delivered only to them (EVS).
+    /// </summary>
     Transitional,
 
-    /// <summary>The new ring.</summary>
+    /// <summary>The new ring was installed.</summary>
     Installed,
 
-    /// <summary>Somebody outside the ring greets: <see cref="TotemRing.Admit"/> or <see cref="TotemRing.Answer"/>.</summary>
+    /// <summary>A non-member sent a Join or Probe. Respond with <see cref="TotemRing.Admit"/> or <see cref="TotemRing.Answer"/>.</summary>
     Knock,
 
-    /// <summary>This member is outside, and somebody on a running ring offers to feed it.</summary>
+    /// <summary>This member is outside the ring, and a ring member offers to supply entries.</summary>
     Offer,
 }
 
 /// <summary>An ordered event from the ring to the layer above. Only the fields that belong to its kind are valid.</summary>
-/// <param name="Kind">Which.</param>
-/// <param name="Ring">The ring that it belongs to.</param>
-/// <param name="Members">Transitional, Installed: who.</param>
-/// <param name="Message">Message: it.</param>
-/// <param name="BehindHole">Message: something before it is lost to everybody here.</param>
-/// <param name="Peer">Knock, Offer: who.</param>
-/// <param name="Better">Knock: with it the ring would be larger, and everybody hears everybody.</param>
-/// <param name="Asks">Knock: it does not know yet that it is heard here, or looks for a ring.</param>
+/// <param name="Kind">The kind of event.</param>
+/// <param name="Ring">The ring that the event belongs to.</param>
+/// <param name="Members">For Transitional and Installed, the members of the configuration.</param>
+/// <param name="Message">For Message, the delivered message.</param>
+/// <param name="BehindHole">For Message, whether an earlier message is missing at all surviving members.</param>
+/// <param name="Peer">For Knock and Offer, the sender.</param>
+/// <param name="Better">For Knock, whether admitting the peer would give a better, fully connected ring.</param>
+/// <param name="Asks">For Knock, whether the peer is looking for a ring or does not know that this member receives from it.</param>
 internal readonly record struct RingEvent(RingEventKind Kind, RingId Ring = default, RingMemberInfo[]? Members = null, Regular? Message = null, bool BehindHole = false, ReplicaId Peer = default, bool Better = false, bool Asks = false);
 
 /// <summary>
@@ -39,7 +41,7 @@ internal sealed partial class TotemRing
 {
     private readonly TotemOptions _options;
     private readonly List<RingEvent> _events = [];
-    private readonly List<Regular> _ordered = []; // of the visit under way
+    private readonly List<Regular> _ordered = []; // the messages ordered during the current token visit
     private RingState S = new();
     private Outbox _out = null!;
 
@@ -55,12 +57,12 @@ internal sealed partial class TotemRing
         S = other.S.Copy();
     }
 
-    /// <summary>The layer above writes the block that is its own; everything else is to be read.</summary>
+    /// <summary>The ring's state. The layer above may modify only the fields reserved for it.</summary>
     public RingState State => S;
 
     public TotemRing Fork() => new(this);
 
-    // ---- What the layer above calls
+    // ---- Interface for the layer above
 
     public void Start(Instant now, Recovered recovered, Outbox outbox)
     {
@@ -75,7 +77,7 @@ internal sealed partial class TotemRing
         S.Proposed = MemberSet.Of(S.Self);
     }
 
-    /// <summary>Who may be spoken to.</summary>
+    /// <summary>Adds the members of a configuration to the known peers.</summary>
     public void AddPeers(ClusterConfiguration members)
     {
         foreach (var m in members.Members)
@@ -90,7 +92,7 @@ internal sealed partial class TotemRing
         S.LastNow = micros;
     }
 
-    /// <summary>Taken one after the other; new ones may come while the older are worked off.</summary>
+    /// <summary>Takes the next event. New events may be added while earlier ones are handled.</summary>
     public bool TryTakeEvent(ref int next, out RingEvent taken)
     {
         if (next < _events.Count)
@@ -106,14 +108,14 @@ internal sealed partial class TotemRing
 
     public bool HasEvents => _events.Count > 0;
 
-    /// <summary>Waits for the token; <see cref="Flush"/> says that nothing more comes in this step.</summary>
+    /// <summary>Queues an entry for the next token visit. Call <see cref="Flush"/> after the last submission of a step.</summary>
     public void Submit(RingContent content, bool safe, in Entry entry)
     {
         S.Queue.Add(new Submission(content, safe, entry));
         S.QueueBytes += entry.Payload.Length;
     }
 
-    /// <summary>Forgets what waits: it belongs to a ring that is no more.</summary>
+    /// <summary>Discards the queued entries, because their ring no longer exists.</summary>
     public void DropQueue()
     {
         S.Queue.Clear();
@@ -146,7 +148,9 @@ internal sealed partial class TotemRing
         if (S.CountedNow >= S.ProbeDeadline) ProbeOthers();
     }
 
-    /// <summary>A silent gap counts only so much, so a farther deadline needs a look in between.</summary>
+    /// <summary>
+    /// The next wake-up time. A gap between inputs counts only up to a limit, so a later deadline needs an intermediate wake-up.
+    /// </summary>
     public long NextWake
     {
         get
@@ -166,14 +170,17 @@ internal sealed partial class TotemRing
         return S.Peers[at];
     }
 
-    /// <summary>A word of a peer that does not name its run.</summary>
+    /// <summary>Records contact with a peer for a message that does not include its run.</summary>
     private void RecordContact(Sender from)
     {
         var peer = GetOrAddPeer(from.Id);
         if (!from.Old && peer.Directory == from.Directory) peer.LastContact = S.CountedNow;
     }
 
-    /// <summary>A word of this very run of a peer; null when it is of an older one. Runs of one directory count up; another directory is believed when the link says so, or when the one before is silent.</summary>
+    /// <summary>
+    /// Records contact with a specific run of a peer, or returns null if that run is outdated. Runs of one directory increase. A different
+    /// directory is accepted if the link reports it or the previous one has gone silent.
+    /// </summary>
     private RingPeer? RecordContact(Sender from, ulong run, bool linked = false)
     {
         var peer = GetOrAddPeer(from.Id);
@@ -182,11 +189,12 @@ internal sealed partial class TotemRing
         if (peer.Run != run || !same) BeginAnew(peer, from.Directory, run);
         if (from.Old) return peer;
         peer.LastContact = S.CountedNow;
-        if (S.CountedNow - peer.DownAt > _options.HintMicros) peer.Down = false; // what the reset link had still brought proves nothing
+        // Messages that arrive just after a link reset do not prove that the link is up.
+        if (S.CountedNow - peer.DownAt > _options.HintMicros) peer.Down = false;
         return peer;
     }
 
-    /// <summary>Another process speaks under this name: whatever the one before was part of has lost it (totem.md §17 H8).</summary>
+    /// <summary>Handles a peer's restart. A ring that included its previous process must form again (totem.md §17 H8).</summary>
     private void BeginAnew(RingPeer peer, ulong directory, ulong run)
     {
         peer.Directory = directory;
@@ -206,10 +214,12 @@ internal sealed partial class TotemRing
         peer.Down = false;
         if (S.Phase == RingPhase.Gather) SendJoin();
         else if (S.Phase == RingPhase.Operational && !S.Settled.Members.Has(m.Peer)) Answer(m.Peer, feeds: false);
-        if (S.RetransmitDeadline != Instant.Never) Retransmit(); // what it should have got may be lost with the old link
+        if (S.RetransmitDeadline != Instant.Never) Retransmit(); // the token may have been lost with the old link
     }
 
-    /// <summary>A hint, never a proof: the ring is asked to show that it turns, and the patience with it is short (totem.md §10.2).</summary>
+    /// <summary>
+    /// Treats a broken link as a hint, not as proof of failure: forces a token rotation with a short timeout (totem.md §10.2).
+    /// </summary>
     public void OnLinkDown(ReplicaId id)
     {
         var peer = GetOrAddPeer(id);
@@ -226,7 +236,7 @@ internal sealed partial class TotemRing
         HurryToken();
     }
 
-    /// <summary>Something for this peer is gone: missing messages are asked for by the token, the token itself is sent again.</summary>
+    /// <summary>Handles an undelivered message by sending the token soon. Missing messages are then requested through the token.</summary>
     public void OnUndelivered(ReplicaId to)
     {
         if (S.ActiveRing is not { } ring || !ring.Members.Has(to)) return;
@@ -234,7 +244,9 @@ internal sealed partial class TotemRing
         else if (S.RetransmitDeadline != Instant.Never && ring.Successor(S.Self) == to) S.RetransmitDeadline = Math.Min(S.RetransmitDeadline, S.CountedNow + _options.HintMicros);
     }
 
-    /// <summary>Between rings greetings are seldom, so who is outside counts as heard for longer.</summary>
+    /// <summary>
+    /// How long a non-member counts as reachable. It is longer than for members, because rings probe each other infrequently.
+    /// </summary>
     private long ForeignContactMicros => 3 * _options.ProbeMicros;
 
     private MemberSet Heard() => Heard(_options.HeardMicros);
@@ -263,9 +275,9 @@ internal sealed partial class TotemRing
             if (ringMember.Id != S.Self) _out.Send(ringMember.Id, message);
     }
 
-    // ---- Print
+    // ---- Fingerprint
 
-    /// <summary>Deadlines as armed or not with their order, numbers relative to the ring's, no generator state (DESIGN §3).</summary>
+    /// <summary>Adds the state to a fingerprint. Deadlines count only by whether they are armed and by their order (DESIGN §3).</summary>
     public void AddTo(ref Fingerprint print, Ticket durable)
     {
         print.Add((ulong)S.Phase);
