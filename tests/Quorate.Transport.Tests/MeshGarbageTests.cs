@@ -108,7 +108,7 @@ public sealed class MeshGarbageTests
         Assert.Equal(1, members[0].Mesh.Refusals);
         Assert.Contains("down n2", members[0].Heard);
         Assert.DoesNotContain("down n3", members[0].Heard);
-        Assert.Contains("member 2: sent a frame of kind", Assert.Single(members[0].Notes));
+        Assert.Contains("member 2: sent an invalid frame of kind", Assert.Single(members[0].Notes));
         members[1].Send(1, "of this one");
         world.Run(Second);
         Assert.Equal(2, members[0].Frames.Count);
