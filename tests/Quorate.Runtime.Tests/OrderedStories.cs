@@ -238,4 +238,21 @@ public class OrderedStories
         stage.Street.Until(() => reader.Heard.Contains("synced"));
         Assert.Contains("x", stage[2].Machine.Written);
     }
+
+    [Fact]
+    public void A_Byzantine_leader_cannot_disconnect_clients_with_a_session_heartbeat()
+    {
+        var stage = Begin();
+        var client = stage.Welcome(stage[2]);
+        var forged = new ByteWriter();
+        new SessionHeartbeat { Term = stage.Term }.Write(forged);
+        forged.Int32(1);
+        forged.Int64(client.Session);
+        forged.UInt64(stage[2].Run);
+        forged.Int64(client.Number);
+
+        stage[2].Sessions.OnFrame(new Sender(stage[1].Id, stage[1].Directory), forged.Written);
+
+        Assert.Null(client.HungUp);
+    }
 }

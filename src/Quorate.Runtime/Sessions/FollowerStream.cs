@@ -34,6 +34,7 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
         var heartbeat = SessionHeartbeat.Read(ref r);
         int stale = r.Count(24);
         if (r.Failed || heartbeat.Term != context.Status.Term || from.Id != context.Status.Leader || from.Id == context.Self) return;
+        if (context.Status.OrdersRequests) return; // no correct member sends it then, and the leader may be Byzantine
         for (int i = 0; i < stale; i++) CloseStale(r.Int64(), r.UInt64(), r.Int64());
         if (r.Failed) return;
         (LeaderIsLowOnSpace, LeaderRefusesSessions) = (heartbeat.LowSpace, heartbeat.RefusesSessions);
