@@ -33,7 +33,7 @@ public class GroupsTests
         int holder = seen.FindIndex(g => g.Held > 0);
         await members.WaitForAsync(holder, _ => Lines(holder, "quorate_partition_serving") is { Length: > 0 } lines
             && lines.Length == seen[holder].Held && lines.All(line => Regex.IsMatch(line, "group=\"Orders\",partition=\"[0-9]+\"} 1$")));
-        Assert.EndsWith(" 0", Lines(holder, "quorate_groups_troubled")[0], StringComparison.Ordinal);
+        await members.WaitForAsync(holder, _ => Lines(holder, "quorate_groups_troubled")[0].EndsWith(" 0", StringComparison.Ordinal));
 
         // The next leader has other settings: it says so, and changes nothing.
         int leader = (await members.WaitForAsync(0, s => s.Leader > 0)).Leader;

@@ -27,7 +27,7 @@ public class ClientServiceTests
 
     [Theory]
     [InlineData(null, "has no \"ConnectionStrings:quorate\". Set it to member addresses")]
-    [InlineData("127.0.0.1:99999", "\"ConnectionStrings:quorate\" cannot be used: \"127.0.0.1:99999\"")]
+    [InlineData("127.0.0.1:99999", "\"ConnectionStrings:quorate\" cannot be used: The address \"127.0.0.1:99999\"")]
     [InlineData("127.0.0.1;tineout=3", "option \"tineout\" is unknown")]
     public async Task A_host_refuses_to_start_without_an_address_that_can_be_used(string? given, string said)
     {

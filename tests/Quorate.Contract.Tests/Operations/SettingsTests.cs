@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Quorate.Contract.Tests.Operations;
 
 /// <summary>
-/// docs/reference/settings.md and log-events.md, and the limits of docs/reference/limits.md that a setting or a request reaches. The sizes of
+/// docs/reference/settings.md and log-events.md, and the limits of limits.md that a setting or a request reaches. The sizes of
 /// ZooKeeper requests are in Quorate.Interop.Tests (conformance row 15, LargeRequestsTests), and nine members in DevTests.
 /// </summary>
 public sealed class SettingsTests

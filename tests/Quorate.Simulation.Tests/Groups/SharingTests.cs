@@ -86,7 +86,7 @@ public class SharingTests
         world.ClientOf(second).AtOnce = 0;
         world.Until(() => Sent(world, leader, away).Count >= 2, "the next one is under way");
         string next = Sent(world, leader, away)[1];
-        Assert.Contains($"partition {second}: snapshot at index {Newest(second)} ", next, StringComparison.Ordinal);
+        Assert.Contains($"partition {second}: sending the snapshot at index {Newest(second)} ", next, StringComparison.Ordinal);
 
         long Newest(int partition) => leader.Store!.Snapshots.Newest(partition).Snapshot.Index;
     }
