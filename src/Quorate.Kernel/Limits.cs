@@ -1,8 +1,8 @@
 namespace Quorate.Kernel;
 
 /// <summary>
-/// The limits and default timings of the system (DESIGN §9.7). docs/reference/limits.md is generated from the summaries in this file. A limit that
-/// users can change is the default of the setting with the same name.
+/// The limits and default timings of the system (DESIGN §9.7). docs/reference/limits.md is generated from the summaries in this file.
+/// A limit that users can change is the default of the setting with the same name.
 /// </summary>
 internal static class Limits
 {

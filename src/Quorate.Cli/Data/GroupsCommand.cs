@@ -167,6 +167,7 @@ internal static class GroupsCommand
         {
             null => $"waiting for the members to register the group {name}",
             QuorateGroupState.Deleting => $"waiting until the name of the former group {name} is free{trouble}",
+            QuorateGroupState.Serving when group.Partitions == 0 => $"waiting for the members to start the group {name}{trouble}",
             QuorateGroupState.Serving => $"waiting for the leaders of the {group.Partitions} partitions of {name}{trouble}",
             _ when group.Members.Count == 0 => $"waiting for members that can hold the group {name}{trouble}",
             _ => $"waiting for members {string.Join(", ", group.Members)} to persist their replica assignments for {name}{trouble}",

@@ -153,7 +153,7 @@ internal sealed partial class RaftCore
             if (m.Voter && m.Id != S.Self && S.Configuration.Find(m.Id) is not { Voter: true }) _out.Send(m.Id, message, after);
     }
 
-    /// <summary>Records a response, counting each voter once (bug 4'). A later refusal does not replace a grant.</summary>
+    /// <summary>Records a response, counting each voter once (bug 4). A later refusal does not replace a grant.</summary>
     private void Count(Ballot ballot)
     {
         for (int i = 0; i < S.Ballots.Count; i++)

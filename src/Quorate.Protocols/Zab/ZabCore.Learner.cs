@@ -126,7 +126,7 @@ internal sealed partial class ZabCore
 
     /// <summary>
     /// Checks the entry before the attempt's first one. An equal index and epoch imply equal logs up to there, so later messages need no
-    /// check (§2.3).
+    /// check.
     /// </summary>
     private bool OpensHere(Propose m) => m.PrevIndex <= S.Commit || (S.Log.Matches(m.PrevIndex, m.PrevEpoch) && m.PrevIndex <= S.IntactUpTo)
 #if MUTANTS

@@ -4,7 +4,7 @@ namespace Quorate.Protocols.Zab;
 /// Implements LeaderElection (zab.md §3.3). A looking voter polls the voters one by one, adopts the best vote, and repeats until a quorum
 /// agrees. Voters only answer queries. Votes for a member that did not answer are dropped, which is the only protection against electing a
 /// dead one. Unlike ZooKeeper, which ranked by zxid alone, it ranks by current epoch first; otherwise the winner could lack committed
-/// entries and be refused forever (§2.3).
+/// entries and be refused forever.
 /// </summary>
 internal sealed class LeaderElection : IElection
 {
