@@ -126,6 +126,19 @@ internal sealed class LogMap
         while (_runCount > 0 && _runs[_runCount - 1].First > last) _runCount--;
     }
 
+    /// <summary>Returns the lowest start of the log that keeps at most the given payload bytes up to an index.</summary>
+    public long TrailingBegin(long index, long bytes)
+    {
+        long low = BeginIndex, high = index;
+        while (low < high)
+        {
+            long middle = low + (high - low) / 2;
+            if (BytesOf(middle + 1, index) <= bytes) high = middle;
+            else low = middle + 1;
+        }
+        return low;
+    }
+
     /// <summary>Moves the start of the log, and gives that position the term of the snapshot that covers it (paxos.md §4.5.3).</summary>
     public void BeginAt(long index, ulong term)
     {

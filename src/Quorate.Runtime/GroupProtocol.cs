@@ -101,7 +101,7 @@ internal sealed record GroupProtocol(string Name, Func<IProtocolCore> MakeCore, 
         }),
         o => Zab(new ZabOptions
         {
-            MaxInflightBytes = o.InflightBytes, MaxProposeBytes = o.AppendBytes,
+            MaxInflightBytes = o.InflightBytes, MaxAppendBytes = o.AppendBytes,
             HeartbeatMicros = o.HeartbeatMicros, SilenceMicros = o.ElectionTimeoutMicros,
             ServeWithoutLeaderMicros = o.ServeWithoutLeaderMicros, MaxEntryBytes = o.MaxEntryBytes, TrailingBytes = o.TrailingBytes,
             Election = o.Election, Elections = new ElectionOptions { WaitMicros = o.ElectionWaitMicros },

@@ -1,5 +1,4 @@
 using Quorate.Runtime.Certified;
-using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Sessions;
 
@@ -14,7 +13,6 @@ internal sealed partial class Member
     private SessionMember Root => (SessionMember)_kind;
 
     public SessionHost Sessions => Root.Partition.Sessions;
-    public IFrontend Frontend => Root.Partition.Frontend;
     public Membership.Membership Membership => Root.Partition.Membership;
 
     /// <summary>Gets the host of this member's group partitions, or <see langword="null"/> if groups are not supported.</summary>

@@ -84,6 +84,14 @@ internal sealed record SimOptions
     /// <summary>The planted bug to enable.</summary>
     public Mutant Mutant { get; init; }
 #endif
+
+    /// <summary>Records a client's turn to send a request. Returns false if the script skips the turn.</summary>
+    public bool TakeTurn(int client, int turn)
+    {
+        if (Script?.Asks(client, turn) == false) return false;
+        Record?.Turn(client, turn);
+        return true;
+    }
 }
 
 /// <summary>The result of a run.</summary>

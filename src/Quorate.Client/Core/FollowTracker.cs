@@ -147,9 +147,7 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
         if (!_follows.TryGetValue(id, out var follow)) return true;
         (follow.IsConfirmed, follow.WasAnswered, follow.ReplyVersionAtConfirmation, follow.CompleteVersion) = (true, true, LastReplyVersion,
             version);
-#if MUTANTS
-        if (Mutants.On(Mutant.FollowListsFirst)) continues = true;
-#endif
+        Mutants.Swap(Mutant.FollowListsFirst, ref continues, true);
         if (!continues && follow.HasBegun) LogGap(follow);
         if (!continues && follow.IsListable)
         {

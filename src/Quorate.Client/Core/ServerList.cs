@@ -10,9 +10,6 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
 
     public int Count => All.Count;
 
-    /// <summary>Gets the number of given addresses, which come first.</summary>
-    public int GivenCount => given.Count;
-
     public string Next() => All[_index = (_index + 1) % Count];
 
     /// <summary>Adds the addresses that a member reported, with commas between them.</summary>

@@ -30,6 +30,19 @@ internal abstract class DiskWork
 
     /// <summary>Does the work with the disk's synchronous calls; throws <see cref="DiskException"/>.</summary>
     public abstract void Run(IDisk disk);
+
+    /// <summary>Does the work, and stores a <see cref="DiskException"/> in <see cref="Failure"/>.</summary>
+    public void RunAndCatch(IDisk disk)
+    {
+        try
+        {
+            Run(disk);
+        }
+        catch (DiskException e)
+        {
+            Failure = e;
+        }
+    }
 }
 
 /// <summary>Specifies why a disk operation failed.</summary>

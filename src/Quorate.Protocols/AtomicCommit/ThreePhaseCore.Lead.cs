@@ -33,9 +33,7 @@ internal sealed partial class ThreePhaseCore
 
     private void PreCommitTo(Site t, Lead lead, ReplicaId[] members)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.ThreePhaseSkipsTheThird)) members = [];
-#endif
+        Mutants.Swap(Mutant.ThreePhaseSkipsTheThird, ref members, []);
         if (members.Length == 0)
         {
             Decide(t, true, S.Self);

@@ -154,9 +154,7 @@ internal sealed partial class TwoPhaseCore
 
     private void Remember(TransactionId id, Outcome outcome)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.CommitNothingIsAborted) && outcome == Outcome.Unknown) outcome = Outcome.Aborted;
-#endif
+        Mutants.Swap(Mutant.CommitNothingIsAborted, ref outcome, outcome == Outcome.Unknown ? Outcome.Aborted : outcome);
         if (outcome == Outcome.Unknown || !S.Outcomes.TryAdd(id, outcome)) return;
         S.OutcomeOrder.Enqueue(id);
         if (S.OutcomeOrder.Count > _options.Outcomes) S.Outcomes.Remove(S.OutcomeOrder.Dequeue());

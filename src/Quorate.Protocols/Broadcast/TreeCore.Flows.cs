@@ -137,7 +137,6 @@ internal sealed partial class TreeCore
     /// <summary>Two bring the same messages. One of them is enough: the source itself, or else whoever did it before (rule 6).</summary>
     private void OnDuplicate(TreeFlow flow, ReplicaId from, ReplicaId first)
     {
-        Duplicates++;
         if (from == first) return; // it answered twice
         bool stays = from == flow.Source || !S.Up.Has(first) || (first != flow.Source && flow.Parent == from);
         Mutants.Swap(Mutant.TreeSourceForgone, ref stays, false);

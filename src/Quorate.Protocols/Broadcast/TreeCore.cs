@@ -27,9 +27,6 @@ internal sealed partial class TreeCore
     /// <summary>Messages that came too late to be delivered: a later one was there already.</summary>
     public long Late { get; private set; }
 
-    /// <summary>Messages that came a second time.</summary>
-    public long Duplicates { get; private set; }
-
     public void CheckInvariants() => TreeInvariants.CheckLocal(this, _shadow);
 
     // ---- The inputs

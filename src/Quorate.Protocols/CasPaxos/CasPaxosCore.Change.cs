@@ -37,9 +37,7 @@ internal sealed partial class CasPaxosCore
         }
         if (conditionHolds) status = status with { Outcome = RegisterOutcome.NotFound };
         bool remembers = change.Client != 0 && !refused; // who has no name asks nobody else
-#if MUTANTS
-        remembers &= !Mutants.On(Mutant.RegisterRefusalForgotten);
-#endif
+        Mutants.Swap(Mutant.RegisterRefusalForgotten, ref remembers, false);
         return (remembers ? current.Refuse(client, sequence, attempt.Ballot.Number, _options.MaxClients).Encode() : same, status);
     }
 

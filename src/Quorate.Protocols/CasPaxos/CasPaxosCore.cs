@@ -45,7 +45,6 @@ internal sealed partial class CasPaxosCore : IProtocolCore
         Enter(now, outbox);
         S.Self = recovered.Self;
         S.Directory = recovered.Directory;
-        S.Run = recovered.Run;
         S.Rng = new Prng(recovered.Seed);
         S.Log = recovered.Log.Copy();
         S.Snapshot = recovered.Snapshot;

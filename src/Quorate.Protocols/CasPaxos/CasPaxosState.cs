@@ -157,7 +157,6 @@ internal sealed class CasPaxosState
 {
     public ReplicaId Self;
     public ulong Directory;
-    public ulong Run;
     public Prng Rng;
     public long LastNow;
 

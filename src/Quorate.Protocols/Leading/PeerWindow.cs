@@ -97,6 +97,13 @@ internal abstract class PeerWindow(ReplicaId id)
         Array.Clear(SentAtRound);
     }
 
+    public static T? Find<T>(T[] peers, ReplicaId id) where T : PeerWindow
+    {
+        foreach (var p in peers)
+            if (p.Id == id) return p;
+        return null;
+    }
+
     public static T[] CopyAll<T>(T[] peers) where T : PeerWindow => peers.Length == 0 ? peers : [.. peers.Select(p => (T)p.Copy())];
 
     private PeerWindow Copy()

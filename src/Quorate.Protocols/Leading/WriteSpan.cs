@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Quorate.Protocols.Leading;
 
 /// <summary>A log write that is not durable yet. Entries First to Last are durable once the ticket is.</summary>
@@ -29,6 +31,20 @@ internal static class WriteSpans
             if (spans[i].First >= first) spans.RemoveAt(i);
             else spans[i] = spans[i] with { Last = first - 1 };
         }
+    }
+
+    /// <summary>Checks that the writes are in index and ticket order, and that the last one ends where the log does.</summary>
+    public static void Check(this List<WriteSpan> spans, long logLast, string invariant)
+    {
+        if (spans.Count == 0) return;
+        Ticket ticket = default;
+        long last = -1;
+        foreach (ref readonly var w in CollectionsMarshal.AsSpan(spans))
+        {
+            Invariant.That(w.Ticket > ticket && w.First > last && w.Last >= w.First, invariant, "pending writes out of order");
+            (ticket, last) = (w.Ticket, w.Last);
+        }
+        Invariant.That(last == logLast, invariant, $"the last pending write ends at {last}, the log at {logLast}");
     }
 
     /// <summary>Adds the writes to a fingerprint, with their tickets relative to the last durable ticket.</summary>

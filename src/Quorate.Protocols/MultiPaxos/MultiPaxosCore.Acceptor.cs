@@ -113,9 +113,7 @@ internal sealed partial class MultiPaxosCore
         if (!S.BaseLost) TakeHeld(m);
         long upTo = S.AcceptedUpTo;
         bool follows = m.Behind <= upTo && !S.BaseLost;
-#if MUTANTS
-        if (Mutants.On(Mutant.SlotsGapsAccepted) && m.Behind <= S.Log.Last) follows = true;
-#endif
+        Mutants.Swap(Mutant.SlotsGapsAccepted, ref follows, follows || m.Behind <= S.Log.Last);
         if (!follows)
         {
             Rules.Reached(Rule.BehindAHoleRefused);

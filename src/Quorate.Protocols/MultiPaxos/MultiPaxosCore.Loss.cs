@@ -1,4 +1,3 @@
-using System.Globalization;
 using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Protocols.MultiPaxos;
@@ -30,10 +29,8 @@ internal sealed partial class MultiPaxosCore
         S.Promised = Ballot.Of(promise.Term);
         S.LeaseRecorded = (long)promise.VoteDirectory;
         S.ActiveConfigSlot = Math.Max((long)promise.Extra, S.ConfigurationAsOf(Math.Max(S.Snapshot.Index, S.Log.BeginIndex)).Index);
-#if MUTANTS
-        if (Mutants.On(Mutant.SlotsBallotReusedAfterRestart)) S.Promised = Ballot.None;
-        if (Mutants.On(Mutant.SlotsLeaseForgottenAtRestart)) S.LeaseRecorded = 0;
-#endif
+        Mutants.Swap(Mutant.SlotsBallotReusedAfterRestart, ref S.Promised, Ballot.None);
+        Mutants.Swap(Mutant.SlotsLeaseForgottenAtRestart, ref S.LeaseRecorded, 0);
         // It may have given a lease right before it went down: until that is over nobody else is promised anything.
         S.LeasedUntil = S.LastNow + S.LeaseRecorded;
         S.LeaseOf = S.Promised;
@@ -52,8 +49,6 @@ internal sealed partial class MultiPaxosCore
 
     // ---- Damage
 
-    private long HighestDamagedIndex() => S.Damaged.Count == 0 ? 0 : S.Damaged[^1].Index;
-
     private void Repaired(long first, long last)
     {
         for (int i = S.Damaged.Count - 1; i >= 0; i--)
@@ -70,7 +65,8 @@ internal sealed partial class MultiPaxosCore
 
     private void OnAcceptLoss(AcceptLoss m)
     {
-        string? reason = ValidateAcceptedLoss(m.Indexes);
+        bool hasLeader = !S.Leader.IsNone && !S.LeaderSuspected && S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros;
+        string? reason = S.ValidateAcceptedLoss(m.Indexes, hasLeader);
         if (reason is not null || S.AcceptedLoss != 0)
         {
             _out.Answer(m.Proposal, AnswerKind.Refused, reason: reason ?? "another loss is being accepted");
@@ -80,7 +76,7 @@ internal sealed partial class MultiPaxosCore
         S.AcceptedLoss = m.Proposal;
         DiscardFrom(m.Indexes.Min());
         S.AcceptedTicket = _out.LastTicket;
-        if (S.AcceptedTicket <= S.Durable) AnswerAcceptedLoss();
+        if (S.AcceptedTicket <= S.Durable) S.AnswerAcceptedLoss(_out);
     }
 
     /// <summary>Everything of the log from there on goes: what a later leader computed rests on what is lost.</summary>
@@ -88,8 +84,8 @@ internal sealed partial class MultiPaxosCore
     {
         foreach (var d in S.Damaged)
             if (d.Index >= index) _out.Log("damaged entry leaves the mark, an operator accepts its loss: index, round", d.Index, (long)(d.Term >> 8), level: 2);
-        if (S.Log.Last > HighestDamagedIndex())
-            _out.Log("whole entries above go with it: from, to", HighestDamagedIndex() + 1, S.Log.Last, level: 2);
+        if (S.Log.Last > S.HighestDamagedIndex)
+            _out.Log("whole entries above go with it: from, to", S.HighestDamagedIndex + 1, S.Log.Last, level: 2);
         ForgetFrom(index);
         S.Spans.RemoveAll(w => w.First >= index);
         S.AckedUpTo = 0;
@@ -105,37 +101,5 @@ internal sealed partial class MultiPaxosCore
         S.Damaged.RemoveAll(d => d.Index >= index);
         S.Log.TruncateAfter(index - 1);
         S.Configurations.RemoveAll(c => c.Index >= index);
-    }
-
-    private void AnswerAcceptedLoss()
-    {
-        _out.Answer(S.AcceptedLoss, AnswerKind.Done);
-        S.AcceptedLoss = 0;
-    }
-
-    private string? ValidateAcceptedLoss(IReadOnlyList<long> indexes)
-    {
-        if (S.Damaged.Count == 0) return "nothing is damaged at this member";
-        if (indexes.Count == 0) return "no index was specified; the damaged indexes are " + FormatDamagedIndexes();
-        if (!S.Leader.IsNone && !S.LeaderSuspected && S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros)
-            return $"member {S.Leader.Value} is the leader and will repair the damage: nothing needs to be accepted";
-        long lowest = indexes.Min();
-        foreach (long index in indexes)
-        {
-            if (!S.IsDamaged(index)) return $"index {index} is not damaged; the damaged indexes are {FormatDamagedIndexes()}";
-            if (S.BaseLost && index == S.Log.BeginIndex)
-                return $"index {index} is the snapshot that the log begins on: only a leader's snapshot can restore it";
-        }
-        foreach (var d in S.Damaged)
-            if (d.Index > lowest && !indexes.Contains(d.Index))
-                return $"index {d.Index} is also damaged and would be lost with index {lowest}: specify it as well";
-        return null;
-    }
-
-    /// <summary>The first of the mark, and how many there are.</summary>
-    private string FormatDamagedIndexes()
-    {
-        var first = S.Damaged.Take(8).Select(d => d.Index.ToString(CultureInfo.InvariantCulture));
-        return string.Join(", ", first) + (S.Damaged.Count > 8 ? string.Create(CultureInfo.InvariantCulture, $" and {S.Damaged.Count - 8} more, up to {HighestDamagedIndex()}") : "");
     }
 }

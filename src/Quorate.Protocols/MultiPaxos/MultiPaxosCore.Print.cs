@@ -14,13 +14,7 @@ internal sealed partial class MultiPaxosCore
         print.Add(S.Promised.Term);
         print.Add(S.SeenRound - S.Promised.Round);
         print.Add(S.ActiveConfigSlot);
-        S.Log.AddTo(ref print);
-        foreach (var c in S.Configurations)
-        {
-            print.Add(c.Index);
-            print.Add(c.Configuration.Encode());
-        }
-        print.Add(S.Snapshot.Index);
+        S.AddLogTo(ref print);
         print.Add((ulong)S.Role);
         print.Add((ulong)S.Leader.Value);
         print.Add(S.Chosen);
@@ -31,22 +25,10 @@ internal sealed partial class MultiPaxosCore
         print.Add(S.LeaderSuspected);
         print.Add(S.Reads.Forwarded.Count);
         print.Add(S.LastNow < S.LeasedUntil);
-        AddDeadlines(ref print);
+        ConsensusState.AddDeadlineOrder(ref print, [S.ElectionDeadline, S.HeartbeatDeadline, S.QuorumDeadline, S.TransferDeadline]);
+        print.Add(S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros);
         if (S.Role is Role.PreCandidate or Role.Candidate) AddCandidate(ref print);
         if (S.Role == Role.Leader) AddLeader(ref print);
-    }
-
-    private void AddDeadlines(ref Fingerprint print)
-    {
-        ReadOnlySpan<long> deadlines = [S.ElectionDeadline, S.HeartbeatDeadline, S.QuorumDeadline, S.TransferDeadline];
-        foreach (long mine in deadlines)
-        {
-            int earlier = 0;
-            foreach (long other in deadlines)
-                if (other < mine) earlier++;
-            print.Add(mine == Instant.Never ? -1L : earlier);
-        }
-        print.Add(S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros);
     }
 
     private void AddCandidate(ref Fingerprint print)

@@ -33,10 +33,8 @@ internal sealed partial class MultiPaxosCore
         // Measure from the start of the round, before the peer received it, and subtract the drift of both clocks.
         long counted = m.LeaseMicros - m.LeaseMicros / 1_000_000 * 2 * _options.ClockDriftPpm
             - m.LeaseMicros % 1_000_000 * 2 * _options.ClockDriftPpm / 1_000_000;
-#if MUTANTS
-        if (Mutants.On(Mutant.SlotsLeaseWithoutBound)) counted = m.LeaseMicros;
-        if (Mutants.On(Mutant.SlotsLeaseFromReply)) p.LeaseEnd = S.LastNow + counted;
-#endif
+        Mutants.Swap(Mutant.SlotsLeaseWithoutBound, ref counted, m.LeaseMicros);
+        Mutants.Swap(Mutant.SlotsLeaseFromReply, ref p.LeaseEnd, S.LastNow + counted);
         p.LeaseEnd = Math.Max(p.LeaseEnd, start + counted);
     }
 

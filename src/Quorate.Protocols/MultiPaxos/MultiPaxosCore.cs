@@ -40,15 +40,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
     public void Start(Instant now, Recovered recovered, Outbox outbox)
     {
         _out = outbox;
-        S.LastNow = now.Micros;
-        S.Self = recovered.Self;
-        S.Directory = recovered.Directory;
-        S.Run = recovered.Run;
-        S.Rng = new Prng(recovered.Seed);
-        S.Snapshot = recovered.Snapshot;
-        S.Log = recovered.Log.Copy();
-        S.Damaged.AddRange(recovered.Mark);
-        S.Configurations.AddRange(recovered.Configurations);
+        S.Recover(now, recovered);
         RecoverBase();
         // A joining member's first configuration is only a vote and may be replaced, which leaves it with an empty configuration.
         if (S.Configurations.Count == 0 || S.Configurations[0].Index > S.Snapshot.Index) S.Configurations.Insert(0, new ConfigurationAt(0, ClusterConfiguration.None));
@@ -118,7 +110,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         if (upTo <= S.Durable) return;
         S.Durable = upTo;
         S.Spans.RemoveDurable(upTo);
-        if (S.AcceptedLoss != 0 && S.AcceptedTicket <= upTo) AnswerAcceptedLoss();
+        if (S.AcceptedLoss != 0 && S.AcceptedTicket <= upTo) S.AnswerAcceptedLoss(_out);
         if (S.Role == Role.Candidate) LeadIfPromised();
         if (S.Role == Role.Leader) AdvanceChosen();
     }
@@ -142,10 +134,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         get
         {
             long earliest = Math.Min(Math.Min(S.ElectionDeadline, S.HeartbeatDeadline), Math.Min(S.QuorumDeadline, S.TransferDeadline));
-            if (earliest == Instant.Never) return Instant.Never;
-
-            // A gap between inputs counts as at most 200 ms, so a later deadline needs an intermediate wakeup.
-            return S.LastNow + Math.Clamp(earliest - S.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4);
+            return S.WakeTimeFor(earliest, _options.MaxCountedGapMicros);
         }
     }
 
@@ -154,7 +143,9 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         bool leads = S.Role == Role.Leader;
         var role = S.Role == Role.Follower && !S.SelfVotes ? Role.Learner : S.Role;
         long serve = leads && S.SoleVoter ? Instant.Never : S.MayServeUntil;
-        return new ReplicaStatus(role, S.Promised.Term, S.Leader, MayPropose(), serve, S.Chosen, Math.Max(S.ProvenChosen, leads ? S.Chosen : 0), leads ? Math.Max(S.ActiveConfigSlot, S.StopAt) : S.ActiveConfigSlot, S.Damaged.Count, HighestDamagedIndex(), leads && WantsSnapshot());
+        return new ReplicaStatus(role, S.Promised.Term, S.Leader, MayPropose(), serve, S.Chosen,
+            Math.Max(S.ProvenChosen, leads ? S.Chosen : 0), leads ? Math.Max(S.ActiveConfigSlot, S.StopAt) : S.ActiveConfigSlot,
+            S.Damaged.Count, S.HighestDamagedIndex, leads && WantsSnapshot());
     }
 
     /// <summary>
@@ -175,9 +166,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
     private void Enter(Instant now, Outbox outbox)
     {
         _out = outbox;
-        long micros = Math.Max(now.Micros, S.LastNow);
-        S.CountedNow += Math.Min(micros - S.LastNow, _options.MaxCountedGapMicros);
-        S.LastNow = micros;
+        S.Advance(now, _options.MaxCountedGapMicros);
     }
 
     private void OnHost(HostMessage message)

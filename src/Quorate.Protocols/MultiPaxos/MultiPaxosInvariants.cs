@@ -12,7 +12,6 @@ internal sealed class MultiPaxosShadow
     internal long StopAt;
     internal long Open;
     internal long Round;
-    internal long ActiveConfig;
     internal TermRun[] Runs = [];
     internal long Last;
 
@@ -37,7 +36,6 @@ internal static class MultiPaxosInvariants
         shadow.StopAt = s.StopAt;
         shadow.Open = s.Role == Role.Leader ? s.LastProposed - s.Chosen : 0;
         shadow.Round = s.Round;
-        shadow.ActiveConfig = s.ActiveConfigSlot;
     }
 
     private static void CheckSteps(MultiPaxosState s, MultiPaxosShadow shadow)

@@ -1,20 +1,14 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.MultiPaxos;
 
 /// <summary>The timeouts and limits of a Multi-Paxos group. Shared defaults come from <see cref="Limits"/>.</summary>
-internal sealed record MultiPaxosOptions
+internal sealed record MultiPaxosOptions : ReplicationOptions
 {
-    public long HeartbeatMicros { get; init; } = Limits.HeartbeatMicros;
-
     /// <summary>The minimum time without a leader before a campaign. Stickiness and the leader's quorum check also use it.</summary>
     public long ElectionTimeoutMicros { get; init; } = Limits.ElectionTimeoutMicros;
 
     public long ElectionSpreadMicros { get; init; } = Limits.ElectionSpreadMicros;
-
-    /// <summary>How long a member may serve clients after its latest proven timestamp (sessions.md §6.2).</summary>
-    public long ServeWithoutLeaderMicros { get; init; } = Limits.ServeWithoutLeaderMicros;
-
-    /// <summary>The most that a gap between two inputs adds to counted time (DESIGN §3, Time).</summary>
-    public long MaxCountedGapMicros { get; init; } = Limits.MaxCountedGapMicros;
 
     /// <summary>
     /// After the leader's link is reset, a pre-prepare starts after (1 + rank) times this delay, to avoid competing candidates.
@@ -35,24 +29,11 @@ internal sealed record MultiPaxosOptions
     /// </summary>
     public long FetchMicros { get; init; } = Limits.ElectionTimeoutMicros;
 
-    public int MaxEntryBytes { get; init; } = Limits.MaxEntryBytes;
-    public int MaxAppendBytes { get; init; } = Limits.MaxAppendBytes;
-
-    /// <summary>The maximum number of entries per message, which bounds a message of empty entries.</summary>
-    public int MaxAppendEntries { get; init; } = 16_384;
-
     /// <summary>The maximum number of ranges per promise. The candidate requests the rest separately (paxos.md, bug 11).</summary>
     public int MaxPromiseRuns { get; init; } = Limits.MaxPromiseRuns;
 
-    public int MaxInflightMessages { get; init; } = Limits.MaxInflightMessages;
-    public long MaxInflightBytes { get; init; } = Limits.MaxInflightBytes;
-    public long MaxUncommittedBytes { get; init; } = Limits.MaxUncommittedBytes;
-
     /// <summary>α: the number of open slots at which the leader stops accepting commands. One batch may exceed it.</summary>
     public int MaxOpenSlots { get; init; } = Limits.MaxOpenSlots;
-
-    public long TrailingBytes { get; init; } = Limits.TrailingBytes;
-    public int MaxPendingReads { get; init; } = 10_000;
 
     /// <summary>A learner may be promoted when it lacks at most this many payload bytes.</summary>
     public long CaughtUpBytes { get; init; } = 1024 * 1024;

@@ -43,7 +43,6 @@ internal sealed class PaxosCore : IProtocolCore
     {
         _out = outbox;
         S.Self = recovered.Self;
-        S.Directory = recovered.Directory;
         S.Rng = new Prng(recovered.Seed);
         S.Log = recovered.Log.Copy();
         if (recovered.Configurations.Count > 0) S.Configuration = recovered.Configurations[^1].Configuration;

@@ -19,7 +19,6 @@ internal enum ProposerPhase : byte
 internal sealed class PaxosState
 {
     public ReplicaId Self;
-    public ulong Directory;
     public ClusterConfiguration Configuration = ClusterConfiguration.None;
     public LogMap Log = new();
     public Ticket Durable;

@@ -98,13 +98,6 @@ internal sealed class Membership
         return null;
     }
 
-    public Electorate? Find(uint number)
-    {
-        foreach (var e in Electorates)
-            if (e.Number == number) return e;
-        return null;
-    }
-
     public Membership With(Electorate next) => new([.. Electorates.TakeLast(Kept - 1), next]);
 
     public void Write(ByteWriter w)

@@ -189,24 +189,11 @@ internal sealed partial class PbftCore
         Rules.Reached(Rule.PbftLogBegins);
         S.Snapshot = S.Stored;
         (S.Offered, S.OfferedParts) = (S.Stable, StateList.RootOf(S.StoredParts) == S.Stable?.State.Snapshot ? S.StoredParts : []);
-        long begin = Math.Max(TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(S.KeepFrom - 1, S.Snapshot.Index));
+        long begin = Math.Max(S.Log.TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(S.KeepFrom - 1, S.Snapshot.Index));
         if (begin > S.Log.BeginIndex) S.Log.BeginAt(begin);
         S.Mark.RemoveAll(d => d.Index <= S.Log.BeginIndex);
         _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
         _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
-    }
-
-    /// <summary>The smallest begin that leaves at most so many payload bytes behind an index.</summary>
-    private long TrailingBegin(long index, long bytes)
-    {
-        long low = S.Log.BeginIndex, high = index;
-        while (low < high)
-        {
-            long middle = low + (high - low) / 2;
-            if (S.Log.BytesOf(middle + 1, index) <= bytes) high = middle;
-            else low = middle + 1;
-        }
-        return low;
     }
 
     // ---- H7: who votes

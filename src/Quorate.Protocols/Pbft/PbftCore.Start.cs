@@ -24,9 +24,7 @@ internal sealed partial class PbftCore
         S.FirstRecord = recovered.FirstRecord;
         S.NextRecord = recovered.FirstRecord + recovered.Records.Count;
         bool lost = recovered.RecordsLost;
-#if MUTANTS
-        lost &= !Mutants.On(Mutant.PbftSpeaksWithLostRecords);
-#endif
+        Mutants.Swap(Mutant.PbftSpeaksWithLostRecords, ref lost, false);
         if (lost)
         {
             Deactivate("a record of its votes is unreadable: replace the member, with a new data directory and a new key");

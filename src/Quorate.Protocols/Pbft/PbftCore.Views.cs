@@ -195,10 +195,8 @@ internal sealed partial class PbftCore
         S.Queues.BeginView(S.CountedNow);
         S.Next = Math.Max(Math.Max(plan.Last, S.Low), S.Log.Last) + 1; // V10: nothing new inside the plan
         BeginTurn(Math.Max(plan.Last, S.Low));
-#if MUTANTS
-        if (Mutants.On(Mutant.PbftExecutesAgain)) S.Executed = Math.Min(S.Executed, plan.First - 1);
-        if (Mutants.On(Mutant.PbftTimeoutResetByView)) S.Timeout = _options.TimeoutMicros;
-#endif
+        Mutants.Swap(Mutant.PbftExecutesAgain, ref S.Executed, Math.Min(S.Executed, plan.First - 1));
+        Mutants.Swap(Mutant.PbftTimeoutResetByView, ref S.Timeout, _options.TimeoutMicros);
         if (plan.Stable is not null) Adopt(plan.Stable);
         TakePlan();
         RequestBatches();

@@ -3,9 +3,6 @@ namespace Quorate.Protocols.Pbft;
 /// <summary>Gives <see cref="PbftGlobalInvariants"/> access to the durable state of simulated replicas.</summary>
 internal interface IPbftWitness
 {
-    /// <summary>This signer never lied and never lost what it had written: promises are judged over such only.</summary>
-    bool IsCorrect(Signer signer);
-
     /// <summary>What a crash now would leave: the promise, the log, and everything that records said so far, forgotten ones too.</summary>
     Promise DurablePromise(Signer signer);
     long DurableLast(Signer signer);
@@ -79,10 +76,7 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
         }
     }
 
-    /// <summary>Slots that somebody decided: a world that is clean because nothing happened says so here (pbft.md §9).</summary>
-    public int Decisions => _decided.Count;
     public long DecidedLast => _decided.Count == 0 ? 0 : _decided.Last().Key;
-    public int Prepared => _prepared.Count;
 
     /// <summary>A replica that does not lie lets a message go: what it says must survive a crash now (D1 to D8), and contradict nothing that it ever said.</summary>
     public void OnSend(Signer from, ProtocolMessage message)

@@ -26,26 +26,13 @@ internal sealed partial class PrimaryBackupCore
     /// </summary>
     private void Compact(long keepFrom)
     {
-        long begin = Math.Max(TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
-        long bound = TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
+        long begin = Math.Max(S.Log.TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
+        long bound = S.Log.TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
         foreach (var p in S.Peers)
             if (p.State == ProgressState.Snapshot && HasRecentContact(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
         if (begin > S.Log.BeginIndex) S.Log.BeginAt(begin);
         _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
         _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
-    }
-
-    /// <summary>The smallest begin that leaves at most so many payload bytes behind an index.</summary>
-    private long TrailingBegin(long index, long bytes)
-    {
-        long low = S.Log.BeginIndex, high = index;
-        while (low < high)
-        {
-            long middle = low + (high - low) / 2;
-            if (S.Log.BytesOf(middle + 1, index) <= bytes) high = middle;
-            else low = middle + 1;
-        }
-        return low;
     }
 
     // ---- At the primary

@@ -145,9 +145,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
         {
             long earliest = Math.Min(Math.Min(S.ReportDeadline, S.RequestDeadline), Math.Min(S.HeartbeatDeadline, S.HandoverDeadline));
             if (earliest == Instant.Never) return Instant.Never;
-
-            // A gap between inputs counts as at most 200 ms, so a later deadline needs an intermediate wakeup.
-            long wake = S.LastNow + Math.Clamp(earliest - S.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4);
+            long wake = S.WakeTimeFor(earliest, _options.MaxCountedGapMicros);
             return S.IsPrimary && S.GrantUntil > S.LastNow ? Math.Min(wake, S.GrantUntil) : wake;
         }
     }
@@ -180,9 +178,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
     private void Enter(Instant now, Outbox outbox)
     {
         _out = outbox;
-        long micros = Math.Max(now.Micros, S.LastNow);
-        S.CountedNow += Math.Min(micros - S.LastNow, _options.MaxCountedGapMicros);
-        S.LastNow = micros;
+        S.Advance(now, _options.MaxCountedGapMicros);
     }
 
     private void OnHost(HostMessage message)
@@ -198,7 +194,7 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
             case SnapshotStored m: OnSnapshotStored(m.Snapshot, m.KeepFrom); break;
             case SnapshotFailed: _out.Log("snapshot failed: the log stays"); break;
             case ReceiveFailed m: OnReceiveFailed(m); break;
-            case LogSpace m: S.LogSpaceLow = m.Low; break;
+            case LogSpace: break; // the host refuses new writes
             case Answered m: S.AnsweredUpTo = m.UpToMicros; break;
             case AcceptLoss m:
                 _out.Answer(m.Proposal, AnswerKind.Refused,

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Quorate.Protocols.Leading;
 
 namespace Quorate.Protocols.PrimaryBackup;
 
@@ -27,7 +28,7 @@ internal static class PrimaryBackupInvariants
         Invariant.That(s.Applied <= s.Commit && s.Commit <= s.Log.Last
             || s.NeedsState, "CommitSane", $"applied {s.Applied}, commit {s.Commit}, last {s.Log.Last}");
         Invariant.That(s.Round >= shadow.Round, "ReadsAreFresh", "a round number came back");
-        CheckSpans(s);
+        s.Spans.Check(s.Log.Last, "AckIsDurable");
         if (s.IsPrimary) CheckPrimary(core, s, shadow);
         shadow.Term = s.Term;
         shadow.Version = s.View.Version;
@@ -35,19 +36,6 @@ internal static class PrimaryBackupInvariants
         shadow.Leads = s.IsPrimary;
         shadow.Last = s.Log.Last;
         shadow.Round = s.Round;
-    }
-
-    private static void CheckSpans(PrimaryBackupState s)
-    {
-        if (s.Spans.Count == 0) return;
-        Ticket ticket = default;
-        long last = -1;
-        foreach (ref readonly var w in CollectionsMarshal.AsSpan(s.Spans))
-        {
-            Invariant.That(w.Ticket > ticket && w.First > last && w.Last >= w.First, "AckIsDurable", "pending writes out of order");
-            (ticket, last) = (w.Ticket, w.Last);
-        }
-        Invariant.That(last == s.Log.Last, "AckIsDurable", $"the last pending write ends at {last}, the log at {s.Log.Last}");
     }
 
     private static void CheckPrimary(PrimaryBackupCore core, PrimaryBackupState s, PrimaryBackupShadow shadow)

@@ -1,12 +1,12 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>The timeouts and limits of a primary-backup group (§4.3). Shared defaults come from <see cref="Limits"/>.</summary>
-internal sealed record PrimaryBackupOptions
+internal sealed record PrimaryBackupOptions : ReplicationOptions
 {
     /// <summary>Whether data survives a restart. At durability level memory, every run starts empty (§1.1).</summary>
     public bool IsDurable { get; init; } = true;
-
-    public long HeartbeatMicros { get; init; } = Limits.HeartbeatMicros;
 
     /// <summary>
     /// How long a new primary waits after it last echoed another primary's round, before it commits or answers anything (§5.2).
@@ -43,24 +43,6 @@ internal sealed record PrimaryBackupOptions
 
     /// <summary>The payload bytes that a learner may lack when it joins the in-sync set. Writes wait until it has them.</summary>
     public long JoinLagBytes { get; init; } = 64 * 1024;
-
-    /// <summary>How long a member may serve clients after its latest proven timestamp (sessions.md §6.2).</summary>
-    public long ServeWithoutLeaderMicros { get; init; } = Limits.ServeWithoutLeaderMicros;
-
-    /// <summary>The most that a gap between two inputs adds to counted time (DESIGN §3, Time).</summary>
-    public long MaxCountedGapMicros { get; init; } = Limits.MaxCountedGapMicros;
-
-    public int MaxEntryBytes { get; init; } = Limits.MaxEntryBytes;
-    public int MaxAppendBytes { get; init; } = Limits.MaxAppendBytes;
-
-    /// <summary>The maximum number of entries per message, which bounds a message of empty entries.</summary>
-    public int MaxAppendEntries { get; init; } = 16_384;
-
-    public int MaxInflightMessages { get; init; } = Limits.MaxInflightMessages;
-    public long MaxInflightBytes { get; init; } = Limits.MaxInflightBytes;
-    public long MaxUncommittedBytes { get; init; } = Limits.MaxUncommittedBytes;
-    public long TrailingBytes { get; init; } = Limits.TrailingBytes;
-    public int MaxPendingReads { get; init; } = 10_000;
 
     /// <summary>Gets the lease duration that the primary assumes, from the start of the acknowledged round.</summary>
     public long PrimaryLease => LeaseMicros - LeaseMicros * DriftPerMille / 1_000 - LeaseMarginMicros;

@@ -19,16 +19,12 @@ internal enum ReplicaRole : byte
 }
 
 /// <summary>The state of a primary-backup replica. It is plain data that can be copied and fingerprinted.</summary>
-internal sealed class PrimaryBackupState
+internal sealed class PrimaryBackupState() : ReplicaState(new PrimaryBackupReads())
 {
     // Durable state. These fields are ahead of the disk by the writes in Spans and PromiseTicket.
 
     /// <summary>The highest term of any view that the replica adopted.</summary>
     public ulong Term;
-    public LogMap Log = new();
-
-    /// <summary>The latest stored snapshot. Log.BeginIndex &lt;= Snapshot.Index.</summary>
-    public SnapshotIdentity Snapshot;
 
     // Volatile state.
 
@@ -40,7 +36,6 @@ internal sealed class PrimaryBackupState
 
     /// <summary>The commit index. All entries up to it were delivered. 0 &lt;= Applied &lt;= Commit &lt;= Log.Last.</summary>
     public long Commit;
-    public long Applied;
 
     /// <summary>Whether the replica still has everything that it acknowledged before it restarted.</summary>
     public bool IsIntact;
@@ -57,20 +52,6 @@ internal sealed class PrimaryBackupState
     /// <summary>The number of delivered entries that were lost in this run (§7).</summary>
     public long Lost;
 
-    /// <summary>The last ticket that is durable.</summary>
-    public Ticket Durable;
-    public Ticket PromiseTicket;
-
-    /// <summary>The pending log writes, in index and ticket order.</summary>
-    public List<WriteSpan> Spans = [];
-
-    /// <summary>
-    /// The monotonic time of the last input, followed by the counted time that timeouts use. In counted time, a gap between inputs is at
-    /// most 200 ms, so a paused replica does not blame its peers (DESIGN §3).
-    /// </summary>
-    public long LastNow;
-    public long CountedNow;
-
     /// <summary>
     /// The monotonic time at which the last lease granted to any primary expires. Until then this replica commits and answers nothing as a
     /// primary, even in a new term (§5.2).
@@ -81,24 +62,10 @@ internal sealed class PrimaryBackupState
     public long PrimaryContactAt;
     public long ReportDeadline = Instant.Never;
 
-    /// <summary>
-    /// The time up to which the host has reported all session activity (<see cref="Kernel.Answered"/>), used as the timestamp of replies.
-    /// While it is -1, replies use the current time.
-    /// </summary>
-    public long AnsweredUpTo = -1;
-    public long ClaimedMicros => AnsweredUpTo < 0 ? LastNow : AnsweredUpTo;
-    public long MayServeUntil;
     public long ProvenCommit;
 
-    /// <summary>
-    /// The last round echoed to the current primary, followed by the last index acknowledged and the ticket that it waits for.
-    /// </summary>
-    public long EchoedRound;
+    /// <summary>The last index acknowledged to the current primary.</summary>
     public long AckedMatch;
-    public Ticket AckedGate;
-
-    public bool LogSpaceLow;
-    public bool Retiring;
 
     // Primary state, rebuilt at each takeover.
 
@@ -109,15 +76,11 @@ internal sealed class PrimaryBackupState
     /// <summary>A log position that the local disk has not reached yet, and since when. The disk's lag is measured like a peer's.</summary>
     public long DiskMarkIndex;
     public long DiskMarkAt;
-    public long HeartbeatDeadline = Instant.Never;
 
     /// <summary>The unanswered request to change the in-sync set or the primary, followed by the deadline for repeating it.</summary>
     public ViewRequest? PendingRequest;
     public long RequestDeadline = Instant.Never;
     public bool RequestWasSent;
-
-    public ReadRounds Reads = new PrimaryBackupReads();
-    public long Round => Reads.Round;
 
     public ReplicaId HandoverTarget;
     public long HandoverProposal;
@@ -125,7 +88,6 @@ internal sealed class PrimaryBackupState
 
     /// <summary>Gets the highest index up to which the log would survive a crash.</summary>
     public long DurableIndex => Spans.Count == 0 ? Log.Last : Spans[0].First - 1;
-    public bool PromisePending => PromiseTicket > Durable;
     public bool IsPrimary => Role == ReplicaRole.Primary;
     public bool TermIsOpen => IsPrimary && Commit >= TermStart;
 
@@ -135,20 +97,12 @@ internal sealed class PrimaryBackupState
     /// <summary>Gets whether acknowledged entries may be lost and delivered entries truncated.</summary>
     public bool MayLose => View.Mode == ReplicationMode.Async || View.Losses > 0;
 
-    public PeerProgress? Peer(ReplicaId id)
-    {
-        foreach (var p in Peers)
-            if (p.Id == id) return p;
-        return null;
-    }
+    public PeerProgress? Peer(ReplicaId id) => PeerWindow.Find(Peers, id);
 
     public PrimaryBackupState Copy()
     {
-        var copy = (PrimaryBackupState)MemberwiseClone();
-        copy.Log = Log.Copy();
-        copy.Spans = [.. Spans];
+        var copy = (PrimaryBackupState)CopyShared();
         copy.Peers = PeerWindow.CopyAll(Peers);
-        copy.Reads = Reads.Copy();
         return copy;
     }
 }

@@ -38,9 +38,7 @@ internal sealed partial class RaftCore
         S.Role = Role.Follower;
         S.Leader = leader;
         S.Ballots.Clear();
-#if MUTANTS
-        if (Mutants.On(Mutant.VoteForgottenInTerm) && changed) S.VotedFor = ReplicaId.None;
-#endif
+        Mutants.Swap(Mutant.VoteForgottenInTerm, ref S.VotedFor, changed ? ReplicaId.None : S.VotedFor);
         if (changed) ArmElection();
     }
 

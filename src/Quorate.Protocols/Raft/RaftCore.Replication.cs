@@ -177,9 +177,7 @@ internal sealed partial class RaftCore
             S.ProvenCommit = Math.Max(S.ProvenCommit, m.Commit);
         }
         bool follows = S.Log.Matches(m.PrevIndex, m.PrevTerm) && m.PrevIndex <= S.IntactUpTo;
-#if MUTANTS
-        if (Mutants.On(Mutant.UnknownTermMatches) && !S.Log.TryTermOf(m.PrevIndex, out _)) follows = true;
-#endif
+        Mutants.Swap(Mutant.UnknownTermMatches, ref follows, follows || !S.Log.TryTermOf(m.PrevIndex, out _));
         if (S.BaseLost || (m.PrevIndex >= S.Commit && !follows))
         {
             Rules.Reached(Rule.AppendRejected);
@@ -230,9 +228,7 @@ internal sealed partial class RaftCore
         long verified = Math.Max(m.PrevIndex + entries.Length, S.Commit); // every leader has the committed entries
         int at = 0;
         while (at < entries.Length && IsHeld(m.PrevIndex + 1 + at, entries[at].Term)) at += S.IsDamaged(m.PrevIndex + 1 + at) ? Repair(m.PrevIndex + 1 + at, entries[at..]) : 1;
-#if MUTANTS
-        if (Mutants.On(Mutant.TruncateUnconditionally) && entries.Length > 0 && m.PrevIndex >= S.Commit) at = 0;
-#endif
+        Mutants.Swap(Mutant.TruncateUnconditionally, ref at, entries.Length > 0 && m.PrevIndex >= S.Commit ? 0 : at);
         Rules.Reached(Rule.SkippedWhatItHas, at > 0);
         if (at < entries.Length) AppendFrom(m.PrevIndex + 1 + at, entries[at..]);
         return verified;

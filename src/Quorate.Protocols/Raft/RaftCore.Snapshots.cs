@@ -23,28 +23,15 @@ internal sealed partial class RaftCore
     /// <summary>The log begins TrailingBytes behind the snapshot, for followers that lag; and not above what a peer that is being sent a snapshot needs next, or the loop never ends (raft.md §11.7).</summary>
     private void Compact(long keepFrom)
     {
-        long begin = Math.Max(TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
-        long bound = TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
+        long begin = Math.Max(S.Log.TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
+        long bound = S.Log.TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
         foreach (var p in S.Peers)
             if (p.State == ProgressState.Snapshot && HasRecentContact(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
         Rules.Reached(Rule.LogHeldForAStream, S.Peers.Length > 0 && Array.Exists(S.Peers, p => p.State == ProgressState.Snapshot));
         if (begin > S.Log.BeginIndex) S.Log.BeginAt(begin);
-        while (S.Configurations.Count > 1 && S.Configurations[1].Index <= S.Log.BeginIndex) S.Configurations.RemoveAt(0);
+        S.ForgetConfigurations();
         _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
         _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
-    }
-
-    /// <summary>The smallest begin that leaves at most so many payload bytes behind an index.</summary>
-    private long TrailingBegin(long index, long bytes)
-    {
-        long low = S.Log.BeginIndex, high = index;
-        while (low < high)
-        {
-            long middle = low + (high - low) / 2;
-            if (S.Log.BytesOf(middle + 1, index) <= bytes) high = middle;
-            else low = middle + 1;
-        }
-        return low;
     }
 
     // ---- Sender
@@ -133,31 +120,13 @@ internal sealed partial class RaftCore
     {
         var snapshot = m.Body.Snapshot;
         bool keepTail = S.Log.Matches(snapshot.Index, snapshot.Term);
-#if MUTANTS
-        if (Mutants.On(Mutant.KeepTailOnInstall) && S.Log.Last > snapshot.Index) keepTail = true;
-#endif
+        Mutants.Swap(Mutant.KeepTailOnInstall, ref keepTail, keepTail || S.Log.Last > snapshot.Index);
         Rules.Reached(Rule.LostBaseFed, S.BaseLost);
         Rules.Reached(Rule.InstalledKeepingTheTail, keepTail);
         Rules.Reached(Rule.InstalledAnew, !keepTail);
         var ticket = _out.PersistSwitch(m.Body, keepTail);
         _out.DeliverInstall(m.Body);
-        if (keepTail)
-        {
-            S.Log.BeginAt(snapshot.Index);
-            S.Configurations.RemoveAll(c => c.Index <= snapshot.Index);
-            S.Configurations.Insert(0, m.Configuration);
-        }
-        else
-        {
-            // Whatever stood here is not the leader's: a tail kept under a snapshot that it does not match hides a conflict (bug 14).
-            S.Log.Reset(snapshot.Index, snapshot.Term);
-            S.Configurations.Clear();
-            S.Configurations.Add(m.Configuration);
-        }
-        S.Spans.Clear();
-        S.Spans.Add(new WriteSpan(1, S.Log.Last, ticket)); // until the switch is durable nothing here is: a crash leaves the old log
-        S.Snapshot = snapshot;
-        S.BaseLost = false;
+        S.SwitchTo(snapshot, m.Configuration, keepTail, ticket);
         S.Commit = S.Applied = snapshot.Index;
         S.AckedMatch = 0;
         ClearRepaired(snapshot.Index);

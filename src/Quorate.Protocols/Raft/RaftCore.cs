@@ -39,15 +39,7 @@ internal sealed partial class RaftCore : IProtocolCore
     public void Start(Instant now, Recovered recovered, Outbox outbox)
     {
         _out = outbox;
-        S.LastNow = now.Micros;
-        S.Self = recovered.Self;
-        S.Directory = recovered.Directory;
-        S.Run = recovered.Run;
-        S.Rng = new Prng(recovered.Seed);
-        S.Snapshot = recovered.Snapshot;
-        S.Log = recovered.Log.Copy();
-        S.Damaged.AddRange(recovered.Mark);
-        S.Configurations.AddRange(recovered.Configurations);
+        S.Recover(now, recovered);
         RecoverLog();
 
         // A joining member's first configuration entry may still be truncated, which leaves it with an empty configuration.
@@ -119,7 +111,7 @@ internal sealed partial class RaftCore : IProtocolCore
         CompleteGhosts(upTo);
 #endif
         S.Spans.RemoveDurable(upTo);
-        if (S.AcceptedLoss != 0 && S.AcceptedTicket <= upTo) AnswerAcceptedLoss();
+        if (S.AcceptedLoss != 0 && S.AcceptedTicket <= upTo) S.AnswerAcceptedLoss(_out);
         if (S.Role == Role.Candidate) BecomeLeaderIfElected();
         if (S.Role == Role.Leader) AdvanceCommitIndex();
     }
@@ -143,10 +135,7 @@ internal sealed partial class RaftCore : IProtocolCore
         get
         {
             long earliest = Math.Min(Math.Min(S.ElectionDeadline, S.HeartbeatDeadline), Math.Min(S.QuorumDeadline, S.TransferDeadline));
-            if (earliest == Instant.Never) return Instant.Never;
-
-            // A gap between inputs counts as at most 200 ms, so a later deadline needs an intermediate wakeup.
-            return S.LastNow + Math.Clamp(earliest - S.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4);
+            return S.WakeTimeFor(earliest, _options.MaxCountedGapMicros);
         }
     }
 
@@ -155,7 +144,9 @@ internal sealed partial class RaftCore : IProtocolCore
         bool leads = S.Role == Role.Leader;
         var role = S.Role == Role.Follower && !S.SelfVotes ? Role.Learner : S.Role;
         long serve = leads && S.SoleVoter ? Instant.Never : S.MayServeUntil;
-        return new ReplicaStatus(role, S.Term, S.Leader, MayPropose(), serve, S.Commit, Math.Max(S.ProvenCommit, leads ? S.Commit : 0), S.Configurations.Count == 0 ? 0 : S.Latest.Index, S.Damaged.Count, HighestDamagedIndex(), leads && WantsSnapshot());
+        return new ReplicaStatus(role, S.Term, S.Leader, MayPropose(), serve, S.Commit,
+            Math.Max(S.ProvenCommit, leads ? S.Commit : 0), S.Configurations.Count == 0 ? 0 : S.Latest.Index,
+            S.Damaged.Count, S.HighestDamagedIndex, leads && WantsSnapshot());
     }
 
     /// <summary>
@@ -176,9 +167,7 @@ internal sealed partial class RaftCore : IProtocolCore
     private void Enter(Instant now, Outbox outbox)
     {
         _out = outbox;
-        long micros = Math.Max(now.Micros, S.LastNow);
-        S.CountedNow += Math.Min(micros - S.LastNow, _options.MaxCountedGapMicros);
-        S.LastNow = micros;
+        S.Advance(now, _options.MaxCountedGapMicros);
     }
 
     private void OnHost(HostMessage message)
@@ -285,13 +274,7 @@ internal sealed partial class RaftCore : IProtocolCore
         print.Add(S.Term);
         print.Add((ulong)S.VotedFor.Value);
         print.Add(S.VotedForDirectory);
-        S.Log.AddTo(ref print);
-        foreach (var c in S.Configurations)
-        {
-            print.Add(c.Index);
-            print.Add(c.Configuration.Encode());
-        }
-        print.Add(S.Snapshot.Index);
+        S.AddLogTo(ref print);
         print.Add((ulong)S.Role);
         print.Add((ulong)S.Leader.Value);
         print.Add(S.Commit);
@@ -311,21 +294,9 @@ internal sealed partial class RaftCore : IProtocolCore
         }
         print.Add(S.LeaderSuspected);
         print.Add(S.Reads.Forwarded.Count);
-        AddDeadlines(ref print);
-        if (S.Role == Role.Leader) AddLeader(ref print);
-    }
-
-    private void AddDeadlines(ref Fingerprint print)
-    {
-        ReadOnlySpan<long> deadlines = [S.ElectionDeadline, S.HeartbeatDeadline, S.QuorumDeadline, S.TransferDeadline];
-        foreach (long mine in deadlines)
-        {
-            int earlier = 0;
-            foreach (long other in deadlines)
-                if (other < mine) earlier++;
-            print.Add(mine == Instant.Never ? -1L : earlier);
-        }
+        ConsensusState.AddDeadlineOrder(ref print, [S.ElectionDeadline, S.HeartbeatDeadline, S.QuorumDeadline, S.TransferDeadline]);
         print.Add(S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros);
+        if (S.Role == Role.Leader) AddLeader(ref print);
     }
 
     private void AddLeader(ref Fingerprint print)

@@ -22,19 +22,19 @@ internal interface IRaftWitness
 /// </summary>
 internal sealed class RaftGlobalInvariants(IRaftWitness witness)
 {
-    private readonly record struct Written(ulong Term, ulong PrevTerm, EntryKind Kind, uint Checksum);
-
     private readonly record struct Decided(ulong Term, ulong CommitTerm, EntryKind Kind, uint Checksum);
 
     private Dictionary<ulong, ReplicaId> _leaders = [];
-    private List<Written> _appended = [];                                // by index: the entry that was appended there first
-    private Dictionary<(long Index, ulong Term), Written> _overwritten = []; // the others
+    private AppendedEntries _appended = new();
     private long[] _delivered = new long[8];                             // by replica
     private List<Decided> _decided = [];
 
     /// <summary>The same history, to go on by itself: for worlds that are explored in every direction.</summary>
-    public RaftGlobalInvariants Copy() =>
-        new(witness) { _leaders = new(_leaders), _appended = [.. _appended], _overwritten = new(_overwritten), _delivered = [.. _delivered], _decided = [.. _decided], HighestTermLed = HighestTermLed };
+    public RaftGlobalInvariants Copy() => new(witness)
+    {
+        _leaders = new(_leaders), _appended = _appended.Copy(), _delivered = [.. _delivered], _decided = [.. _decided],
+        HighestTermLed = HighestTermLed,
+    };
 
     /// <summary>What of the history can still break a promise: who led which term, and what was decided. Members are called as <paramref name="names"/> says.</summary>
     public void AddTo(ref Fingerprint print, ReadOnlySpan<byte> names)
@@ -101,13 +101,8 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
     /// <summary>An entry was handed to a replica's journal, behind one of term <paramref name="prevTerm"/>.</summary>
     public void Appended(long index, ulong term, ulong prevTerm, EntryKind kind, uint checksum)
     {
-        var entry = new Written(term, prevTerm, kind, checksum);
-        while (_appended.Count <= index) _appended.Add(default);
-        var other = _appended[(int)index];
-        if (other.Term == 0) _appended[(int)index] = other = entry;
-        else if (other.Term != term && _overwritten.TryGetValue((index, term), out var again)) other = again;
-        else if (other.Term != term) _overwritten.Add((index, term), other = entry);
-        Invariant.That(other == entry, "LogMatching", $"two entries ({index}, {term})"); // P §5.3; by induction over the entry before
+        bool matches = _appended.Add(index, term, prevTerm, kind, checksum);
+        Invariant.That(matches, "LogMatching", $"two entries ({index}, {term})"); // P §5.3; by induction over the entry before
     }
 
     /// <summary>Another configuration rules a replica: none stands above it in its log (P §6; raft.md, bug 46).</summary>
@@ -115,7 +110,8 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
     {
         for (long i = Math.Max(s.Latest.Index, s.Log.BeginIndex) + 1; i <= s.Log.Last; i++)
             if (s.Log.TryTermOf(i, out ulong term))
-                Invariant.That(EntryAt(i, term).Kind != EntryKind.Configuration, "ConfigIsLog", $"{s.Self} is ruled by the configuration at {s.Latest.Index}, its log holds one at {i}");
+                Invariant.That(_appended.At(i, term).Kind != EntryKind.Configuration, "ConfigIsLog",
+                    $"{s.Self} is ruled by the configuration at {s.Latest.Index}, its log holds one at {i}");
     }
 
     /// <summary>A replica starts, its state as of this index (of its snapshot).</summary>
@@ -175,7 +171,7 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
         {
             long last = Math.Min(s.Commit, _decided.Count);
             if (run.First <= last) Invariant.That(_decided[(int)run.First - 1].Term == run.Term, "StateMachineSafety", $"{s.Self} holds ({run.First}, {run.Term}) as committed, decided was term {_decided[(int)run.First - 1].Term}");
-            var entry = EntryAt(run.First, run.Term);
+            var entry = _appended.At(run.First, run.Term);
             Invariant.That(entry.Term == run.Term && entry.PrevTerm == before, "LogMatching", $"{s.Self} holds ({run.First}, {run.Term}) behind term {before}, it was appended behind {entry.PrevTerm}");
             before = run.Term;
         }
@@ -197,12 +193,6 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
             same |= mine == others;
             at = Math.Max(Math.Max(a.Log.FirstOfTermAt(at), b.Log.FirstOfTermAt(at)), from + 1) - 1;
         }
-    }
-
-    private Written EntryAt(long index, ulong term)
-    {
-        var entry = index < _appended.Count ? _appended[(int)index] : default;
-        return entry.Term == term ? entry : _overwritten.GetValueOrDefault((index, term));
     }
 
     /// <summary>A message leaves its replica: what it claims must survive a crash now.</summary>

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Quorate.Protocols.Leading;
 
 namespace Quorate.Protocols.Raft;
 
@@ -61,7 +62,7 @@ internal static class RaftInvariants
     {
         var log = s.Log;
         Invariant.That(s.Applied <= s.Commit && s.Commit <= log.Last && s.Commit >= s.Snapshot.Index, "CommitSane", $"snapshot {s.Snapshot.Index}, applied {s.Applied}, commit {s.Commit}, last {log.Last}");
-        CheckSpans(s);
+        s.Spans.Check(s.Log.Last, "AckDurable");
         if (log.Changes == shadow.LogChanges && s.Snapshot.Index == shadow.Snapshot && s.Term == shadow.Term && s.Role == shadow.Role && s.Commit == shadow.Commit && s.Latest.Index == shadow.ActiveConfig) return; // the rest speaks of nothing else
         Invariant.That(log.BeginIndex <= s.Snapshot.Index || (log.BeginIndex == 0 && s.Snapshot.IsNone) || s.BaseLost, "SnapshotSound", $"begin {log.BeginIndex}, snapshot {s.Snapshot.Index}"); // T §5.1
         Invariant.That(s.Snapshot.IsNone || log.Matches(s.Snapshot.Index, s.Snapshot.Term), "BoundaryKnown", $"snapshot ({s.Snapshot.Index}, {s.Snapshot.Term})"); // P §7
@@ -79,19 +80,6 @@ internal static class RaftInvariants
             Invariant.That(s.Configurations[i].Index <= log.Last && (i == 0 || s.Configurations[i].Index > s.Configurations[i - 1].Index), "ConfigIsLog", $"configuration at {s.Configurations[i].Index}"); // P §6
         }
         Invariant.That(uncommitted <= 1 || s.Role != Role.Leader, "OneChangeInFlight", $"{uncommitted} uncommitted configurations"); // T §4.1
-    }
-
-    private static void CheckSpans(RaftState s)
-    {
-        if (s.Spans.Count == 0) return;
-        Ticket ticket = default;
-        long last = -1;
-        foreach (ref readonly var w in CollectionsMarshal.AsSpan(s.Spans))
-        {
-            Invariant.That(w.Ticket > ticket && w.First > last && w.Last >= w.First, "AckDurable", "pending writes out of order");
-            (ticket, last) = (w.Ticket, w.Last);
-        }
-        Invariant.That(last == s.Log.Last, "AckDurable", $"the last pending write ends at {last}, the log at {s.Log.Last}");
     }
 
     /// <summary>storage.md §2.4, §4.5.</summary>

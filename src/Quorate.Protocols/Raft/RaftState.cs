@@ -10,7 +10,7 @@ internal readonly record struct Ballot(ReplicaId Id, ulong Directory, bool Grant
 internal readonly record struct LossAnswerOf(ReplicaId Id, ulong Directory, LossAnswer Answer);
 
 /// <summary>The state of a Raft replica, grouped as in P Figure 2. It is plain data that can be copied and fingerprinted.</summary>
-internal sealed class RaftState
+internal sealed class RaftState() : ConsensusState(new RaftReads())
 {
     // Durable state. These fields are ahead of the disk by the writes in Spans and PromiseTicket.
 
@@ -26,45 +26,11 @@ internal sealed class RaftState
     /// <summary>A placeholder vote that matches no candidate.</summary>
     public static ReplicaId NoCandidate => new(255);
 
-    public LogMap Log = new();
-
-    /// <summary>
-    /// The configuration entries of the snapshot and log, in order. The last one applies, whether committed or not (P §6).
-    /// </summary>
-    public List<ConfigurationAt> Configurations = [];
-
-    /// <summary>The latest stored snapshot. Log.BeginIndex &lt;= Snapshot.Index.</summary>
-    public SnapshotIdentity Snapshot;
-
     // Volatile state.
-
-    public ReplicaId Self;
-    public ulong Directory;
-    public ulong Run;
-    public Role Role;
-    public ReplicaId Leader;
 
     /// <summary>The paper's commitIndex. All entries up to it were delivered. 0 &lt;= Applied &lt;= Commit &lt;= Log.Last.</summary>
     public long Commit;
-    public long Applied;
-
-    /// <summary>The last ticket that is durable.</summary>
-    public Ticket Durable;
-
-    /// <summary>The ticket of the last promise record, which is pending while this is above Durable.</summary>
-    public Ticket PromiseTicket;
-
-    /// <summary>The pending log writes, in index and ticket order.</summary>
-    public List<WriteSpan> Spans = [];
-
-    /// <summary>The damaged entries whose headers survived (storage.md §2.4).</summary>
-    public List<DamagedEntry> Damaged = [];
-
-    /// <summary>
-    /// Whether no intact snapshot reaches the start of the log. Only installing a snapshot at or above that index restores the state
-    /// (storage.md §4.5).
-    /// </summary>
-    public bool BaseLost;
+    public long ProvenCommit;
 
     /// <summary>
     /// The term of loss queries, above any in which a damaged entry could have been acknowledged here. It is fixed for the run, so that
@@ -74,25 +40,6 @@ internal sealed class RaftState
 
     /// <summary>Each voter's latest answer about damaged entries in this run.</summary>
     public List<LossAnswerOf> LossAnswers = [];
-
-    /// <summary>An operator's request to accept a loss that is not durable yet, and the ticket that it waits for.</summary>
-    public long AcceptedLoss;
-    public Ticket AcceptedTicket;
-
-    /// <summary>
-    /// The monotonic time of the last input, followed by the counted time that timeouts use. In counted time, a gap between inputs is at
-    /// most 200 ms, so a paused replica does not blame its peers (DESIGN §3).
-    /// </summary>
-    public long LastNow;
-    public long CountedNow;
-
-    /// <summary>
-    /// The time up to which the host has reported all session activity (<see cref="Kernel.Answered"/>), used as the timestamp of replies.
-    /// While it is -1, replies use the current time.
-    /// </summary>
-    public long AnsweredUpTo = -1;
-
-    public long ClaimedMicros => AnsweredUpTo < 0 ? LastNow : AnsweredUpTo;
 
     /// <summary>Deadlines are in counted time, and <see cref="Instant.Never"/> when not set.</summary>
     public long ElectionDeadline = Instant.Never;
@@ -105,20 +52,10 @@ internal sealed class RaftState
     public List<Ballot> Ballots = [];
     public bool CampaignsByTransfer;
 
-    /// <summary>When the permission to serve clients expires, in monotonic time, so that pauses count in full.</summary>
-    public long MayServeUntil;
-    public long ProvenCommit;
-
-    /// <summary>
-    /// The last round echoed to the current leader, followed by the last position acknowledged and the ticket that it waits for.
-    /// </summary>
-    public long EchoedRound;
+    /// <summary>The last position acknowledged to the current leader.</summary>
     public long AckedMatch;
-    public Ticket AckedGate;
 
     public bool LogSpaceLow;
-    public bool Retiring;
-    public Prng Rng;
 
     // Leader state, rebuilt after each election.
 
@@ -127,46 +64,23 @@ internal sealed class RaftState
     /// </summary>
     public long TermStart;
     public PeerProgress[] Peers = [];
-    public long HeartbeatDeadline = Instant.Never;
-    public long QuorumDeadline = Instant.Never;
 
-    public ReadRounds Reads = new RaftReads();
-    public long Round => Reads.Round;
-
-    public long ChangeProposal;
     public long ChangeIndex;
 
     public ReplicaId TransferTarget;
-    public long TransferProposal;
-    public long TransferDeadline = Instant.Never;
     public bool TransferSent;
 
+    /// <summary>Gets the last configuration, which applies whether committed or not (P §6).</summary>
     public ConfigurationAt Latest => Configurations[^1];
     public ClusterConfiguration Configuration => Configurations.Count == 0 ? ClusterConfiguration.None : Configurations[^1].Configuration;
 
     /// <summary>Gets the highest index up to which the log would survive a crash.</summary>
     public long DurableIndex => Spans.Count == 0 ? Log.Last : Spans[0].First - 1;
 
-    /// <summary>Gets the index up to which the log is readable, which is just before the first damaged entry.</summary>
-    public long IntactUpTo
-    {
-        get
-        {
-            long whole = Log.Last;
-            foreach (var d in Damaged)
-                if (d.Index <= whole) whole = d.Index - 1;
-            return whole;
-        }
-    }
+    public bool SelfVotes => Configuration.IsVoter(Self, Directory) || IsOutgoingVoter(Configuration);
 
-    public bool IsDamaged(long index)
-    {
-        foreach (var d in Damaged)
-            if (d.Index == index) return true;
-        return false;
-    }
-
-    public bool SelfVotes => Configuration.IsVoter(Self, Directory) || IsOutgoingVoter(Self, Directory);
+    /// <summary>Gets whether this replica is the only voter.</summary>
+    public bool SoleVoter => SelfVotes && IsAlone(Configuration.Members) && IsAlone(Configuration.Outgoing);
 
     /// <summary>
     /// Gets whether the replica may be elected: it is a voter, or the entry that removes it is not committed yet. In that case its log may
@@ -174,58 +88,18 @@ internal sealed class RaftState
     /// </summary>
     public bool Electable => SelfVotes || (Configurations.Count > 1 && Latest.Index > Commit && Configurations[^2].Configuration.IsVoter(Self, Directory));
 
-    /// <summary>Gets whether this replica is the only voter.</summary>
-    public bool SoleVoter
-    {
-        get
-        {
-            if (!SelfVotes) return false;
-            foreach (var m in Configuration.Members)
-                if (m.Voter && m.Id != Self) return false;
-            foreach (var m in Configuration.Outgoing)
-                if (m.Voter && m.Id != Self) return false;
-            return true;
-        }
-    }
-
-    public bool PromisePending => PromiseTicket > Durable;
     public bool TermIsOpen => Role == Role.Leader && Commit >= TermStart;
     public bool Transferring => !TransferTarget.IsNone;
 
-    public PeerProgress? Peer(ReplicaId id)
-    {
-        foreach (var p in Peers)
-            if (p.Id == id) return p;
-        return null;
-    }
-
-    /// <summary>Returns the last configuration entry at or before an index.</summary>
-    public ConfigurationAt ConfigurationAsOf(long index)
-    {
-        for (int i = Configurations.Count - 1; i > 0; i--)
-            if (Configurations[i].Index <= index) return Configurations[i];
-        return Configurations[0];
-    }
+    public PeerProgress? Peer(ReplicaId id) => PeerWindow.Find(Peers, id);
 
     public RaftState Copy()
     {
-        var copy = (RaftState)MemberwiseClone();
-        copy.Log = Log.Copy();
-        copy.Configurations = [.. Configurations];
-        copy.Spans = [.. Spans];
-        copy.Damaged = [.. Damaged];
+        var copy = (RaftState)CopyShared();
         copy.LossAnswers = [.. LossAnswers];
         copy.Ballots = [.. Ballots];
         copy.Peers = PeerWindow.CopyAll(Peers);
-        copy.Reads = Reads.Copy();
         return copy;
-    }
-
-    private bool IsOutgoingVoter(ReplicaId id, ulong directory)
-    {
-        foreach (var m in Configuration.Outgoing)
-            if (m.Id == id && m.Directory == directory && m.Voter) return true;
-        return false;
     }
 }
 

@@ -32,9 +32,7 @@ internal sealed partial class TotemCore
         if (S.Closed) return;
         var entries = message.Entries.AsMemory();
         int closes = Array.FindIndex(message.Entries, e => e.Kind == EntryKind.Configuration);
-#if MUTANTS
-        if (Mutants.On(Mutant.OrderedBehindConfiguration) && closes >= 0) closes = message.Entries.Length - 1;
-#endif
+        Mutants.Swap(Mutant.OrderedBehindConfiguration, ref closes, closes >= 0 ? message.Entries.Length - 1 : closes);
         if (closes >= 0) entries = entries[..(closes + 1)];
         long first = S.NextIndex;
         S.NextIndex += entries.Length;

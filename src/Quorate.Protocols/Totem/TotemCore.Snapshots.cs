@@ -16,27 +16,14 @@ internal sealed partial class TotemCore
     /// <summary>The log begins TrailingBytes behind the snapshot, for who lags; and not above what somebody to whom a snapshot is on its way needs next, or that never ends.</summary>
     private void Compact(long keepFrom)
     {
-        long begin = Math.Max(TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
-        long bound = TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
+        long begin = Math.Max(S.Log.TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
+        long bound = S.Log.TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
         foreach (var f in S.Fetchers)
             if (f.Snapshot > 0) begin = Math.Max(bound, Math.Min(begin, f.Snapshot));
         if (begin > S.Log.BeginIndex) S.Log.BeginAt(begin);
         while (S.Configurations.Count > 1 && S.Configurations[1].Index <= S.Log.BeginIndex) S.Configurations.RemoveAt(0);
         _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
         _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
-    }
-
-    /// <summary>The smallest begin that leaves at most so many payload bytes behind an index.</summary>
-    private long TrailingBegin(long index, long bytes)
-    {
-        long low = S.Log.BeginIndex, high = index;
-        while (low < high)
-        {
-            long middle = low + (high - low) / 2;
-            if (S.Log.BytesOf(middle + 1, index) <= bytes) high = middle;
-            else low = middle + 1;
-        }
-        return low;
     }
 
     private void OnSupplySnapshot(SupplySnapshot m)

@@ -25,8 +25,6 @@ internal sealed partial class TotemCore : IProtocolCore
         _shadow = other._shadow.Copy();
     }
 
-    public TotemOptions Options => _options;
-
     /// <summary>For invariants, tests and the simulator: to be read, never written.</summary>
     public TotemState State => S;
     public TotemRing Ring { get; }
@@ -182,7 +180,7 @@ internal sealed partial class TotemCore : IProtocolCore
                 _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
                 if (S.Source == m.From) FetchFrom(m.From);
                 break;
-            case LogSpace m: S.LogSpaceLow = m.Low; break;
+            case LogSpace: break; // the host refuses new writes
             case Answered: break; // it speaks of a leader; where nobody leads the members' pulses prove what they heard (sessions.md §8)
             case AcceptLoss m: OnAcceptLoss(m); break;
             case Retire:

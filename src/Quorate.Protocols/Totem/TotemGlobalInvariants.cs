@@ -21,18 +21,19 @@ internal interface ITotemWitness
 /// </summary>
 internal sealed class TotemGlobalInvariants(ITotemWitness witness)
 {
-    private readonly record struct Written(ulong Term, ulong PrevTerm, EntryKind Kind, uint Checksum);
-
     private readonly record struct Decided(ulong Term, ulong Epoch);
 
     private SortedDictionary<ulong, (RingId Ring, EpochPlan Plan, ReplicaId First)> _epochs = [];
-    private List<Written> _appended = [];                                  // by index: the entry that was appended there first
-    private Dictionary<(long Index, ulong Term), Written> _overwritten = []; // the others
+    private AppendedEntries _appended = new();
     private List<Decided> _decided = [];
     private long[] _delivered = new long[8];                                        // by replica
 
     /// <summary>For worlds that branch.</summary>
-    public TotemGlobalInvariants Copy() => new(witness) { _epochs = new(_epochs), _appended = [.. _appended], _overwritten = new(_overwritten), _decided = [.. _decided], _delivered = [.. _delivered], DecidedEpoch = DecidedEpoch };
+    public TotemGlobalInvariants Copy() => new(witness)
+    {
+        _epochs = new(_epochs), _appended = _appended.Copy(), _decided = [.. _decided], _delivered = [.. _delivered],
+        DecidedEpoch = DecidedEpoch,
+    };
 
     /// <summary>What of the history can still break a promise: which log each epoch began with, and what was decided.</summary>
     public void AddTo(ref Fingerprint print)
@@ -76,13 +77,8 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
     /// <summary>An entry was handed to a replica's journal, behind one of term <paramref name="prevTerm"/>.</summary>
     public void Appended(long index, ulong term, ulong prevTerm, EntryKind kind, uint checksum)
     {
-        var entry = new Written(term, prevTerm, kind, checksum);
-        while (_appended.Count <= index) _appended.Add(default);
-        var other = _appended[(int)index];
-        if (other.Term == 0) _appended[(int)index] = other = entry;
-        else if (other.Term != term && _overwritten.TryGetValue((index, term), out var again)) other = again;
-        else if (other.Term != term) _overwritten.Add((index, term), other = entry);
-        Invariant.That(other == entry, "LogMatching", $"two entries ({index}, {term})"); // by induction over the entry before
+        bool matches = _appended.Add(index, term, prevTerm, kind, checksum);
+        Invariant.That(matches, "LogMatching", $"two entries ({index}, {term})"); // by induction over the entry before
     }
 
     /// <summary>A replica starts, its state as of this index (of its snapshot).</summary>
@@ -122,7 +118,7 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
         Invariant.That(index == _delivered[id.Value] + 1, "StateMachineSafety", $"{id} delivers {index} behind {_delivered[id.Value]}");
         _delivered[id.Value] = index;
         Invariant.That(index <= _decided.Count && _decided[(int)index - 1].Term == term, "StateMachineSafety", $"{id} delivers ({index}, {term}), which nobody knew to be decided");
-        var entry = EntryAt(index, term);
+        var entry = _appended.At(index, term);
         Invariant.That(entry.Kind == kind && entry.Checksum == checksum, "StateMachineSafety", $"{id} delivers another ({index}, {term}) than was appended");
     }
 
@@ -168,18 +164,12 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
         ulong before = s.Log.BeginTerm;
         foreach (var run in s.Log.Runs)
         {
-            var entry = EntryAt(run.First, run.Term);
+            var entry = _appended.At(run.First, run.Term);
             Invariant.That(entry.Term == run.Term && entry.PrevTerm == before, "LogMatching", $"{s.Self} holds ({run.First}, {run.Term}) behind term {before}, it was appended behind {entry.PrevTerm}");
             before = run.Term;
         }
         long end = Math.Min(s.Commit, _decided.Count);
         if (end > s.Log.BeginIndex) Invariant.That(s.Log.Matches(end, _decided[(int)end - 1].Term), "StateMachineSafety", $"{s.Self} holds another entry than the decided one at {end}");
-    }
-
-    private Written EntryAt(long index, ulong term)
-    {
-        var entry = index < _appended.Count ? _appended[(int)index] : default;
-        return entry.Term == term ? entry : _overwritten.GetValueOrDefault((index, term));
     }
 
     /// <summary>A replica's permission grew: when it sent what the proof echoes, no newer epoch had decided anything (sessions.md §6.2). Both times are the world's.</summary>

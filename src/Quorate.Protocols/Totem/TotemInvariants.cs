@@ -6,7 +6,6 @@ internal sealed class TotemShadow
     internal RingShadow Ring = new();
     internal long Commit;
     internal ulong Epoch;
-    internal LogClaim Claim;
     internal int Marked = int.MaxValue;
 
     internal TotemShadow Copy()
@@ -30,7 +29,6 @@ internal static class TotemInvariants
         CheckEpoch(core, s, shadow);
         shadow.Commit = s.Commit;
         shadow.Epoch = s.Epoch;
-        shadow.Claim = s.Claim;
         shadow.Marked = s.Mark.Count;
     }
 

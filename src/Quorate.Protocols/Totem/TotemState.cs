@@ -87,7 +87,6 @@ internal sealed class TotemState
     public LogClaim ChangeAt;
     public long AcceptedLoss;
     public Ticket AcceptedTicket;
-    public bool LogSpaceLow;
     public bool Retiring;
 
     /// <summary>Own real time: the permission counts suspension in full.</summary>

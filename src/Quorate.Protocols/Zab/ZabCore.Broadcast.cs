@@ -40,7 +40,7 @@ internal sealed partial class ZabCore
     // ---- Sending, in parallel with the local disk write (zab.md §1.7)
 
     private WindowLimits Window =>
-        new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxProposeBytes, _options.MaxProposeEntries);
+        new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxAppendBytes, _options.MaxAppendEntries);
 
     /// <summary>Sends pending entries to every peer, and a heartbeat to each peer that has not been sent the latest round.</summary>
     private void Broadcast()

@@ -157,10 +157,8 @@ internal sealed partial class ZabCore
     private void Follow(StreamMessage m)
     {
         long commit = Math.Min(m.Commit, S.Position);
-#if MUTANTS
-        if (Mutants.On(Mutant.ZabDeliversWhileSyncing)) commit = S.Position;
-        if (Mutants.On(Mutant.ZabCommitsPastItsStream)) commit = Math.Min(m.Commit, S.Log.Last);
-#endif
+        Mutants.Swap(Mutant.ZabDeliversWhileSyncing, ref commit, S.Position);
+        Mutants.Swap(Mutant.ZabCommitsPastItsStream, ref commit, Math.Min(m.Commit, S.Log.Last));
         DeliverTo(commit);
         if (S.Phase == ZabPhase.Synchronisation && S.Log.TryTermOf(S.Commit, out ulong epoch) && epoch == S.Accepted) S.Phase = ZabPhase.Broadcast;
     }
@@ -253,10 +251,8 @@ internal sealed partial class ZabCore
         long match = S.Opened ? S.Position : 0;
         var gate = S.Spans.Covering(match);
         if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
-#if MUTANTS
-        if (Mutants.On(Mutant.ZabAckUngated)) gate = Ticket.None;
-        if (Mutants.On(Mutant.ZabAckGatedOnTheWriteBefore) && !gate.IsNone) gate = new Ticket(gate.Value - 1);
-#endif
+        Mutants.Swap(Mutant.ZabAckUngated, ref gate, Ticket.None);
+        Mutants.Swap(Mutant.ZabAckGatedOnTheWriteBefore, ref gate, !gate.IsNone ? new Ticket(gate.Value - 1) : gate);
         bool newRound = round > S.EchoedRound;
         S.EchoedRound = Math.Max(S.EchoedRound, round);
         if (gate <= S.Durable)

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Zab;
@@ -18,8 +17,6 @@ internal sealed partial class ZabCore
         return epoch + 1;
     }
 
-    private long HighestDamagedIndex() => S.Damaged.Count == 0 ? 0 : S.Damaged[^1].Index;
-
     /// <summary>What the log begins on: it leaves the mark by a leader's snapshot alone (storage.md §4.5).</summary>
     private bool IsLostBase(in DamagedEntry entry) => S.BaseLost && entry.Index == S.Log.BeginIndex;
 
@@ -32,7 +29,7 @@ internal sealed partial class ZabCore
         if (entries.Count == 0) return;
         S.LossDeadline = S.CountedNow + _options.SilenceMicros + S.Rng.Below(_options.SilenceMicros);
         Rules.Reached(Rule.ZabAskedAboutItsMark);
-        _out.Log("asks the voters about its mark: entries, highest", S.Damaged.Count, HighestDamagedIndex());
+        _out.Log("asks the voters about its mark: entries, highest", S.Damaged.Count, S.HighestDamagedIndex);
         var query = new LossQuestion(S.LossEpoch, S.Run, [.. entries]);
         var asked = new List<ReplicaId> { S.Self };
         foreach (var at in S.Configurations)
@@ -109,66 +106,22 @@ internal sealed partial class ZabCore
 
     private void OnAcceptLoss(AcceptLoss m)
     {
-        string? reason = S.AcceptedLoss != 0 ? "another loss is being accepted" : ValidateAcceptedLoss(m.Indexes);
+        bool hasLeader = S.FollowsElected && S.CountedNow < S.SilenceDeadline;
+        string? reason = S.AcceptedLoss != 0 ? "another loss is being accepted" : S.ValidateAcceptedLoss(m.Indexes, hasLeader);
         if (reason is not null)
         {
             _out.Answer(m.Proposal, AnswerKind.Refused, reason: reason);
             return;
         }
-        long lowest = long.MaxValue;
-        foreach (long index in m.Indexes) lowest = Math.Min(lowest, index);
+        long lowest = m.Indexes.Min();
         foreach (var d in S.Damaged)
             if (d.Index >= lowest) _out.Log("damaged entry leaves the mark, an operator accepts its loss: index, epoch", d.Index, (long)d.Term, level: 2);
-        if (S.Log.Last > HighestDamagedIndex())
-            _out.Log("whole entries above go with it: from, to", HighestDamagedIndex() + 1, S.Log.Last, level: 2);
+        if (S.Log.Last > S.HighestDamagedIndex)
+            _out.Log("whole entries above go with it: from, to", S.HighestDamagedIndex + 1, S.Log.Last, level: 2);
         S.AcceptedLoss = m.Proposal;
         DiscardFrom(lowest);
         S.AcceptedTicket = _out.LastTicket;
-        if (S.AcceptedTicket <= S.Durable) AnswerAcceptedLoss();
-    }
-
-    private void AnswerAcceptedLoss()
-    {
-        _out.Answer(S.AcceptedLoss, AnswerKind.Done);
-        S.AcceptedLoss = 0;
-    }
-
-    private string? ValidateAcceptedLoss(IReadOnlyList<long> indexes)
-    {
-        if (S.Damaged.Count == 0) return "nothing is damaged at this member";
-        if (indexes.Count == 0) return "no index was specified; the damaged indexes are " + FormatDamagedIndexes();
-        if (S.FollowsElected && S.CountedNow < S.SilenceDeadline)
-            return $"member {S.Leader.Value} is the leader and will repair the damage: nothing needs to be accepted";
-        long lowest = long.MaxValue;
-        foreach (long index in indexes)
-        {
-            if (!S.IsDamaged(index)) return $"index {index} is not damaged; the damaged indexes are {FormatDamagedIndexes()}";
-            if (S.BaseLost && index == S.Log.BeginIndex)
-                return $"index {index} is the snapshot that the log begins on: only a leader's snapshot can restore it";
-            lowest = Math.Min(lowest, index);
-        }
-        foreach (var d in S.Damaged)
-            if (d.Index > lowest && !indexes.Contains(d.Index))
-                return $"index {d.Index} is also damaged and would be lost with index {lowest}: specify it as well";
-        return null;
-    }
-
-    /// <summary>The first ranges of the mark.</summary>
-    private string FormatDamagedIndexes()
-    {
-        var text = new System.Text.StringBuilder();
-        int ranges = 0;
-        for (int i = 0; i < S.Damaged.Count; ranges++)
-        {
-            int last = i;
-            while (last + 1 < S.Damaged.Count && S.Damaged[last + 1].Index == S.Damaged[last].Index + 1) last++;
-            if (ranges > 0) text.Append(", ");
-            if (ranges == 8) return text.Append(CultureInfo.InvariantCulture, $"... up to {HighestDamagedIndex()}").ToString();
-            text.Append(S.Damaged[i].Index);
-            if (last > i) text.Append('-').Append(S.Damaged[last].Index);
-            i = last + 1;
-        }
-        return text.ToString();
+        if (S.AcceptedTicket <= S.Durable) S.AnswerAcceptedLoss(_out);
     }
 }
 

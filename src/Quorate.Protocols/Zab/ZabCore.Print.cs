@@ -15,13 +15,7 @@ internal sealed partial class ZabCore
         print.Add((ulong)S.PromisedTo.Value);
         print.Add(S.PromisedToDirectory);
         print.Add(S.Activated);
-        S.Log.AddTo(ref print);
-        foreach (var c in S.Configurations)
-        {
-            print.Add(c.Index);
-            print.Add(c.Configuration.Encode());
-        }
-        print.Add(S.Snapshot.Index);
+        S.AddLogTo(ref print);
         print.Add((ulong)S.Phase);
         print.Add((ulong)S.Role);
         print.Add((ulong)S.Leader.Value);
@@ -39,7 +33,8 @@ internal sealed partial class ZabCore
         print.Add((ulong)S.SuspectedLeader.Value);
         foreach (var e in S.EarlyCEpochs) print.Add((ulong)e.Id.Value);
         _election?.AddTo(ref print);
-        AddDeadlines(ref print);
+        ConsensusState.AddDeadlineOrder(ref print,
+            [S.SilenceDeadline, S.InitDeadline, S.LossDeadline, S.HeartbeatDeadline, S.QuorumDeadline, S.TransferDeadline]);
         if (S.Learners.Length > 0 || S.Role == Role.Leader) AddLeader(ref print);
     }
 
@@ -51,18 +46,6 @@ internal sealed partial class ZabCore
         {
             print.Add((ulong)a.Id.Value);
             foreach (bool had in a.Answer.Had) print.Add(had);
-        }
-    }
-
-    private void AddDeadlines(ref Fingerprint print)
-    {
-        ReadOnlySpan<long> deadlines = [S.SilenceDeadline, S.InitDeadline, S.LossDeadline, S.HeartbeatDeadline, S.QuorumDeadline, S.TransferDeadline];
-        foreach (long mine in deadlines)
-        {
-            int earlier = 0;
-            foreach (long other in deadlines)
-                if (other < mine) earlier++;
-            print.Add(mine == Instant.Never ? -1L : earlier);
         }
     }
 

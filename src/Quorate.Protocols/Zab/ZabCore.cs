@@ -49,21 +49,13 @@ internal sealed partial class ZabCore : IProtocolCore
     public void Start(Instant now, Recovered recovered, Outbox outbox)
     {
         _out = outbox;
-        S.LastNow = now.Micros;
-        S.Self = recovered.Self;
-        S.Directory = recovered.Directory;
-        S.Run = recovered.Run;
-        S.Rng = new Prng(recovered.Seed);
+        S.Recover(now, recovered);
         _election ??= _options.Election switch
         {
             ElectionKind.Leader => new LeaderElection(_options.Elections),
             ElectionKind.Auth => new AuthFastLeaderElection(_options.Elections, S.Rng.Next()),
             _ => new FastLeaderElection(_options.Elections),
         };
-        S.Snapshot = recovered.Snapshot;
-        S.Log = recovered.Log.Copy();
-        S.Damaged.AddRange(recovered.Mark);
-        S.Configurations.AddRange(recovered.Configurations);
         RecoverLog();
 
         // A joining member's first configuration entry may still be truncated, which leaves it with an empty configuration.
@@ -128,7 +120,7 @@ internal sealed partial class ZabCore : IProtocolCore
         if (upTo <= S.Durable) return;
         S.Durable = upTo;
         S.Spans.RemoveDurable(upTo);
-        if (S.AcceptedLoss != 0 && S.AcceptedTicket <= upTo) AnswerAcceptedLoss();
+        if (S.AcceptedLoss != 0 && S.AcceptedTicket <= upTo) S.AnswerAcceptedLoss(_out);
         if (S.EpochChosen && S.Role == Role.Candidate) LeadIfPromised();
         if (S.Role == Role.Leader)
         {
@@ -157,10 +149,7 @@ internal sealed partial class ZabCore : IProtocolCore
         {
             long earliest = Math.Min(Math.Min(S.HeartbeatDeadline, S.QuorumDeadline), Math.Min(S.TransferDeadline, S.SilenceDeadline));
             earliest = Math.Min(earliest, Math.Min(Math.Min(S.InitDeadline, S.LossDeadline), _election!.NextWake));
-            if (earliest == Instant.Never) return Instant.Never;
-
-            // A gap between inputs counts as at most 200 ms, so a later deadline needs an intermediate wakeup.
-            return S.LastNow + Math.Clamp(earliest - S.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4);
+            return S.WakeTimeFor(earliest, _options.MaxCountedGapMicros);
         }
     }
 
@@ -169,7 +158,9 @@ internal sealed partial class ZabCore : IProtocolCore
         bool leads = S.Role == Role.Leader;
         var role = S.SelfVotes ? S.Role : Role.Learner;
         long serve = leads && S.SoleVoter ? Instant.Never : S.MayServeUntil;
-        return new ReplicaStatus(leads ? Role.Leader : role, S.Accepted, S.Leader, MayPropose(), serve, S.Commit, Math.Max(S.ProvenCommit, S.IsEstablished ? S.Commit : 0), S.Latest.Index, S.Damaged.Count, HighestDamagedIndex(), leads && WantsSnapshot());
+        return new ReplicaStatus(leads ? Role.Leader : role, S.Accepted, S.Leader, MayPropose(), serve, S.Commit,
+            Math.Max(S.ProvenCommit, S.IsEstablished ? S.Commit : 0), S.Latest.Index,
+            S.Damaged.Count, S.HighestDamagedIndex, leads && WantsSnapshot());
     }
 
     /// <summary>
@@ -197,9 +188,7 @@ internal sealed partial class ZabCore : IProtocolCore
     private void Enter(Instant now, Outbox outbox)
     {
         _out = outbox;
-        long micros = Math.Max(now.Micros, S.LastNow);
-        S.CountedNow += Math.Min(micros - S.LastNow, _options.MaxCountedGapMicros);
-        S.LastNow = micros;
+        S.Advance(now, _options.MaxCountedGapMicros);
     }
 
     private void OnHost(HostMessage message)

@@ -24,14 +24,11 @@ internal interface IZabWitness
 /// </summary>
 internal sealed class ZabGlobalInvariants(IZabWitness witness)
 {
-    private readonly record struct Written(ulong Epoch, ulong PrevEpoch, EntryKind Kind, uint Checksum);
-
     /// <summary>A committed entry, the epoch in which it was committed, and the zxid after it is applied.</summary>
     private readonly record struct Decided(ulong Epoch, ulong DecidedIn, EntryKind Kind, uint Checksum, ulong ZxidEpoch, long Counter);
 
     private Dictionary<ulong, ReplicaId> _leaders = [];
-    private List<Written> _written = [];                                  // by index: the entry that was written there first
-    private Dictionary<(long Index, ulong Epoch), Written> _overwritten = []; // the others
+    private AppendedEntries _appended = new();
     private Dictionary<(long Index, ulong Epoch), long> _numbered = [];   // the counter that its leader gave a proposal
     private long[] _delivered = new long[8];                              // by member
     private List<Decided> _decided = [];
@@ -39,7 +36,8 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
     /// <summary>The same history, to go on by itself: for worlds that are explored in every direction.</summary>
     public ZabGlobalInvariants Copy() => new(witness)
     {
-        _leaders = new(_leaders), _written = [.. _written], _overwritten = new(_overwritten), _numbered = new(_numbered), _delivered = [.. _delivered], _decided = [.. _decided], HighestEpochLed = HighestEpochLed,
+        _leaders = new(_leaders), _appended = _appended.Copy(), _numbered = new(_numbered), _delivered = [.. _delivered],
+        _decided = [.. _decided], HighestEpochLed = HighestEpochLed,
     };
 
     /// <summary>What of the history can still break a promise: who led which epoch, and what was decided.</summary>
@@ -114,13 +112,9 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
     /// <summary>An entry was handed to a member's journal, behind one of epoch <paramref name="prevEpoch"/>.</summary>
     public void Appended(long index, ulong epoch, ulong prevEpoch, EntryKind kind, uint checksum)
     {
-        var entry = new Written(epoch, prevEpoch, kind, checksum);
-        while (_written.Count <= index) _written.Add(default);
-        var other = _written[(int)index];
-        if (other.Epoch == 0) _written[(int)index] = other = entry;
-        else if (other.Epoch != epoch && _overwritten.TryGetValue((index, epoch), out var again)) other = again;
-        else if (other.Epoch != epoch) _overwritten.Add((index, epoch), other = entry);
-        Invariant.That(other == entry, "Z-INTEGRITY", $"two entries ({index}, {epoch})"); // by induction over the entry before: the same (index, epoch), the same history
+        bool matches = _appended.Add(index, epoch, prevEpoch, kind, checksum);
+        // by induction over the entry before: the same (index, epoch), the same history
+        Invariant.That(matches, "Z-INTEGRITY", $"two entries ({index}, {epoch})");
         Invariant.That((kind == EntryKind.TermOpened) == (prevEpoch != epoch), "Z-LOG-SHAPE", $"{kind} of epoch {epoch} behind epoch {prevEpoch} at {index}"); // an epoch begins with its opening, and has one
     }
 
@@ -202,13 +196,8 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
     {
         for (long i = Math.Max(s.Latest.Index, s.Log.BeginIndex) + 1; i <= s.Log.Last; i++)
             if (s.Log.TryTermOf(i, out ulong epoch))
-                Invariant.That(EntryAt(i, epoch).Kind != EntryKind.Configuration, "Z-CONFIG-LOG", $"{s.Self} is ruled by the configuration at {s.Latest.Index}, its log holds one at {i}");
-    }
-
-    private Written EntryAt(long index, ulong epoch)
-    {
-        var entry = index < _written.Count ? _written[(int)index] : default;
-        return entry.Epoch == epoch ? entry : _overwritten.GetValueOrDefault((index, epoch));
+                Invariant.That(_appended.At(i, epoch).Kind != EntryKind.Configuration, "Z-CONFIG-LOG",
+                    $"{s.Self} is ruled by the configuration at {s.Latest.Index}, its log holds one at {i}");
     }
 
     /// <summary>In full: what a member counts as decided stands in its log as it was decided.</summary>

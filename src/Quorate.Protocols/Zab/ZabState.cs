@@ -26,7 +26,11 @@ internal readonly record struct EarlyCEpoch(ReplicaId Id, ulong Directory, CEpoc
 internal readonly record struct LossAnswerOf(ReplicaId Id, ulong Directory, LossAnswer Answer);
 
 /// <summary>The durable, volatile and leader state of a ZAB member. It is plain data that can be copied and fingerprinted.</summary>
-internal sealed class ZabState
+/// <remarks>
+/// The log is the paper's history, and currentEpoch (f.a) is the epoch of its last entry (docs/decisions/0031). A follower follows or
+/// awaits a leader. A candidate is a looking voter or a prospective leader. A leader has a quorum's promise.
+/// </remarks>
+internal sealed class ZabState() : ConsensusState(new ZabReads())
 {
     // Durable state. These fields are ahead of the disk by the writes in Spans and PromiseTicket.
 
@@ -47,30 +51,10 @@ internal sealed class ZabState
     /// </summary>
     public long Activated;
 
-    /// <summary>The history. The paper's currentEpoch (f.a) is the epoch of its last entry (docs/decisions/0031).</summary>
-    public LogMap Log = new();
-
-    /// <summary>
-    /// The configuration entries of the snapshot and log, in order. The last one is active, and so is its predecessor until the last one is
-    /// known to be committed.
-    /// </summary>
-    public List<ConfigurationAt> Configurations = [];
-
-    /// <summary>The latest stored snapshot. Log.BeginIndex &lt;= Snapshot.Index.</summary>
-    public SnapshotIdentity Snapshot;
-
     // Volatile state.
 
-    public ReplicaId Self;
-    public ulong Directory;
-    public ulong Run;
     public ZabPhase Phase;
 
-    /// <summary>
-    /// A follower follows or awaits a leader. A candidate is a looking voter or a prospective leader. A leader has a quorum's promise.
-    /// </summary>
-    public Role Role;
-    public ReplicaId Leader;
     public ulong LeaderDirectory;
 
     /// <summary>The log end that the chosen leader reported. Another prospective leader must rank above it to be followed.</summary>
@@ -81,49 +65,14 @@ internal sealed class ZabState
 
     /// <summary>The commit index. All entries up to it were delivered. 0 &lt;= Applied &lt;= Commit &lt;= Log.Last.</summary>
     public long Commit;
-    public long Applied;
-
-    /// <summary>The last ticket that is durable.</summary>
-    public Ticket Durable;
-
-    /// <summary>The ticket of the last promise record, which is pending while this is above Durable.</summary>
-    public Ticket PromiseTicket;
+    public long ProvenCommit;
 
     /// <summary>The ticket of the record that stores <see cref="Activated"/>. The value is not reported until it is durable.</summary>
     public Ticket ActivatedTicket;
 
-    /// <summary>The pending log writes, in index and ticket order.</summary>
-    public List<WriteSpan> Spans = [];
-
-    /// <summary>The damaged entries whose headers survived (storage.md §2.4).</summary>
-    public List<DamagedEntry> Damaged = [];
-
-    /// <summary>
-    /// Whether no intact snapshot reaches the start of the log. Only installing a snapshot at or above that index restores the state
-    /// (storage.md §4.5).
-    /// </summary>
-    public bool BaseLost;
-
     /// <summary>The epoch of loss queries. It is fixed for the run.</summary>
     public ulong LossEpoch;
     public List<LossAnswerOf> LossAnswers = [];
-    public long AcceptedLoss;
-    public Ticket AcceptedTicket;
-
-    /// <summary>
-    /// The monotonic time of the last input, followed by the counted time that timeouts use. In counted time, a gap between inputs is at
-    /// most 200 ms, so a paused replica does not blame its peers (DESIGN §3).
-    /// </summary>
-    public long LastNow;
-    public long CountedNow;
-
-    /// <summary>
-    /// The time up to which the host has reported all session activity (<see cref="Kernel.Answered"/>), used as the timestamp of replies.
-    /// While it is -1, replies use the current time.
-    /// </summary>
-    public long AnsweredUpTo = -1;
-
-    public long ClaimedMicros => AnsweredUpTo < 0 ? LastNow : AnsweredUpTo;
 
     /// <summary>
     /// The deadlines for hearing from the leader, for a prospective leader to be elected, and for the next loss query. They are in counted
@@ -140,16 +89,8 @@ internal sealed class ZabState
     public bool Opened;
     public long Position;
 
-    /// <summary>
-    /// The last round echoed to the current leader, followed by the last position acknowledged and the ticket that it waits for.
-    /// </summary>
-    public long EchoedRound;
+    /// <summary>The last position acknowledged to the current leader.</summary>
     public long AckedMatch;
-    public Ticket AckedGate;
-
-    /// <summary>When the permission to serve clients expires, in monotonic time, so that pauses count in full.</summary>
-    public long MayServeUntil;
-    public long ProvenCommit;
 
     /// <summary>
     /// A leader whose link was reset. Until DoubtEnds, in counted time, its heartbeats may predate the reset and do not show that it is
@@ -157,9 +98,6 @@ internal sealed class ZabState
     /// </summary>
     public ReplicaId SuspectedLeader;
     public long SuspectedUntil;
-
-    public bool Retiring;
-    public Prng Rng;
 
     // State of a prospective or elected leader, rebuilt each time.
 
@@ -175,19 +113,11 @@ internal sealed class ZabState
     public long Counter;
 
     public LearnerProgress[] Learners = [];
-    public long HeartbeatDeadline = Instant.Never;
-    public long QuorumDeadline = Instant.Never;
 
-    public ReadRounds Reads = new ZabReads();
-    public long Round => Reads.Round;
-
-    /// <summary>The index of the unfinished reconfiguration, which may be inherited, followed by the proposal that waits for it.</summary>
+    /// <summary>The index of the unfinished reconfiguration, which may be inherited.</summary>
     public long ChangeIndex;
-    public long ChangeProposal;
 
     public ReplicaId Successor;
-    public long TransferProposal;
-    public long TransferDeadline = Instant.Never;
 
     // Derived values.
 
@@ -204,6 +134,7 @@ internal sealed class ZabState
         }
     }
 
+    /// <summary>Gets the last configuration, which is active whether committed or not.</summary>
     public ConfigurationAt Latest => Configurations[^1];
     public ClusterConfiguration Configuration => Configurations.Count == 0 ? ClusterConfiguration.None : Configurations[^1].Configuration;
 
@@ -214,25 +145,6 @@ internal sealed class ZabState
 
     /// <summary>Gets the highest index up to which the log would survive a crash.</summary>
     public long DurableIndex => Spans.Count == 0 ? Log.Last : Spans[0].First - 1;
-
-    /// <summary>Gets the index up to which the log is readable, which is just before the first damaged entry.</summary>
-    public long IntactUpTo
-    {
-        get
-        {
-            long whole = Log.Last;
-            foreach (var d in Damaged)
-                if (d.Index <= whole) whole = d.Index - 1;
-            return whole;
-        }
-    }
-
-    public bool IsDamaged(long index)
-    {
-        foreach (var d in Damaged)
-            if (d.Index == index) return true;
-        return false;
-    }
 
     /// <summary>Gets the position of the most recent damaged entry, which ranks like the end of a log.</summary>
     public LogEnd DamagedEnd
@@ -250,28 +162,14 @@ internal sealed class ZabState
     public bool SelfVotes => Configuration.IsVoter(Self, Directory) || Outgoing?.IsVoter(Self, Directory) == true;
 
     /// <summary>Gets whether this replica is the only voter.</summary>
-    public bool SoleVoter => SelfVotes && IsAlone(Configuration) && (Outgoing is null || IsAlone(Outgoing));
+    public bool SoleVoter => SelfVotes && IsAlone(Configuration.Members) && (Outgoing is null || IsAlone(Outgoing.Members));
 
-    public bool PromisePending => PromiseTicket > Durable;
     public bool IsEstablished => Role == Role.Leader && Phase == ZabPhase.Broadcast;
 
     /// <summary>Gets whether this member follows an elected leader, which it knows from having received a stream message.</summary>
     public bool FollowsElected => Role == Role.Follower && Opened;
 
-    public LearnerProgress? Learner(ReplicaId id)
-    {
-        foreach (var p in Learners)
-            if (p.Id == id) return p;
-        return null;
-    }
-
-    /// <summary>Returns the last configuration entry at or before an index.</summary>
-    public ConfigurationAt ConfigurationAsOf(long index)
-    {
-        for (int i = Configurations.Count - 1; i > 0; i--)
-            if (Configurations[i].Index <= index) return Configurations[i];
-        return Configurations[0];
-    }
+    public LearnerProgress? Learner(ReplicaId id) => PeerWindow.Find(Learners, id);
 
     /// <summary>Returns the highest value that a quorum of every active configuration has reached.</summary>
     public long Reached<T>(QuorumPhase phase, in T values) where T : struct, IVoterValues
@@ -283,24 +181,12 @@ internal sealed class ZabState
     private static long ReachedIn<T>(ClusterConfiguration configuration, QuorumPhase phase, in T values) where T : struct, IVoterValues =>
         phase == QuorumPhase.Election ? Electorate.ReachedIn(configuration, values) : QuorumSystem.Reached(configuration, phase, values);
 
-    private bool IsAlone(ClusterConfiguration configuration)
-    {
-        foreach (var m in configuration.Members)
-            if (m.Voter && m.Id != Self) return false;
-        return true;
-    }
-
     public ZabState Copy()
     {
-        var copy = (ZabState)MemberwiseClone();
-        copy.Log = Log.Copy();
-        copy.Configurations = [.. Configurations];
-        copy.Spans = [.. Spans];
-        copy.Damaged = [.. Damaged];
+        var copy = (ZabState)CopyShared();
         copy.LossAnswers = [.. LossAnswers];
         copy.EarlyCEpochs = [.. EarlyCEpochs];
         copy.Learners = PeerWindow.CopyAll(Learners);
-        copy.Reads = Reads.Copy();
         return copy;
     }
 }

@@ -57,9 +57,7 @@ internal sealed partial class CertifiedHost
                 }
                 fresh.Add(envelope);
                 bool isFirst = !_askers.TryGetValue(envelope.Origin, out var first) || first.Connection == work.From || first.Sequence < asked.Sequence;
-#if MUTANTS
-                isFirst |= Mutants.On(Mutant.PbftAnswersWhoAskedLast);
-#endif
+                Mutants.Swap(Mutant.PbftAnswersWhoAskedLast, ref isFirst, true);
                 if (isFirst) _askers[envelope.Origin] = new Asker(work.From, asked.Sequence, request.InFull);
             }
             else if (asked.Sequence == known.Sequence) Answer(work.From, request.InFull, envelope.Origin, known.Sequence, _state.Clients.Again(known, asked)); // again, and not ordered again (C99 §4.1)

@@ -29,9 +29,7 @@ internal sealed class MemberStream(ReplicaId member)
         if (part.Part == 0) (_report, _nextPart, _processed) = (part.Number, 0, true);
         _processed &= processed && part.Number == _report && part.Part == _nextPart++;
         bool complete = part.Last && _processed;
-#if MUTANTS
-        if (Mutants.On(Mutant.ReportEchoedByPart)) complete = processed;
-#endif
+        Mutants.Swap(Mutant.ReportEchoedByPart, ref complete, processed);
         if (complete) ReportEcho = Math.Max(ReportEcho, part.Number);
     }
 

@@ -25,9 +25,7 @@ internal sealed class PendingPings(SessionContext context, KeepAliveReports repo
     /// <summary>Answers, in order, the pings that arrived before the given time or were carried by the given report.</summary>
     public void Answer(long receivedBefore = long.MinValue, long echoedReport = 0)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.PingAnsweredAtOnce)) receivedBefore = long.MaxValue;
-#endif
+        Mutants.Swap(Mutant.PingAnsweredAtOnce, ref receivedBefore, long.MaxValue);
         while (_pings.TryPeek(out var p) && (p.Connection.IsGone || p.ReceivedAt < receivedBefore || p.FirstReport <= echoedReport))
         {
             _pings.Dequeue();

@@ -200,9 +200,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     /// <summary>Predicts the zxid that apply will assign to this transaction.</summary>
     private long NextZxid()
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.ZxidForeseenFromApplied)) _zxid = table.Zxid;
-#endif
+        Mutants.Swap(Mutant.ZxidForeseenFromApplied, ref _zxid, table.Zxid);
         return Predict(table.ZxidAfter(_zxid));
     }
 

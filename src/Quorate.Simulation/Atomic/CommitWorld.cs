@@ -59,10 +59,10 @@ internal sealed class CommitWorld : IThreePhaseWitness
         Every(Plan.PowerCutOfAll, KillAll);
         Every(Plan.Partition, Cut);
         Every(Plan.Pause, PauseOne);
-        RunUntil(_options.FaultMicros);
+        Schedule.RunUntil(_options.FaultMicros);
         Heal();
         EndAll("after healing");
-        RunUntil(Schedule.NowMicros + 1_000_000); // whoever pauses wakes, and late messages come
+        Schedule.RunUntil(Schedule.NowMicros + 1_000_000); // whoever pauses wakes, and late messages come
         EndAll("after late messages");
         MustCommit();
         AwaitQuiescence();
@@ -203,13 +203,6 @@ internal sealed class CommitWorld : IThreePhaseWitness
             if (node.Core is null) node.Start();
     }
 
-    private void RunUntil(long until)
-    {
-        while (Schedule.Step(until))
-        {
-        }
-    }
-
     /// <summary>AC5, TX7: everybody decides, and nothing stays prepared, locked or open.</summary>
     private void EndAll(string when)
     {
@@ -221,7 +214,7 @@ internal sealed class CommitWorld : IThreePhaseWitness
                 string busy = string.Join(", ", _nodes.Where(n => !n.IsStill).Select(n => $"{n.Self} with {n.Resource.Held} held"));
                 throw new BreachException("Progress", $"{_options.HealMicros} us {when} transactions are open at {busy}");
             }
-            RunUntil(Math.Min(deadline, Schedule.NowMicros + 10_000));
+            Schedule.RunUntil(Math.Min(deadline, Schedule.NowMicros + 10_000));
         }
     }
 
@@ -240,7 +233,7 @@ internal sealed class CommitWorld : IThreePhaseWitness
     private void AwaitQuiescence()
     {
         long sent = _network.Sent;
-        RunUntil(Schedule.NowMicros + 1_000_000);
+        Schedule.RunUntil(Schedule.NowMicros + 1_000_000);
         if (_network.Sent != sent) throw new BreachException("IdleIsQuiet", $"{_network.Sent - sent} messages in an idle second");
     }
 }

@@ -29,8 +29,6 @@ internal sealed class TreeNode
     /// <summary>Counts its processes.</summary>
     public int Run { get; private set; }
 
-    public long BeganAt { get; private set; }
-
     /// <summary>Since when it does its work without delay; Never: it does not.</summary>
     public long SoundSince { get; private set; } = Instant.Never;
 
@@ -46,7 +44,6 @@ internal sealed class TreeNode
     {
         (IsUp, _sleeps, SlowMicros) = (true, false, 0);
         Run++;
-        BeganAt = _world.Schedule.NowMicros;
         Check();
         _clock.Restart(_prng.Below(1L << 40));
         Core = new TreeCore(_world.Plan.Options);

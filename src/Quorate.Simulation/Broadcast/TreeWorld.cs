@@ -111,11 +111,7 @@ internal sealed class TreeWorld
         RunFor(3 * Second);
     }
 
-    public void RunFor(long micros)
-    {
-        long until = Schedule.NowMicros + micros;
-        while (Schedule.Step(until)) { }
-    }
+    public void RunFor(long micros) => Schedule.RunFor(micros);
 
     /// <summary>Each publishes so often, one after the other.</summary>
     public void PublishAll(int times)

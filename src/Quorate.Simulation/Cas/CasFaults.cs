@@ -6,16 +6,14 @@ namespace Quorate.Simulation.Cas;
 /// <summary>
 /// Adds two faults to the common ones for CASPaxos: membership changes, and disks that return after their member ran without them.
 /// </summary>
-internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNode> nodes, ulong seed) : FaultSchedule<CasNode>(world.Plan, world.Schedule, world.Trace, nodes, seed)
+internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNode> nodes, ulong seed)
+    : LossyFaults<CasNode>(world.Plan, world.Schedule, world.Trace, network, nodes, seed)
 {
-    protected override int Endpoints => Machines.Count;
-    protected override int FirstEndpoint => 1;
     protected override bool MayLeaveOneDown => world.Plan is { Members: >= 3, Membership: 0 };
 
     protected override void ArrangeMore()
     {
-        network.Struck = Count;
-        network.IncarnationOf = number => Machines[number - 1].Incarnation;
+        base.ArrangeMore();
         Every(world.Plan.Membership, FaultKind.MembershipChange, ChangeGroup);
         Every(world.Plan.Unmounted, FaultKind.DiskLost, () => WhenOthersAreHealthy(AnyMachine(), Unmount), "disk not mounted");
     }
@@ -48,24 +46,9 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
         });
     }
 
-    protected override void Block(int from, int to) => network.Block(from, to, true);
+    protected override void Block(int from, int to) => Network.Block(from, to, true);
 
-    protected override void Unblock(int from, int to) => network.Block(from, to, false);
-
-    protected override void RepairNetwork()
-    {
-        network.Heal();
-        network.Loss = network.Double = 0;
-        network.LateMicros = Math.Min(network.LateMicros, 20_000); // slow links are no reason to stand still
-        foreach (var node in Machines)
-            if (node.Alive) world.NotifyLinks(node);
-    }
-
-    protected override void LingerMore()
-    {
-    }
-
-    protected override void Quiesce() => network.Late = 0;
+    protected override void Unblock(int from, int to) => Network.Block(from, to, false);
 
     protected override bool Transfer() => false; // nobody leads
 
@@ -77,12 +60,6 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
     protected override bool TakesPart(CasNode node) => node.Alive && node.Knows(world.Global.Newest);
 
     protected override SimDisk NewDisk() => world.Plan.NewDisk(world.NextSeed());
-
-    protected override void Ended(CasNode node, bool power)
-    {
-        foreach (var other in Machines)
-            if (other.Alive && (!power || Random.Chance(0.3))) other.Notify(new LinkDown(node.Self));
-    }
 
     protected override void Started(CasNode node)
     {

@@ -7,11 +7,6 @@ namespace Quorate.Simulation.Cas;
 /// <summary>Processes the core's outbox in order, and writes and restores snapshots of its rows.</summary>
 internal sealed partial class CasNode
 {
-    private SnapshotWriter? _writing;
-    private byte[] _slices = [];
-    private int _written;
-    private bool _snapshotPending;
-
     private void Process()
     {
         foreach (ref readonly var action in _outbox.Actions)
@@ -63,16 +58,8 @@ internal sealed partial class CasNode
 
     private void ApplyDelivered()
     {
-        while (_core is not null && Applied < _deliverTo)
+        while (_core is not null && TryReadDelivered(out var entry))
         {
-            var read = _fetch!.Read(Applied + 1, out var entry);
-            if (read == EntryRead.Later && !_fetch.IsReading)
-            {
-                _fetch.Begin(Applied + 1, Math.Min(_deliverTo, _log!.Map.LastWithin(Applied + 1, 64 * 1024)));
-                read = _fetch.Read(Applied + 1, out entry);
-            }
-            if (read == EntryRead.Gone) throw new BreachException("DeliveredReadable", $"n{Number} cannot read {Applied + 1}");
-            if (read == EntryRead.Later) return;
             if (entry.Kind == EntryKind.Command) _rows.Apply(entry.Payload);
             _appliedTerm = entry.Term;
             Applied++;
@@ -93,20 +80,9 @@ internal sealed partial class CasNode
         if (_writing is null)
         {
             if (Applied == 0 || _snapshotPending || Applied < _deliverTo || !_log!.SnapshotDue(64 + _rows.Count * 100)) return;
-            _slices = _rows.Encode();
-            _written = 0;
-            _snapshotPending = true;
-            _writing = _store!.Snapshots.BeginWrite(0, new SnapshotIdentity(Applied, _appliedTerm, _rows.Digest));
+            BeginSnapshot(_rows.Encode(), _rows.Digest);
         }
-        int n = Math.Min(200, _slices.Length - _written);
-        _writing.Append(_slices.AsSpan(_written, n));
-        _written += n;
-        if (_written == _slices.Length)
-        {
-            _writing.Finish(_rows.Count);
-            _writing = null;
-        }
-        WakeAfter(20);
+        WriteSlice(200, _rows.Count);
     }
 
     private void ProcessSnapshots()
@@ -121,9 +97,7 @@ internal sealed partial class CasNode
 
     private void Restore(BodyHandle body, SnapshotIdentity identity)
     {
-        var whole = new ByteWriter(256);
-        var reader = _store!.Snapshots.OpenForRestore(body);
-        while (reader.ReadSlice(out var slice)) whole.Bytes(slice);
+        var whole = ReadSnapshot(body);
         if (!_rows.Restore(whole.Written) || _rows.Digest != identity.Digest)
             throw new BreachException("SnapshotSound", $"n{Number}: the snapshot at {identity.Index} does not restore to its digest");
         Applied = _deliverTo = identity.Index;

@@ -11,55 +11,35 @@ namespace Quorate.Simulation.Cas;
 /// A CASPaxos member: the real core and storage on a minimal host (DESIGN §3). Each turn reads the inbox, steps the core and polls the
 /// storage; completed writes are always reported as a later input. On startup, the node loads the snapshot's rows and then the log entries.
 /// </summary>
-internal sealed partial class CasNode : SimMachine
+internal sealed partial class CasNode : PacketNode
 {
     private readonly CasWorld _world;
-    private readonly Queue<CorePacket> _inbox = new();
     private readonly Queue<CasRequest> _asked = new();
     private readonly Queue<ClusterConfiguration> _groups = new();
-    private readonly Queue<HostMessage> _hostInputs = new();
     private readonly SortedDictionary<ulong, CasShadow> _shadows = []; // by directory
-    private readonly List<(ReplicaId To, ProtocolMessage Message, Ticket After, long Order)> _held = [];
     private Dictionary<long, (CasRequest Request, (long Version, bool Live) Before)> _proposals = [];
-    private Outbox _outbox = new();
-    private PayloadChunks _chunks = new();
-    private MemberStore? _store;
-    private PartitionLog? _log;
     private CasPaxosCore? _core;
     private Recovered? _recovered; // while its records are read back
     private List<Payload> _records = [];
-    private EntryFetch? _fetch;
     private RegisterRows _rows = new();
-    private Ticket _reported;
-    private long _deliverTo, _heldOrder, _nextProposal, _link, _entered;
-    private ulong _appliedTerm;
+    private long _nextProposal, _entered;
     private SimDisk? _seenOn;        // where its directory was found
     private (SimDisk? Disk, ulong Directory) _aside;
-    private bool _alive, _low;
+    private bool _low;
 
-    public CasNode(CasWorld world, int number, SimClock clock, SimDisk disk, ulong seed) : base(world.Schedule, number, clock, disk)
+    public CasNode(CasWorld world, int number, SimClock clock, SimDisk disk, ulong seed)
+        : base(world.Schedule, world.Trace, number, clock, disk, seed)
     {
         _world = world;
-        Self = new ReplicaId((byte)number);
-        Seed = new SimSeed(seed);
     }
-
-    public ReplicaId Self { get; }
-    public SimSeed Seed { get; }
 
     /// <summary>Of the directory that it has.</summary>
     public CasShadow Shadow => ShadowOf(Directory);
-    public override bool Alive => _alive;
-    public long Applied { get; private set; }
 
     /// <summary>Positions are each node's own and are not compared; below everybody's while it reads its records back.</summary>
     public override long AppliedIndex => Alive && _core is null ? -1 : 0;
     public override bool SnapshotUnderWay => _snapshotPending;
 
-    /// <summary>Writes and deliveries so far; an idle world's stand still.</summary>
-    public long Busy { get; private set; }
-
-    public ulong Run => _store!.Identity.Run;
     public override IProtocolCore? Core => null;
     public CasPaxosCore Cas => _core!;
 
@@ -92,16 +72,6 @@ internal sealed partial class CasNode : SimMachine
         if (!_shadows.TryGetValue(directory, out var shadow)) _shadows.Add(directory, shadow = new CasShadow(_world.Global, Self, directory));
         return shadow;
     }
-    public override MemberStore? Store => _store;
-    public PartitionLog Log => _log!;
-
-    protected override Picture.RunTimeline? Timeline => _world.Trace.Timeline;
-
-    public override void Note(int level, string text)
-    {
-        Timeline?.Happens("n" + Number, Picture.TimelineMarkKind.Note, _world.Schedule.NowMicros, text);
-        if (_world.Trace.Verbose) _world.Log(this, text);
-    }
 
     /// <summary>Opens the storage; <see cref="Begin"/> follows. Between the two a world is formed.</summary>
     public void Open()
@@ -127,7 +97,7 @@ internal sealed partial class CasNode : SimMachine
     public void Begin()
     {
         _log = _store!.Journal.Partition(0);
-        _fetch = new EntryFetch(_log);
+        _applying = new EntryFetch(_log);
         _recovered = _log.Recover(Self, _world.NextSeed());
         _rows = new RegisterRows();
         _records = [];
@@ -154,19 +124,12 @@ internal sealed partial class CasNode : SimMachine
 
     protected override void Forget(bool silent)
     {
-        _alive = false;
-        _inbox.Clear();
+        base.Forget(silent);
         _asked.Clear();
         _groups.Clear();
-        _hostInputs.Clear();
-        _held.Clear();
         _proposals = [];
-        _writing = null;
-        _snapshotPending = false;
         _core = null;
         _recovered = null;
-        _log = null;
-        _store = null;
     }
 
     public void Arrive(CorePacket corePacket)
@@ -188,13 +151,6 @@ internal sealed partial class CasNode : SimMachine
     {
         if (!Alive) return;
         _groups.Enqueue(next);
-        WakeAfter(1);
-    }
-
-    public void Notify(HostMessage message)
-    {
-        if (!Alive) return;
-        _hostInputs.Enqueue(message);
         WakeAfter(1);
     }
 
@@ -229,7 +185,7 @@ internal sealed partial class CasNode : SimMachine
         while (ProcessDurable());
         WriteSnapshot();
         // A turn takes its time, also when there is more to do at once.
-        long next = _core is null ? (_fetch!.IsReading ? Instant.Never : Now.Micros) : _core.NextWake;
+        long next = _core is null ? (_applying!.IsReading ? Instant.Never : Now.Micros) : _core.NextWake;
         WakeAt(Math.Max(_world.Schedule.NowMicros + 5, Clock.WorldOf(Math.Min(next, _store.NextWake))));
         WatchDisk();
     }
@@ -237,12 +193,12 @@ internal sealed partial class CasNode : SimMachine
     private void ReadBack()
     {
         var map = _log!.Map;
-        while (Applied < map.Last && !_fetch!.IsReading)
+        while (Applied < map.Last && !_applying!.IsReading)
         {
-            switch (_fetch.Read(Applied + 1, out var entry))
+            switch (_applying.Read(Applied + 1, out var entry))
             {
                 case EntryRead.Later:
-                    _fetch.Begin(Applied + 1, Math.Min(map.Last, map.LastWithin(Applied + 1, 64 * 1024)));
+                    _applying.Begin(Applied + 1, Math.Min(map.Last, map.LastWithin(Applied + 1, 64 * 1024)));
                     continue;
                 case EntryRead.Here:
                     _appliedTerm = entry.Term;

@@ -79,7 +79,7 @@ internal sealed class CasWorld : ICasPaxosWitness
         }
         foreach (var client in _clients) client.Begin();
         _faults.Arrange();
-        RunUntil(_options.FaultMicros);
+        Schedule.RunUntil(_options.FaultMicros);
         _faults.Heal();
         foreach (var client in _clients) client.Finish();
         RunUntilDone();
@@ -94,12 +94,7 @@ internal sealed class CasWorld : ICasPaxosWitness
 
     public long NextValue() => ++_nextValue;
 
-    public bool Asks(int client, int turn)
-    {
-        if (_options.Script?.Asks(client, turn) == false) return false;
-        _options.Record?.Turn(client, turn);
-        return true;
-    }
+    public bool Asks(int client, int turn) => _options.TakeTurn(client, turn);
 
     public void Record(Operation operation) => _history.Add(operation);
 
@@ -149,15 +144,7 @@ internal sealed class CasWorld : ICasPaxosWitness
     public ClusterConfiguration Formed { get; private set; } = ClusterConfiguration.None;
 
     /// <summary>A node that has just begun hears of everybody, and everybody of it.</summary>
-    public void NotifyLinks(CasNode node)
-    {
-        foreach (var other in _nodes)
-        {
-            if (other == node || !other.Alive) continue;
-            other.Notify(new LinkUp(node.Self, node.Directory, node.Run));
-            node.Notify(new LinkUp(other.Self, other.Directory, other.Run));
-        }
-    }
+    public void NotifyLinks(CasNode node) => node.NotifyLinks(_nodes);
 
     /// <summary>An operator's word at any member: who is in the group goes, who is not comes.</summary>
     public bool ChangeGroup(CasNode asked, CasNode member)
@@ -171,13 +158,6 @@ internal sealed class CasWorld : ICasPaxosWitness
     /// <summary>Everybody runs, knows the newest epoch, and has its vote in it or is not in it; and no other one is on its way.</summary>
     public bool Settled => Global.Newest.Configuration.Members.All(m => m.Voter) && _nodes.TrueForAll(n => n.Alive && n.Knows(Global.Newest) && !n.Changes);
 
-    private void RunUntil(long until)
-    {
-        while (Schedule.Step(until))
-        {
-        }
-    }
-
     private void RunUntilDone()
     {
         long deadline = Schedule.NowMicros + _options.HealMicros;
@@ -185,7 +165,7 @@ internal sealed class CasWorld : ICasPaxosWitness
         {
             if (Schedule.NowMicros >= deadline)
                 throw new BreachException("Progress", $"healed at {deadline - _options.HealMicros} us, and {_clients.Count(c => !c.Done)} clients still wait {_options.HealMicros} us later; {DescribeMembers()}");
-            RunUntil(Math.Min(deadline, Schedule.NowMicros + 50_000));
+            Schedule.RunUntil(Math.Min(deadline, Schedule.NowMicros + 50_000));
         }
     }
 
@@ -204,9 +184,9 @@ internal sealed class CasWorld : ICasPaxosWitness
     // DESIGN §3: an idle group costs nothing but looking whether who is away came back.
     private void AwaitQuiescence()
     {
-        RunUntil(Schedule.NowMicros + 1_500_000);
+        Schedule.RunUntil(Schedule.NowMicros + 1_500_000);
         var before = _nodes.ConvertAll(n => n.Busy);
-        RunUntil(Schedule.NowMicros + 1_000_000);
+        Schedule.RunUntil(Schedule.NowMicros + 1_000_000);
         for (int i = 0; i < _nodes.Count; i++)
             if (_nodes[i].Busy != before[i]) throw new BreachException("IdleIsQuiet", $"n{i + 1} wrote or delivered {_nodes[i].Busy - before[i]} times in an idle second; {DescribeMembers()}");
     }

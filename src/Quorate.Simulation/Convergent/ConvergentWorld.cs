@@ -57,7 +57,7 @@ internal sealed class ConvergentWorld
         for (long until = _options.FaultMicros; Schedule.NowMicros < until;)
         {
             Inject();
-            RunFor(_random.Between(Second / 20, Second / 2));
+            Schedule.RunFor(_random.Between(Second / 20, Second / 2));
         }
         _hasFaults = false;
         Array.Clear(_isCut);
@@ -99,19 +99,19 @@ internal sealed class ConvergentWorld
     private void Converge(long afterMicros)
     {
         IsLoaded = false;
-        RunFor(afterMicros);
+        Schedule.RunFor(afterMicros);
         RunUntil("Convergence", Second / 10, () => Oracle.Difference(_nodes));
         foreach (var node in _nodes) Oracle.Check(node);
     }
 
     private void Restart(ConvergentNode node)
     {
-        RunFor(_random.Below(Second / 2));
+        Schedule.RunFor(_random.Below(Second / 2));
         node.TraceLine("begins to stop");
         node.Groups.Retire();
         RunUntil("HandOverEnds", 1_000, () => node.Groups.IsHandedOver ? null : $"n{node.Number} has not handed its data over");
         node.Exit();
-        RunFor(Second / 10);
+        Schedule.RunFor(Second / 10);
         int writes = Oracle.Writes;
         node.Start();
         RunUntil("CatchUpEnds", 1_000, () => node.Groups.IsCaughtUp(ConvergentNode.Group) ? null : $"n{node.Number} has not caught up");
@@ -153,15 +153,7 @@ internal sealed class ConvergentWorld
     /// <summary>Runs until nothing is missing any more, which must happen in time.</summary>
     private void RunUntil(string promise, long stepMicros, Func<string?> missing)
     {
-        for (long until = Schedule.NowMicros + AgreeWithin; missing() is { } what; RunFor(stepMicros))
+        for (long until = Schedule.NowMicros + AgreeWithin; missing() is { } what; Schedule.RunFor(stepMicros))
             if (Schedule.NowMicros >= until) throw new BreachException(promise, what);
-    }
-
-    private void RunFor(long micros)
-    {
-        long until = Schedule.NowMicros + micros;
-        while (Schedule.Step(until))
-        {
-        }
     }
 }

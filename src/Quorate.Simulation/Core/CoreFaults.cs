@@ -5,16 +5,14 @@ namespace Quorate.Simulation.Core;
 /// <summary>
 /// Adds faults to the common ones for a core simulation, such as false or late link hints and members that leave and rejoin.
 /// </summary>
-internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<CoreNode> nodes, ulong seed) : FaultSchedule<CoreNode>(world.Plan, world.Schedule, world.Trace, nodes, seed)
+internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<CoreNode> nodes, ulong seed)
+    : LossyFaults<CoreNode>(world.Plan, world.Schedule, world.Trace, network, nodes, seed)
 {
-    protected override int Endpoints => Machines.Count;
-    protected override int FirstEndpoint => 1;
     protected override bool MayLeaveOneDown => world.Plan is { Members: >= 3, Membership: 0, Rot: 0 } && world.Protocol.MayDoWithoutOne;
 
     protected override void ArrangeMore()
     {
-        network.Struck = Count;
-        network.IncarnationOf = number => Machines[number - 1].Incarnation;
+        base.ArrangeMore();
         Every(world.Plan.FalseHints, FaultKind.LyingHint, FalseHint);
         Every(world.Plan.Rot, FaultKind.BitFlipped, Rot, "rot");
         Every(world.Plan.Upgrade, FaultKind.Upgrade, Upgrade);
@@ -26,32 +24,16 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
 
     protected override void Block(int from, int to)
     {
-        network.Block(from, to, true);
+        Network.Block(from, to, true);
         if (Random.Chance(0.5)) Machines[to - 1].Notify(new LinkDown(Machines[from - 1].Self));
     }
 
     protected override void Unblock(int from, int to)
     {
-        network.Block(from, to, false);
+        Network.Block(from, to, false);
         var (sender, receiver) = (Machines[from - 1], Machines[to - 1]);
         if (sender.Alive && receiver.Alive && Random.Chance(0.5)) receiver.Notify(new LinkUp(sender.Self, sender.Directory, sender.Run));
     }
-
-    protected override void RepairNetwork()
-    {
-        network.Heal();
-        network.Loss = network.Double = 0;
-        network.LateMicros = Math.Min(network.LateMicros, 20_000); // slow links are no reason to stand still
-        // Whoever runs hears of everybody else who does; who starts now is told of at its start.
-        foreach (var node in Machines)
-            if (node.Alive) world.NotifyLinks(node);
-    }
-
-    protected override void LingerMore()
-    {
-    }
-
-    protected override void Quiesce() => network.Late = 0;
 
     protected override bool Transfer()
     {
@@ -66,12 +48,6 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
         node.Number > world.Plan.Members || world.Leader() is { } leader && world.Protocol.RulesAlone(leader) && leader.Core.Configuration is { } now && now.VoterCount >= Math.Min(3, world.Plan.Members) && now.Find(node.Self) is { Voter: true } me && me.Directory == node.Directory;
 
     protected override SimDisk NewDisk() => world.Plan.NewDisk(world.NextSeed());
-
-    protected override void Ended(CoreNode node, bool power)
-    {
-        foreach (var other in Machines)
-            if (other.Alive && (!power || Random.Chance(0.3))) other.Notify(new LinkDown(node.Self));
-    }
 
     protected override void Started(CoreNode node)
     {

@@ -52,18 +52,7 @@ internal sealed partial class CoreNode
     /// <summary>What was delivered and is here; the rest when its read is done.</summary>
     private void ApplyDelivered()
     {
-        while (Applied < _deliverTo)
-        {
-            var read = _applying!.Read(Applied + 1, out var entry);
-            if (read == EntryRead.Later && !_applying.IsReading)
-            {
-                _applying.Begin(Applied + 1, Math.Min(_deliverTo, _log!.Map.LastWithin(Applied + 1, 64 * 1024)));
-                read = _applying.Read(Applied + 1, out entry);
-            }
-            if (read == EntryRead.Gone) throw new BreachException("DeliveredReadable", $"n{Number} cannot read {Applied + 1}");
-            if (read == EntryRead.Later) break;
-            Apply(Applied + 1, entry);
-        }
+        while (TryReadDelivered(out var entry)) Apply(Applied + 1, entry);
         if (_reads.Count > 0) AnswerReads();
     }
 
@@ -127,7 +116,6 @@ internal sealed partial class CoreNode
         if (_delayed!.IsIdle) return;
         while (_delayed!.TryTake(out var to, out var message, out var entries))
         {
-            _world.Delays++;
             Transmit(to, message, entries);
         }
         while (_delayed.NextNotification() is { } news) _hostInputs.Enqueue(news);

@@ -8,9 +8,6 @@ internal sealed partial class CoreNode
     private readonly Queue<CorePacket> _bodies = new();
     private readonly List<OutgoingBody> _outgoing = [];
     private CorePacket? _receiving;
-    private SnapshotWriter? _writing;
-    private byte[] _slices = [];
-    private int _written;
     private long _snapshotSeenAt; // what was applied when it looked last whether one is due
 
     public override bool SnapshotUnderWay => _snapshotPending || _receiving is not null;
@@ -21,23 +18,10 @@ internal sealed partial class CoreNode
         {
             _snapshotSeenAt = Applied;
             if (Applied == 0 || _snapshotPending || Machine.Configuration is null && Applied < 2 || !(_log!.SnapshotDue(64) || (Status.WantsSnapshot && Applied > _store!.Snapshots.Newest(0).Snapshot.Index))) return;
-            _slices = Machine.Encode();
-            _written = 0;
-            _snapshotPending = true;
-            _writing = _store!.Snapshots.BeginWrite(0, new SnapshotIdentity(Applied, _appliedTerm, Machine.Digest));
+            BeginSnapshot(Machine.Encode(), Machine.Digest);
         }
-        int n = Math.Min(_world.Plan.SliceBytes, _slices.Length - _written);
-        _writing.Append(_slices.AsSpan(_written, n));
-        _written += n;
-        if (_written == _slices.Length)
-        {
-            _writing.Finish(_world.Plan.Keys);
-            _writing = null;
-        }
-        WakeAfter(20);
+        WriteSlice(_world.Plan.SliceBytes, _world.Plan.Keys);
     }
-
-    private bool _snapshotPending;
 
     private void ProcessSnapshots()
     {
@@ -115,9 +99,7 @@ internal sealed partial class CoreNode
 
     private void Restore(BodyHandle body, SnapshotIdentity identity)
     {
-        var whole = new ByteWriter(256);
-        var reader = _store!.Snapshots.OpenForRestore(body);
-        while (reader.ReadSlice(out var slice)) whole.Bytes(slice);
+        var whole = ReadSnapshot(body);
         Machine = new RegisterMachine(_world.Plan.Keys);
         if (!Machine.Restore(whole.Written) || Machine.Digest != identity.Digest)
             throw new BreachException("SnapshotSound", $"n{Number}: the snapshot at {identity.Index} does not restore to its digest");

@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using Quorate.Runtime.Replica;
-using Quorate.Simulation.Faults;
 using Quorate.Simulation.Time;
 using Quorate.Storage;
 
@@ -10,51 +9,32 @@ namespace Quorate.Simulation.Core;
 /// A member in a core simulation: the real core and storage on a minimal host (DESIGN §3). Each turn reads the inbox, steps the core and
 /// polls the storage; completed writes are always reported as a later input.
 /// </summary>
-internal sealed partial class CoreNode : SimMachine
+internal sealed partial class CoreNode : PacketNode
 {
     private readonly CoreWorld _world;
-    private readonly Queue<CorePacket> _inbox = new();
     private readonly Queue<CoreRequest> _asked = new();
-    private readonly Queue<HostMessage> _hostInputs = new();
-    private readonly List<(ReplicaId To, ProtocolMessage Message, Ticket After, long Order)> _held = [], _released = [];
+    private readonly List<(ReplicaId To, ProtocolMessage Message, Ticket After, long Order)> _released = [];
     private readonly List<(long Position, ProposalTag Asked)> _reads = [];
     private readonly List<Proposal> _batch = [];
-    private Outbox _outbox = new();
-    private PayloadChunks _chunks = new();
-    private MemberStore? _store;
-    private PartitionLog? _log;
     private IProtocolCore? _core;
-    private Ticket _reported;
     private DelayedSends? _delayed;
-    private EntryFetch? _applying;
-    private long _deliverTo, _appliedReported;
+    private long _appliedReported;
     private Role _lastRole;
-    private long _heldOrder, _operated, _lastTurn, _gapEnd, _link;
-    private ulong _appliedTerm;
-    private bool _alive;
+    private long _operated, _lastTurn, _gapEnd;
     private Instant _now;     // of the turn
     private long _storeWake;  // when the storage has something to do by its own word; 0 when something was gathered
     private bool _looksRound; // at its start and at the core's own times a node looks at everything, whoever said what
 
-    public CoreNode(CoreWorld world, int number, SimClock clock, SimDisk disk, ulong seed) : base(world.Schedule, number, clock, disk)
+    public CoreNode(CoreWorld world, int number, SimClock clock, SimDisk disk, ulong seed)
+        : base(world.Schedule, world.Trace, number, clock, disk, seed)
     {
         _world = world;
-        Self = new ReplicaId((byte)number);
-        Seed = new SimSeed(seed);
         Machine = new RegisterMachine(world.Plan.Keys);
         Arriving = Arrive;
     }
 
-    public ReplicaId Self { get; }
-    public SimSeed Seed { get; }
     public RegisterMachine Machine { get; private set; }
-    public override bool Alive => _alive;
-    public long Applied { get; private set; }
 
-    /// <summary>Writes and deliveries so far; an idle world's stand still.</summary>
-    public long Busy { get; private set; }
-
-    public ulong Run => _store!.Identity.Run;
     public CoreShadow Shadow { get; private set; } = new();
 
     /// <summary>Whose shadow it is: the directory stands, whether its process runs or not.</summary>
@@ -62,20 +42,9 @@ internal sealed partial class CoreNode : SimMachine
     public override IProtocolCore Core => _core!;
 
     public override int Marked => Alive ? Status.Marked : 0;
-    public override MemberStore? Store => _store;
     public override long AppliedIndex => Alive ? Applied : 0;
-    public PartitionLog Log => _log!;
-    public long Link => _link;
 
     public ReplicaStatus Status => _core!.StatusAt(Now);
-
-    protected override Picture.RunTimeline? Timeline => _world.Trace.Timeline;
-
-    public override void Note(int level, string text)
-    {
-        Timeline?.Happens("n" + Number, Picture.TimelineMarkKind.Note, _world.Schedule.NowMicros, text);
-        if (_world.Trace.Verbose) _world.Log(this, text);
-    }
 
     /// <summary>Opens the storage; <see cref="Begin"/> follows. Between the two a world is formed.</summary>
     public void Open()
@@ -139,20 +108,13 @@ internal sealed partial class CoreNode : SimMachine
 
     protected override void Forget(bool silent)
     {
-        _alive = false;
-        _inbox.Clear();
+        base.Forget(silent);
         _asked.Clear();
-        _hostInputs.Clear();
-        _held.Clear();
         _reads.Clear();
         _receiving = null;
         _bodies.Clear();
         _outgoing.Clear();
-        _writing = null;
-        _snapshotPending = false;
         _core = null;
-        _log = null;
-        _store = null;
     }
 
     /// <summary><see cref="Arrive"/>, made once.</summary>
@@ -170,13 +132,6 @@ internal sealed partial class CoreNode : SimMachine
         if (!Alive) return;
         _asked.Enqueue(request);
         Hear();
-    }
-
-    public void Notify(HostMessage message)
-    {
-        if (!Alive) return;
-        _hostInputs.Enqueue(message);
-        WakeAfter(1);
     }
 
     protected override long TurnMicros => _world.Plan.TurnMicros;

@@ -60,9 +60,6 @@ internal sealed partial class CoreWorld
     public FaultTally Faults => _faults.Tally;
     public long Operations { get; private set; }
 
-    /// <summary>Messages that waited for entries from a disk.</summary>
-    public int Delays { get; set; }
-
     /// <summary>Nothing goes wrong any more.</summary>
     public bool Healed => _faults.Healed;
 
@@ -101,12 +98,7 @@ internal sealed partial class CoreWorld
     public long NextValue() => ++_nextValue;
 
     /// <summary>A client's turn to ask for something: false when a script says that it lets this one pass.</summary>
-    public bool Asks(int client, int turn)
-    {
-        if (_options.Script?.Asks(client, turn) == false) return false;
-        _options.Record?.Turn(client, turn);
-        return true;
-    }
+    public bool Asks(int client, int turn) => _options.TakeTurn(client, turn);
 
     public void Record(int key, in VersionedOperation operation)
     {
@@ -191,15 +183,7 @@ internal sealed partial class CoreWorld
     }
 
     /// <summary>A node that has just begun hears of everybody, and everybody of it.</summary>
-    public void NotifyLinks(CoreNode node)
-    {
-        foreach (var other in _nodes)
-        {
-            if (other == node || !other.Alive) continue;
-            other.Notify(new LinkUp(node.Self, node.Directory, node.Run));
-            node.Notify(new LinkUp(other.Self, other.Directory, other.Run));
-        }
-    }
+    public void NotifyLinks(CoreNode node) => node.NotifyLinks(_nodes);
 
     /// <summary>In full every simulated second: what the steps' own checks know by induction is looked at as it stands.</summary>
     private void CheckAll()

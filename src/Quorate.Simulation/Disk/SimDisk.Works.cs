@@ -99,14 +99,7 @@ internal sealed partial class SimDisk
 
     private void Run(DiskWork work)
     {
-        try
-        {
-            work.Run(this);
-        }
-        catch (DiskException e)
-        {
-            work.Failure = e;
-        }
+        work.RunAndCatch(this);
         _done.Enqueue(work);
     }
 
@@ -133,14 +126,7 @@ internal sealed partial class SimDisk
             while (q.Works.Count > 0 && _budget > 0 && !stopped)
             {
                 var work = q.Works.Dequeue().Work;
-                try
-                {
-                    work.Run(this);
-                }
-                catch (DiskException e)
-                {
-                    work.Failure = e; // nobody will take it
-                }
+                work.RunAndCatch(this); // nobody will take a failure
             }
         }
         catch (SimCrash)

@@ -41,20 +41,17 @@ internal sealed partial class SimDisk : IDisk
     public string[] List(string directory)
     {
         Step(SimDiskOp.Name, directory);
-        var names = new List<string>();
-        foreach (string path in _names.Keys)
-            if (Path.GetDirectoryName(path) == directory) names.Add(Path.GetFileName(path));
-        return [.. names];
+        return NamesIn(directory, _names.Keys);
     }
 
     public string[] ListDirectories(string directory)
     {
         Step(SimDiskOp.Name, directory);
-        var names = new List<string>();
-        foreach (string path in _directories.Keys)
-            if (Path.GetDirectoryName(path) == directory) names.Add(Path.GetFileName(path));
-        return [.. names];
+        return NamesIn(directory, _directories.Keys);
     }
+
+    private static string[] NamesIn(string directory, IEnumerable<string> paths) =>
+        [.. paths.Where(path => Path.GetDirectoryName(path) == directory).Select(path => Path.GetFileName(path))];
 
     public void CreateDirectory(string directory)
     {

@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
@@ -125,6 +127,15 @@ internal abstract class ExploredLeader : ExploredProtocol
         if (action is not { Kind: OutboxActionKind.Answer, Answer: AnswerKind.ReadAt }) return;
         foreach (var r in node.Reads)
             if (r.Proposal == action.Proposal) Invariant.That(action.A >= r.Fresh, promise, $"{node.Id} reads at {action.A}; {r.Fresh} was delivered before it asked");
+    }
+
+    protected static void AddForwardedReads(ref Fingerprint print, ReplicaState s)
+    {
+        foreach (var r in s.Reads.Forwarded)
+        {
+            print.Add(r.Proposal);
+            print.Add(r.Token);
+        }
     }
 
     // ---- For a reader

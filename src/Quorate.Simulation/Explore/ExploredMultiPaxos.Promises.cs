@@ -77,11 +77,7 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
         print.Add(s.Round);
         print.Add(s.Reads.LastToken);
         print.Add(s.Fetching.Token);
-        foreach (var r in s.Reads.Forwarded)
-        {
-            print.Add(r.Proposal);
-            print.Add(r.Token);
-        }
+        AddForwardedReads(ref print, s);
         foreach (var r in s.Reads.Pending)
         {
             print.Add(r.Proposal);

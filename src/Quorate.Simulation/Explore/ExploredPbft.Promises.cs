@@ -84,8 +84,6 @@ internal sealed partial class ExploredPbft
         if (message is Signed<ViewChange> c && c.By == self) history.Changes.TryAdd((c.Statement.View.Packed, self.Id), c);
     }
 
-    public bool IsCorrect(Signer signer) => signer != _byzantine;
-
     public Promise DurablePromise(Signer signer) => _judged.DiskPromise;
 
     public long DurableLast(Signer signer) => _judged.Disk.Last;

@@ -24,12 +24,7 @@ internal sealed partial class ExploredRaft
         ulong ballots = 0;
         foreach (var b in s.Ballots) ballots += Mix(names[b.Id.Value], b.Granted ? 1UL : 2UL);
         print.Add(ballots);
-        foreach (var w in s.Spans)
-        {
-            print.Add(w.First);
-            print.Add(w.Last);
-            print.Add(w.Ticket.Value - node.Durable.Value);
-        }
+        s.Spans.AddTo(ref print, node.Durable);
         print.Add(Math.Max(0, s.PromiseTicket.Value - node.Durable.Value));
         print.Add(s.EchoedRound);
         print.Add(s.AckedMatch);
@@ -38,11 +33,7 @@ internal sealed partial class ExploredRaft
         print.Add((ulong)(s.LeaderSuspected ? 1 + s.HintedTries : 0));
         print.Add(s.Round);
         print.Add(s.Reads.LastToken);
-        foreach (var r in s.Reads.Forwarded)
-        {
-            print.Add(r.Proposal);
-            print.Add(r.Token);
-        }
+        AddForwardedReads(ref print, s);
         if (s.Role == Role.Leader) AddLeader(ref print, names, s);
     }
 

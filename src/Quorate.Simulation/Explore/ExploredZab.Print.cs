@@ -1,3 +1,4 @@
+using Quorate.Protocols.Leading;
 using Quorate.Protocols.Zab;
 
 namespace Quorate.Simulation.Explore;
@@ -36,11 +37,7 @@ internal sealed partial class ExploredZab
         print.Add(s.EchoedRound);
         print.Add(s.AckedMatch);
         print.Add(s.Reads.LastToken);
-        foreach (var r in s.Reads.Forwarded)
-        {
-            print.Add(r.Proposal);
-            print.Add(r.Token);
-        }
+        AddForwardedReads(ref print, s);
         print.Add(s.Round);
         if (s.Learners.Length > 0 || s.Role == Role.Leader) AddLeader(ref print, s);
     }
@@ -53,12 +50,7 @@ internal sealed partial class ExploredZab
 
     private static void AddTickets(ref Fingerprint print, ExploredNode node, ZabState s)
     {
-        foreach (var w in s.Spans)
-        {
-            print.Add(w.First);
-            print.Add(w.Last);
-            print.Add(w.Ticket.Value - node.Durable.Value);
-        }
+        s.Spans.AddTo(ref print, node.Durable);
         print.Add(Math.Max(0, s.PromiseTicket.Value - node.Durable.Value));
         print.Add(Math.Max(0, s.ActivatedTicket.Value - node.Durable.Value));
         print.Add(Math.Max(0, s.AckedGate.Value - node.Durable.Value));

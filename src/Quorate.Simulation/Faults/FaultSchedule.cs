@@ -139,7 +139,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     protected abstract void ArrangeMore();
 
     /// <summary>Schedules additional faults that break no quorum and continue after healing.</summary>
-    protected abstract void LingerMore();
+    protected virtual void LingerMore() { }
 
     /// <summary>Undoes the effects of <see cref="LingerMore"/>.</summary>
     protected abstract void Quiesce();

@@ -232,17 +232,8 @@ internal sealed class BankUser : IEventLog
         WritePart(into, new DataChange { Action = DataAction.Set, Value = row.Written });
     }
 
-    private static void WritePart(ByteWriter into, in DataChange change)
-    {
-        var arguments = new ByteWriter();
-        default(FenceMark).Write(arguments);
-        arguments.Int32(1);
-        change.Write(arguments);
-        new TransactionPart
-        {
-            Kind = PrimitiveKind.Map, Name = Bank.Name, Operation = (byte)DataOperation.Change, Arguments = arguments.Written,
-        }.Write(into);
-    }
+    private static void WritePart(ByteWriter into, in DataChange change) =>
+        TransferUser.WritePart(into, PrimitiveKind.Map, Bank.Name, change);
 
     private void Do(int account, TransactionOperation operation, Action<ByteWriter> arguments, CommandCallback callback) =>
         _cores[account].Commands.Submit(

@@ -219,13 +219,7 @@ internal sealed class NeighborWorld : IMemberWorld
 
     public void Repair(SimMember member, int partition) => _breaks.Remove((member.Number, partition));
 
-    public void Run(long micros)
-    {
-        long until = Schedule.NowMicros + micros;
-        while (Schedule.Step(until))
-        {
-        }
-    }
+    public void Run(long micros) => Schedule.RunFor(micros);
 
     public void Until(Func<bool> isSo, string what, long stepMicros = 5_000)
     {

@@ -10,7 +10,6 @@ internal sealed class PbftMachine
 {
     private const int Buckets = 4;
     private readonly SortedDictionary<ulong, (long Sequence, long Result)> _origins = [];
-    private readonly PbftOptions _options;
     private readonly long _snapshotBytes;
     private MembershipTable _table;
     private long _count, _bytes, _snapshotSlot;
@@ -20,7 +19,6 @@ internal sealed class PbftMachine
     public PbftMachine(Membership formed, PbftOptions options, long snapshotBytes)
     {
         _table = new MembershipTable(formed, options.CheckpointEvery, options.Window);
-        _options = options;
         _snapshotBytes = snapshotBytes;
     }
 

@@ -40,18 +40,7 @@ internal sealed partial class PbftNode
     /// <summary>What was delivered and is here; the rest when its read is done.</summary>
     private void ApplyDelivered()
     {
-        while (Applied < _deliverTo)
-        {
-            var read = _applying!.Read(Applied + 1, out var entry);
-            if (read == EntryRead.Later && !_applying.IsReading)
-            {
-                _applying.Begin(Applied + 1, Math.Min(_deliverTo, _log!.Map.LastWithin(Applied + 1, 64 * 1024)));
-                read = _applying.Read(Applied + 1, out entry);
-            }
-            if (read == EntryRead.Gone) throw new BreachException("DeliveredReadable", $"n{Number} cannot read {Applied + 1}");
-            if (read == EntryRead.Later) return;
-            Apply(entry);
-        }
+        while (TryReadDelivered(out var entry)) Apply(entry);
     }
 
     private void Apply(in EntryView entry)

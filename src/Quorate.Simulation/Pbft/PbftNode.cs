@@ -1,6 +1,5 @@
 using Quorate.Protocols.Pbft;
 using Quorate.Runtime.Replica;
-using Quorate.Simulation.Faults;
 using Quorate.Simulation.Time;
 using Quorate.Storage;
 
@@ -11,25 +10,19 @@ namespace Quorate.Simulation.Pbft;
 /// returns the core's own messages to it, certifies state, stores certified snapshots and assembles received ones. Each turn steps the core
 /// and polls the storage; completed writes are always reported as a later input.
 /// </summary>
-internal sealed partial class PbftNode : SimMachine
+internal sealed partial class PbftNode : Core.StoredNode
 {
     public const int MaxEntryBytes = 64 * 1024;
     private readonly PbftWorld _world;
     private readonly SimSeed _seed;
     private readonly Queue<Action> _inputs = new();
     private readonly List<(ReplicaId To, ProtocolMessage Message, Ticket After)> _held = [];
-    private Outbox _outbox = new();
     private DelayedSends? _delayed;
-    private EntryFetch? _applying;
-    private MemberStore? _store;
-    private PartitionLog? _log;
     private PbftCore? _core;
     private PbftMachine? _machine;
     private PbftDurableState _durable = null!; // of the directory that it has
     private ulong _durableOf;
-    private Ticket _reported;
-    private long _deliverTo, _appliedReported, _lastTurn, _gapEnd;
-    private bool _alive;
+    private long _appliedReported, _lastTurn, _gapEnd;
 
     /// <param name="world">Where it stands.</param>
     /// <param name="number">Among the machines.</param>
@@ -37,7 +30,8 @@ internal sealed partial class PbftNode : SimMachine
     /// <param name="clock">Its clock.</param>
     /// <param name="disk">Its disk.</param>
     /// <param name="seed">Draws its directory and key: twins have the same.</param>
-    public PbftNode(PbftWorld world, int number, ReplicaId id, SimClock clock, SimDisk disk, ulong seed) : base(world.Schedule, number, clock, disk)
+    public PbftNode(PbftWorld world, int number, ReplicaId id, SimClock clock, SimDisk disk, ulong seed)
+        : base(world.Schedule, world.Trace, number, clock, disk)
     {
         (_world, Id, Drawn) = (world, id, seed);
         _seed = new SimSeed(seed);
@@ -48,14 +42,9 @@ internal sealed partial class PbftNode : SimMachine
     public override PbftCore Core => _core!;
     public PbftMachine Machine => _machine!;
     public PbftDurableState Durable => _durable;
-    public PartitionLog Log => _log!;
     public PayloadChunks Chunks { get; private set; } = new();
-    public ulong Run => _store!.Identity.Run;
-    public override bool Alive => _alive;
-    public override MemberStore? Store => _store;
     public override long AppliedIndex => Alive ? Applied : 0;
     public override bool SnapshotUnderWay => _writing is not null || _incoming is { IsWritten: true };
-    public long Applied { get; private set; }
 
     /// <summary>What its directory and its key were drawn from.</summary>
     public ulong Drawn { get; }
@@ -72,14 +61,6 @@ internal sealed partial class PbftNode : SimMachine
 
     /// <summary>Of one that joins: who votes, as any member's `members` prints it. Its operator hands it over as its first record.</summary>
     public Electorate[]? Invitation { get; set; }
-
-    protected override Picture.RunTimeline? Timeline => _world.Trace.Timeline;
-
-    public override void Note(int level, string text)
-    {
-        Timeline?.Happens("n" + Number, Picture.TimelineMarkKind.Note, _world.Schedule.NowMicros, text);
-        if (_world.Trace.Verbose) _world.Log(this, text);
-    }
 
     /// <summary>Opens the storage; <see cref="Begin"/> follows. Between the two a group is formed.</summary>
     public void Open()

@@ -134,8 +134,6 @@ internal sealed partial class PbftWorld : IPbftWitness
         }
     }
 
-    public bool IsCorrect(Signer signer) => !_byzantine.Contains(signer.Id);
-
     /// <summary>Null for who lies: nothing is promised of it.</summary>
     public PbftGlobalInvariants? GhostOf(PbftNode node) => IsByzantine(node) ? null : DigestOracle;
 

@@ -90,13 +90,7 @@ internal sealed partial class ScriptedWorld : IMemberWorld
         for (int i = 1; i <= times; i++) Do(command.Replace("$i", i.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal));
     }
 
-    public void Run(long micros)
-    {
-        long until = Schedule.NowMicros + micros;
-        while (Schedule.Step(until))
-        {
-        }
-    }
+    public void Run(long micros) => Schedule.RunFor(micros);
 
     /// <summary>Runs until it is so; the play ends when it does not become so in time.</summary>
     private void Until(CommandTokens tokens, Func<string?> wanting)

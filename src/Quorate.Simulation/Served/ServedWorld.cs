@@ -143,7 +143,7 @@ internal sealed class ServedWorld : IMemberWorld
         if (Limits is not null) _limitUser = new LimitUser(this, Limits, NewClock(), NextSeed());
         if (Plan.FaultsWhileForming) _faults.Held = false;
         else _faults.Arrange();
-        RunUntil(Schedule.NowMicros + _options.FaultMicros);
+        Schedule.RunUntil(Schedule.NowMicros + _options.FaultMicros);
         Loaded = false;
         _faults.Heal();
         _borrower?.LetGo();
@@ -153,12 +153,12 @@ internal sealed class ServedWorld : IMemberWorld
         while (!AllDone())
         {
             if (Schedule.NowMicros >= deadline + (IsTyped ? MayBeHeldBack() : 0)) throw new BreachException("Progress", $"healed, and {Schedule.NowMicros - deadline + _options.HealMicros} us later not everything is done: {DescribeMembers()}; {_groups?.Describe()}");
-            RunUntil(Schedule.NowMicros + 50_000);
+            Schedule.RunUntil(Schedule.NowMicros + 50_000);
 
             // The lock of a client that vanished is free one time-out after the last change of leaders, and pauses bring one each second.
             if (IsTyped && deadline - Schedule.NowMicros < _options.HealMicros / 2) _faults.Calm();
         }
-        RunUntil(Schedule.NowMicros + 200_000);
+        Schedule.RunUntil(Schedule.NowMicros + 200_000);
         foreach (var client in _clients) client.Verify();
         _crowd?.Check();
         foreach (var client in _clients) client.CloseSession();
@@ -231,7 +231,7 @@ internal sealed class ServedWorld : IMemberWorld
         {
             _faults.Held = Schedule.NowMicros > FaultsFormMicros; // formation needs all listed members once (storage.md §6.2)
             if (Schedule.NowMicros > FormMicros) throw new BreachException("Forms", $"not formed and set up after {FormMicros} us: {DescribeMembers()}");
-            RunUntil(Schedule.NowMicros + 20_000);
+            Schedule.RunUntil(Schedule.NowMicros + 20_000);
         }
         if (_groups is null) return;
         _faults.Held = true;
@@ -242,7 +242,7 @@ internal sealed class ServedWorld : IMemberWorld
 
     private bool Step()
     {
-        RunUntil(Schedule.NowMicros + 20_000);
+        Schedule.RunUntil(Schedule.NowMicros + 20_000);
         return true;
     }
 
@@ -265,12 +265,7 @@ internal sealed class ServedWorld : IMemberWorld
     }
 
     /// <summary>A client's turn to ask for something: false when a script says that it lets this one pass.</summary>
-    public bool Asks(int client, int turn)
-    {
-        if (_options.Script?.Asks(client, turn) == false) return false;
-        _options.Record?.Turn(client, turn);
-        return true;
-    }
+    public bool Asks(int client, int turn) => _options.TakeTurn(client, turn);
 
     /// <summary>A fault struck that only its victim could see.</summary>
     public void Struck(FaultKind kind) => _faults.Count(kind);
@@ -322,9 +317,9 @@ internal sealed class ServedWorld : IMemberWorld
     // DESIGN §3: an idle group costs beats and nothing else. The sessions of clients that vanished die first.
     private void AwaitQuiescence()
     {
-        RunUntil(Schedule.NowMicros + Plan.SessionMillis * (Plan.Crowd > 0 ? 2_000L : 1_000L) + 4_000_000 + MayBeHeldBack());
+        Schedule.RunUntil(Schedule.NowMicros + Plan.SessionMillis * (Plan.Crowd > 0 ? 2_000L : 1_000L) + 4_000_000 + MayBeHeldBack());
         var before = _members.ConvertAll(Ends);
-        RunUntil(Schedule.NowMicros + 1_000_000);
+        Schedule.RunUntil(Schedule.NowMicros + 1_000_000);
         for (int i = 0; i < _members.Count; i++)
             if (Ends(_members[i]) != before[i] && _groups is not { KeepsTime: true })
                 throw new BreachException("IdleIsQuiet",
@@ -360,13 +355,6 @@ internal sealed class ServedWorld : IMemberWorld
             if (client is TypedClient typed) min += typed.CheckOver();
         (Stats.Grants, Stats.HandOvers) = (Holders.Grants, Holders.HandOvers);
         if (Stats.Grants < min) throw new BreachException("SeesEnough", $"{Stats.Grants} grants, where {min} are the least");
-    }
-
-    private void RunUntil(long until)
-    {
-        while (Schedule.Step(until))
-        {
-        }
     }
 
     private string DescribeMembers() =>

@@ -91,11 +91,7 @@ internal sealed class SwimWorld
         Agree("AllFindEachOther", 30 * Second);
     }
 
-    public void RunFor(long micros)
-    {
-        long until = Schedule.NowMicros + micros;
-        while (Schedule.Step(until)) { }
-    }
+    public void RunFor(long micros) => Schedule.RunFor(micros);
 
     /// <summary>Says how long it took.</summary>
     public long Agree(string promise, long within)

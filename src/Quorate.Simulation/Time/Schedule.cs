@@ -54,6 +54,14 @@ internal sealed class Schedule
         else PutFar(new Far(micros, _farAsked++, number));
     }
 
+    /// <summary>Runs all events up to a time, and moves the clock there.</summary>
+    public void RunUntil(long until)
+    {
+        while (Step(until)) { }
+    }
+
+    public void RunFor(long micros) => RunUntil(NowMicros + micros);
+
     /// <summary>Runs the next event when it is due at or before <paramref name="until"/>; else moves time there and returns false.</summary>
     public bool Step(long until)
     {

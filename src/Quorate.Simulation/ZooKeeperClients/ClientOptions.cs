@@ -63,7 +63,6 @@ internal interface IClientListener
 /// </summary>
 internal readonly ref struct ClientReply
 {
-    public int Xid { get; init; }
     public int Op { get; init; }
 
     /// <summary>What the request was given to be known by.</summary>
@@ -76,9 +75,6 @@ internal readonly ref struct ClientReply
 
     /// <summary>The response record as it came.</summary>
     public ReadOnlySpan<byte> Body { get; init; }
-
-    /// <summary>Monotone micros when the request was made.</summary>
-    public long Since { get; init; }
 
     public bool Ok => Error == ErrorCode.Ok;
 

@@ -11,7 +11,7 @@ internal sealed partial class ZooKeeperClient
     {
         public int Xid, Op;
         public bool Sent;
-        public long Tag, Since;
+        public long Tag;
         public Watched Kind;
         public string? Path;
     }
@@ -56,20 +56,6 @@ internal sealed partial class ZooKeeperClient
 
     public int GetChildren2(ReadOnlySpan<byte> path, bool watch = false, long tag = 0) => Read(OpCode.GetChildren2, path, watch, Watched.Child, tag);
 
-    public int GetAcl(ReadOnlySpan<byte> path, long tag = 0)
-    {
-        Body().JuteBuffer(path);
-        return Send(OpCode.GetAcl, tag, _body.Written);
-    }
-
-    public int SetAcl(ReadOnlySpan<byte> path, IReadOnlyList<WireAcl> acls, int version = -1, long tag = 0)
-    {
-        Body().JuteBuffer(path);
-        WireRequests.Acls(_body, acls);
-        _body.JuteInt(version);
-        return Send(OpCode.SetAcl, tag, _body.Written);
-    }
-
     public int Sync(ReadOnlySpan<byte> path, long tag = 0)
     {
         Body().JuteBuffer(path);
@@ -83,22 +69,6 @@ internal sealed partial class ZooKeeperClient
         _body.JuteInt(mode);
         return Send(OpCode.AddWatch, tag, _body.Written, mode == 0 ? Watched.Persistent : Watched.Recursive, Encoding.UTF8.GetString(path));
     }
-
-    /// <summary>Types as the wire has them: 1 children, 2 data, 3 any, 4 persistent, 5 recursive.</summary>
-    public int RemoveWatches(ReadOnlySpan<byte> path, int type, long tag = 0)
-    {
-        Body().JuteBuffer(path);
-        _body.JuteInt(type);
-        string text = Encoding.UTF8.GetString(path);
-        ForgetWatch(text, type);
-        return Send(OpCode.RemoveWatches, tag, _body.Written);
-    }
-
-    /// <summary>The body of <see cref="WireRequests"/>' multi parts, ended with <see cref="WireRequests.MultiEnd"/>.</summary>
-    public int Multi(ReadOnlySpan<byte> parts, long tag = 0) => Send(OpCode.Multi, tag, parts);
-
-    /// <summary>Any operation, its body made by the caller.</summary>
-    public int Request(int op, ReadOnlySpan<byte> body, long tag = 0) => Send(op, tag, body);
 
     /// <summary>Shows an identity now and at every later connection.</summary>
     public void AddAuth(string scheme, ReadOnlySpan<byte> proof)
@@ -125,11 +95,11 @@ internal sealed partial class ZooKeeperClient
         _xid = _xid == int.MaxValue ? 1 : _xid + 1;
         if (State == ClientState.Closed || (State == ClientState.Expired && !_options.NewSessionAfterExpiry))
         {
-            _listener.OnReply(this, new ClientReply { Xid = _xid, Op = op, Tag = tag, Error = ErrorCode.SessionExpired, Since = _now.Micros });
+            _listener.OnReply(this, new ClientReply { Op = op, Tag = tag, Error = ErrorCode.SessionExpired });
             return _xid;
         }
         bool sent = _handshakeDone;
-        _pending.Enqueue(new Waiting { Xid = _xid, Op = op, Sent = sent, Tag = tag, Since = _now.Micros, Kind = kind, Path = path });
+        _pending.Enqueue(new Waiting { Xid = _xid, Op = op, Sent = sent, Tag = tag, Kind = kind, Path = path });
         var w = sent ? _connection!.Output : _held;
         Frame(w, _xid, op, body);
         if (!sent) return _xid;
@@ -206,7 +176,7 @@ internal sealed partial class ZooKeeperClient
         }
         var waiting = _pending.Dequeue();
         if (waiting.Kind != Watched.None) Keep(waiting.Kind, waiting.Path!, error);
-        _listener.OnReply(this, new ClientReply { Xid = xid, Op = waiting.Op, Tag = waiting.Tag, Zxid = zxid, Error = error, Body = r.Rest, Since = waiting.Since });
+        _listener.OnReply(this, new ClientReply { Op = waiting.Op, Tag = waiting.Tag, Zxid = zxid, Error = error, Body = r.Rest });
         if (waiting.Op != OpCode.CloseSession) return;
         Session = 0;
         Shut();
@@ -232,5 +202,5 @@ internal sealed partial class ZooKeeperClient
     }
 
     private void Fail(in Waiting waiting, int error) =>
-        _listener.OnReply(this, new ClientReply { Xid = waiting.Xid, Op = waiting.Op, Tag = waiting.Tag, Error = error, Since = waiting.Since });
+        _listener.OnReply(this, new ClientReply { Op = waiting.Op, Tag = waiting.Tag, Error = error });
 }

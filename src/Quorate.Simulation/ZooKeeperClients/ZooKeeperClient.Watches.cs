@@ -37,18 +37,6 @@ internal sealed partial class ZooKeeperClient
         if (type is WatchEvent.ChildrenChanged or WatchEvent.Deleted) Set(Watched.Child).Remove(text);
     }
 
-    private void ForgetWatch(string path, int type)
-    {
-        if (type is 1 or 3) Set(Watched.Child).Remove(path);
-        if (type is 2 or 3)
-        {
-            Set(Watched.Data).Remove(path);
-            Set(Watched.Exist).Remove(path);
-        }
-        if (type is 3 or 4) Set(Watched.Persistent).Remove(path);
-        if (type is 3 or 5) Set(Watched.Recursive).Remove(path);
-    }
-
     private void ForgetWatches()
     {
         foreach (var set in _watches) set.Clear();

@@ -15,21 +15,12 @@ internal sealed class MemoryDisk : IDisk
     /// <summary>Gets whether finished work is waiting. This disk signals no wakeup.</summary>
     public bool HasDone => _done.Count > 0;
 
-    public string[] List(string directory)
-    {
-        var names = new List<string>();
-        foreach (string path in _files.Keys)
-            if (Path.GetDirectoryName(path) == directory) names.Add(Path.GetFileName(path));
-        return [.. names];
-    }
+    public string[] List(string directory) => NamesIn(directory, _files.Keys);
 
-    public string[] ListDirectories(string directory)
-    {
-        var names = new List<string>();
-        foreach (string path in _directories)
-            if (Path.GetDirectoryName(path) == directory) names.Add(Path.GetFileName(path));
-        return [.. names];
-    }
+    public string[] ListDirectories(string directory) => NamesIn(directory, _directories);
+
+    private static string[] NamesIn(string directory, IEnumerable<string> paths) =>
+        [.. paths.Where(path => Path.GetDirectoryName(path) == directory).Select(path => Path.GetFileName(path))];
 
     public void CreateDirectory(string directory) => _directories.Add(directory);
 
@@ -66,14 +57,7 @@ internal sealed class MemoryDisk : IDisk
     public void Submit(DiskQueue queue, DiskWork work)
     {
         work.Failure = null;
-        try
-        {
-            work.Run(this);
-        }
-        catch (DiskException e)
-        {
-            work.Failure = e;
-        }
+        work.RunAndCatch(this);
         _done.Enqueue(work);
     }
 

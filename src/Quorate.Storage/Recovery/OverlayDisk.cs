@@ -57,14 +57,7 @@ internal sealed class OverlayDisk(IDisk disk) : IDisk, IDisposable
     public void Submit(DiskQueue queue, DiskWork work)
     {
         work.Failure = null;
-        try
-        {
-            work.Run(this);
-        }
-        catch (DiskException e)
-        {
-            work.Failure = e;
-        }
+        work.RunAndCatch(this);
         _done.Enqueue(work);
     }
 

@@ -30,9 +30,7 @@ internal sealed class ConnectionReads(TypedConnection client)
         if (kind != ClientFrame.Unwatch && !Authorize(kind, id, r)) return true;
         // An Unwatch must not overtake the Watch that it ends.
         bool waits = newest || zxid > client.Sessions.LastZxid || (kind == ClientFrame.Unwatch && !_waiting.IsEmpty);
-#if MUTANTS
-        if (Mutants.On(Mutant.TypedReadOfOldState)) waits = false;
-#endif
+        Mutants.Swap(Mutant.TypedReadOfOldState, ref waits, false);
         if (!waits) return Answer(frame);
         if (_waiting.Bytes + frame.Length > client.Shares.Limits.MaxParkedBytes && !_waiting.IsEmpty && kind != ClientFrame.Unwatch)
             client.RefuseFrame(kind, id, AnswerCode.Busy, "too many reads of this client are already waiting");

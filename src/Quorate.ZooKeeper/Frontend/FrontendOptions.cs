@@ -8,9 +8,6 @@ internal sealed class FrontendOptions : ServingLimits
     /// <summary>user:BASE64 of the digest identity that no access list binds; empty: there is none.</summary>
     public string SuperDigest { get; init; } = "";
 
-    /// <summary>createTTL and createContainer; off, createTTL is Unimplemented (zookeeper.md §1.4).</summary>
-    public bool ExtendedTypesEnabled { get; init; } = true;
-
     /// <summary>
     /// Gets the comma-separated four-letter words to answer, or <c>*</c> for all. If empty, all are answered, except that wchc, wchp, crst
     /// and srst require a loopback listener.

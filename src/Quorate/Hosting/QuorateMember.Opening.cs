@@ -133,7 +133,7 @@ public sealed partial class QuorateMember : IRunnable
     {
         TickTimeMillis = Options.TickTime, MinSessionTimeoutMillis = Options.MinSessionTimeout,
         MaxSessionTimeoutMillis = Options.MaxSessionTimeout, MaxClientCnxns = Options.MaxClientCnxns, SuperDigest = Options.SuperDigest,
-        ExtendedTypesEnabled = Options.ExtendedTypesEnabled, FourLetterWords = Options.FourLetterWords,
+        FourLetterWords = Options.FourLetterWords,
         MaxRequestBytes = Options.JuteMaxBuffer, SecurePort = Options.SecureAddress()?.Port ?? -1, ClientAddress = Options.ZooKeeper,
         DataDirectory = Path.GetFullPath(Options.Data), Digest = CreateDigestFunction(_recording), Memory = Memory,
         SecureAddress = Options.SecureAddress()?.ToString() ?? "",

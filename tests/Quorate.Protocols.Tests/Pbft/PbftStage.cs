@@ -248,8 +248,6 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
 
     public void Executed(PbftNode node, ulong origin, long sequence, long result) { }
 
-    public bool IsCorrect(Signer signer) => !_liars.Contains(signer.Id);
-
     public Promise DurablePromise(Signer signer) => Node(signer.Id).Disk.Promise;
 
     public long DurableLast(Signer signer) => Node(signer.Id).Disk.Map.Last;

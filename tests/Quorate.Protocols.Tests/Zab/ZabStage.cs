@@ -10,7 +10,7 @@ namespace Quorate.Protocols.Tests.Zab;
 /// </summary>
 internal sealed class ZabStage : LogStage<ZabNode>, IZabTheatre, IZabWitness
 {
-    private ZabOptions _options = new() { TrailingBytes = 0, MaxProposeBytes = 1 };
+    private ZabOptions _options = new() { TrailingBytes = 0, MaxAppendBytes = 1 };
     private readonly Dictionary<ReplicaId, ToldOracle> _told = [];
     private bool _oracle;
     private byte[] _zones = [];

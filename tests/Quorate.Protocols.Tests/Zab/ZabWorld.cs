@@ -19,7 +19,7 @@ internal sealed partial class ZabWorld : LogWorld<ZabNode>, IZabTheatre, IZabWit
         {
             Election = shape.Election,
             TrailingBytes = Chance.Below(400),
-            MaxProposeBytes = (int)Chance.Between(1, 200),
+            MaxAppendBytes = (int)Chance.Between(1, 200),
             MaxInflightMessages = (int)Chance.Between(1, 12),
             MaxInflightBytes = Chance.Between(1, 1_000),
             MaxUncommittedBytes = Chance.Between(100, 2_000),

@@ -41,7 +41,6 @@ internal sealed class RingGlobalInvariants
 
     /// <summary>Messages that were delivered anywhere, and of those in a transitional configuration.</summary>
     public long Deliveries { get; private set; }
-    public long TransitionalDeliveries { get; private set; }
 
     public static ulong NumberOf(ReadOnlySpan<byte> payload) => BinaryPrimitives.ReadUInt64LittleEndian(payload);
 
@@ -86,7 +85,6 @@ internal sealed class RingGlobalInvariants
         ringTenure.Delivered.Add(message);
         ringTenure.Seqs.Add(place.Seq);
         ringTenure.Digest = (ringTenure.Digest ^ message) * 0x9E3779B97F4A7C15;
-        if (ringTenure.Transitional) TransitionalDeliveries++;
         if (place.Safe) Owe(ringTenure, message, ringTenure.Transitional ? ringTenure.Together : ringTenure.Members, id);
     }
 

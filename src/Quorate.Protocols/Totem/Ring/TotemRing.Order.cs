@@ -111,9 +111,7 @@ internal sealed partial class TotemRing
     private int Allowance(RingOrder ring)
     {
         int window = _options.WindowMessages - ring.Token.Sent;
-#if MUTANTS
-        if (Mutants.On(Mutant.WindowUnsigned) && window < 0) window = int.MaxValue;
-#endif
+        Mutants.Swap(Mutant.WindowUnsigned, ref window, window < 0 ? int.MaxValue : window);
         int allowed = Math.Min(_options.MaxMessages, window);
         if (ring.Token.Waiting > 0) allowed = Math.Min(allowed, Math.Max(1, _options.WindowMessages * Backlog / (ring.Token.Waiting + Backlog)));
         long room = ring.Discarded + _options.BufferMessages - _options.WindowMessages - ring.Token.Seq;

@@ -99,9 +99,7 @@ internal sealed class LeaderElection : IElection
             if (_electorate.IsQuorum(new VotesFor(_heard, vote.Leader))) return Decide(vote);
             if (vote.Outranks(best)) best = vote;
         }
-#if MUTANTS
-        if (Mutants.On(Mutant.ElectionVoteKept) && best.Leader.IsNone) best = _vote;
-#endif
+        Mutants.Swap(Mutant.ElectionVoteKept, ref best, best.Leader.IsNone ? _vote : best);
         // Nobody that was named answers: back to the own vote, or the dead are voted for until the end of time (ZOOKEEPER-569).
         _vote = best.Leader.IsNone ? _own : best;
         _deadline = now + _options.PauseMicros;

@@ -110,15 +110,8 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> say) : IDis
     private void Run(DiskWork work, byte[] log)
     {
         (_log, _at) = (log, 0);
-        try
-        {
-            work.Failure = null;
-            work.Run(this);
-        }
-        catch (DiskException failed)
-        {
-            work.Failure = failed; // the recorded failure replaces it
-        }
+        work.Failure = null;
+        work.RunAndCatch(this); // the recorded failure replaces any failure here
         bool whole = _at == log.Length;
         _log = null;
         if (!whole) throw new ReplayDifference($"a {work.GetType().Name} made fewer disk calls than were recorded");

@@ -15,7 +15,6 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
     private readonly MultiPaxosCodec _codec = new();
     private readonly MultiPaxosGlobalInvariants _all;
     private readonly Seen[] _seen;
-    private readonly List<(Ballot Ballot, long At)> _led = []; // ascending
 
     /// <summary>Slots written under a ballot, and the ticket whose completion makes them votes.</summary>
     private readonly record struct Written(Ticket Ticket, long First, long Last, ulong Ballot);
@@ -41,18 +40,12 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
         var chance = new Prng(world.NextSeed());
         _all = new MultiPaxosGlobalInvariants(this);
         _seen = new Seen[plan.Members + plan.Spares + 1];
-        _options = new MultiPaxosOptions
+        _options = WithPlannedLimits(new MultiPaxosOptions
         {
-            TrailingBytes = plan.TrailingBytes,
-            MaxEntryBytes = CoreWorld.MaxEntryBytes,
-            MaxInflightMessages = plan.SmallWindows ? 3 : Limits.MaxInflightMessages,
-            MaxInflightBytes = plan.SmallWindows ? 8_000 : Limits.MaxInflightBytes,
-            MaxAppendBytes = plan.SmallWindows ? 3_000 : Limits.MaxAppendBytes,
-            MaxUncommittedBytes = plan.SmallWindows ? 40_000 : Limits.MaxUncommittedBytes,
             MaxOpenSlots = plan.SmallWindows ? 20 : Limits.MaxOpenSlots,
             MaxPromiseRuns = plan.SmallWindows ? 3 : Limits.MaxPromiseRuns,
             LeaseMicros = chance.Chance(0.25) ? chance.Between(20_000, 100_000) : 0,
-        };
+        });
     }
 
     public override MessageClassifier Classifier => MultiPaxosMessageClassifier.Instance;
@@ -129,28 +122,16 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
         if (state.MayServeUntil > seen.Permitted)
         {
             seen.Permitted = state.MayServeUntil;
-            Permitted(node, state.Promised, seen.Permitted - _options.ServeWithoutLeaderMicros);
+            Permitted(node, state.Promised.Term, seen.Permitted - _options.ServeWithoutLeaderMicros);
         }
         if (state.Role is not (Role.Candidate or Role.Leader) || !_all.OnCampaign(state)) return;
-        OnLed(state);
-        World.OnNewLeader();
-    }
-
-    private void OnLed(MultiPaxosState leader)
-    {
-        int at = _led.Count;
-        while (at > 0 && _led[at - 1].Ballot > leader.Promised) at--; // who was promised first may find out last
-        _led.Insert(at, (leader.Promised, World.Schedule.NowMicros));
         for (int i = 1; i <= World.NodeCount; i++)
-            if (World.NodeAt(i) is { Alive: true } other) MultiPaxosGlobalInvariants.Leased((MultiPaxosCore)other.Core, other.Now, leader);
+            if (World.NodeAt(i) is { Alive: true } other) MultiPaxosGlobalInvariants.Leased((MultiPaxosCore)other.Core, other.Now, state);
+        OnLed(state.Promised.Term);
     }
 
-    /// <summary>A node's permission to serve grew, by a proof of what it had sent at this time of its own clock (sessions.md §6.2). Two clocks round: a few microseconds say nothing.</summary>
-    private void Permitted(CoreNode node, Ballot ballot, long sentAt)
-    {
-        long sent = node.Clock.WorldOf(sentAt) - 5;
-        for (int i = _led.Count - 1; i >= 0 && _led[i].Ballot > ballot; i--) MultiPaxosGlobalInvariants.OnServePermitted(node.Self, ballot, sent, _led[i].Ballot, _led[i].At);
-    }
+    protected override void CheckPermission(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherSince) =>
+        MultiPaxosGlobalInvariants.OnServePermitted(id, Ballot.Of(term), sentAt, Ballot.Of(higherTerm), higherSince);
 
     // ---- What all of them did
 
@@ -183,10 +164,6 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
             return 0;
         }
     }
-
-    LogMap? IMultiPaxosWitness.DurableLog(ReplicaId id, ulong directory) => World.NodeAt(id.Value) is { } node && node.ShadowOf == directory ? node.Shadow.Log : null;
-
-    Promise IMultiPaxosWitness.DurablePromise(ReplicaId id) => World.NodeAt(id.Value)!.Shadow.Promise;
 
     public override string Describe(ProtocolMessage message) => MultiPaxosMessageClassifier.Format(message);
 }

@@ -12,7 +12,6 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
     private readonly PrimaryBackupOptions _options;
     private readonly PrimaryBackupCodec _codec = new();
     private readonly Seen[] _seen;
-    private readonly List<(ulong Term, long At)> _answered = []; // since when somebody answers in a term; ascending
     private readonly ulong _seed;
     private readonly byte _minInSync;
     private PrimaryBackupGlobalInvariants _all = null!; // once the nodes have their directories
@@ -32,17 +31,11 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
         var chance = new Prng(_seed);
         _seen = new Seen[plan.Members + 1];
         _minInSync = plan.Members >= 3 && chance.Chance(0.3) ? (byte)2 : (byte)1;
-        _options = new PrimaryBackupOptions
+        _options = WithPlannedLimits(new PrimaryBackupOptions
         {
-            TrailingBytes = plan.TrailingBytes,
-            MaxEntryBytes = CoreWorld.MaxEntryBytes,
-            MaxInflightMessages = plan.SmallWindows ? 3 : Limits.MaxInflightMessages,
-            MaxInflightBytes = plan.SmallWindows ? 8_000 : Limits.MaxInflightBytes,
-            MaxAppendBytes = plan.SmallWindows ? 3_000 : Limits.MaxAppendBytes,
-            MaxUncommittedBytes = plan.SmallWindows ? 40_000 : Limits.MaxUncommittedBytes,
             JoinLagBytes = chance.Chance(0.5) ? 0 : 10_000,
             LeaseMicros = chance.Chance(0.7) ? 300_000 : 0, // without one each read takes a round
-        };
+        });
     }
 
     public override MessageClassifier Classifier => PrimaryBackupMessageClassifier.Instance;
@@ -97,7 +90,7 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
         if (opens)
         {
             _all.Opened(s);
-            OnAnswers(s.Term);
+            OnLed(s.Term);
         }
         CheckLeases(s);
     }
@@ -109,40 +102,17 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
         return true;
     }
 
-    private void OnAnswers(ulong term)
-    {
-        int at = _answered.Count;
-        while (at > 0 && _answered[at - 1].Term > term) at--;
-        _answered.Insert(at, (term, World.Schedule.NowMicros));
-        World.OnNewLeader();
-    }
-
     private void CheckLeases(PrimaryBackupState by)
     {
         for (int i = 1; i <= World.NodeCount; i++)
             if (World.NodeAt(i) is { Alive: true } other) PrimaryBackupGlobalInvariants.Answers(by, Of(other), other.Now.Micros);
     }
 
-    /// <summary>
-    /// A node's permission to serve grew, by a proof of what it had sent at this time of its own clock (sessions.md §6.2). Two clocks
-    /// round: a few microseconds say nothing.
-    /// </summary>
-    private void Permitted(CoreNode node, ulong term, long sentAt)
-    {
-        long sent = node.Clock.WorldOf(sentAt) - 5;
-        for (int i = _answered.Count - 1; i >= 0 && _answered[i].Term > term; i--)
-            PrimaryBackupGlobalInvariants.OnServePermitted(node.Self, term, sent, _answered[i].Term, _answered[i].At);
-    }
+    protected override void CheckPermission(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherSince) =>
+        PrimaryBackupGlobalInvariants.OnServePermitted(id, term, sentAt, higherTerm, higherSince);
 
-    public override void Persisted(CoreNode node, in OutboxAction action, ReadOnlySpan<Entry> entries, ulong termBefore)
-    {
-        if (action.Persist != PersistKind.Append) return;
-        for (int i = 0; i < entries.Length; i++)
-        {
-            _all.Appended(action.First + i, action.Term, termBefore, entries[i].Kind, entries[i].Payload.Checksum);
-            termBefore = action.Term;
-        }
-    }
+    protected override void Appended(long index, ulong term, ulong termBefore, in Entry entry) =>
+        _all.Appended(index, term, termBefore, entry.Kind, entry.Payload.Checksum);
 
     public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) => _all.OnSend(node.Self, node.Directory, message);
 
@@ -156,9 +126,6 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
         foreach (var node in nodes)
             if (node.Alive && Of(node).State is { TermIsOpen: true } s && s.Term == _catalog.Row.Term) CheckLeases(s);
     }
-
-    LogMap? IPrimaryBackupWitness.DurableLog(ReplicaId id, ulong directory) =>
-        World.NodeAt(id.Value) is { } node && node.ShadowOf == directory ? node.Shadow.Log : null;
 
     LogMap? IPrimaryBackupWitness.LogOfPrimary(ulong term)
     {

@@ -1,3 +1,4 @@
+using Quorate.Protocols.Leading;
 using Quorate.Simulation.Coverage;
 
 namespace Quorate.Simulation.Core;
@@ -8,6 +9,8 @@ namespace Quorate.Simulation.Core;
 /// </summary>
 internal abstract class ProtocolUnderTest(CoreWorld world)
 {
+    private readonly List<(ulong Term, long At)> _led = []; // ascending by term
+
     /// <summary>The protocols that the core simulation supports.</summary>
     public static IReadOnlyList<string> Names { get; } = ["raft", "multi-paxos", "zab", "totem", "primary-backup"];
 
@@ -65,7 +68,14 @@ internal abstract class ProtocolUnderTest(CoreWorld world)
     /// <summary>
     /// Called when entries or promises are submitted to the disk. <paramref name="termBefore"/> is the term of the preceding entry.
     /// </summary>
-    public virtual void Persisted(CoreNode node, in OutboxAction action, ReadOnlySpan<Entry> entries, ulong termBefore) { }
+    public virtual void Persisted(CoreNode node, in OutboxAction action, ReadOnlySpan<Entry> entries, ulong termBefore)
+    {
+        if (action.Persist != PersistKind.Append) return;
+        for (int i = 0; i < entries.Length; i++) Appended(action.First + i, action.Term, i == 0 ? termBefore : action.Term, entries[i]);
+    }
+
+    /// <summary>Called for each appended entry, unless <see cref="Persisted"/> is overridden.</summary>
+    protected virtual void Appended(long index, ulong term, ulong termBefore, in Entry entry) { }
 
     /// <summary>Called when a message is sent. Checks that its claims would survive a crash at this moment.</summary>
     public abstract void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message);
@@ -83,4 +93,48 @@ internal abstract class ProtocolUnderTest(CoreWorld world)
     /// Whether damage prevents every member from leading until an operator intervenes (storage.md §2.4). Progress is not required then.
     /// </summary>
     public virtual bool MarksForbidProgress(IReadOnlyList<CoreNode> nodes) => false;
+
+    // ---- For the protocols' witness interfaces
+
+    public LogMap? DurableLog(ReplicaId id, ulong directory) =>
+        World.NodeAt(id.Value) is { } node && node.ShadowOf == directory ? node.Shadow.Log : null;
+
+    public Promise DurablePromise(ReplicaId id) => World.NodeAt(id.Value)!.Shadow.Promise;
+
+    // ---- For derived classes
+
+    /// <summary>Returns the options with the sizes and windows that the seed selected.</summary>
+    protected T WithPlannedLimits<T>(T options) where T : ReplicationOptions => options with
+    {
+        TrailingBytes = World.Plan.TrailingBytes,
+        MaxEntryBytes = CoreWorld.MaxEntryBytes,
+        MaxInflightMessages = World.Plan.SmallWindows ? 3 : Limits.MaxInflightMessages,
+        MaxInflightBytes = World.Plan.SmallWindows ? 8_000 : Limits.MaxInflightBytes,
+        MaxAppendBytes = World.Plan.SmallWindows ? 3_000 : Limits.MaxAppendBytes,
+        MaxUncommittedBytes = World.Plan.SmallWindows ? 40_000 : Limits.MaxUncommittedBytes,
+    };
+
+    /// <summary>The highest term passed to <see cref="OnLed"/>, or null.</summary>
+    protected ulong? HighestLed => _led.Count == 0 ? null : _led[^1].Term;
+
+    /// <summary>Records that a term, epoch or ballot has taken effect now.</summary>
+    protected void OnLed(ulong term)
+    {
+        int at = _led.Count;
+        while (at > 0 && _led[at - 1].Term > term) at--; // the leader that was elected first may find out last
+        _led.Insert(at, (term, World.Schedule.NowMicros));
+        World.OnNewLeader();
+    }
+
+    /// <summary>
+    /// Checks an extension of a node's permission to serve against every higher term. <paramref name="sentAt"/> is the proven timestamp,
+    /// on the node's own clock (sessions.md §6.2).
+    /// </summary>
+    protected void Permitted(CoreNode node, ulong term, long sentAt)
+    {
+        long sent = node.Clock.WorldOf(sentAt) - 5; // allows for the rounding of both clocks
+        for (int i = _led.Count - 1; i >= 0 && _led[i].Term > term; i--) CheckPermission(node.Self, term, sent, _led[i].Term, _led[i].At);
+    }
+
+    protected abstract void CheckPermission(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherSince);
 }

@@ -12,7 +12,6 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
     private readonly FrozenRaftCodec[] _frozen;
     private readonly RaftGlobalInvariants _all;
     private readonly Seen[] _seen;
-    private readonly List<(ulong Term, long At)> _led = []; // by term
 
     /// <summary>The node state at the previous check, so that only the changes of each step are checked.</summary>
     private struct Seen
@@ -29,15 +28,7 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
         _seen = new Seen[plan.Members + plan.Spares + 1];
         _frozen = new FrozenRaftCodec[_seen.Length];
         for (int i = 0; i < _frozen.Length; i++) _frozen[i] = new FrozenRaftCodec();
-        _options = new RaftOptions
-        {
-            TrailingBytes = plan.TrailingBytes,
-            MaxEntryBytes = CoreWorld.MaxEntryBytes,
-            MaxInflightMessages = plan.SmallWindows ? 3 : Limits.MaxInflightMessages,
-            MaxInflightBytes = plan.SmallWindows ? 8_000 : Limits.MaxInflightBytes,
-            MaxAppendBytes = plan.SmallWindows ? 3_000 : Limits.MaxAppendBytes,
-            MaxUncommittedBytes = plan.SmallWindows ? 40_000 : Limits.MaxUncommittedBytes,
-        };
+        _options = WithPlannedLimits(new RaftOptions());
     }
 
     public override MessageClassifier Classifier => RaftMessageClassifier.Instance;
@@ -88,22 +79,14 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
             (seen.Led, seen.Commit) = (state.Term, state.Commit);
             _all.Led(state);
             OnLed(state.Term);
-            World.OnNewLeader();
         }
         if (state.Commit <= seen.Commit) return;
         seen.Commit = state.Commit;
         _all.Committed(state);
     }
 
-    public override void Persisted(CoreNode node, in OutboxAction action, ReadOnlySpan<Entry> entries, ulong termBefore)
-    {
-        if (action.Persist != PersistKind.Append) return;
-        for (int i = 0; i < entries.Length; i++)
-        {
-            _all.Appended(action.First + i, action.Term, termBefore, entries[i].Kind, entries[i].Payload.Checksum);
-            termBefore = action.Term;
-        }
-    }
+    protected override void Appended(long index, ulong term, ulong termBefore, in Entry entry) =>
+        _all.Appended(index, term, termBefore, entry.Kind, entry.Payload.Checksum);
 
     public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) => _all.OnSend(node.Self, node.Directory, to, message);
 
@@ -137,23 +120,8 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
 
     private static bool IsBehind(LogMap log, LogMap other) => log.LastTerm < other.LastTerm || (log.LastTerm == other.LastTerm && log.Last < other.Last);
 
-    /// <summary>A node's permission to serve grew, by a proof of what it had sent at this time of its own clock (sessions.md §6.2). Two clocks round: a few microseconds say nothing.</summary>
-    private void Permitted(CoreNode node, ulong term, long sentAt)
-    {
-        long sent = node.Clock.WorldOf(sentAt) - 5;
-        for (int i = _led.Count - 1; i >= 0 && _led[i].Term > term; i--) RaftGlobalInvariants.OnServePermitted(node.Self, term, sent, _led[i].Term, _led[i].At);
-    }
-
-    private void OnLed(ulong term)
-    {
-        int at = _led.Count;
-        while (at > 0 && _led[at - 1].Term > term) at--; // who was elected first may find out last
-        _led.Insert(at, (term, World.Schedule.NowMicros));
-    }
-
-    LogMap? IRaftWitness.DurableLog(ReplicaId id, ulong directory) => World.NodeAt(id.Value) is { } node && node.ShadowOf == directory ? node.Shadow.Log : null;
-
-    Promise IRaftWitness.DurablePromise(ReplicaId id) => World.NodeAt(id.Value)!.Shadow.Promise;
+    protected override void CheckPermission(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherSince) =>
+        RaftGlobalInvariants.OnServePermitted(id, term, sentAt, higherTerm, higherSince);
 
     LogMap? IRaftWitness.LogOfLeader(ulong term)
     {

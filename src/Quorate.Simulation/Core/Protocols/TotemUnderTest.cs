@@ -10,7 +10,6 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
     private readonly TotemCodec _codec = new();
     private readonly TotemGlobalInvariants _all;
     private readonly Seen[] _seen;
-    private readonly List<(ulong Epoch, long At)> _decided = []; // since when something of an epoch is; ascending
 
     /// <summary>The node state at the previous check, so that only the changes of each step are checked.</summary>
     private sealed class Seen
@@ -74,23 +73,15 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
         {
             _all.Committed(s, seen.Commit);
             seen.Commit = s.Commit;
-            if (_decided.Count == 0 || _all.DecidedEpoch > _decided[^1].Epoch)
-            {
-                _decided.Add((_all.DecidedEpoch, World.Schedule.NowMicros));
-                World.OnNewLeader();
-            }
+            if (HighestLed is not { } highest || _all.DecidedEpoch > highest) OnLed(_all.DecidedEpoch);
         }
         if (s.MayServeUntil <= seen.Permitted) return;
         seen.Permitted = s.MayServeUntil;
         Permitted(node, s.Epoch, seen.Permitted - _options.ServeWithoutLeaderMicros);
     }
 
-    /// <summary>A node's permission to serve grew, by a proof of what it had sent at this time of its own clock (sessions.md §6.2). Two clocks round: a few microseconds say nothing.</summary>
-    private void Permitted(CoreNode node, ulong epoch, long sentAt)
-    {
-        long sent = node.Clock.WorldOf(sentAt) - 5;
-        for (int i = _decided.Count - 1; i >= 0 && _decided[i].Epoch > epoch; i--) TotemGlobalInvariants.Permitted(node.Self, epoch, sent, _decided[i].Epoch, _decided[i].At);
-    }
+    protected override void CheckPermission(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherSince) =>
+        TotemGlobalInvariants.Permitted(id, term, sentAt, higherTerm, higherSince);
 
     /// <summary>What is staged follows what was staged before it, and not the log.</summary>
     public override void Persisted(CoreNode node, in OutboxAction action, ReadOnlySpan<Entry> entries, ulong termBefore)
@@ -122,10 +113,6 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
 
     /// <summary>What all that live say of their logs is not enough to begin an epoch with.</summary>
     public override bool MarksForbidProgress(IReadOnlyList<CoreNode> nodes) => EpochPlan.Of([.. nodes.Where(n => n.Alive).Select(n => Of(n).LogReport)]) is null;
-
-    LogMap? ITotemWitness.DurableLog(ReplicaId id, ulong directory) => World.NodeAt(id.Value) is { } node && node.ShadowOf == directory ? node.Shadow.Log : null;
-
-    Promise ITotemWitness.DurablePromise(ReplicaId id) => World.NodeAt(id.Value)!.Shadow.Promise;
 
     bool ITotemWitness.IsDamaged(ReplicaId id, long index) => World.NodeAt(id.Value) is { Alive: true } node && Of(node).State.Mark.Exists(d => d.Index == index);
 

@@ -10,7 +10,6 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
     private readonly ZabCodec _codec = new();
     private readonly ZabGlobalInvariants _all;
     private readonly Seen[] _seen;
-    private readonly List<(ulong Epoch, long At)> _led = []; // by epoch
 
     /// <summary>The node state at the previous check, so that only the changes of each step are checked.</summary>
     private struct Seen
@@ -24,16 +23,10 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         var plan = world.Plan;
         _all = new ZabGlobalInvariants(this);
         _seen = new Seen[plan.Members + plan.Spares + 1];
-        _options = new ZabOptions
+        _options = WithPlannedLimits(new ZabOptions
         {
             Election = (world.NextSeed() % 8) switch { 0 => ElectionKind.Leader, 1 => ElectionKind.Auth, _ => ElectionKind.Fast },
-            TrailingBytes = plan.TrailingBytes,
-            MaxEntryBytes = CoreWorld.MaxEntryBytes,
-            MaxInflightMessages = plan.SmallWindows ? 3 : Limits.MaxInflightMessages,
-            MaxInflightBytes = plan.SmallWindows ? 8_000 : Limits.MaxInflightBytes,
-            MaxProposeBytes = plan.SmallWindows ? 3_000 : Limits.MaxAppendBytes,
-            MaxUncommittedBytes = plan.SmallWindows ? 40_000 : Limits.MaxUncommittedBytes,
-        };
+        });
     }
 
     public override MessageClassifier Classifier => ZabMessageClassifier.Instance;
@@ -82,11 +75,7 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         }
         if (state.Role == Role.Leader)
         {
-            if (_all.Led(state))
-            {
-                OnLed(state.Accepted);
-                World.OnNewLeader();
-            }
+            if (_all.Led(state)) OnLed(state.Accepted);
             if (state.Commit > seen.Commit) Committed(node.Self, state, seen.Commit);
         }
         seen.Commit = state.Commit;
@@ -103,15 +92,8 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         }
     }
 
-    public override void Persisted(CoreNode node, in OutboxAction action, ReadOnlySpan<Entry> entries, ulong termBefore)
-    {
-        if (action.Persist != PersistKind.Append) return;
-        for (int i = 0; i < entries.Length; i++)
-        {
-            _all.Appended(action.First + i, action.Term, termBefore, entries[i].Kind, entries[i].Payload.Checksum);
-            termBefore = action.Term;
-        }
-    }
+    protected override void Appended(long index, ulong term, ulong termBefore, in Entry entry) =>
+        _all.Appended(index, term, termBefore, entry.Kind, entry.Payload.Checksum);
 
     public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) => _all.OnSend(node.Self, node.Directory, to, message);
 
@@ -146,23 +128,8 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         return true;
     }
 
-    /// <summary>A node's permission to serve grew, by a proof of what it had sent at this time of its own clock (sessions.md §6.2). Two clocks round: a few microseconds say nothing.</summary>
-    private void Permitted(CoreNode node, ulong epoch, long sentAt)
-    {
-        long sent = node.Clock.WorldOf(sentAt) - 5;
-        for (int i = _led.Count - 1; i >= 0 && _led[i].Epoch > epoch; i--) ZabGlobalInvariants.OnServePermitted(node.Self, epoch, sent, _led[i].Epoch, _led[i].At);
-    }
-
-    private void OnLed(ulong epoch)
-    {
-        int at = _led.Count;
-        while (at > 0 && _led[at - 1].Epoch > epoch) at--; // who was elected first may find out last
-        _led.Insert(at, (epoch, World.Schedule.NowMicros));
-    }
-
-    LogMap? IZabWitness.DurableLog(ReplicaId id, ulong directory) => World.NodeAt(id.Value) is { } node && node.ShadowOf == directory ? node.Shadow.Log : null;
-
-    Promise IZabWitness.DurablePromise(ReplicaId id) => World.NodeAt(id.Value)!.Shadow.Promise;
+    protected override void CheckPermission(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherSince) =>
+        ZabGlobalInvariants.OnServePermitted(id, term, sentAt, higherTerm, higherSince);
 
     LogMap? IZabWitness.LogOfLeader(ulong epoch)
     {

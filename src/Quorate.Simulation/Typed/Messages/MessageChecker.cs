@@ -15,9 +15,6 @@ internal sealed class MessageChecker
     public long Heard => _heard.Count;
     public long Replies { get; private set; }
 
-    /// <summary>Questions that ended otherwise.</summary>
-    public long Failures { get; private set; }
-
     /// <param name="listener">Who, and on which of his connections.</param>
     /// <param name="publisher">Of whom, and on which of his.</param>
     /// <param name="number">Which one.</param>
@@ -44,8 +41,6 @@ internal sealed class MessageChecker
             throw new BreachException("RepliesFit", $"question {query} is answered by {reply}");
         Replies++;
     }
-
-    public void Failed() => Failures++;
 
     public void Check()
     {

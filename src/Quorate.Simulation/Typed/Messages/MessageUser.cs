@@ -132,11 +132,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
         {
             base.OnReply(code, ref rest);
-            if ((MessageOutcome)rest.Byte() != MessageOutcome.Taken)
-            {
-                User.World.Messages.Failed();
-                return;
-            }
+            if ((MessageOutcome)rest.Byte() != MessageOutcome.Taken) return;
             User.World.Messages.Replied(value, rest.Int64());
             User._isAnswered = true;
         }

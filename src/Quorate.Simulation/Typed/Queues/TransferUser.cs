@@ -53,17 +53,17 @@ internal sealed class TransferUser(ServedWorld world, TypedClient client, ulong 
         });
     }
 
-    private static void Write(ByteWriter into, int row, in DataChange change)
+    private static void Write(ByteWriter into, int row, in DataChange change) =>
+        WritePart(into, row == 2 ? PrimitiveKind.Counter : PrimitiveKind.Map, TransferChecker.Names[row], change);
+
+    /// <summary>Writes a transaction part that makes one change without a fence.</summary>
+    public static void WritePart(ByteWriter into, PrimitiveKind kind, ReadOnlySpan<byte> name, in DataChange change)
     {
         var arguments = new ByteWriter();
         default(FenceMark).Write(arguments);
         arguments.Int32(1);
         change.Write(arguments);
-        new TransactionPart
-        {
-            Kind = row == 2 ? PrimitiveKind.Counter : PrimitiveKind.Map, Name = TransferChecker.Names[row],
-            Operation = (byte)DataOperation.Change, Arguments = arguments.Written,
-        }.Write(into);
+        new TransactionPart { Kind = kind, Name = name, Operation = (byte)DataOperation.Change, Arguments = arguments.Written }.Write(into);
     }
 }
 

@@ -1,0 +1,38 @@
+using Quorate.Simulation.Faults;
+using Quorate.Simulation.Time;
+
+namespace Quorate.Simulation.Core;
+
+/// <summary>The faults of every simulation whose members are connected by a <see cref="LossyNetwork"/>.</summary>
+internal abstract class LossyFaults<TNode>(
+    FaultPlan plan, Schedule schedule, Trace trace, LossyNetwork network, List<TNode> nodes, ulong seed)
+    : FaultSchedule<TNode>(plan, schedule, trace, nodes, seed) where TNode : PacketNode
+{
+    protected LossyNetwork Network => network;
+    protected override int Endpoints => Machines.Count;
+    protected override int FirstEndpoint => 1;
+
+    protected override void ArrangeMore()
+    {
+        network.Struck = Count;
+        network.IncarnationOf = number => Machines[number - 1].Incarnation;
+    }
+
+    protected override void RepairNetwork()
+    {
+        network.Heal();
+        network.Loss = network.Double = 0;
+        network.LateMicros = Math.Min(network.LateMicros, 20_000); // slow links are no reason to stand still
+        // Whoever runs hears of everybody else who does; who starts now is told of at its start.
+        foreach (var node in Machines)
+            if (node.Alive) node.NotifyLinks(Machines);
+    }
+
+    protected override void Quiesce() => network.Late = 0;
+
+    protected override void Ended(TNode node, bool power)
+    {
+        foreach (var other in Machines)
+            if (other.Alive && (!power || Random.Chance(0.3))) other.Notify(new LinkDown(node.Self));
+    }
+}
