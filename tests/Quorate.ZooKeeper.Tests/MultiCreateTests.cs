@@ -21,7 +21,7 @@ public sealed class MultiCreateTests
             else WireRequests.Acls(w, ZooKeeperClient.OpenAcl);
             w.JuteInt(flags);
             if (op == OpCode.CreateTtl) w.JuteLong(ttl);
-            WireRequests.MultiEnd(w);
+            MultiParts.MultiEnd(w);
         });
         if (reply.Error != 0) return "header " + reply.Error;
         var r = new JuteReader(reply.Body);

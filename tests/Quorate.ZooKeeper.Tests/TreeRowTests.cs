@@ -177,16 +177,16 @@ public sealed class TreeRowTests
         var client = new FaceWorld().Connect();
         var reply = client.Ask(OpCode.Multi, w =>
         {
-            WireRequests.MultiCreate(w, "/m"u8, "0"u8);
-            WireRequests.MultiSetData(w, "/m"u8, "1"u8, 0);
-            WireRequests.MultiCheck(w, "/m"u8, 1);
+            MultiParts.MultiCreate(w, "/m"u8, "0"u8);
+            MultiParts.MultiSetData(w, "/m"u8, "1"u8, 0);
+            MultiParts.MultiCheck(w, "/m"u8, 1);
             w.MultiHeader(OpCode.Create2, false, -1);
             RawClient.CreateBody("/m/c")(w);
-            WireRequests.MultiDelete(w, "/m/c"u8);
-            WireRequests.MultiCreate(w, "/m/s"u8, default, 2);
+            MultiParts.MultiDelete(w, "/m/c"u8);
+            MultiParts.MultiCreate(w, "/m/s"u8, default, 2);
             w.MultiHeader(OpCode.CreateContainer, false, -1);
             RawClient.CreateBody("/m/k", flags: 4)(w);
-            WireRequests.MultiEnd(w);
+            MultiParts.MultiEnd(w);
         });
         Assert.Equal(0, reply.Error);
         var r = new JuteReader(reply.Body);
@@ -221,27 +221,27 @@ public sealed class TreeRowTests
         client.Create("/v");
         var failed = client.Ask(OpCode.Multi, w =>
         {
-            WireRequests.MultiCreate(w, "/x"u8, default);
-            WireRequests.MultiCheck(w, "/v"u8, 9);
-            WireRequests.MultiCreate(w, "/y"u8, default);
-            WireRequests.MultiEnd(w);
+            MultiParts.MultiCreate(w, "/x"u8, default);
+            MultiParts.MultiCheck(w, "/v"u8, 9);
+            MultiParts.MultiCreate(w, "/y"u8, default);
+            MultiParts.MultiEnd(w);
         });
         Assert.Equal(0, failed.Error);
         Assert.Equal("ffffffff" + "00" + "00000000" + "00000000" + "ffffffff" + "00" + "ffffff99" + "ffffff99" + "ffffffff" + "00" + "fffffffe" + "fffffffe" + "ffffffff" + "01" + "ffffffff", Hex(failed.Body));
         Assert.Equal(ErrorCode.NoNode, client.Exists("/x").Error);
         var single = client.Ask(OpCode.Multi, w =>
         {
-            WireRequests.MultiDelete(w, "/none"u8);
-            WireRequests.MultiEnd(w);
+            MultiParts.MultiDelete(w, "/none"u8);
+            MultiParts.MultiEnd(w);
         });
         Assert.Equal("ffffffff00ffffff9bffffff9bffffffff01ffffffff", Hex(single.Body));
         var exists = client.Ask(OpCode.Multi, w =>
         {
-            WireRequests.MultiCreate(w, "/v"u8, default);
-            WireRequests.MultiEnd(w);
+            MultiParts.MultiCreate(w, "/v"u8, default);
+            MultiParts.MultiEnd(w);
         });
         Assert.Equal("ffffffff00ffffff92ffffff92ffffffff01ffffffff", Hex(exists.Body));
-        var empty = client.Ask(OpCode.Multi, WireRequests.MultiEnd);
+        var empty = client.Ask(OpCode.Multi, MultiParts.MultiEnd);
         Assert.Equal("ffffffff01ffffffff", Hex(empty.Body));
         Assert.Equal(exists.Zxid + 1, empty.Zxid);
     }
@@ -253,9 +253,9 @@ public sealed class TreeRowTests
         client.Create("/v");
         var reply = client.Ask(OpCode.Multi, w =>
         {
-            WireRequests.MultiSetData(w, "/v"u8, "a"u8);
-            WireRequests.MultiSetData(w, "/v"u8, "bb"u8);
-            WireRequests.MultiEnd(w);
+            MultiParts.MultiSetData(w, "/v"u8, "a"u8);
+            MultiParts.MultiSetData(w, "/v"u8, "bb"u8);
+            MultiParts.MultiEnd(w);
         });
         Assert.Equal((1, 1), (WireStat.Read(reply.Body.AsSpan(9)).Version, WireStat.Read(reply.Body.AsSpan(9)).DataLength));
         Assert.Equal((2, 2), (WireStat.Read(reply.Body.AsSpan(9 + 68 + 9)).Version, WireStat.Read(reply.Body.AsSpan(9 + 68 + 9)).DataLength));
@@ -267,22 +267,22 @@ public sealed class TreeRowTests
         var client = new FaceWorld().Connect();
         Assert.Equal(ErrorCode.MarshallingError, client.Ask(OpCode.Multi, w =>
         {
-            WireRequests.MultiCreate(w, "/x"u8, default);
+            MultiParts.MultiCreate(w, "/x"u8, default);
             w.MultiHeader(OpCode.GetData, false, -1);
             RawClient.PathFlag("/x")(w);
-            WireRequests.MultiEnd(w);
+            MultiParts.MultiEnd(w);
         }).Error);
         Assert.Equal(ErrorCode.MarshallingError, client.Ask(OpCode.Multi, w =>
         {
             w.MultiHeader(OpCode.SetAcl, false, -1);
             SetAcl("/", -1, new WireAcl(31, "world", "anyone"))(w);
-            WireRequests.MultiEnd(w);
+            MultiParts.MultiEnd(w);
         }).Error);
-        Assert.Equal(ErrorCode.MarshallingError, client.Ask(OpCode.Multi, w => WireRequests.MultiCreate(w, "/x"u8, default)).Error);
+        Assert.Equal(ErrorCode.MarshallingError, client.Ask(OpCode.Multi, w => MultiParts.MultiCreate(w, "/x"u8, default)).Error);
         Assert.Equal(ErrorCode.MarshallingError, client.Ask(OpCode.Multi, w =>
         {
-            WireRequests.MultiCreate(w, "/x"u8, default, 9);
-            WireRequests.MultiEnd(w);
+            MultiParts.MultiCreate(w, "/x"u8, default, 9);
+            MultiParts.MultiEnd(w);
         }).Error);
         Assert.Equal(ErrorCode.NoNode, client.Exists("/x").Error);
     }
@@ -301,7 +301,7 @@ public sealed class TreeRowTests
             Part(w, 8, "/r");
             Part(w, 4, "/none");
             Part(w, 8, "/shut");
-            WireRequests.MultiEnd(w);
+            MultiParts.MultiEnd(w);
         });
         Assert.Equal(0, reply.Error);
         var r = new JuteReader(reply.Body);
@@ -315,12 +315,12 @@ public sealed class TreeRowTests
         Assert.Equal((-1, false, -102, -102), (r.Int(), r.Bool(), r.Int(), r.Int()));
         Assert.Equal("ffffffff01ffffffff", Hex(r.Rest.ToArray()));
         Assert.Equal(0, world.Face.WatchCount);
-        Assert.Equal("ffffffff01ffffffff", Hex(client.Ask(OpCode.MultiRead, WireRequests.MultiEnd).Body));
+        Assert.Equal("ffffffff01ffffffff", Hex(client.Ask(OpCode.MultiRead, MultiParts.MultiEnd).Body));
         Assert.Equal(ErrorCode.MarshallingError, client.Ask(OpCode.MultiRead, w =>
         {
             Part(w, 4, "/r");
             Part(w, 3, "/r");
-            WireRequests.MultiEnd(w);
+            MultiParts.MultiEnd(w);
         }).Error);
     }
 

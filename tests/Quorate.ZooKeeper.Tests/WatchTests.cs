@@ -265,10 +265,10 @@ public sealed class WatchTests
         client.Exists("/n", watch: true);
         client.Post(OpCode.Multi, w =>
         {
-            WireRequests.MultiSetData(w, "/v"u8, "1"u8);
-            WireRequests.MultiCreate(w, "/n"u8, default);
-            WireRequests.MultiSetData(w, "/v"u8, "2"u8);
-            WireRequests.MultiEnd(w);
+            MultiParts.MultiSetData(w, "/v"u8, "1"u8);
+            MultiParts.MultiCreate(w, "/n"u8, default);
+            MultiParts.MultiSetData(w, "/v"u8, "2"u8);
+            MultiParts.MultiEnd(w);
         });
         client.Turn();
         Assert.Equal("3(/v) 1(/n) 4(/) 5:0", client.Heard());

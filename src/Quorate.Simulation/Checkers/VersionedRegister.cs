@@ -40,7 +40,7 @@ internal readonly record struct VersionedOperation(int Client, bool Writes, long
 /// order of effects. The write and the readers of a version form a group, and no operation of a later group may return before one of an
 /// earlier group is called. The checker therefore keeps one row per version. It requires that written values are unique, that refused
 /// writes report the version, and that operations are added roughly in completion order. A counter is the special case whose count is its
-/// version (<see cref="CounterModel"/>).
+/// version.
 /// </summary>
 /// <param name="valued">False for a counter.</param>
 internal sealed class VersionedRegister(bool valued = true)

@@ -1,7 +1,7 @@
 namespace Quorate.Simulation.Checkers;
 
 /// <summary>
-/// Checks complete histories of <see cref="VersionedModel"/> and <see cref="CounterModel"/> with <see cref="VersionedRegister"/>, in linear
+/// Checks complete histories of <see cref="VersionedModel"/> and counters with <see cref="VersionedRegister"/>, in linear
 /// time and space.
 /// </summary>
 internal static class VersionedRegisters

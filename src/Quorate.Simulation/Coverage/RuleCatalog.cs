@@ -30,13 +30,4 @@ internal static class RuleCatalog
         }
         return rules;
     }
-
-    /// <summary>The numbered list of a protocol's README.</summary>
-    public static string ListOf(string room)
-    {
-        var text = new System.Text.StringBuilder();
-        foreach (var rule in All)
-            if (rule.Section.StartsWith(room, StringComparison.Ordinal)) text.Append(System.Globalization.CultureInfo.InvariantCulture, $"{rule.Number}. {rule.Text} (`{rule.Rule}`)\n");
-        return text.ToString();
-    }
 }

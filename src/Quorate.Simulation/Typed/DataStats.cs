@@ -30,20 +30,4 @@ internal sealed record DataStats
 
     /// <summary>Histories that the search for an order gave up on.</summary>
     public int Undecided { get; set; }
-
-    public void Add(DataStats other)
-    {
-        Writes += other.Writes;
-        Additions += other.Additions;
-        Refusals += other.Refusals;
-        Unknown += other.Unknown;
-        Reads += other.Reads;
-        SessionReads += other.SessionReads;
-        FencedWrites += other.FencedWrites;
-        Fenced += other.Fenced;
-        Ends += other.Ends;
-        Changes += other.Changes;
-        Wholes += other.Wholes;
-        Undecided += other.Undecided;
-    }
 }

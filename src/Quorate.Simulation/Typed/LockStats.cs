@@ -36,20 +36,4 @@ internal sealed record LockStats
 
     /// <summary>Writers that became readers in place, and were told so.</summary>
     public long Downgrades { get; set; }
-
-    public void Add(LockStats other)
-    {
-        Joins += other.Joins;
-        Grants += other.Grants;
-        HandOvers += other.HandOvers;
-        LocksLost += other.LocksLost;
-        Losses += other.Losses;
-        Connections += other.Connections;
-        Moves += other.Moves;
-        Unavailable += other.Unavailable;
-        Looks += other.Looks;
-        Reads += other.Reads;
-        Writes += other.Writes;
-        Downgrades += other.Downgrades;
-    }
 }

@@ -21,7 +21,8 @@ public class CoverageTests
     [InlineData("Totem", "Totem")]
     [InlineData("Primary-backup", "PrimaryBackup")]
     public void A_protocols_README_has_the_same_numbers(string room, string folder) =>
-        Assert.Contains(RuleCatalog.ListOf(room), File.ReadAllText(Path.Combine(Root(), "src", "Quorate.Protocols", folder, "README.md")), StringComparison.Ordinal);
+        Assert.Contains(ListOf(room),
+            File.ReadAllText(Path.Combine(Root(), "src", "Quorate.Protocols", folder, "README.md")), StringComparison.Ordinal);
 
     [Fact]
     public void A_world_says_which_messages_came_to_whom()
@@ -49,4 +50,14 @@ public class CoverageTests
 #endif
 
     private static string Root([CallerFilePath] string here = "") => Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", ".."));
+
+    /// <summary>The numbered list of a protocol's README.</summary>
+    private static string ListOf(string room)
+    {
+        var text = new System.Text.StringBuilder();
+        foreach (var rule in RuleCatalog.All)
+            if (rule.Section.StartsWith(room, StringComparison.Ordinal))
+                text.Append(System.Globalization.CultureInfo.InvariantCulture, $"{rule.Number}. {rule.Text} (`{rule.Rule}`)\n");
+        return text.ToString();
+    }
 }

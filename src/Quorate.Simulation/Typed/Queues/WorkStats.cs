@@ -27,18 +27,4 @@ internal sealed record WorkStats
     /// <summary>Transactions that were done, and those that came too late.</summary>
     public long Moves { get; set; }
     public long Conflicts { get; set; }
-
-    public void Add(WorkStats other)
-    {
-        Given += other.Given;
-        Completed += other.Completed;
-        TakenOver += other.TakenOver;
-        Records += other.Records;
-        Messages += other.Messages;
-        Together += other.Together;
-        Alone += other.Alone;
-        Counted += other.Counted;
-        Moves += other.Moves;
-        Conflicts += other.Conflicts;
-    }
 }

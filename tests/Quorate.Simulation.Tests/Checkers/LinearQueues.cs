@@ -1,4 +1,6 @@
-namespace Quorate.Simulation.Checkers;
+using Quorate.Simulation.Checkers;
+
+namespace Quorate.Simulation.Tests.Checkers;
 
 /// <summary>
 /// Checks <see cref="Linearizability"/> of FIFO queues in O(n log n) time by looking for the four possible violations (Henzinger, Sezgin
@@ -33,7 +35,8 @@ internal static class LinearQueues
             lives.Add(new ValueTimes(put.Called, put.Returned, o.Called, o.Returned));
         }
         foreach (var put in puts.Values)
-            if (!put.Unknown) lives.Add(new ValueTimes(put.Called, put.Returned, long.MaxValue, long.MaxValue)); // one without an answer that nobody took may never have been put
+            // one without an answer that nobody took may never have been put
+            if (!put.Unknown) lives.Add(new ValueTimes(put.Called, put.Returned, long.MaxValue, long.MaxValue));
         return lives;
     }
 
@@ -47,7 +50,8 @@ internal static class LinearQueues
         int before = 0;
         foreach (var b in lives)
         {
-            while (before < byEnd.Count && byEnd[before].PutReturned < b.PutCalled) latestTake = Math.Max(latestTake, byEnd[before++].TakeCalled);
+            while (before < byEnd.Count && byEnd[before].PutReturned < b.PutCalled)
+                latestTake = Math.Max(latestTake, byEnd[before++].TakeCalled);
             if (b.TakeReturned < latestTake) return false;
         }
         return true;

@@ -1,4 +1,6 @@
-namespace Quorate.Simulation.Checkers;
+using Quorate.Simulation.Checkers;
+
+namespace Quorate.Simulation.Tests.Checkers;
 
 /// <summary>Models a compare-and-set register. Each value is written only once, so a read identifies the write that it observed.</summary>
 internal sealed class RegisterModel : ISequentialModel

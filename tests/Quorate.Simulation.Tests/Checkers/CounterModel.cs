@@ -1,4 +1,6 @@
-namespace Quorate.Simulation.Checkers;
+using Quorate.Simulation.Checkers;
+
+namespace Quorate.Simulation.Tests.Checkers;
 
 /// <summary>
 /// Models a counter. An increment returns Output 1 and the new count in Output2; a read returns the count in Output2. The operation kinds

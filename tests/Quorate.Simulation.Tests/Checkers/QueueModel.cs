@@ -1,4 +1,6 @@
-namespace Quorate.Simulation.Checkers;
+using Quorate.Simulation.Checkers;
+
+namespace Quorate.Simulation.Tests.Checkers;
 
 /// <summary>
 /// Models a small FIFO queue for <see cref="Linearizability"/>. It holds at most 15 values from 1 to 15, so its state fits in two numbers.
