@@ -139,7 +139,6 @@ internal sealed partial class TreeCore
     /// </summary>
     private void OnDuplicate(TreeFlow flow, ReplicaId from, ReplicaId first)
     {
-        Duplicates++;
         if (from == first) return; // the same peer sent it twice
         bool stays = from == flow.Source || !S.Up.Has(first) || (first != flow.Source && flow.Parent == from);
         Mutants.Swap(Mutant.TreeSourceForgone, ref stays, false);

@@ -27,9 +27,6 @@ internal sealed partial class TreeCore
     /// <summary>The number of messages dropped because they arrived after a later one was delivered.</summary>
     public long Late { get; private set; }
 
-    /// <summary>The number of duplicate messages received.</summary>
-    public long Duplicates { get; private set; }
-
     public void CheckInvariants() => TreeInvariants.CheckLocal(this, _shadow);
 
     // ---- The inputs

@@ -3,9 +3,6 @@ namespace Quorate.Protocols.Pbft;
 /// <summary>Gives <see cref="PbftGlobalInvariants"/> access to the durable state of simulated replicas.</summary>
 internal interface IPbftWitness
 {
-    /// <summary>Returns whether a signer was never Byzantine and never lost durable data. Only such signers are checked.</summary>
-    bool IsCorrect(Signer signer);
-
     /// <summary>
     /// Returns the promise that would survive a crash now. The next two methods do so for the log and for all records, including deleted
     /// ones.
@@ -82,10 +79,7 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
         }
     }
 
-    /// <summary>The number of decided slots. It exposes a run that passes only because nothing happened (pbft.md §9).</summary>
-    public int Decisions => _decided.Count;
     public long DecidedLast => _decided.Count == 0 ? 0 : _decided.Last().Key;
-    public int Prepared => _prepared.Count;
 
     /// <summary>
     /// Checks that a correct replica's outgoing message would survive a crash (D1 to D8) and contradicts none of its earlier ones.

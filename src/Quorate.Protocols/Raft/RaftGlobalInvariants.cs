@@ -22,19 +22,19 @@ internal interface IRaftWitness
 /// </summary>
 internal sealed class RaftGlobalInvariants(IRaftWitness witness)
 {
-    private readonly record struct Written(ulong Term, ulong PrevTerm, EntryKind Kind, uint Checksum);
-
     private readonly record struct Decided(ulong Term, ulong CommitTerm, EntryKind Kind, uint Checksum);
 
     private Dictionary<ulong, ReplicaId> _leaders = [];
-    private List<Written> _appended = [];                                // the first entry appended at each index
-    private Dictionary<(long Index, ulong Term), Written> _overwritten = []; // later entries at the same index
+    private AppendedEntries _appended = new();
     private long[] _delivered = new long[8];                             // by replica
     private List<Decided> _decided = [];
 
     /// <summary>Copies the history, so that the explorer can continue each branch independently.</summary>
-    public RaftGlobalInvariants Copy() =>
-        new(witness) { _leaders = new(_leaders), _appended = [.. _appended], _overwritten = new(_overwritten), _delivered = [.. _delivered], _decided = [.. _decided], HighestTermLed = HighestTermLed };
+    public RaftGlobalInvariants Copy() => new(witness)
+    {
+        _leaders = new(_leaders), _appended = _appended.Copy(), _delivered = [.. _delivered], _decided = [.. _decided],
+        HighestTermLed = HighestTermLed,
+    };
 
     /// <summary>
     /// Adds the history that can still affect an invariant: each term's leader and the committed entries. Member ids are mapped through
@@ -104,13 +104,8 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
     /// <summary>Records an entry written to a replica's journal after an entry of term <paramref name="prevTerm"/>.</summary>
     public void Appended(long index, ulong term, ulong prevTerm, EntryKind kind, uint checksum)
     {
-        var entry = new Written(term, prevTerm, kind, checksum);
-        while (_appended.Count <= index) _appended.Add(default);
-        var other = _appended[(int)index];
-        if (other.Term == 0) _appended[(int)index] = other = entry;
-        else if (other.Term != term && _overwritten.TryGetValue((index, term), out var again)) other = again;
-        else if (other.Term != term) _overwritten.Add((index, term), other = entry);
-        Invariant.That(other == entry, "LogMatching", $"two entries ({index}, {term})"); // P §5.3; by induction on the previous entry
+        bool matches = _appended.Add(index, term, prevTerm, kind, checksum);
+        Invariant.That(matches, "LogMatching", $"two entries ({index}, {term})"); // P §5.3; by induction on the previous entry
     }
 
     /// <summary>Checks that a replica's active configuration is the last one in its log (P §6; raft.md, bug 46).</summary>
@@ -118,7 +113,8 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
     {
         for (long i = Math.Max(s.Latest.Index, s.Log.BeginIndex) + 1; i <= s.Log.Last; i++)
             if (s.Log.TryTermOf(i, out ulong term))
-                Invariant.That(EntryAt(i, term).Kind != EntryKind.Configuration, "ConfigIsLog", $"{s.Self} is ruled by the configuration at {s.Latest.Index}, its log holds one at {i}");
+                Invariant.That(_appended.At(i, term).Kind != EntryKind.Configuration, "ConfigIsLog",
+                    $"{s.Self} is ruled by the configuration at {s.Latest.Index}, its log holds one at {i}");
     }
 
     /// <summary>Records that a replica started from a snapshot at this index.</summary>
@@ -182,7 +178,7 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
         {
             long last = Math.Min(s.Commit, _decided.Count);
             if (run.First <= last) Invariant.That(_decided[(int)run.First - 1].Term == run.Term, "StateMachineSafety", $"{s.Self} holds ({run.First}, {run.Term}) as committed, decided was term {_decided[(int)run.First - 1].Term}");
-            var entry = EntryAt(run.First, run.Term);
+            var entry = _appended.At(run.First, run.Term);
             Invariant.That(entry.Term == run.Term && entry.PrevTerm == before, "LogMatching", $"{s.Self} holds ({run.First}, {run.Term}) behind term {before}, it was appended behind {entry.PrevTerm}");
             before = run.Term;
         }
@@ -204,12 +200,6 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
             same |= mine == others;
             at = Math.Max(Math.Max(a.Log.FirstOfTermAt(at), b.Log.FirstOfTermAt(at)), from + 1) - 1;
         }
-    }
-
-    private Written EntryAt(long index, ulong term)
-    {
-        var entry = index < _appended.Count ? _appended[(int)index] : default;
-        return entry.Term == term ? entry : _overwritten.GetValueOrDefault((index, term));
     }
 
     /// <summary>Checks that everything an outgoing message claims would survive a crash.</summary>

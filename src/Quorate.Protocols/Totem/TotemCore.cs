@@ -25,8 +25,6 @@ internal sealed partial class TotemCore : IProtocolCore
         _shadow = other._shadow.Copy();
     }
 
-    public TotemOptions Options => _options;
-
     /// <summary>The state, for invariants, tests and the simulator. Callers must not modify it.</summary>
     public TotemState State => S;
     public TotemRing Ring { get; }
@@ -187,7 +185,7 @@ internal sealed partial class TotemCore : IProtocolCore
                 _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
                 if (S.Source == m.From) FetchFrom(m.From);
                 break;
-            case LogSpace m: S.LogSpaceLow = m.Low; break;
+            case LogSpace: break; // the host refuses new writes
             case Answered: break; // applies only to leaders; session heartbeats replace it here (sessions.md §8)
             case AcceptLoss m: OnAcceptLoss(m); break;
             case Retire:

@@ -93,7 +93,6 @@ internal sealed class TotemState
     public LogClaim ChangeAt;
     public long AcceptedLoss;
     public Ticket AcceptedTicket;
-    public bool LogSpaceLow;
     public bool Retiring;
 
     /// <summary>The end of the permission to serve, in monotonic time, so that a process pause counts in full.</summary>

@@ -99,9 +99,7 @@ internal sealed class LeaderElection : IElection
             if (_electorate.IsQuorum(new VotesFor(_heard, vote.Leader))) return Decide(vote);
             if (vote.Outranks(best)) best = vote;
         }
-#if MUTANTS
-        if (Mutants.On(Mutant.ElectionVoteKept) && best.Leader.IsNone) best = _vote;
-#endif
+        Mutants.Swap(Mutant.ElectionVoteKept, ref best, best.Leader.IsNone ? _vote : best);
         // If no candidate replied, revert to the initial vote. Otherwise voters could keep voting for a dead member (ZOOKEEPER-569).
         _vote = best.Leader.IsNone ? _own : best;
         _deadline = now + _options.PauseMicros;
