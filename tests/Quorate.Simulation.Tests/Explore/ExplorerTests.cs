@@ -54,13 +54,22 @@ public class ExplorerTests
         { "primary-backup, reads", new() { Protocol = "primary-backup", Led = true, Members = 2, Proposals = 0, Timeouts = 1, Reads = 1 } },
     };
 
+    /// <summary>The worlds that every tier searches completely. The others are searched breadth first up to the tier's limit.</summary>
+    private static readonly string[] s_exhausted =
+    [
+        "snapshots and crashes", "registers", "registers in a changing group", "ZAB, snapshots", "ZAB, reset links", "two-phase commit",
+        "primary-backup, reads", "primary-backup, a crash", "primary-backup, two primaries",
+    ];
+
     [Theory]
     [MemberData(nameof(Worlds))]
     public void No_promise_breaks_within_the_bounds(string what, ExploreBounds bounds)
     {
-        var found = new Explorer(bounds with { States = Amounts.Full ? 1_500_000 : 75_000 }).Run();
+        int limit = Amounts.Full ? 1_500_000 : 75_000;
+        var found = new Explorer(bounds with { States = limit }).Run();
         Assert.True(found.Detail is null, $"{what}: {found.Detail}\n{string.Join('\n', found.Trace)}");
-        Assert.True(found.Whole || found.Reached.States >= 75_000, what);
+        if (s_exhausted.Contains(what)) Assert.True(found.Whole, $"{what}: the search no longer ends within {limit} states");
+        else Assert.True(found.Reached.States >= (found.Whole ? 75_000 : limit), $"{what}: only {found.Reached.States} states");
     }
 
     /// <summary>Any timer may ring here, so silence is no death: what three-phase commit relies on (atomic-commit.md §4.4).</summary>
