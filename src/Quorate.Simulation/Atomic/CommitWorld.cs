@@ -62,7 +62,7 @@ internal sealed class CommitWorld : IThreePhaseWitness
         Schedule.RunUntil(_options.FaultMicros);
         Heal();
         EndAll("after healing");
-        Schedule.RunUntil(Schedule.NowMicros + 1_000_000); // whoever pauses wakes, and late messages come
+        Schedule.RunUntil(Schedule.NowMicros + 1_000_000); // paused nodes resume, and late messages arrive
         EndAll("after late messages");
         MustCommit();
         AwaitQuiescence();

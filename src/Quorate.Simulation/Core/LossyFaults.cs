@@ -22,8 +22,8 @@ internal abstract class LossyFaults<TNode>(
     {
         network.Heal();
         network.Loss = network.Double = 0;
-        network.LateMicros = Math.Min(network.LateMicros, 20_000); // slow links are no reason to stand still
-        // Whoever runs hears of everybody else who does; who starts now is told of at its start.
+        network.LateMicros = Math.Min(network.LateMicros, 20_000); // slow links must not prevent progress
+        // Running nodes learn of each other here. A node that starts now is announced at its start.
         foreach (var node in Machines)
             if (node.Alive) node.NotifyLinks(Machines);
     }

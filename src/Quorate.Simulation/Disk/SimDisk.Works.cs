@@ -126,7 +126,7 @@ internal sealed partial class SimDisk
             while (q.Works.Count > 0 && _budget > 0 && !stopped)
             {
                 var work = q.Works.Dequeue().Work;
-                work.RunAndCatch(this); // nobody will take a failure
+                work.RunAndCatch(this); // no caller is left to receive a failure
             }
         }
         catch (SimCrash)
