@@ -11,9 +11,7 @@ public sealed class QuorateCacheOptions
     /// <summary>Gets or sets the partition group of the map, which must exist. The default is "default".</summary>
     public string Group { get; set; } = "default";
 
-    /// <summary>
-    /// Gets or sets the time after which a call fails. Once no member has served for that long, calls fail at once. The default is one
-    /// second.
-    /// </summary>
+    /// <summary>Gets or sets how long a cache call waits for the cluster before it fails. The default is one second.</summary>
+    /// <remarks>Once the cluster has been unavailable for this long, further calls fail immediately until it is available again.</remarks>
     public TimeSpan Timeout { get; set; } = BlockingMap.DefaultTimeout;
 }

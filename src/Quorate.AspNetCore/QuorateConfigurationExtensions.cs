@@ -6,12 +6,10 @@ namespace Microsoft.Extensions.Configuration;
 /// <summary>Provides extension methods that add a Quorate map as a configuration source.</summary>
 public static class QuorateConfigurationExtensions
 {
-    /// <summary>
-    /// Adds the entries of a map as settings, and reloads them when they change. The source connects to <c>ConnectionStrings:quorate</c>,
-    /// which an earlier source must provide.
-    /// </summary>
+    /// <summary>Adds the entries of a map as settings, and reloads them when they change.</summary>
     /// <remarks>
-    /// An entry is either one setting, such as <c>Billing:Rate</c> with a string, or a section, such as <c>Billing</c> with a JSON object.
+    /// This source connects to <c>ConnectionStrings:quorate</c>, so add it after the source that provides that connection string. An entry
+    /// is either one setting, such as <c>Billing:Rate</c> with a string, or a section, such as <c>Billing</c> with a JSON object.
     /// </remarks>
     /// <param name="configuration">The configuration.</param>
     /// <param name="map">The name of the map in the default group.</param>

@@ -11,10 +11,13 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class QuorateDataProtectionBuilderExtensions
 {
     /// <summary>
-    /// Stores the key ring in a map, so that all instances can read each other's cookies and other protected data. It requires
-    /// <c>AddQuorateClient</c>, and the same <c>SetApplicationName</c> in all instances.
+    /// Stores the Data Protection key ring in a map, so that all application instances can read each other's cookies and other protected
+    /// data.
     /// </summary>
-    /// <remarks>The keys are stored unencrypted unless you also call one of the <c>ProtectKeysWith</c> methods.</remarks>
+    /// <remarks>
+    /// You must also call <c>AddQuorateClient</c>, and pass the same name to <c>SetApplicationName</c> in all instances. The keys are
+    /// stored unencrypted unless you also call one of the <c>ProtectKeysWith</c> methods.
+    /// </remarks>
     /// <param name="builder">The Data Protection builder.</param>
     /// <param name="map">The name of the map in the default group.</param>
     public static IDataProtectionBuilder PersistKeysToQuorate(this IDataProtectionBuilder builder, string map = "data-protection")

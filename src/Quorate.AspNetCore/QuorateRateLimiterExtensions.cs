@@ -9,11 +9,11 @@ public static class QuorateRateLimiterExtensions
 {
     private const string Map = "rate-limiters";
 
-    /// <summary>
-    /// Creates a limiter over a token bucket that all instances share, for the rate limiting middleware or Polly. During an outage,
-    /// <c>AcquireAsync</c> throws <see cref="QuorateUnavailableException"/>.
-    /// </summary>
-    /// <remarks>The machines' clocks should agree to within a fraction of the replenishment period.</remarks>
+    /// <summary>Creates a rate limiter whose token bucket is shared by all instances of the application.</summary>
+    /// <remarks>
+    /// Use the limiter with the rate limiting middleware or Polly. During an outage, <c>AcquireAsync</c> throws
+    /// <see cref="QuorateUnavailableException"/>. The machines' clocks should agree to within a fraction of the replenishment period.
+    /// </remarks>
     /// <param name="group">The client or group that stores the bucket.</param>
     /// <param name="name">The name of the bucket.</param>
     /// <param name="options">
@@ -22,7 +22,7 @@ public static class QuorateRateLimiterExtensions
     public static RateLimiter GetRateLimiter(this QuorateGroup group, string name, TokenBucketRateLimiterOptions options) =>
         group.GetRateLimiter(name, options, RateLimiterOutage.Throw);
 
-    /// <summary>Creates a limiter over a shared token bucket, with the specified behavior during an outage.</summary>
+    /// <summary>Creates a rate limiter that has a shared token bucket and the specified behavior during an outage.</summary>
     /// <param name="group">The client or group that stores the bucket.</param>
     /// <param name="name">The name of the bucket.</param>
     /// <param name="options">
@@ -53,7 +53,8 @@ public static class QuorateRateLimiterExtensions
     }
 }
 
-/// <summary>Specifies what a rate limiter does after a call has waited for one second, and then for as long as no member serves.</summary>
+/// <summary>Specifies what a rate limiter does while the cluster is unavailable.</summary>
+/// <remarks>The behavior begins when a call has waited one second for the cluster, and ends when the cluster is available again.</remarks>
 public enum RateLimiterOutage
 {
     /// <summary>AcquireAsync throws <see cref="QuorateUnavailableException"/>, and AttemptAcquire fails.</summary>

@@ -9,9 +9,9 @@ namespace Quorate;
 /// </summary>
 /// <remarks>
 /// <para>
-/// By default, a call with a cancellation token waits through an outage until the token is canceled, and a call without one fails after the
-/// session timeout. <see cref="QuorateClientOptions.OperationTimeout"/> limits both. The client retries unanswered writes, and each write
-/// takes effect at most once. Any call that contacts the cluster can throw the following exceptions.
+/// By default, a call with a cancellation token waits through an outage until the token is canceled. A call without a token fails after the
+/// session timeout. <see cref="QuorateClientOptions.OperationTimeout"/> limits both kinds of call. The client retries unanswered writes,
+/// and each write takes effect at most once. Any call that contacts the cluster can throw the following exceptions.
 /// </para>
 /// <para>
 /// <see cref="QuorateUnavailableException"/>: no member answered in time, or the members are out of disk space or memory. The call had no
@@ -90,10 +90,11 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
     [Experimental("QUORATE001")]
     public virtual QuorateGossip GetGossip(string name) => throw new NotSupportedException();
 
-    /// <summary>
-    /// Determines whether a transaction committed. If the transaction is still in progress, this call aborts it: the outcome is
-    /// <see cref="TransactionOutcome.Never"/>, and its work runs again.
-    /// </summary>
+    /// <summary>Determines whether a transaction committed. If the transaction is still in progress, this call aborts it.</summary>
+    /// <remarks>
+    /// An aborted transaction has the outcome <see cref="TransactionOutcome.Never"/>. The client that started it then runs its callback
+    /// again with a new id.
+    /// </remarks>
     /// <param name="transactionId">
     /// An id from <see cref="QuorateTransaction.GetIdAsync"/> or <see cref="QuorateOutcomeUnknownException.TransactionId"/>.
     /// </param>
@@ -152,8 +153,8 @@ public abstract class QuorateGroup
     /// <summary>Gets a distributed semaphore that admits a limited number of holders.</summary>
     /// <param name="name">The name of the semaphore.</param>
     /// <param name="permits">
-    /// The maximum number of holders. The value of the most recent acquire request applies to all clients, so a rolling deployment can
-    /// change it. Lowering it does not revoke permits that are held.
+    /// The maximum number of holders. If clients pass different values, the semaphore uses the value of the client that most recently
+    /// requested a permit. A rolling deployment can therefore change the limit. Lowering the limit does not revoke permits that are held.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="permits"/> is not positive.</exception>
     public virtual QuorateSemaphore GetSemaphore(string name, int permits) => throw new NotSupportedException();
@@ -161,7 +162,7 @@ public abstract class QuorateGroup
     /// <summary>Gets an election that chooses one leader among its candidates.</summary>
     /// <param name="name">The name of the election.</param>
     /// <param name="candidate">
-    /// The name that other clients see for this candidate, such as its address; at most 1,024 bytes. The default is
+    /// The name that other clients see for this candidate, such as its address. It can have at most 1,024 bytes. The default is
     /// <see cref="QuorateClientOptions.ClientName"/>.
     /// </param>
     public virtual QuorateElection GetElection(string name, string? candidate = null) => throw new NotSupportedException();
@@ -203,7 +204,10 @@ public abstract class QuorateGroup
 
     /// <summary>Gets a bounded first-in, first-out queue.</summary>
     /// <param name="name">The name of the queue.</param>
-    /// <param name="capacity">The maximum number of items. The value of the most recent enqueue request applies to all clients.</param>
+    /// <param name="capacity">
+    /// The maximum number of items. If clients pass different values, the queue uses the value of the client that most recently tried to
+    /// enqueue an item.
+    /// </param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="capacity"/> is not positive.</exception>
     [Experimental("QUORATE001")]
     public virtual QuorateQueue<T> GetQueue<T>(string name, int capacity) => throw new NotSupportedException();
@@ -211,7 +215,8 @@ public abstract class QuorateGroup
     /// <summary>Gets a barrier at which a number of participants wait for each other.</summary>
     /// <param name="name">The name of the barrier.</param>
     /// <param name="participants">
-    /// The number of participants, from 1 to 1,000. The value of the most recent arrival applies to all clients.
+    /// The number of participants, from 1 to 1,000. If clients pass different values, the barrier uses the value of the client that most
+    /// recently called <c>SignalAndWaitAsync</c>.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="participants"/> is not positive.</exception>
     [Experimental("QUORATE001")]
@@ -220,7 +225,8 @@ public abstract class QuorateGroup
     /// <summary>Gets a countdown that releases its waiters when it reaches zero.</summary>
     /// <param name="name">The name of the countdown.</param>
     /// <param name="initialCount">
-    /// The starting count. The value of the client that signals first applies until the countdown is reset.
+    /// The starting count. If clients pass different values, the countdown uses the value of the first client that calls
+    /// <c>SignalAsync</c>. To change the count after that, call <c>ResetAsync</c>.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="initialCount"/> is negative.</exception>
     [Experimental("QUORATE001")]
@@ -241,8 +247,8 @@ public abstract class QuorateGroup
 
     /// <summary>Gets a topic with the specified delivery guarantees.</summary>
     /// <param name="name">
-    /// The name of the topic. A quick topic is the topic of <see cref="QuorateClient.Messages"/> with this name, or with the name
-    /// <c>GROUP/NAME</c> outside the default group.
+    /// The name of the topic. A quick topic is also available under this name through <see cref="QuorateClient.Messages"/>. For a group
+    /// other than the default group, its name there is <c>GROUP/NAME</c>.
     /// </param>
     /// <param name="kind">The delivery guarantees.</param>
     [Experimental("QUORATE001")]
@@ -265,11 +271,12 @@ public abstract class QuorateGroup
     public virtual QuorateCustom GetCustom(string kind, string name) => throw new NotSupportedException();
 
     /// <summary>
-    /// Runs an optimistic transaction. Its writes commit atomically if nothing that it read has changed; otherwise the work runs again.
+    /// Runs a callback as an optimistic transaction, and commits its writes atomically. If any data that the callback read has changed
+    /// before the commit, the callback runs again.
     /// </summary>
     /// <remarks>
     /// A transaction is cheapest within one partition. Names with the same prefix before a colon, such as <c>shop:orders</c> and
-    /// <c>shop:mail</c>, always share a partition. If the work throws, nothing is written.
+    /// <c>shop:mail</c>, always share a partition. If the callback throws, nothing is written.
     /// </remarks>
     /// <param name="work">
     /// The function that reads and writes through the transaction. It may run several times, so it should have no other side effects.
@@ -280,14 +287,16 @@ public abstract class QuorateGroup
     /// The commit was not answered, so the transaction took effect completely or not at all. See
     /// <see cref="QuorateClient.GetOutcomeAsync"/>.
     /// </exception>
-    /// <exception cref="QuorateLostException">The fence of a view that the work used is no longer held. Nothing was written.</exception>
+    /// <exception cref="QuorateLostException">
+    /// The fence of a view that the callback used is no longer held. Nothing was written.
+    /// </exception>
     [Experimental("QUORATE001")]
     public virtual Task<T> TransactAsync<T>(
         Func<QuorateTransaction, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
     /// <summary>
-    /// Runs an optimistic transaction whose work has no result. See <see cref="TransactAsync{T}"/> for guarantees and exceptions.
+    /// Runs an optimistic transaction that returns no result. See <see cref="TransactAsync{T}"/> for guarantees and exceptions.
     /// </summary>
     /// <param name="work">
     /// The function that reads and writes through the transaction. It may run several times, so it should have no other side effects.

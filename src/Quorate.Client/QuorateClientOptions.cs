@@ -7,10 +7,11 @@ namespace Quorate;
 /// <summary>Configures a <see cref="QuorateClient"/>. The client copies the options when it is created.</summary>
 public sealed class QuorateClientOptions
 {
-    /// <summary>
-    /// Gets or sets the comma-separated addresses of one or more members, optionally followed by options that override these properties:
-    /// <c>10.0.0.1:2181,10.0.0.2:2181;sessionTimeout=10s</c>. The client discovers the other members.
-    /// </summary>
+    /// <summary>Gets or sets the connection string, such as <c>10.0.0.1:2181,10.0.0.2:2181;sessionTimeout=10s</c>.</summary>
+    /// <remarks>
+    /// List the addresses of one or more members, separated by commas. The client discovers the other members. Options that follow the
+    /// addresses override the properties of this object.
+    /// </remarks>
     public string ConnectionString { get; set; } = "";
 
     /// <summary>
@@ -29,11 +30,13 @@ public sealed class QuorateClientOptions
     public TimeSpan SessionTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Gets or sets the time after which a read or write fails, whether or not it has a cancellation token. With the default,
-    /// <see langword="null"/>, a call with a token waits for the cluster until the token is canceled, and a call without one fails when
-    /// no member has answered for <see cref="SessionTimeout"/>. Calls that wait for other clients, such as AcquireAsync, TakeAsync and
-    /// watches, are not limited by it.
+    /// Gets or sets the maximum duration of a read or write. The default is <see langword="null"/>, which sets no such limit.
     /// </summary>
+    /// <remarks>
+    /// The timeout applies whether or not a call has a cancellation token. It does not apply to calls that wait for other clients, such as
+    /// <c>AcquireAsync</c>, <c>TakeAsync</c> and watches. If this property is <see langword="null"/>, a call with a token waits for the
+    /// cluster until the token is canceled. A call without a token fails when no member has responded for <see cref="SessionTimeout"/>.
+    /// </remarks>
     public TimeSpan? OperationTimeout { get; set; }
 
     /// <summary>
@@ -42,9 +45,11 @@ public sealed class QuorateClientOptions
     /// </summary>
     public ReadConsistency Reads { get; set; } = ReadConsistency.Linearizable;
 
-    /// <summary>
-    /// Gets or sets the user to authenticate as. If it is empty, the client is the user that its certificate names, or is anonymous.
-    /// </summary>
+    /// <summary>Gets or sets the user name for authentication.</summary>
+    /// <remarks>
+    /// If the name is empty, the client's certificate identifies the user. A client with neither a user name nor a certificate is
+    /// anonymous.
+    /// </remarks>
     public string User { get; set; } = "";
 
     /// <summary>Gets or sets the password of <see cref="User"/>.</summary>
@@ -68,13 +73,17 @@ public sealed class QuorateClientOptions
     /// </summary>
     public QuorateSerializer? Serializer { get; set; }
 
-    /// <summary>
-    /// Gets or sets whether the default serializer stores values that cannot be read back completely, such as an object of a derived type
-    /// as its base type. By default they are refused with a <see cref="NotSupportedException"/>.
-    /// </summary>
+    /// <summary>Gets or sets a value indicating whether the default serializer accepts values that would lose data when stored.</summary>
+    /// <remarks>
+    /// For example, an object of a derived type loses data if it is stored as its base type. By default, writing such a value throws
+    /// <see cref="NotSupportedException"/>.
+    /// </remarks>
     public bool AllowLossyValues { get; set; }
 
-    /// <summary>Gets or sets where the client logs. Without one, it writes errors to standard error and drops other events.</summary>
+    /// <summary>Gets or sets the logger factory that the client uses.</summary>
+    /// <remarks>
+    /// If this property is <see langword="null"/>, the client writes errors to standard error and discards other log events.
+    /// </remarks>
     public ILoggerFactory? LoggerFactory { get; set; }
 
     /// <summary>Gets or sets a wrapper around the client's network, with which tests cut links.</summary>

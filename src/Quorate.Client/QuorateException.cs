@@ -2,10 +2,11 @@ using System.Text.Json;
 
 namespace Quorate;
 
-/// <summary>
-/// The exception that is thrown when a Quorate operation fails. Invalid requests throw <see cref="ArgumentException"/> or
-/// <see cref="InvalidOperationException"/> instead, and only the caller's own token causes an <see cref="OperationCanceledException"/>.
-/// </summary>
+/// <summary>The exception that is thrown when a Quorate operation fails.</summary>
+/// <remarks>
+/// An invalid request throws <see cref="ArgumentException"/> or <see cref="InvalidOperationException"/> instead. A call throws
+/// <see cref="OperationCanceledException"/> only if the caller's token is canceled.
+/// </remarks>
 /// <param name="message">The error message.</param>
 /// <param name="inner">The exception that caused this one, if any.</param>
 public class QuorateException(string message, Exception? inner = null) : Exception(message, inner)
@@ -19,9 +20,8 @@ public class QuorateException(string message, Exception? inner = null) : Excepti
 /// <param name="inner">The exception that caused this one, if any.</param>
 public sealed class QuorateConfigurationException(string message, Exception? inner = null) : QuorateException(message, inner);
 
-/// <summary>
-/// The exception that is thrown when authentication fails or the user lacks a permission, which the message names. The call had no effect.
-/// </summary>
+/// <summary>The exception that is thrown when authentication fails or the user lacks a permission. The call had no effect.</summary>
+/// <remarks>If a permission is missing, the message names it.</remarks>
 /// <param name="message">The error message.</param>
 /// <param name="inner">The exception that caused this one, if any.</param>
 public sealed class QuorateNotAllowedException(string message, Exception? inner = null) : QuorateException(message, inner);
@@ -49,10 +49,8 @@ public sealed class QuorateUnavailableException(string message, Exception? inner
 /// <param name="inner">The exception that caused this one, if any.</param>
 public sealed class QuorateOutcomeUnknownException(string message, Exception? inner = null) : QuorateException(message, inner)
 {
-    /// <summary>
-    /// Gets the id to pass to <see cref="QuorateClient.GetOutcomeAsync"/>, or <see langword="null"/> if the call was not a transaction that
-    /// has an id.
-    /// </summary>
+    /// <summary>Gets the id of the transaction, which you can pass to <see cref="QuorateClient.GetOutcomeAsync"/>.</summary>
+    /// <remarks>The value is <see langword="null"/> if the call was not a transaction, or if the transaction has no id.</remarks>
     public string? TransactionId { get; init; }
 }
 
@@ -61,20 +59,18 @@ public sealed class QuorateOutcomeUnknownException(string message, Exception? in
 /// <param name="inner">The exception that caused this one, if any.</param>
 public sealed class QuorateLostException(string message, Exception? inner = null) : QuorateException(message, inner);
 
-/// <summary>
-/// The exception that is thrown when a call depends on data of a cluster that was wiped, recovered or restored since. The call had no
-/// effect. Read the data again, because versions and positions of the earlier cluster mean nothing in the new one.
-/// </summary>
+/// <summary>The exception that is thrown when a call depends on data from before the cluster was wiped, recovered or restored.</summary>
+/// <remarks>
+/// The call had no effect. Versions and log positions from the old cluster are not valid in the new cluster, so read the data again.
+/// </remarks>
 public sealed class QuorateClusterReplacedException(string message, Exception? inner = null) : QuorateException(message, inner)
 {
     internal static QuorateClusterReplacedException Of(object subject) =>
         new($"Cannot continue with {subject}: the cluster was wiped, recovered or restored since this call began. Read its data again.");
 }
 
-/// <summary>
-/// The exception that is thrown when a stored value cannot be deserialized as the requested type. The value stays stored. The inner
-/// exception is that of the serializer.
-/// </summary>
+/// <summary>The exception that is thrown when a stored value cannot be deserialized as the requested type.</summary>
+/// <remarks>The stored value is not changed. The inner exception is the exception that the serializer threw.</remarks>
 public sealed class QuorateUnreadableException(string message, Exception? inner = null) : JsonException(message, inner)
 {
     /// <summary>Gets the name of the primitive that holds the value.</summary>

@@ -2,9 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
-/// <summary>
-/// Represents an instance of a custom primitive: a function that the members register as a <c>CustomPrimitive</c> from the Quorate package.
-/// </summary>
+/// <summary>Represents an instance of a custom primitive, which is an application-defined function that runs on the members.</summary>
+/// <remarks>The members register the function as a <c>CustomPrimitive</c>, a class in the Quorate package.</remarks>
 [Experimental("QUORATE001")]
 public abstract class QuorateCustom
 {

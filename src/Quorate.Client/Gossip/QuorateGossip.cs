@@ -3,13 +3,11 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
-/// <summary>
-/// Provides the eventually consistent data of a gossip group. A single member answers each call from its own copy, even without a quorum,
-/// and the members converge in the background.
-/// </summary>
+/// <summary>Provides the eventually consistent data of a gossip group, which stays available without a quorum.</summary>
 /// <remarks>
-/// Reads may be stale, and concurrent writes are all accepted, so this data cannot provide mutual exclusion. It is kept only in the
-/// members' memory, and is lost if they all stop.
+/// The connected member answers each call from its own copy, and the members synchronize their copies in the background. Reads may be
+/// stale, and concurrent writes are all accepted, so this data cannot provide mutual exclusion. It is kept only in the members' memory, and
+/// is lost if they all stop.
 /// </remarks>
 [Experimental("QUORATE001")]
 public abstract class QuorateGossip
@@ -35,23 +33,20 @@ public abstract class QuorateGossip
     /// <param name="name">The name of the register.</param>
     public virtual GossipRegister<T> GetRegister<T>(string name) => throw new NotSupportedException();
 
-    /// <summary>Gets a Boolean flag for which enabling wins over concurrent disabling.</summary>
+    /// <summary>Gets a Boolean flag. If clients enable and disable the flag concurrently, it ends up enabled.</summary>
     /// <param name="name">The name of the flag.</param>
     public virtual GossipFlag GetFlag(string name) => throw new NotSupportedException();
 }
 
-/// <summary>
-/// Represents an entry of a gossip map or register as one member has it. Pass it to a write to replace exactly these values.
-/// </summary>
+/// <summary>Represents the values that a read returned for an entry of a gossip map or for a register.</summary>
+/// <remarks>To replace exactly these values, pass this object as the <c>over</c> argument of a write.</remarks>
 [Experimental("QUORATE001")]
 public sealed class Seen<T>
 {
     internal Seen(IReadOnlyList<T> values, byte[] dots) => (Values, Dots) = (values, dots);
 
-    /// <summary>
-    /// Gets the entry's values. There is more than one only after concurrent writes. They are sorted newest first, by clocks that may
-    /// disagree.
-    /// </summary>
+    /// <summary>Gets the entry's values, newest first. An entry has several values only after concurrent writes.</summary>
+    /// <remarks>The order is based on timestamps from clocks that may disagree.</remarks>
     public IReadOnlyList<T> Values { get; }
 
     /// <summary>Gets the value with the latest timestamp (last writer wins).</summary>
@@ -67,11 +62,11 @@ public abstract class GossipMap<TKey, TValue> where TKey : notnull
     /// <summary>Gets an entry from the connected member. The result may be stale.</summary>
     /// <param name="key">The key of the entry.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <returns>The entry's values, or <see langword="null"/> if that member does not have the key.</returns>
+    /// <returns>The entry's values, or <see langword="null"/> if the connected member does not have the key.</returns>
     /// <remarks>To mock or override this method, use <see cref="SeeAsync"/>, which it calls.</remarks>
     public Task<Seen<TValue>?> GetAsync(TKey key, CancellationToken cancellationToken = default) => SeeAsync(key, cancellationToken);
 
-    /// <summary>Implements <see cref="GetAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    /// <summary>Gets an entry from the connected member. Call <see cref="GetAsync"/> instead, and override this method in a mock.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task<Seen<TValue>?> SeeAsync(TKey key, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
@@ -82,7 +77,7 @@ public abstract class GossipMap<TKey, TValue> where TKey : notnull
     public IAsyncEnumerable<KeyValuePair<TKey, Seen<TValue>>> ReadAllAsync(CancellationToken cancellationToken = default) =>
         SeeAllAsync(cancellationToken);
 
-    /// <summary>Implements <see cref="ReadAllAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    /// <summary>Reads all entries in key order. Call <see cref="ReadAllAsync"/> instead, and override this method in a mock.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual IAsyncEnumerable<KeyValuePair<TKey, Seen<TValue>>> SeeAllAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
@@ -111,8 +106,8 @@ public abstract class GossipMap<TKey, TValue> where TKey : notnull
     /// <summary>Removes an entry. Values that other clients write concurrently are kept.</summary>
     /// <param name="key">The key of the entry.</param>
     /// <param name="over">
-    /// The result of an earlier read, whose values this call replaces. If it is <see langword="null"/>, the call replaces all values that
-    /// the answering member has.
+    /// The result of an earlier read, whose values this call removes. If it is <see langword="null"/>, the call removes all values that the
+    /// answering member has.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task RemoveAsync(TKey key, Seen<TValue>? over = null, CancellationToken cancellationToken = default) =>
@@ -120,9 +115,9 @@ public abstract class GossipMap<TKey, TValue> where TKey : notnull
 
     /// <summary>Reads an entry and, if it has concurrent values, replaces them with one merged value.</summary>
     /// <param name="key">The key of the entry.</param>
-    /// <param name="merge">The function that combines the values. It is not called if there is only one.</param>
+    /// <param name="merge">The function that combines the values. It is not called if the entry has only one value.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <returns>The merged or only value, or the default value if the key does not exist.</returns>
+    /// <returns>The entry's value after any merge, or the type's default value if the key does not exist.</returns>
     public virtual Task<TValue?> MergeAsync(
         TKey key, Func<IReadOnlyList<TValue>, TValue> merge, CancellationToken cancellationToken = default) =>
             throw new NotSupportedException();
@@ -137,7 +132,7 @@ public abstract class GossipSet<T> where T : notnull
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task AddAsync(T item, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Removes an item from the set. It stays if another client adds it concurrently.</summary>
+    /// <summary>Removes an item from the set. The item stays in the set if another client adds it concurrently.</summary>
     /// <param name="item">The item.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task RemoveAsync(T item, CancellationToken cancellationToken = default) => throw new NotSupportedException();
@@ -148,7 +143,7 @@ public abstract class GossipSet<T> where T : notnull
     /// <remarks>To mock or override this method, use <see cref="SeesAsync"/>, which it calls.</remarks>
     public Task<bool> ContainsAsync(T item, CancellationToken cancellationToken = default) => SeesAsync(item, cancellationToken);
 
-    /// <summary>Implements <see cref="ContainsAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    /// <summary>Checks whether the set has an item. Call <see cref="ContainsAsync"/> instead, and override this method in a mock.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task<bool> SeesAsync(T item, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
@@ -157,7 +152,7 @@ public abstract class GossipSet<T> where T : notnull
     /// <remarks>To mock or override this method, use <see cref="SeeAllAsync"/>, which it calls.</remarks>
     public IAsyncEnumerable<T> ReadAllAsync(CancellationToken cancellationToken = default) => SeeAllAsync(cancellationToken);
 
-    /// <summary>Implements <see cref="ReadAllAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    /// <summary>Reads all items. Call <see cref="ReadAllAsync"/> instead, and override this method in a mock.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual IAsyncEnumerable<T> SeeAllAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
@@ -177,11 +172,13 @@ public abstract class GossipSet<T> where T : notnull
 [Experimental("QUORATE001")]
 public abstract class GossipCounter
 {
-    /// <summary>Adds to the counter. Concurrent additions all count, and none counts twice.</summary>
+    /// <summary>
+    /// Adds to the counter. Every addition is counted at most once, and concurrent additions do not overwrite each other.
+    /// </summary>
     /// <param name="amount">The amount to add, which may be negative.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The new sum at the connected member.</returns>
-    /// <exception cref="QuorateOutcomeUnknownException">The answer was lost, so the addition counted once or not at all.</exception>
+    /// <exception cref="QuorateOutcomeUnknownException">No response arrived. The addition was applied once or not at all.</exception>
     /// <exception cref="InvalidOperationException">The sum would not fit in 64 bits.</exception>
     public virtual Task<long> AddAsync(long amount, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
@@ -190,7 +187,7 @@ public abstract class GossipCounter
     /// <remarks>To mock or override this method, use <see cref="SeeAsync"/>, which it calls.</remarks>
     public Task<long> GetAsync(CancellationToken cancellationToken = default) => SeeAsync(cancellationToken);
 
-    /// <summary>Implements <see cref="GetAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    /// <summary>Gets the sum from the connected member. Call <see cref="GetAsync"/> instead, and override this method in a mock.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task<long> SeeAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
@@ -208,11 +205,11 @@ public abstract class GossipRegister<T>
 {
     /// <summary>Gets the register from the connected member. The result may be stale.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <returns>The register's values, or <see langword="null"/> if that member has none.</returns>
+    /// <returns>The register's values, or <see langword="null"/> if the connected member has no value for it.</returns>
     /// <remarks>To mock or override this method, use <see cref="SeeAsync"/>, which it calls.</remarks>
     public Task<Seen<T>?> GetAsync(CancellationToken cancellationToken = default) => SeeAsync(cancellationToken);
 
-    /// <summary>Implements <see cref="GetAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    /// <summary>Gets the register's values. Call <see cref="GetAsync"/> instead, and override this method in a mock.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task<Seen<T>?> SeeAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
@@ -236,7 +233,10 @@ public abstract class GossipRegister<T>
         throw new NotSupportedException();
 }
 
-/// <summary>Represents an eventually consistent Boolean flag that is initially disabled. Enabling wins over concurrent disabling.</summary>
+/// <summary>
+/// Represents an eventually consistent Boolean flag that is initially disabled. If clients enable and disable the flag concurrently, it
+/// ends up enabled.
+/// </summary>
 [Experimental("QUORATE001")]
 public abstract class GossipFlag
 {
@@ -245,7 +245,7 @@ public abstract class GossipFlag
     /// <remarks>To mock or override this method, use <see cref="RaiseAsync"/>, which it calls.</remarks>
     public Task EnableAsync(CancellationToken cancellationToken = default) => RaiseAsync(cancellationToken);
 
-    /// <summary>Implements <see cref="EnableAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    /// <summary>Enables the flag. Call <see cref="EnableAsync"/> instead, and override this method in a mock.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task RaiseAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
@@ -254,7 +254,7 @@ public abstract class GossipFlag
     /// <remarks>To mock or override this method, use <see cref="LowerAsync"/>, which it calls.</remarks>
     public Task DisableAsync(CancellationToken cancellationToken = default) => LowerAsync(cancellationToken);
 
-    /// <summary>Implements <see cref="DisableAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    /// <summary>Disables the flag. Call <see cref="DisableAsync"/> instead, and override this method in a mock.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task LowerAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
@@ -263,7 +263,7 @@ public abstract class GossipFlag
     /// <remarks>To mock or override this method, use <see cref="SeeAsync"/>, which it calls.</remarks>
     public Task<bool> GetAsync(CancellationToken cancellationToken = default) => SeeAsync(cancellationToken);
 
-    /// <summary>Implements <see cref="GetAsync"/>, which is the preferred name. Override this method in a subclass or mock.</summary>
+    /// <summary>Checks whether the flag is enabled. Call <see cref="GetAsync"/> instead, and override this method in a mock.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task<bool> SeeAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 

@@ -9,22 +9,20 @@ namespace Quorate;
 [Experimental("QUORATE001")]
 public abstract class QuorateGroups
 {
-    /// <summary>Creates a group with the default options, and waits until it serves requests.</summary>
+    /// <summary>Creates a group with the default options, and waits until the group is ready.</summary>
     /// <param name="name">The name of the group.</param>
     /// <param name="cancellationToken">A token that stops the wait. The cluster continues to create the group unless you delete it.</param>
     /// <exception cref="InvalidOperationException">The cluster rejected the name.</exception>
     public virtual Task CreateAsync(string name, CancellationToken cancellationToken = default) =>
         CreateAsync(name, new QuorateGroupOptions(), cancellationToken);
 
-    /// <summary>
-    /// Creates a group, and waits until it serves requests. If a group with this name is being deleted, the call first waits until the name
-    /// is free.
-    /// </summary>
+    /// <summary>Creates a group, and waits until the group is ready.</summary>
+    /// <remarks>If a group with this name is being deleted, the call first waits until the name is free.</remarks>
     /// <param name="name">The name of the group.</param>
     /// <param name="options">The group's partitions, replicas, protocol and storage.</param>
     /// <param name="cancellationToken">A token that stops the wait. The cluster continues to create the group unless you delete it.</param>
     /// <exception cref="InvalidOperationException">The cluster rejected the name or the options.</exception>
-    /// <exception cref="QuorateUnavailableException">The group was not ready in time. A call with a token waits longer.</exception>
+    /// <exception cref="QuorateUnavailableException">The group was not ready in time. Pass a cancellation token to wait longer.</exception>
     public virtual Task CreateAsync(string name, QuorateGroupOptions options, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
@@ -39,11 +37,13 @@ public abstract class QuorateGroups
     /// <returns><see langword="true"/> if the group was deleted, or <see langword="false"/> if it does not exist.</returns>
     public virtual Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Deletes a group and all of its data, optionally even if a partition has permanently lost its majority.</summary>
+    /// <summary>
+    /// Deletes a group and all of its data. You can force the deletion if a partition has permanently lost most of its replicas.
+    /// </summary>
     /// <param name="name">The name of the group.</param>
     /// <param name="force">
-    /// Whether to free the name without that majority. If the missing members are still running, their clients and the clients of a new
-    /// group with this name may hold the same lock.
+    /// Whether to free the group's name even though a majority of a partition's members cannot confirm the deletion. If the missing members
+    /// are still running, their clients and the clients of a new group with this name may hold the same lock.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns><see langword="true"/> if the group was deleted, or <see langword="false"/> if it does not exist.</returns>
@@ -51,25 +51,34 @@ public abstract class QuorateGroups
     public virtual Task<bool> DeleteAsync(string name, bool force, CancellationToken cancellationToken = default) =>
         force ? throw new NotSupportedException() : DeleteAsync(name, cancellationToken);
 
-    /// <summary>Changes the number of replicas of every partition of a group. The partitions keep serving meanwhile.</summary>
-    /// <param name="name">The group.</param>
-    /// <param name="replicas">The new number, or 0 for the default: three, or as many as the cluster has members.</param>
-    /// <param name="cancellationToken">Stops the waiting. The cluster continues with the change.</param>
-    /// <returns>A task that completes when every partition has that many replicas, or for 0, when the change is accepted.</returns>
-    /// <exception cref="QuorateUnavailableException">The change is not finished in time. A call with a token waits longer.</exception>
+    /// <summary>Changes the number of replicas of every partition of a group. The group stays available during the change.</summary>
+    /// <param name="name">The name of the group.</param>
+    /// <param name="replicas">
+    /// The new number of replicas, or 0 for the default. The default is three, or all members while the cluster has fewer than three.
+    /// </param>
+    /// <param name="cancellationToken">A token that stops the wait. The cluster continues with the change.</param>
+    /// <returns>
+    /// A task that completes when every partition has the requested number of replicas. If <paramref name="replicas"/> is 0, the task
+    /// completes as soon as the cluster accepts the change.
+    /// </returns>
+    /// <exception cref="QuorateUnavailableException">
+    /// The change did not finish in time. Pass a cancellation token to wait longer.
+    /// </exception>
     public virtual Task SetReplicasAsync(string name, int replicas, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
     /// <summary>
-    /// Starts to move replicas until all members hold about the same number. Call it after adding members. It does not wait for the moves.
+    /// Starts moving replicas so that all members hold about the same number of them. Call this method after you add members.
     /// </summary>
+    /// <remarks>The method returns without waiting for the moves to finish.</remarks>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task BalanceAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>
-    /// Makes a member the primary of a <c>primary-backup</c> partition that has permanently lost all of its in-sync replicas. Writes that
-    /// the member lacks are lost, and so are all grants in the partition.
+    /// Makes a member the primary of a <c>primary-backup</c> partition that has permanently lost all of its in-sync replicas. This can lose
+    /// data.
     /// </summary>
+    /// <remarks>Any writes that the promoted member has not received are lost. All grants in the partition are also lost.</remarks>
     /// <param name="name">The name of the group.</param>
     /// <param name="partition">The partition's number, as shown in <see cref="QuorateGroupView.Trouble"/>.</param>
     /// <param name="member">The id of the member to promote.</param>
@@ -102,18 +111,18 @@ public sealed class QuorateGroupOptions
     /// <summary>Gets or sets the storage level: <c>disk</c> (the default), <c>memory</c> or <c>mapped</c>.</summary>
     /// <remarks>
     /// With <c>disk</c>, acknowledged writes are durable. With <c>memory</c>, they survive rolling restarts, but the group restarts empty
-    /// if most or all of its members restart at once. <c>mapped</c> is like <c>memory</c>, except that only restarts of whole machines
-    /// count.
+    /// if most or all of its members restart at once. <c>mapped</c> is like <c>memory</c>, except that a member keeps its data when its
+    /// process restarts, and loses it only when its machine restarts.
     /// </remarks>
     public string Storage { get; set; } = "disk";
 
-    /// <summary>
-    /// Gets or sets the labels that a member must have to hold the group, such as <c>zone=a</c>. <c>zone=a,b</c> accepts either value. If
-    /// it is empty, any member may hold the group.
-    /// </summary>
+    /// <summary>Gets or sets the labels that a member must have to hold replicas of the group, such as <c>zone=a</c>.</summary>
+    /// <remarks>
+    /// The label <c>zone=a,b</c> matches members in either zone. If this property is empty, any member may hold replicas.
+    /// </remarks>
     public string Labels { get; set; } = "";
 
-    /// <summary>Gets or sets when a <c>primary-backup</c> group acknowledges a write.</summary>
+    /// <summary>Gets or sets whether a <c>primary-backup</c> group replicates writes synchronously or asynchronously.</summary>
     public QuorateReplication Replication { get; set; }
 }
 
@@ -124,11 +133,14 @@ public sealed class QuorateGroupOptions
 [Experimental("QUORATE001")]
 public enum QuorateReplication
 {
-    /// <summary>After all in-sync replicas have the write. No data is lost as long as one of them survives.</summary>
+    /// <summary>
+    /// The primary acknowledges a write after all in-sync replicas have it. No data is lost as long as one of those replicas survives.
+    /// </summary>
     Synchronous,
 
     /// <summary>
-    /// As soon as the primary has the write. If the primary fails, recent writes may be lost, and all grants in the partition are lost.
+    /// The primary acknowledges a write without waiting for the backups. If the primary fails, recent writes may be lost, and all grants in
+    /// the partition are lost.
     /// </summary>
     Asynchronous,
 }
@@ -138,7 +150,9 @@ public enum QuorateReplication
 /// <param name="State">The group's lifecycle state.</param>
 /// <param name="Protocol">The replication protocol of its partitions.</param>
 /// <param name="Partitions">The number of partitions.</param>
-/// <param name="Replicas">The lowest current number of replicas of any partition, or 0 if that is not decided yet.</param>
+/// <param name="Replicas">
+/// The number of replicas of the partition that currently has the fewest, or 0 if the replicas are not assigned yet.
+/// </param>
 /// <param name="Members">The ids of the members that hold at least one partition.</param>
 /// <param name="Trouble">The problem that keeps the group from making progress, or an empty string.</param>
 [Experimental("QUORATE001")]
@@ -151,7 +165,7 @@ public sealed record QuorateGroupView(
     /// <summary>Gets the labels that a member must have to hold the group. See <see cref="QuorateGroupOptions.Labels"/>.</summary>
     public string Labels { get; init; } = "";
 
-    /// <summary>Gets when the group acknowledges writes, if its protocol is <c>primary-backup</c>.</summary>
+    /// <summary>Gets the replication mode, synchronous or asynchronous. It applies only to <c>primary-backup</c> groups.</summary>
     public QuorateReplication Replication { get; init; }
 }
 
@@ -159,7 +173,7 @@ public sealed record QuorateGroupView(
 [Experimental("QUORATE001")]
 public enum QuorateGroupState
 {
-    /// <summary>The group is being created: members are being chosen, and are recording their replica assignments.</summary>
+    /// <summary>The group is being created. The cluster is assigning its replicas to members.</summary>
     Making,
 
     /// <summary>The group is created and accepts requests.</summary>

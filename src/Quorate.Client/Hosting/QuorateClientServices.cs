@@ -15,10 +15,10 @@ public static class QuorateClientServiceCollectionExtensions
 {
     private const string DefaultName = "quorate";
 
-    /// <summary>
-    /// Registers a singleton <see cref="QuorateClient"/> that connects to <c>ConnectionStrings:quorate</c>. The host fails to start if the
-    /// connection string is missing or invalid, but not if the cluster is unreachable.
-    /// </summary>
+    /// <summary>Registers a singleton <see cref="QuorateClient"/> that connects to <c>ConnectionStrings:quorate</c>.</summary>
+    /// <remarks>
+    /// The host fails to start if the connection string is missing or invalid. An unreachable cluster does not prevent the start.
+    /// </remarks>
     /// <param name="services">The service collection.</param>
     /// <param name="configure">A callback that configures the client's options.</param>
     public static IServiceCollection AddQuorateClient(this IServiceCollection services, Action<QuorateClientOptions>? configure = null)
@@ -43,16 +43,14 @@ public static class QuorateClientServiceCollectionExtensions
         return services;
     }
 
-    /// <summary>
-    /// Adds a health check that fails while the client has no session: before its first connection, and when no member has answered for the
-    /// session timeout.
-    /// </summary>
+    /// <summary>Adds a health check that fails while the client has no session.</summary>
+    /// <remarks>The client has no session before its first connection, and after no member has responded for the session timeout.</remarks>
     /// <param name="builder">The health checks builder.</param>
     /// <param name="name">The name of the check. If a keyed client has this name, it is checked instead of the default client.</param>
     public static IHealthChecksBuilder AddQuorateClient(this IHealthChecksBuilder builder, string name = DefaultName) =>
         builder.AddQuorateClient(failureStatus: null, tags: null, name);
 
-    /// <summary>Adds a health check with tags that fails while the client has no session.</summary>
+    /// <summary>Adds a health check that has the specified tags and fails while the client has no session.</summary>
     /// <param name="builder">The health checks builder.</param>
     /// <param name="tags">The tags of the check.</param>
     /// <param name="name">The name of the check. If a keyed client has this name, it is checked instead of the default client.</param>
@@ -78,9 +76,10 @@ public static class QuorateClientServiceCollectionExtensions
     /// <c>AddHostedService</c>.
     /// </summary>
     /// <remarks>
-    /// Each term creates a new service in its own scope, from which it can resolve its <see cref="Leadership"/>. The leadership is released
-    /// only after <c>StopAsync</c> returns. If the service fails, the error is logged and a new term begins, on this or another instance.
-    /// If the service finishes, it keeps the leadership until the host stops.
+    /// Each time this instance is elected, a new term begins, and the service is created in a new scope. The service can resolve its
+    /// <see cref="Leadership"/> from that scope. The leadership is released only after <c>StopAsync</c> returns. If the service fails, the
+    /// error is logged and a new term begins, on this or another instance. If the service finishes, it keeps the leadership until the host
+    /// stops.
     /// </remarks>
     /// <typeparam name="TService">The hosted service, such as an ordinary <see cref="BackgroundService"/>.</typeparam>
     /// <param name="services">The service collection.</param>

@@ -2,28 +2,25 @@ using Quorate.Client;
 
 namespace Quorate;
 
-/// <summary>
-/// Represents a lock, permit, leadership or work item that this client holds. It needs no renewal: it is held until it is disposed or the
-/// client's session is lost.
-/// </summary>
+/// <summary>Represents a lock, permit, leadership or work item that this client holds. Dispose the grant to release it.</summary>
 /// <remarks>
-/// If the garbage collector finds a grant that was not disposed, the client logs a warning, cancels <see cref="Lost"/> and releases it.
+/// A grant needs no renewal. It is held until it is disposed or the client's session is lost. If the garbage collector finds a grant that
+/// was not disposed, the client logs a warning, cancels <see cref="Lost"/> and releases it.
 /// </remarks>
 public abstract class Grant : IAsyncDisposable
 {
     /// <summary>Gets the name of the primitive that issued the grant.</summary>
     public virtual string Name => throw new NotSupportedException();
 
-    /// <summary>
-    /// Gets whether the grant is still held. Once it is <see langword="false"/>, it stays <see langword="false"/>. The property reads the
-    /// clock, so it is also correct immediately after the machine resumes from sleep.
-    /// </summary>
+    /// <summary>Gets a value indicating whether the grant is still held. A grant that has ended is never held again.</summary>
+    /// <remarks>This property checks the local clock, so it is correct even immediately after the machine resumes from sleep.</remarks>
     public virtual bool IsHeld => throw new NotSupportedException();
 
-    /// <summary>
-    /// Gets a token that is canceled when the grant is lost. The client decides this by its own clock, before another client can acquire
-    /// the grant, even if the cluster is unreachable. Disposing the grant does not cancel the token.
-    /// </summary>
+    /// <summary>Gets a token that is canceled when the grant is lost. Disposing the grant does not cancel the token.</summary>
+    /// <remarks>
+    /// The client detects the loss with its local clock, even if the cluster is unreachable. It cancels the token before another client can
+    /// acquire the grant.
+    /// </remarks>
     public virtual CancellationToken Lost => throw new NotSupportedException();
 
     /// <summary>
@@ -46,15 +43,17 @@ public abstract class ExclusiveGrant : Grant
     /// <summary>Converts a grant to its fence.</summary>
     /// <param name="grant">The grant.</param>
     /// <exception cref="ArgumentNullException">
-    /// <paramref name="grant"/> is <see langword="null"/>. This keeps a failed acquisition from causing an unfenced write.
+    /// <paramref name="grant"/> is <see langword="null"/>. The exception prevents a write without a fence after a failed attempt to acquire
+    /// a lock.
     /// </exception>
     public static implicit operator Fence(ExclusiveGrant grant) => (grant ?? throw new ArgumentNullException(nameof(grant))).Fence;
 }
 
-/// <summary>
-/// Identifies one grant of a lock or election by its fencing token. To let another process write on the holder's behalf, send it both
-/// values; it can construct an equal fence from them.
-/// </summary>
+/// <summary>Identifies one grant of a lock or election by its fencing token.</summary>
+/// <remarks>
+/// To let another process write on the holder's behalf, send it the name and the token. That process can construct an equal fence from
+/// them.
+/// </remarks>
 /// <param name="Name">The kind and name of the primitive, such as <c>lock/orders</c>.</param>
 /// <param name="Token">
 /// The fencing token. It is greater than that of every earlier holder, also across restarts and restored backups. Store it as a

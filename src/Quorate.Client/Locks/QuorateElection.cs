@@ -1,22 +1,25 @@
 namespace Quorate;
 
-/// <summary>Elects one leader among the clients that campaign. Candidates are elected in the order of their requests.</summary>
+/// <summary>Elects one leader among the clients that are candidates. Candidates are elected in the order of their requests.</summary>
 public abstract partial class QuorateElection
 {
     /// <summary>Gets the name of the election.</summary>
     public virtual string Name => throw new NotSupportedException();
 
-    /// <summary>
-    /// Campaigns, and runs the work whenever this client is the leader. If the leadership is lost, the client campaigns again. If the work
-    /// throws, the client logs the exception and campaigns again after a pause.
-    /// </summary>
-    /// <param name="lead">The leader's work. Its token is canceled when the leadership is lost or the caller cancels.</param>
-    /// <param name="cancellationToken">A token that stops the work and the campaign.</param>
-    /// <returns>A task that completes when the work returns while this client still leads.</returns>
+    /// <summary>Makes this client a candidate, and runs a callback whenever the client is the leader.</summary>
+    /// <remarks>
+    /// If the leadership is lost, the client becomes a candidate again. If the callback throws, the client logs the exception and becomes a
+    /// candidate again after a delay.
+    /// </remarks>
+    /// <param name="lead">
+    /// The callback to run as the leader. Its token is canceled when the leadership is lost or the caller cancels.
+    /// </param>
+    /// <param name="cancellationToken">A token that stops the callback and withdraws the candidacy.</param>
+    /// <returns>A task that completes when the callback returns while this client is still the leader.</returns>
     public virtual Task RunAsync(Func<Leadership, CancellationToken, Task> lead, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Waits until this client is elected for one term.</summary>
+    /// <summary>Makes this client a candidate, and waits until it is elected leader.</summary>
     /// <param name="cancellationToken">A token that withdraws the candidacy.</param>
     /// <returns>The leadership. Dispose it to resign.</returns>
     public virtual Task<Leadership> CampaignAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();

@@ -1,9 +1,7 @@
 namespace Quorate;
 
-/// <summary>
-/// Represents a distributed lock that has one holder at a time. Requests are granted in order, and the lock is held until it is released or
-/// the session is lost. It is not reentrant, even within one client.
-/// </summary>
+/// <summary>Represents a distributed lock that has one holder at a time. The lock is not reentrant, even within one client.</summary>
+/// <remarks>Requests are granted in order. The lock is held until it is released or the client's session is lost.</remarks>
 public abstract class QuorateLock
 {
     /// <summary>Gets the name of the lock.</summary>
@@ -11,18 +9,19 @@ public abstract class QuorateLock
 
     /// <summary>Waits until the lock is acquired.</summary>
     /// <param name="cancellationToken">
-    /// A token that cancels the wait; a canceled call acquires nothing. With a token, the call waits through outages of any length.
+    /// A token that cancels the wait. A canceled call acquires nothing. If you pass a token, the call waits through outages of any length.
     /// </param>
     /// <returns>The grant. Dispose it to release the lock.</returns>
     /// <exception cref="QuorateUnavailableException">
-    /// The call has no token and no member answered for the session timeout, or the members are out of disk space or memory.
+    /// The members are out of disk space or memory, or no member responded within the session timeout to a call that has no cancellation
+    /// token.
     /// </exception>
     public virtual Task<ExclusiveGrant> AcquireAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>Tries to acquire the lock within a timeout.</summary>
     /// <param name="timeout">
-    /// How long to wait for other holders, or <see cref="TimeSpan.Zero"/> not to wait. It does not limit the wait for an unreachable
-    /// cluster.
+    /// How long to wait for other holders, or <see cref="TimeSpan.Zero"/> not to wait. This timeout does not limit the wait for an
+    /// unreachable cluster.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The grant, or <see langword="null"/> if another caller still holds the lock.</returns>

@@ -1,9 +1,10 @@
 namespace Quorate;
 
-/// <summary>
-/// Represents a distributed lock that admits many readers or one writer. Requests are granted in order, so readers wait behind a waiting
-/// writer. It is not reentrant, and handles outages like <see cref="QuorateLock"/>.
-/// </summary>
+/// <summary>Represents a distributed lock that admits many readers or one writer. The lock is not reentrant.</summary>
+/// <remarks>
+/// Requests are granted in order, so a new reader waits if a writer is already waiting. During an outage, calls behave like those of
+/// <see cref="QuorateLock"/>.
+/// </remarks>
 public abstract class QuorateReaderWriterLock
 {
     /// <summary>Gets the name of the lock.</summary>
@@ -34,10 +35,10 @@ public abstract class QuorateReaderWriterLock
     public virtual Task<ExclusiveGrant?> TryAcquireWriteLockAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>
-    /// Converts the write lock to a read lock, without letting another writer in. Use this method because acquiring a read lock while
-    /// holding the write lock would wait forever.
-    /// </summary>
+    /// <summary>Converts the write lock to a read lock. No other writer can acquire the lock in between.</summary>
+    /// <remarks>
+    /// Do not request a read lock while you hold the write lock, because that request waits forever. Use this method instead.
+    /// </remarks>
     /// <param name="writeLock">The write lock. It is no longer held after this call, and need not be disposed.</param>
     /// <param name="cancellationToken">
     /// A token that cancels the call. If the call is canceled or fails after it has started, neither lock is held.

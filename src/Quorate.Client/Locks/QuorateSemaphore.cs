@@ -1,9 +1,10 @@
 namespace Quorate;
 
-/// <summary>
-/// Represents a distributed semaphore. Requests are granted in order, and outages are handled as for <see cref="QuorateLock"/>. The permits
-/// of a crashed process are released when its session expires.
-/// </summary>
+/// <summary>Represents a distributed semaphore, which admits a limited number of holders at a time.</summary>
+/// <remarks>
+/// Requests are granted in order. The permits of a crashed process are released when its session expires. During an outage, calls behave
+/// like those of <see cref="QuorateLock"/>.
+/// </remarks>
 public abstract class QuorateSemaphore
 {
     /// <summary>Gets the name of the semaphore.</summary>

@@ -23,8 +23,8 @@ public abstract partial class QuorateMap<TKey, TValue>
 
     /// <summary>Returns each existing entry, and then every change in order.</summary>
     /// <remarks>
-    /// The watch resumes after an outage. If the members no longer have the changes that it missed, it reports the net differences instead,
-    /// including removals.
+    /// The watch resumes after an outage. If the members no longer have the missed changes, the watch reports only how the current entries
+    /// differ from those it last reported, including removals.
     /// </remarks>
     /// <param name="cancellationToken">A token that ends the stream.</param>
     /// <returns>An endless stream of changes.</returns>
@@ -54,7 +54,7 @@ public abstract partial class QuorateElection
 {
     /// <summary>Returns the current leader, and then each new leader.</summary>
     /// <param name="cancellationToken">A token that ends the stream.</param>
-    /// <returns>An endless stream of leaders, with <see langword="null"/> while there is none.</returns>
+    /// <returns>An endless stream of leaders, with <see langword="null"/> whenever the election has no leader.</returns>
     public virtual IAsyncEnumerable<Holder?> FollowLeaderAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 }

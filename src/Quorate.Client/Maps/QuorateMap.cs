@@ -4,9 +4,9 @@ namespace Quorate;
 
 /// <summary>Represents a replicated map whose entries are versioned and sorted by key.</summary>
 /// <remarks>
-/// Strings are sorted by code point, which is ordinal order except outside the Basic Multilingual Plane. Other keys are sorted by value.
-/// Times are read back as UTC, and a <see cref="DateTime"/> of unspecified kind is treated as UTC. A key has at most 4,096 bytes, and an
-/// entry at most 4 MB. See <see cref="QuorateClient"/> for the exceptions that any call can throw.
+/// String keys are sorted by code point. This differs from ordinal order only for characters outside the Basic Multilingual Plane. Other
+/// keys are sorted by value. Times are read back as UTC, and a <see cref="DateTime"/> of unspecified kind is treated as UTC. A key has at
+/// most 4,096 bytes, and an entry at most 4 MB. See <see cref="QuorateClient"/> for the exceptions that any call can throw.
 /// </remarks>
 /// <typeparam name="TKey">The key type.</typeparam>
 /// <typeparam name="TValue">The value type.</typeparam>
@@ -109,10 +109,8 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     public virtual Task<bool> TryRemoveAsync(TKey key, long version, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>
-    /// Adds an ephemeral entry, which is removed when this client's session ends. If the session is lost, the client adds the entry again
-    /// after it reconnects.
-    /// </summary>
+    /// <summary>Adds an ephemeral entry, which is removed when this client's session ends.</summary>
+    /// <remarks>If the session is lost, the client adds the entry again after it reconnects.</remarks>
     /// <param name="key">
     /// The key of the entry. Use a different key in each process, because a later write replaces the entry without notice.
     /// </param>
@@ -122,7 +120,7 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     public virtual Task<IAsyncDisposable> RegisterAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Gets a view of the entries from the specified key on. The view cannot read, write or remove other entries.</summary>
+    /// <summary>Gets a view of the entries at or after the specified key. The view cannot read, write or remove other entries.</summary>
     /// <param name="first">The inclusive lower bound.</param>
     public virtual QuorateMap<TKey, TValue> From(TKey first) => throw new NotSupportedException();
 
@@ -133,12 +131,12 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     /// <summary>Gets a view that lists the entries in the opposite order.</summary>
     public virtual QuorateMap<TKey, TValue> Descending() => throw new NotSupportedException();
 
-    /// <summary>
-    /// Reads all entries in key order. The result is read in pages and is not a snapshot, but an entry that exists throughout is returned
-    /// exactly once.
-    /// </summary>
+    /// <summary>Reads all entries in key order. The result is read in pages and is not a snapshot.</summary>
+    /// <remarks>An entry that exists for the whole duration of the read is returned exactly once.</remarks>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <exception cref="FormatException">A stored key has another type. This is thrown after all readable entries.</exception>
+    /// <exception cref="FormatException">
+    /// A stored key has another type. The exception is thrown after all readable entries have been returned.
+    /// </exception>
     public virtual IAsyncEnumerable<Entry<TKey, TValue>> ReadAllAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 

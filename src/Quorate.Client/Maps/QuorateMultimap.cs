@@ -2,10 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
-/// <summary>
-/// Represents a replicated map that holds a set of values under each key. A key and a value together have at most 4,096 bytes. Values are
-/// equal if their serialized bytes are equal.
-/// </summary>
+/// <summary>Represents a replicated map that holds a set of values under each key.</summary>
+/// <remarks>Two values are equal if their serialized bytes are equal. A key and a value together can have at most 4,096 bytes.</remarks>
 [Experimental("QUORATE001")]
 public abstract class QuorateMultimap<TKey, TValue> : QuorateData<QuorateMultimap<TKey, TValue>> where TKey : notnull
 {
@@ -25,7 +23,9 @@ public abstract class QuorateMultimap<TKey, TValue> : QuorateData<QuorateMultima
     public virtual Task<bool> RemoveAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Removes all values of a key. Many values are removed in several steps, which other clients can observe.</summary>
+    /// <summary>
+    /// Removes all values of a key. If the key has many values, they are removed in several steps, which other clients can observe.
+    /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns><see langword="true"/> if any value was removed; otherwise, <see langword="false"/>.</returns>

@@ -2,7 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
-/// <summary>Represents a replicated set. Items are equal if their serialized bytes are equal, and have at most 4,096 bytes.</summary>
+/// <summary>Represents a replicated set. Two items are equal if their serialized bytes are equal.</summary>
+/// <remarks>An item can have at most 4,096 bytes.</remarks>
 [Experimental("QUORATE001")]
 public abstract class QuorateSet<T> : QuorateData<QuorateSet<T>> where T : notnull
 {
@@ -23,10 +24,10 @@ public abstract class QuorateSet<T> : QuorateData<QuorateSet<T>> where T : notnu
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<bool> ContainsAsync(T item, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>
-    /// Reads all items. Strings, integers, <see cref="Guid"/>, <see cref="DateOnly"/> and <see cref="DateTimeOffset"/> items are sorted by
-    /// value. The result is read in pages and is not a snapshot.
-    /// </summary>
+    /// <summary>Reads all items. The result is read in pages and is not a snapshot.</summary>
+    /// <remarks>
+    /// Strings, integers, and <see cref="Guid"/>, <see cref="DateOnly"/> and <see cref="DateTimeOffset"/> items are sorted by value.
+    /// </remarks>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual IAsyncEnumerable<T> ReadAllAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 

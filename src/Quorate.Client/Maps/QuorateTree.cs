@@ -2,10 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
-/// <summary>
-/// Represents a replicated tree of values at paths such as <c>/eu/berlin</c>. The root is <c>/</c>. Parents need not be created: a path
-/// exists as long as it has a value or a child.
-/// </summary>
+/// <summary>Represents a replicated tree of values at paths such as <c>/eu/berlin</c>.</summary>
+/// <remarks>The root is <c>/</c>. You do not need to create parent paths. A path exists as long as it has a value or a child.</remarks>
 [Experimental("QUORATE001")]
 public abstract class QuorateTree<T> : QuorateData<QuorateTree<T>>
 {
@@ -42,7 +40,10 @@ public abstract class QuorateTree<T> : QuorateData<QuorateTree<T>>
     /// <summary>Reads the direct children of a path.</summary>
     /// <param name="path">An absolute path, such as <c>/eu/berlin</c>.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <returns>The children, keyed by their full paths. A child that only has descendants has the default value and version 0.</returns>
+    /// <returns>
+    /// The children, keyed by their full paths. A child that has descendants but no value is returned with the type's default value and
+    /// version 0.
+    /// </returns>
     public virtual IAsyncEnumerable<Entry<string, T?>> ReadChildrenAsync(string path, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 

@@ -6,7 +6,9 @@ using System.Text.Json.Serialization;
 
 namespace Quorate;
 
-/// <summary>Lists and watches the members and clients of a cluster, as the connected member knows them.</summary>
+/// <summary>
+/// Lists and watches the peers of a cluster, which are its members and clients. The connected member provides the information.
+/// </summary>
 /// <remarks>
 /// The information can be wrong for several seconds. Use it for dashboards and routing hints, and use a lock or an election where
 /// correctness matters.
@@ -58,7 +60,7 @@ public sealed record QuoratePeer(
     [JsonIgnore]
     public bool IsAlive => IsThere;
 
-    /// <summary>Gets the same value as <see cref="IsAlive"/>, which is the preferred name.</summary>
+    /// <summary>Gets the same value as <see cref="IsAlive"/>. Use that property instead.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public bool IsThere => State <= QuoratePeerState.Silent;
 
@@ -79,10 +81,13 @@ public enum QuoratePeerState
     /// <summary>The peer is responding.</summary>
     Here,
 
-    /// <summary>The peer is not responding or has lost its connection, and has a short time to come back.</summary>
+    /// <summary>
+    /// The peer is suspected to have failed, because it is not responding or has lost its connection. It is considered alive for a short
+    /// grace period.
+    /// </summary>
     Silent,
 
-    /// <summary>The peer did not come back, and is presumed dead.</summary>
+    /// <summary>The peer did not respond or reconnect within the grace period, and is presumed dead.</summary>
     Gone,
 
     /// <summary>The peer shut down gracefully.</summary>

@@ -2,10 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
-/// <summary>
-/// Sends messages between clients by topic. Messages are not stored, and are delivered at most once to clients that are connected. Use a
-/// work queue or a log for messages that must not be lost.
-/// </summary>
+/// <summary>Sends messages between connected clients by topic. Messages are not stored, and are delivered at most once.</summary>
+/// <remarks>Use a work queue or a log for messages that must not be lost.</remarks>
 [Experimental("QUORATE001")]
 public abstract class QuorateMessages
 {
@@ -21,8 +19,8 @@ public abstract class QuorateMessages
     /// <param name="topic">The name of the topic.</param>
     /// <param name="value">The message. It has at most 256 KiB when serialized.</param>
     /// <param name="to">
-    /// The <see cref="QuoratePeer.Id"/> of the receiving client, or of a member to choose among its clients, or <see langword="null"/> for
-    /// any client.
+    /// The <see cref="QuoratePeer.Id"/> of the recipient, or <see langword="null"/> for any client. If you pass a member's id, the
+    /// recipient is one of the clients that are connected to that member.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the wait. The message may still be delivered.</param>
     /// <returns>A task that completes when the message is queued for the subscriber.</returns>
@@ -34,8 +32,8 @@ public abstract class QuorateMessages
     /// <param name="topic">The name of the topic.</param>
     /// <param name="request">The request. It has at most 256 KiB when serialized.</param>
     /// <param name="to">
-    /// The <see cref="QuoratePeer.Id"/> of the receiving client, or of a member to choose among its clients, or <see langword="null"/> for
-    /// any client.
+    /// The <see cref="QuoratePeer.Id"/> of the recipient, or <see langword="null"/> for any client. If you pass a member's id, the
+    /// recipient is one of the clients that are connected to that member.
     /// </param>
     /// <param name="patience">The timeout for the reply. The default is 10 seconds.</param>
     /// <param name="cancellationToken">A token that cancels the wait. The message may still be delivered.</param>
@@ -57,10 +55,8 @@ public abstract class QuorateMessages
     public virtual Task<IAsyncEnumerable<Message<T>>> SubscribeAsync<T>(string topic, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>
-    /// Handles the requests of <see cref="AskAsync"/> one at a time until it is canceled. Call it several times to handle requests
-    /// concurrently.
-    /// </summary>
+    /// <summary>Handles the requests that clients send with <see cref="AskAsync"/>, until the token is canceled.</summary>
+    /// <remarks>Each call handles one request at a time. To handle requests concurrently, call this method several times.</remarks>
     /// <param name="topic">The name of the topic.</param>
     /// <param name="handler">The function that computes a reply. If it throws, the requester receives the exception's message.</param>
     /// <param name="cancellationToken">A token that stops the handler.</param>

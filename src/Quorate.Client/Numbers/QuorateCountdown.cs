@@ -2,9 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
-/// <summary>
-/// Represents a distributed countdown. When it reaches zero, all waiters continue, and later callers do not wait until it is reset.
-/// </summary>
+/// <summary>Represents a distributed countdown that releases all waiting callers when it reaches zero.</summary>
+/// <remarks>The count then stays at zero until it is reset. While it is zero, a wait returns immediately.</remarks>
 [Experimental("QUORATE001")]
 public abstract class QuorateCountdown : QuorateData<QuorateCountdown>
 {
@@ -15,10 +14,11 @@ public abstract class QuorateCountdown : QuorateData<QuorateCountdown>
     /// <returns>The remaining count.</returns>
     public virtual Task<long> SignalAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>
-    /// Waits until the count reaches zero, even if it is reset immediately afterward. The call does not poll, and continues if the session
-    /// is lost.
-    /// </summary>
+    /// <summary>Waits until the count reaches zero.</summary>
+    /// <remarks>
+    /// The call returns even if the countdown is reset immediately after it reaches zero. The wait does not poll, and continues if the
+    /// session is lost.
+    /// </remarks>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task WaitAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 

@@ -12,7 +12,7 @@ public abstract class QuorateBarrier
     /// <summary>Arrives at the barrier, and waits until all participants are waiting.</summary>
     /// <param name="cancellationToken">A token that cancels the wait. A canceled caller no longer counts as waiting.</param>
     /// <returns>
-    /// The phase number. It is the same for all participants that are released together, and greater than any earlier one.
+    /// The phase number. It is the same for all participants that are released together, and greater than any earlier phase number.
     /// </returns>
     /// <exception cref="QuorateLostException">The session was lost during the wait.</exception>
     public virtual Task<long> SignalAndWaitAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();

@@ -21,7 +21,8 @@ public sealed record Message<T>(T Value, long Position, DateTimeOffset Time, lon
         init => Decoded = new(value);
     }
 
-    /// <summary>Gets the sequence number, starting at 1. For a quick topic, it counts from the start of the subscription.</summary>
+    /// <summary>Gets the sequence number, starting at 1.</summary>
+    /// <remarks>For a quick topic (<see cref="TopicKind.Quick"/>), each subscription numbers its messages from 1.</remarks>
     public long Position { get; init; } = Position;
 
     /// <summary>Gets the time of the message by the cluster's clock. It is informational only.</summary>
@@ -55,7 +56,7 @@ public abstract class QuorateTopic<T> : QuorateData<QuorateTopic<T>>
     /// <summary>Subscribes to the topic. The task completes when the subscription is active.</summary>
     /// <param name="cancellationToken">A token that ends the subscription.</param>
     /// <returns>
-    /// A stream of messages that can be enumerated once. A reader that is slow or disconnected for long loses messages, and
+    /// A stream of messages that can be enumerated once. A reader that is slow or stays disconnected for a long time loses messages, and
     /// <see cref="Message{T}.Missed"/> reports how many.
     /// </returns>
     public virtual Task<IAsyncEnumerable<Message<T>>> SubscribeAsync(CancellationToken cancellationToken = default) =>
@@ -74,7 +75,7 @@ public abstract class QuorateLog<T> : QuorateData<QuorateLog<T>>
     /// <returns>The record's position.</returns>
     public virtual Task<long> AppendAsync(T value, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Reads the records from a position on, and then waits for new ones.</summary>
+    /// <summary>Reads the records starting at the specified position, and then waits for new records.</summary>
     /// <param name="from">The position of the first record to read.</param>
     /// <param name="cancellationToken">A token that ends the stream.</param>
     /// <returns>An endless stream of records. <see cref="Message{T}.Missed"/> reports records that were trimmed.</returns>
@@ -82,12 +83,13 @@ public abstract class QuorateLog<T> : QuorateData<QuorateLog<T>>
     public virtual IAsyncEnumerable<Message<T>> ReadAsync(long from, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>
-    /// Gets a counter in which a consumer group can store the last position that it processed. Update it while holding a lock for the
-    /// group.
-    /// </summary>
+    /// <summary>Gets a counter in which a consumer group can store the last position that it processed.</summary>
+    /// <remarks>Update the counter only while you hold a lock that the consumers in the group share.</remarks>
     /// <param name="readers">The name of the consumer group.</param>
-    /// <returns>The counter <c>LOG/READERS</c>, with the fence and the read consistency of this view.</returns>
+    /// <returns>
+    /// The counter named <c>LOG/READERS</c>, where LOG is the log's name and READERS is the consumer group's name. It has the same fence
+    /// and read consistency as this view.
+    /// </returns>
     public virtual QuorateCounter GetPosition(string readers) => throw new NotSupportedException();
 
     /// <summary>Removes the records before a position.</summary>

@@ -9,7 +9,7 @@ namespace Quorate;
 [Experimental("QUORATE001")]
 public abstract class QuorateQueue<T> : QuorateData<QuorateQueue<T>>
 {
-    /// <summary>Adds an item, and waits while the queue is full.</summary>
+    /// <summary>Adds an item to the queue. If the queue is full, the call waits until there is space.</summary>
     /// <param name="item">The item to add.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <exception cref="QuorateOutcomeUnknownException">
@@ -17,7 +17,7 @@ public abstract class QuorateQueue<T> : QuorateData<QuorateQueue<T>>
     /// </exception>
     public virtual Task EnqueueAsync(T item, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Removes the oldest item, and waits while the queue is empty.</summary>
+    /// <summary>Removes and returns the oldest item. If the queue is empty, the call waits for an item.</summary>
     /// <param name="cancellationToken">A token that cancels the wait. A canceled call removes nothing.</param>
     /// <returns>The item.</returns>
     /// <exception cref="QuorateUnreadableException">The item cannot be deserialized. It stays in the queue.</exception>

@@ -1,9 +1,7 @@
 namespace Quorate;
 
-/// <summary>
-/// Represents a work queue with at-least-once delivery. Each item goes to one worker at a time, and is delivered again after a failure or
-/// crash until a worker completes it.
-/// </summary>
+/// <summary>Represents a work queue that delivers each item at least once, to one worker at a time.</summary>
+/// <remarks>If a worker fails or crashes before it completes an item, the item is delivered again.</remarks>
 public abstract class QuorateWorkQueue<T> : QuorateData<QuorateWorkQueue<T>>
 {
     /// <summary>Adds an item to the queue.</summary>
@@ -18,13 +16,11 @@ public abstract class QuorateWorkQueue<T> : QuorateData<QuorateWorkQueue<T>>
     public virtual Task AddAsync(T value, TimeSpan delay, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>
-    /// Processes items until the caller cancels. An item is completed when its work returns. If the work throws, the exception is logged
-    /// and the item is retried later.
-    /// </summary>
+    /// <summary>Processes items with a callback until the caller cancels. An item is completed when the callback returns.</summary>
     /// <remarks>
-    /// Work that ends after its token was canceled is not completed, whether it returns or throws, unless it has called
-    /// <see cref="WorkItem{T}.CompleteAsync"/>. If the caller canceled it, the attempt does not count. Outages do not end this call.
+    /// If the callback throws, the exception is logged and the item is retried later. Once the callback's token is canceled, returning no
+    /// longer completes the item. Only an explicit call to <see cref="WorkItem{T}.CompleteAsync"/> does. An attempt that the caller
+    /// canceled does not count as a failure. Outages do not end this call.
     /// </remarks>
     /// <param name="parallelism">The maximum number of items to process concurrently.</param>
     /// <param name="work">The function that processes an item. Its token is canceled when the item is lost or the caller cancels.</param>
@@ -33,21 +29,21 @@ public abstract class QuorateWorkQueue<T> : QuorateData<QuorateWorkQueue<T>>
         int parallelism, Func<WorkItem<T>, CancellationToken, Task> work, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Waits for the next item. Waiting workers are served in order.</summary>
+    /// <summary>Waits for the next item and takes it. Waiting workers receive items in the order of their requests.</summary>
     /// <param name="cancellationToken">A token that cancels the wait. A canceled call takes nothing.</param>
     /// <returns>The item. Call <see cref="WorkItem{T}.CompleteAsync"/> when the work is done, and always dispose it.</returns>
     public virtual Task<WorkItem<T>> TakeAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>
-    /// Counts the items that are not completed, including those that are delayed or being processed, but not dead letters.
-    /// </summary>
+    /// <summary>Counts the items that are not yet completed.</summary>
+    /// <remarks>The count includes items that are delayed or being processed. It excludes the items in <see cref="DeadLetters"/>.</remarks>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<long> CountAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>
-    /// Gets the queue of items that have used up their attempts. They can be counted, taken and completed like other items.
-    /// <see cref="WorkItem{T}.RetryAsync"/> moves one back to the main queue and resets its attempts.
-    /// </summary>
+    /// <summary>Gets the dead-letter queue, which holds the items that have failed the maximum number of attempts.</summary>
+    /// <remarks>
+    /// You can count, take and complete dead letters like other items. <see cref="WorkItem{T}.RetryAsync"/> moves a dead letter back to the
+    /// main queue and resets its attempt count.
+    /// </remarks>
     public virtual QuorateWorkQueue<T> DeadLetters => throw new NotSupportedException();
 }
 
@@ -66,9 +62,11 @@ public abstract class WorkItem<T> : Grant
     /// <summary>Gets the number of this attempt, starting at 1.</summary>
     public virtual int Attempt => throw new NotSupportedException();
 
-    /// <summary>
-    /// Completes the item, which removes it from the queue. This also succeeds after the item was lost, unless another worker has taken it.
-    /// </summary>
+    /// <summary>Marks the item as completed and removes it from the queue.</summary>
+    /// <remarks>
+    /// If this client has lost the item, for example because its session expired, the call still succeeds as long as no other worker has
+    /// taken the item.
+    /// </remarks>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <exception cref="QuorateLostException">Another worker has taken the item, or it was removed.</exception>
     /// <exception cref="QuorateOutcomeUnknownException">
@@ -83,22 +81,19 @@ public abstract class WorkItem<T> : Grant
     public virtual Task RetryAsync(TimeSpan delay, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }
 
-/// <summary>
-/// Configures how items that are taken from a work queue are retried. <see cref="QuorateGroup.GetWorkQueue"/> copies the options.
-/// </summary>
+/// <summary>Configures how a work queue retries failed items. <see cref="QuorateGroup.GetWorkQueue"/> copies the options.</summary>
 public sealed class WorkQueueOptions
 {
     /// <summary>Gets or sets the number of failed attempts after which an item becomes a dead letter. The default is 5.</summary>
     public int MaxAttempts { get; set; } = 5;
 
-    /// <summary>
-    /// Gets or sets the delay before the second attempt. It doubles for each further attempt, up to one day. The default is 5 seconds.
-    /// </summary>
+    /// <summary>Gets or sets the delay before the second attempt. The default is 5 seconds.</summary>
+    /// <remarks>
+    /// The delay doubles for each further attempt. It never exceeds one day or the value of this property, whichever is longer.
+    /// </remarks>
     public TimeSpan RetryDelay { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>
-    /// Gets or sets how long a worker may hold an item before it loses it, or <see cref="Timeout.InfiniteTimeSpan"/> for no limit. The
-    /// default is one hour.
-    /// </summary>
+    /// <summary>Gets or sets the maximum time that a worker may hold an item. The default is one hour.</summary>
+    /// <remarks>After this time, the worker loses the item. Use <see cref="Timeout.InfiniteTimeSpan"/> for no limit.</remarks>
     public TimeSpan MaxDuration { get; set; } = TimeSpan.FromHours(1);
 }

@@ -17,10 +17,11 @@ public enum ReadConsistency
     Session,
 }
 
-/// <summary>
-/// Provides the operations that all data primitives share. A view refers to the same data with different settings, and creating one does
-/// not contact the cluster.
-/// </summary>
+/// <summary>Provides the operations that all data primitives share.</summary>
+/// <remarks>
+/// Some methods return a view, which is an object that accesses the same data with different settings. Creating a view does not contact the
+/// cluster.
+/// </remarks>
 /// <typeparam name="TSelf">The type of the primitive.</typeparam>
 public abstract class QuorateData<TSelf> where TSelf : QuorateData<TSelf>
 {
@@ -28,12 +29,13 @@ public abstract class QuorateData<TSelf> where TSelf : QuorateData<TSelf>
     public virtual string Name => throw new NotSupportedException();
 
     /// <summary>
-    /// Gets a view whose operations carry a fencing token, and throw <see cref="QuorateLostException"/> once the grant has been lost or
-    /// superseded.
+    /// Gets a view of the same data whose operations carry a fencing token. The operations throw <see cref="QuorateLostException"/> once
+    /// the grant has been lost or superseded.
     /// </summary>
     /// <remarks>
-    /// The members reject the view once a later holder has used its own fence in this data's partition, even for a read. If the fence comes
-    /// from a grant of this process, the client also rejects it as soon as that grant ends. The lock may be in any group.
+    /// The members reject the view's operations once a later holder of the lock has used its fence to read or write in the partition that
+    /// stores this data. If this process holds the grant, the client also rejects the operations as soon as the grant ends. The lock may be
+    /// in any group.
     /// </remarks>
     /// <param name="fence">The fence. An <see cref="ExclusiveGrant"/> converts to it implicitly.</param>
     /// <exception cref="InvalidOperationException">This view is already fenced by another lock.</exception>
@@ -43,10 +45,8 @@ public abstract class QuorateData<TSelf> where TSelf : QuorateData<TSelf>
     /// <param name="consistency">The read consistency.</param>
     public virtual TSelf WithReads(ReadConsistency consistency) => throw new NotSupportedException();
 
-    /// <summary>
-    /// Deletes all data of the primitive, or of the key range of this view. A large amount of data is deleted in several steps, which other
-    /// clients can observe.
-    /// </summary>
+    /// <summary>Deletes all data of the primitive. If this view is limited to a key range, only that range is deleted.</summary>
+    /// <remarks>A large amount of data is deleted in several steps, which other clients can observe.</remarks>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task DeleteAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }
@@ -57,7 +57,9 @@ public abstract class QuorateData<TSelf> where TSelf : QuorateData<TSelf>
 public record Versioned<T>(T Value, long Version)
 {
     /// <summary>Gets the value.</summary>
-    /// <exception cref="QuorateUnreadableException">A listing or watch returned the entry, and its value has another type.</exception>
+    /// <exception cref="QuorateUnreadableException">
+    /// The stored value has another type. Only listings and watches return such entries.
+    /// </exception>
     public T Value
     {
         get => Decoded.Value;
@@ -72,7 +74,9 @@ public record Versioned<T>(T Value, long Version)
     /// <summary>Gets the value, or returns <see langword="false"/> if it cannot be read as this type.</summary>
     public bool TryGetValue([MaybeNullWhen(false)] out T value) => Decoded.TryGet(out value);
 
-    /// <summary>Appends the members for <see cref="ToString"/>, without throwing for an unreadable value.</summary>
+    /// <summary>
+    /// Appends this record's properties to the output of <see cref="ToString"/>. An unreadable value causes no exception.
+    /// </summary>
     /// <param name="builder">The builder to append to.</param>
     protected virtual bool PrintMembers(StringBuilder builder)
     {

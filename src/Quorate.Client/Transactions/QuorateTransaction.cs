@@ -2,21 +2,20 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
-/// <summary>
-/// Reads and writes data in one run of <see cref="QuorateGroup.TransactAsync{T}"/>. Writes are buffered until the commit, and later reads
-/// return them with version 0.
-/// </summary>
+/// <summary>Reads and writes data in one run of the callback of <see cref="QuorateGroup.TransactAsync{T}"/>.</summary>
 /// <remarks>
-/// All primitives must come from the client that runs the transaction, but may be in any group. The fence of every view that is used is
-/// checked. The transaction cannot be used after its work has returned.
+/// Writes are buffered until the commit. A read in the same transaction returns a buffered write with version 0. All primitives must come
+/// from the client that runs the transaction, but may be in any group. The fence of every view that is used is checked. The transaction
+/// cannot be used after the callback has returned.
 /// </remarks>
 [Experimental("QUORATE001")]
 public abstract class QuorateTransaction
 {
-    /// <summary>
-    /// Gets an id for this run of the work. Store it so that any process can call <see cref="QuorateClient.GetOutcomeAsync"/> after a
-    /// failure. Each run has its own id, which costs one additional write.
-    /// </summary>
+    /// <summary>Gets the id of this transaction, which any process can pass to <see cref="QuorateClient.GetOutcomeAsync"/>.</summary>
+    /// <remarks>
+    /// Store the id if you need to find out after a failure whether the transaction committed. Each run of the callback has a different id.
+    /// Requesting an id costs one additional write.
+    /// </remarks>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<string> GetIdAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 

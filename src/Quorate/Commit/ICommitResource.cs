@@ -20,16 +20,19 @@ public interface ICommitResource
     /// </returns>
     Task<CommitVote> PrepareAsync(string transaction, CancellationToken cancellationToken);
 
-    /// <summary>
-    /// Commits a prepared transaction. If it is not prepared, it has already been committed and the call must do nothing.
-    /// </summary>
+    /// <summary>Commits a prepared transaction.</summary>
+    /// <remarks>
+    /// If the resource has no prepared transaction with this name, an earlier call has committed it, and this call must do nothing.
+    /// </remarks>
     Task CommitAsync(string transaction, CancellationToken cancellationToken);
 
     /// <summary>Rolls back the transaction, whether or not it is prepared.</summary>
     /// <returns><see langword="false"/> if there was nothing to roll back.</returns>
     Task<bool> AbortAsync(string transaction, CancellationToken cancellationToken);
 
-    /// <summary>Lists the names of all prepared transactions. Names that Quorate did not create may be included and are ignored.</summary>
+    /// <summary>
+    /// Lists the names of all prepared transactions. The list may include names that Quorate did not create, which it ignores.
+    /// </summary>
     Task<IReadOnlyCollection<string>> FindPreparedAsync(CancellationToken cancellationToken);
 }
 

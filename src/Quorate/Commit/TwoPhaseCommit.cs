@@ -11,11 +11,12 @@ using Quorate.Wire.Tls;
 namespace Quorate;
 
 /// <summary>
-/// Coordinates atomic transactions across application-defined resources: all of them commit or none does, even if processes crash.
+/// Coordinates atomic transactions across application-defined resources. A transaction commits at all of its resources or at none, even if
+/// processes crash.
 /// </summary>
 /// <remarks>
-/// While a process is down, the prepared transactions that depend on it wait for its return (docs/protocols/atomic-commit.md). This type is
-/// thread-safe.
+/// While a process is down, the prepared transactions that depend on it wait until it restarts. See docs/protocols/atomic-commit.md. This
+/// type is thread-safe.
 /// </remarks>
 [Experimental("QUORATE001")]
 public sealed class TwoPhaseCommit : IAsyncDisposable
@@ -84,10 +85,11 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
             s_certificateCheckInterval);
     }
 
-    /// <summary>
-    /// Gets a task that completes when this instance has stopped. Its result is the failure that stopped it, or <see langword="null"/>
-    /// after a requested stop. After a failure, dispose of this instance and start a new one.
-    /// </summary>
+    /// <summary>Gets a task that completes when this instance has stopped.</summary>
+    /// <remarks>
+    /// The result is the exception that stopped the instance, or <see langword="null"/> after a requested stop. After a failure, dispose of
+    /// this instance and start a new one.
+    /// </remarks>
     public Task<Exception?> Ended => _ended.Task;
 
     /// <summary>Starts the coordinator and resolves the transactions that an earlier run left open.</summary>
@@ -104,7 +106,8 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
         return commit;
     }
 
-    /// <summary>Begins a transaction. Do its work at each resource under the returned name, then call <see cref="CommitAsync"/>.</summary>
+    /// <summary>Begins a transaction and returns its name.</summary>
+    /// <remarks>Use the name to do the transaction's work at each resource, and then call <see cref="CommitAsync"/>.</remarks>
     /// <returns>The transaction's name.</returns>
     public string Begin()
     {

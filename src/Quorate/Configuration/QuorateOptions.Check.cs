@@ -17,8 +17,8 @@ public sealed partial class QuorateOptions
 
     /// <summary>Validates the options.</summary>
     /// <returns>
-    /// A one-line description of the first error, with the setting, its value and the allowed values; or <see langword="null"/> if the
-    /// options are valid.
+    /// A one-line description of the first error, or <see langword="null"/> if the options are valid. The description names the setting,
+    /// its value and the allowed values.
     /// </returns>
     public string? Check() =>
         CheckAddresses() ?? CheckTls() ?? CheckProtocol() ?? CheckLabels() ?? CheckGroups() ?? CheckClients() ?? CheckSizes() ?? CheckLog();

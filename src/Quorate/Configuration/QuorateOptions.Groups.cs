@@ -13,10 +13,11 @@ public sealed partial class QuorateOptions
     private static readonly string[] s_groupOptions = ["partitions", "replicas", "protocol", "storage", "label"];
     private string _groups = "", _labels = "";
 
-    /// <summary>
-    /// Gets or sets this member's labels, such as <c>zone=a,rack=r3</c>. Replicas of partition groups are spread across zones first, then
-    /// racks, then hosts. A group can also require any label.
-    /// </summary>
+    /// <summary>Gets or sets this member's labels, such as <c>zone=a,rack=r3</c>.</summary>
+    /// <remarks>
+    /// The cluster spreads the replicas of a partition across zones first, then racks, then hosts. A group can also be restricted to the
+    /// members that have certain labels.
+    /// </remarks>
     public string Labels
     {
         get => _labels;

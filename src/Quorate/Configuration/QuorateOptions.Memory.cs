@@ -4,16 +4,17 @@ namespace Quorate;
 
 public sealed partial class QuorateOptions
 {
-    /// <summary>
-    /// Gets or sets the bytes of memory that this member may use for data. Above it, writes that add data are refused. The default, 0,
-    /// means about 40% of the heap that the process may use. Set it explicitly if the application needs much memory itself.
-    /// </summary>
+    /// <summary>Gets or sets the maximum memory that this member may use for data, in bytes.</summary>
+    /// <remarks>
+    /// Above this limit, writes that add data are refused. The default, 0, means about 40% of the process's heap limit. Set an explicit
+    /// value if the application itself needs a lot of memory.
+    /// </remarks>
     public long MemoryBudget { get; set; }
 
-    /// <summary>
-    /// Gets or sets the bytes of memory for watches, subscriptions, HTTP streams and the buffers of this member's clients. The default, 0,
-    /// means 25% of the heap that the process may use.
-    /// </summary>
+    /// <summary>Gets or sets the maximum memory that this member may use for its clients, in bytes.</summary>
+    /// <remarks>
+    /// The limit covers watches, subscriptions, HTTP streams and client buffers. The default, 0, means 25% of the process's heap limit.
+    /// </remarks>
     public long ClientMemoryBudget { get; set; }
 
     /// <summary>Returns the budgets for a process whose heap may grow to the specified size.</summary>

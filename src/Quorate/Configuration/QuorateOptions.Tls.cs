@@ -10,13 +10,15 @@ public sealed partial class QuorateOptions
     private static readonly string[] s_tlsClients = ["none", "want", "need"];
     private string _tlsClients = "";
 
-    /// <summary>
-    /// Gets or sets the listen address for ZooKeeper and .NET clients that use TLS: HOST:PORT, or a port on the host of
-    /// <see cref="ZooKeeper"/>. If it is empty, there is no TLS port.
-    /// </summary>
+    /// <summary>Gets or sets the address on which this member accepts TLS connections from ZooKeeper and .NET clients.</summary>
+    /// <remarks>
+    /// Specify HOST:PORT, or only a port to use the same host as <see cref="ZooKeeper"/>. If the value is empty, the member has no TLS
+    /// port.
+    /// </remarks>
     public string SecureClientPort { get; set; } = "";
 
-    /// <summary>Gets or sets the path of this member's certificate: PEM, followed by any intermediate certificates, or PKCS#12.</summary>
+    /// <summary>Gets or sets the path of this member's certificate file, in PEM or PKCS#12 format.</summary>
+    /// <remarks>In a PEM file, put any intermediate certificates after the member's certificate.</remarks>
     public string TlsCertificate { get; set; } = "";
 
     /// <summary>
@@ -46,9 +48,13 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>
-    /// Gets or sets whether members use mutual TLS with each other: <c>false</c> (the default), <c>true</c> to trust
-    /// <see cref="TlsAuthority"/>, or the path of a separate CA file, so that a client certificate is not accepted as a member's.
+    /// Gets or sets whether members use mutual TLS with each other. The value is <c>false</c> (the default), <c>true</c>, or the path of a
+    /// CA file.
     /// </summary>
+    /// <remarks>
+    /// With <c>true</c>, members trust the CAs in <see cref="TlsAuthority"/>. With a path, they trust only the CAs in that file. Use a
+    /// separate CA for members to prevent a client from using its certificate to connect as a member.
+    /// </remarks>
     public string TlsMembers { get; set; } = "false";
 
     /// <summary>The TLS files for connections between members, or null if those are not encrypted.</summary>
@@ -60,10 +66,11 @@ public sealed partial class QuorateOptions
     /// <summary>Whether clients connect to a port of their own. Members of caspaxos and of a ring alone serve only HTTP.</summary>
     internal bool HasClientPort => Protocol != RegisterMember.Protocol && !IsRingAlone;
 
-    /// <summary>
-    /// Gets or sets the path of the users file (see <c>quorate user add</c>), which controls access to typed primitives and must be the
-    /// same at every member. If it is empty, every client has all permissions.
-    /// </summary>
+    /// <summary>Gets or sets the path of the users file, which controls access to primitives such as locks and maps.</summary>
+    /// <remarks>
+    /// Create the file with <c>quorate user add</c>, and use the same content at every member. If the path is empty, every client has all
+    /// permissions.
+    /// </remarks>
     public string Users { get; set; } = "";
 
     /// <summary>

@@ -46,10 +46,11 @@ public sealed partial class QuorateOptions
     /// </remarks>
     public string Http { get; set; } = "";
 
-    /// <summary>
-    /// Gets or sets who may make changes over HTTP. <c>operator</c> (the default) requires the content of operator.key from the data
-    /// directory, or authorization by the application. <c>anyone</c> allows every caller that can reach the port.
-    /// </summary>
+    /// <summary>Gets or sets which callers may make changes over HTTP: <c>operator</c> (the default) or <c>anyone</c>.</summary>
+    /// <remarks>
+    /// With <c>operator</c>, a caller must send the key from the file operator.key in the data directory, or be authorized by the
+    /// application. With <c>anyone</c>, every caller that can reach the port may make changes.
+    /// </remarks>
     public string HttpChanges
     {
         get => _httpChanges;
@@ -61,7 +62,7 @@ public sealed partial class QuorateOptions
     /// directory is initialized.
     /// </summary>
     /// <remarks>
-    /// All protocols serve the same clients, except <c>caspaxos</c>, which serves registers over HTTP. See docs/protocols/compare.md.
+    /// Clients work with every protocol except <c>caspaxos</c>, which offers only registers over HTTP. See docs/protocols/compare.md.
     /// </remarks>
     public string Protocol
     {
@@ -75,10 +76,11 @@ public sealed partial class QuorateOptions
     /// </summary>
     public string Keys { get; set; } = "";
 
-    /// <summary>
-    /// Gets or sets the quorum rule, which is fixed when the cluster is created: <c>majority</c> (the default), <c>weights:1=2,2=1,3=1</c>,
-    /// <c>zones:1=a,2=a,3=b</c>, or <c>flexible:4/3</c> (the sizes of the election and write quorums).
-    /// </summary>
+    /// <summary>Gets or sets the rule that defines a quorum. The default is <c>majority</c>.</summary>
+    /// <remarks>
+    /// The other rules have the forms <c>weights:1=2,2=1,3=1</c>, <c>zones:1=a,2=a,3=b</c> and <c>flexible:4/3</c>. The numbers after
+    /// <c>flexible</c> are the sizes of the election quorum and the write quorum. The rule cannot be changed after the cluster is created.
+    /// </remarks>
     public string Quorums
     {
         get => _quorums;
@@ -96,34 +98,33 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>
-    /// Gets or sets the milliseconds without contact after which the leader is replaced (raft, multi-paxos and zab). All members must use
-    /// the same value.
+    /// Gets or sets how long members wait without contact with the leader before they elect a new leader, in milliseconds.
     /// </summary>
     /// <remarks>
-    /// It must be several times the round-trip time, so members in different regions need more than the default. The leader sends six
-    /// heartbeats per timeout.
+    /// The setting applies to raft, multi-paxos and zab. All members must use the same value. It must be several times the round-trip time,
+    /// so members in different regions need more than the default. The leader sends six heartbeats per timeout.
     /// </remarks>
     public int ElectionTimeoutMs { get; set; } = (int)(Limits.ElectionTimeoutMicros / Instant.MicrosPerMilli);
 
     /// <summary>
-    /// Gets or sets the milliseconds that ZAB waits for a better candidate after a quorum agrees on one. The default is 2.
+    /// Gets or sets how long a ZAB election waits for a better candidate after a quorum has agreed, in milliseconds. The default is 2.
     /// </summary>
     public int ElectionWaitMs { get; set; } = 2;
 
-    /// <summary>
-    /// Gets or sets the Totem mode: <c>log</c> (the default) replicates a durable log with the znode tree, <c>agreed</c> only delivers
-    /// messages in a total order, and <c>safe</c> also waits until every member has a message.
-    /// </summary>
-    /// <remarks>Without a log, <see cref="Storage"/> must be <c>memory</c>. See docs/protocols/totem.md.</remarks>
+    /// <summary>Gets or sets the mode of the Totem protocol: <c>log</c> (the default), <c>agreed</c> or <c>safe</c>.</summary>
+    /// <remarks>
+    /// The mode <c>log</c> replicates a durable log and the znode tree. The mode <c>agreed</c> has no log, and only delivers messages in a
+    /// total order. The mode <c>safe</c> is like <c>agreed</c>, but delivers a message only after every member has received it. Without a
+    /// log, <see cref="Storage"/> must be <c>memory</c>. See docs/protocols/totem.md.
+    /// </remarks>
     public string Totem
     {
         get => _totem;
         set => _totem = SettingValues.MatchChoice(value, s_totems);
     }
 
-    /// <summary>
-    /// Gets a value indicating whether <see cref="Totem"/> selects a ring without a log, which delivers messages and has no client port.
-    /// </summary>
+    /// <summary>Gets a value indicating whether <see cref="Totem"/> selects a mode without a log.</summary>
+    /// <remarks>In such a mode, the member only delivers messages and has no client port.</remarks>
     public bool IsRingAlone => Totem != "log";
 
     /// <summary>
@@ -137,9 +138,12 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>
-    /// Gets or sets a value indicating whether a new cluster may bootstrap with only a majority of its members (storage.md §6.2). If the
-    /// remaining members ever bootstrap separately, there are two clusters. It has no effect on an existing cluster.
+    /// Gets or sets a value indicating whether a new cluster may start for the first time with only a majority of its members.
     /// </summary>
+    /// <remarks>
+    /// Use this setting with care. If the remaining members later form a cluster by themselves, you have two separate clusters. The setting
+    /// has no effect on an existing cluster.
+    /// </remarks>
     public bool FormWithQuorum { get; set; }
 
     /// <summary>Gets or sets the length of a tick in milliseconds, the base unit of session timeouts. The default is 2000.</summary>
@@ -154,20 +158,18 @@ public sealed partial class QuorateOptions
     /// <summary>Gets or sets the maximum number of connections per client IP address. Zero (the default) or less means no limit.</summary>
     public int MaxClientCnxns { get; set; }
 
-    /// <summary>
-    /// Gets or sets the enabled four-letter words, separated by commas, or <c>*</c> for all. By default all are enabled, except wchc, wchp,
-    /// crst and srst if other machines can reach the client port.
-    /// </summary>
+    /// <summary>Gets or sets the enabled ZooKeeper four-letter commands, as a comma-separated list or <c>*</c> for all.</summary>
+    /// <remarks>
+    /// By default, all commands are enabled. If other machines can reach the client port, the default excludes wchc, wchp, crst and srst.
+    /// </remarks>
     public string FourLetterWords
     {
         get => _fourLetterWords;
         set => _fourLetterWords = string.Join(',', SettingValues.SplitList(value));
     }
 
-    /// <summary>
-    /// Gets or sets the maximum request size in bytes, up to 4186112. The default is 1048575, as in ZooKeeper. Clients need the same value
-    /// to read larger nodes.
-    /// </summary>
+    /// <summary>Gets or sets the maximum request size in bytes, up to 4186112. The default is 1048575, as in ZooKeeper.</summary>
+    /// <remarks>If you raise the limit, also raise it in the ZooKeeper clients that read the larger nodes.</remarks>
     public int JuteMaxBuffer { get; set; } = Limits.MaxRequestBytes;
 
     /// <summary>
@@ -186,10 +188,8 @@ public sealed partial class QuorateOptions
     /// <summary>Gets or sets the maximum number of container and TTL nodes deleted per minute. The default is 10000.</summary>
     public int ContainerMaxPerMinute { get; set; } = 10_000;
 
-    /// <summary>
-    /// Gets or sets the milliseconds after its last change until a container that never had a child is deleted. The default, 0, means
-    /// never.
-    /// </summary>
+    /// <summary>Gets or sets how long a container node that has never had a child is kept after its last change, in milliseconds.</summary>
+    /// <remarks>The default, 0, means that such a node is never deleted automatically.</remarks>
     public long ContainerMaxNeverUsedIntervalMs { get; set; }
 
     /// <summary>
@@ -197,9 +197,8 @@ public sealed partial class QuorateOptions
     /// </summary>
     public bool EnforceQuota { get; set; }
 
-    /// <summary>
-    /// Gets or sets the size of each log segment file in bytes. It must hold four entries of the maximum size and a checkpoint record.
-    /// </summary>
+    /// <summary>Gets or sets the size of each log segment file, in bytes.</summary>
+    /// <remarks>A segment must be large enough for four log entries of the maximum size and a checkpoint record.</remarks>
     public int SegmentBytes { get; set; } = Limits.SegmentBytes;
 
     /// <summary>Gets or sets the number of bytes written to the log before a snapshot is taken.</summary>
@@ -241,7 +240,8 @@ public sealed partial class QuorateOptions
 
     /// <summary>Parses <see cref="Members"/>. Call <see cref="Check"/> first.</summary>
     /// <returns>
-    /// The members in ID order; this member alone, without an address, if none are listed; or an empty list if the setting is invalid.
+    /// The members in ID order. If the setting is empty, the list contains only this member, without an address. If the setting is invalid,
+    /// the list is empty.
     /// </returns>
     public IReadOnlyList<(byte Id, string Address)> ParseMembers() => TryParseMembers(Members, out var members) is null ? members : [];
 

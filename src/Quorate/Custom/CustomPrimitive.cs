@@ -2,13 +2,12 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
-/// <summary>
-/// The base class for application-defined primitives. Register one at embedded members with <c>services.AddQuoratePrimitive(kind, ...)</c>.
-/// </summary>
+/// <summary>Provides the base class for application-defined primitives.</summary>
 /// <typeparam name="TRequest">The request type.</typeparam>
 /// <typeparam name="TAnswer">The response type.</typeparam>
 /// <remarks>
-/// The code runs only at the leader, and only its writes are replicated, so a new version can be rolled out one member at a time.
+/// Register the primitive at each embedded member with <c>services.AddQuoratePrimitive(kind, ...)</c>. The code runs only at the leader,
+/// and only its writes are replicated, so a new version can be rolled out one member at a time.
 /// </remarks>
 [Experimental("QUORATE001")]
 public abstract class CustomPrimitive<TRequest, TAnswer>
@@ -21,10 +20,8 @@ public abstract class CustomPrimitive<TRequest, TAnswer>
     public abstract TAnswer Answer(TRequest request, CustomRows rows);
 }
 
-/// <summary>
-/// Provides access to the rows of a custom primitive, ordered by key. Values are stored as JSON, except byte arrays, which are stored as
-/// is.
-/// </summary>
+/// <summary>Provides access to the rows of a custom primitive. Rows are key-value pairs that are ordered by key.</summary>
+/// <remarks>A byte array is stored as is. Other values are stored as JSON.</remarks>
 [Experimental("QUORATE001")]
 public abstract class CustomRows
 {

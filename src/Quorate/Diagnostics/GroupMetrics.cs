@@ -3,7 +3,7 @@ using Quorate.Hosting;
 
 namespace Quorate.Shell;
 
-/// <summary>Formats the metrics of register groups and rings for Prometheus, from the snapshot that the event loop publishes.</summary>
+/// <summary>Formats the metrics of a <see cref="RegisterGroup"/> or a <see cref="RingGroup"/> for Prometheus.</summary>
 public static class GroupMetrics
 {
     private static readonly MetricDefinition<RegisterMetrics>[] s_registers =

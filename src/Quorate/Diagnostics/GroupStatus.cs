@@ -1,6 +1,6 @@
 namespace Quorate;
 
-/// <summary>The status of a partition group at one member: its replicated definition and this member's replicas.</summary>
+/// <summary>Describes a partition group and the replicas of it that the reporting member holds.</summary>
 public sealed record GroupStatus
 {
     /// <summary>Gets the name of the group.</summary>
@@ -27,6 +27,7 @@ public sealed record GroupStatus
     /// <summary>Gets the number of partitions with a replica that is moving to another member.</summary>
     public int Moving { get; init; }
 
-    /// <summary>Gets what is wrong with the group at any member, such as a missing leader, voter or copy, or an empty string.</summary>
+    /// <summary>Gets a description of the group's problem, or an empty string if it has none.</summary>
+    /// <remarks>The problem can be at any member. For example, a partition may lack a leader, a voter or a copy of its data.</remarks>
     public string Trouble { get; init; } = "";
 }

@@ -6,12 +6,14 @@ using Quorate.Runtime.Recorder.Doors;
 
 namespace Quorate.Shell;
 
-/// <summary>Replays a flight recording of a <see cref="QuorateMember"/>, with its I/O interfaces replaced by the recorded inputs.</summary>
+/// <summary>Replays a flight recording, which contains the recorded inputs of a <see cref="QuorateMember"/>.</summary>
 public static class MemberReplay
 {
     /// <summary>Replays the recording in a directory.</summary>
     /// <param name="directory">The directory of the recording.</param>
-    /// <param name="keyFile">The path of its key, or an empty string for the path that the recording names.</param>
+    /// <param name="keyFile">
+    /// The path of the key that decrypts the recording, or an empty string to use the path that is stored in the recording.
+    /// </param>
     /// <param name="trace">An optional callback that receives one line per event.</param>
     /// <param name="note">An optional callback that receives the level and text of each replayed log message.</param>
     /// <returns>The outcome of the replay.</returns>

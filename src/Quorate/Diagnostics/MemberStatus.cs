@@ -28,42 +28,38 @@ public sealed record MemberStatus
     /// <summary>Gets a one-sentence summary of the cluster's health, as this member sees it.</summary>
     public string Summary => ClusterSummary.Of(this).Text;
 
-    /// <summary>
-    /// Gets the severity of <see cref="Summary"/>: <c>ok</c>, <c>warning</c>, or <c>error</c> if this member serves no clients.
-    /// </summary>
+    /// <summary>Gets the severity of <see cref="Summary"/>: <c>ok</c>, <c>warning</c> or <c>error</c>.</summary>
+    /// <remarks>The severity is <c>error</c> if this member cannot serve clients.</remarks>
     public string Level => ClusterSummary.Of(this).Level;
 
     /// <summary>Gets the time of the snapshot by the member's clock, such as 2026-12-03T18:15:37Z.</summary>
     public string Time { get; init; } = "";
 
-    /// <summary>
-    /// Gets the number of voters needed for a quorum. It is <see langword="null"/> for weighted and zone quorums, and for release 0.1.0.
-    /// </summary>
+    /// <summary>Gets the number of voters that a quorum needs.</summary>
+    /// <remarks>The value is <see langword="null"/> for weighted and zone quorums, and if the member runs release 0.1.0.</remarks>
     public int? VotersNeeded { get; init; }
 
-    /// <summary>
-    /// Gets how many more voters can fail, in any combination, without losing the quorum. It is -1 if there is no quorum, and
-    /// <see langword="null"/> for release 0.1.0.
-    /// </summary>
+    /// <summary>Gets the number of additional voters that can fail, in any combination, without the cluster losing its quorum.</summary>
+    /// <remarks>The value is -1 if there is no quorum, and <see langword="null"/> if the member runs release 0.1.0.</remarks>
     public int? MayFail { get; init; }
 
     /// <summary>
-    /// Gets how many members may fail now, whichever they are, while every partition of every group keeps serving. Unlike
-    /// <see cref="MayFail"/>, it counts only replicas that have their data. It is -1 if something does not serve, and
-    /// <see langword="null"/> for older releases, register groups and rings.
+    /// Gets the number of additional members that can fail, in any combination, without any partition becoming unavailable.
     /// </summary>
+    /// <remarks>
+    /// Unlike <see cref="MayFail"/>, this value counts only replicas that have their data. It is -1 if a partition or this member is
+    /// already unavailable. It is <see langword="null"/> for older releases, register groups and rings.
+    /// </remarks>
     public int? ClusterMayFail { get; init; }
 
-    /// <summary>
-    /// Gets a value indicating whether every group keeps serving and keeps its data if this member stops now. It is
-    /// <see langword="null"/> for older releases, register groups and rings.
-    /// </summary>
+    /// <summary>Gets a value indicating whether this member can stop now without any group becoming unavailable or losing data.</summary>
+    /// <remarks>The value is <see langword="null"/> for older releases, register groups and rings.</remarks>
     public bool? SafeToStop { get; init; }
 
     /// <summary>Gets the reason why <see cref="SafeToStop"/> is false, or an empty string.</summary>
     public string WhyNotSafeToStop { get => _whyNotSafeToStop ?? ""; init => _whyNotSafeToStop = value; }
 
-    /// <summary>Gets what this member still needs after its start before it is ready, or an empty string once it has caught up.</summary>
+    /// <summary>Gets a description of what this member is waiting for before it is ready, or an empty string if it has caught up.</summary>
     public string WaitingFor { get => _waitingFor ?? ""; init => _waitingFor = value; }
 
     private readonly IReadOnlyList<string>? _memoryWarnings; // null in the status of an earlier release
@@ -71,12 +67,12 @@ public sealed record MemberStatus
     /// <summary>Gets one sentence for each reachable member whose memory budget is nearly or completely used up.</summary>
     public IReadOnlyList<string> MemoryWarnings { get => _memoryWarnings ?? []; init => _memoryWarnings = value; }
 
-    /// <summary>Gets the members that came back without their data and have not regained their vote in the cluster.</summary>
+    /// <summary>Gets the IDs of the members that restarted without their data and cannot vote yet.</summary>
     public IReadOnlyList<int> WithoutVote { get => _withoutVote ?? []; init => _withoutVote = value; }
 
     /// <summary>
     /// Gets the member's role: <c>forming</c>, <c>standalone</c>, <c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>learner</c> or
-    /// <c>removed</c>. In leaderless protocols it is <c>peer</c>, or <c>aside</c> while the member is excluded from its group.
+    /// <c>removed</c>. In leaderless protocols, the role is <c>peer</c>, or <c>aside</c> while the member is excluded from its group.
     /// </summary>
     public required string Role { get; init; }
 
@@ -116,7 +112,7 @@ public sealed record MemberStatus
     /// <summary>Gets the durability level: <c>disk</c>, <c>mapped</c> or <c>memory</c>.</summary>
     public required string Storage { get; init; }
 
-    /// <summary>Gets a value indicating whether this member's disk is full (storage.md §3).</summary>
+    /// <summary>Gets a value indicating whether this member's disk is full.</summary>
     public required bool LowSpace { get; init; }
 
     /// <summary>
@@ -125,16 +121,16 @@ public sealed record MemberStatus
     /// </summary>
     public bool WritesRefused { get; init; }
 
-    /// <summary>
-    /// Gets the number of damaged log entries that are not yet repaired. While there are any, the member does not become a candidate or
-    /// vote for a shorter log (storage.md §2.4).
-    /// </summary>
+    /// <summary>Gets the number of damaged log entries that are not yet repaired.</summary>
+    /// <remarks>
+    /// While its log has damaged entries, the member does not become a candidate, and does not vote for a candidate that has a shorter log.
+    /// </remarks>
     public int Damaged { get; init; }
 
     /// <summary>Gets the index of the highest damaged log entry, or 0 if there is none.</summary>
     public long DamagedHighest { get; init; }
 
-    /// <summary>Gets the same values as <see cref="ProtocolDetails"/>, under their original name.</summary>
+    /// <summary>Gets the same values as <see cref="ProtocolDetails"/>. Use that property instead.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public IReadOnlyList<ProtocolWord> Words { get; init; } = [];
 
@@ -184,14 +180,14 @@ public sealed record ProtocolWord(string Name, string Value);
 /// <param name="Http">The member's HTTP address, or an empty string if it has none or it is unknown.</param>
 public sealed record MemberView(int Id, string Address, bool Voter, bool Linked, long? Applied, string Http)
 {
-    /// <summary>Gets the same value as <see cref="DisconnectReason"/>, under its original name.</summary>
+    /// <summary>Gets the same value as <see cref="DisconnectReason"/>. Use that property instead.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public string Why { get; init; } = "";
 
-    /// <summary>
-    /// Gets the reason why the member is not connected, such as "connection refused". It is empty if the member is connected or the reason
-    /// is unknown. Its name in JSON is <c>why</c>.
-    /// </summary>
+    /// <summary>Gets the reason why the member is not connected, such as "connection refused".</summary>
+    /// <remarks>
+    /// The value is empty if the member is connected or the reason is unknown. In JSON, this property is named <c>why</c>.
+    /// </remarks>
     [JsonIgnore]
     public string DisconnectReason => Why;
 
@@ -207,7 +203,7 @@ public sealed record MemberView(int Id, string Address, bool Voter, bool Linked,
     /// <summary>Gets the number of committed entries that the member has not applied.</summary>
     public long? Behind { get; init; }
 
-    /// <summary>Gets a value indicating whether the member has yet to apply entries that were committed a second ago.</summary>
+    /// <summary>Gets a value indicating whether the member is more than a second late in applying committed entries.</summary>
     public bool? Lags { get; init; }
 
     /// <summary>Gets a value indicating whether the member last reported that its disk is full.</summary>

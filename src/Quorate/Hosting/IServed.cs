@@ -9,7 +9,7 @@ public interface IServed : IAsyncDisposable
     /// <summary>Gets a task that completes when the member first serves clients.</summary>
     Task Serving { get; }
 
-    /// <summary>Gets a task that completes when the member serves and has caught up in all of its groups.</summary>
+    /// <summary>Gets a task that completes when the member serves clients and has caught up in all of its groups.</summary>
     Task Ready => Serving;
 
     /// <summary>
@@ -18,10 +18,8 @@ public interface IServed : IAsyncDisposable
     /// </summary>
     Task<Exception?> Ended { get; }
 
-    /// <summary>
-    /// Gets or sets the HOST:PORT of the member's HTTP API, which is advertised to the other members; empty for none. Set it before
-    /// <see cref="Start"/>.
-    /// </summary>
+    /// <summary>Gets or sets the HOST:PORT of the member's HTTP API, or an empty string if the member has no HTTP API.</summary>
+    /// <remarks>The address is advertised to the other members. Set it before you call <see cref="Start"/>.</remarks>
     string Http { get; set; }
 
     /// <summary>Gets the bound HOST:PORT of the client port, or <c>none</c> if this kind of member has no client port.</summary>
@@ -33,7 +31,9 @@ public interface IServed : IAsyncDisposable
     /// <summary>Gets a value indicating whether the member is in a quorum, is caught up and accepts clients.</summary>
     bool IsServing { get; }
 
-    /// <summary>Gets a value indicating whether the member serves now and has caught up since it started.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the member is ready, which means that it serves clients and has caught up after starting.
+    /// </summary>
     bool IsReady => IsServing;
 
     /// <summary>Opens the data directory and the ports, and starts the member. If it fails, nothing is left open.</summary>

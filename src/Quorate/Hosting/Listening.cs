@@ -4,13 +4,13 @@ using System.Net.Sockets;
 
 namespace Quorate.Doors;
 
-/// <summary>
-/// Checks that an address is available before a member changes anything on disk (DESIGN §8). Another process can still take the address
-/// afterward, in which case the real listener reports the error.
-/// </summary>
+/// <summary>Checks that a listen address is available before a member changes anything on disk.</summary>
+/// <remarks>
+/// Another process can still take the address after the check. The member then reports the error when it starts to listen.
+/// </remarks>
 public static class Listening
 {
-    /// <summary>Does the same as <see cref="Validate"/>, under its original name.</summary>
+    /// <summary>Checks whether this process can listen on an address. Use <see cref="Validate"/> instead, which does the same.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static string? Refusal(string setting, Address address) => Validate(setting, address);
 

@@ -47,15 +47,17 @@ public sealed partial class QuorateMember : IServed
     internal ulong? SoleMemberOf =>
         IsServing && _runner.Member is { Sessions.Configuration.Members.Length: 1 } sole ? sole.ClusterId : null;
 
-    /// <summary>
-    /// Gets a task that completes when the member first serves clients. A member of AddQuorate is started if its host has not done so yet.
-    /// </summary>
+    /// <summary>Gets a task that completes when the member first serves clients.</summary>
+    /// <remarks>
+    /// If the member was registered with <c>AddQuorate</c> and the host has not started it yet, reading this property starts it.
+    /// </remarks>
     public Task Serving => StartFailure ?? _runner.Serving;
 
-    /// <summary>
-    /// Gets a task that completes when the member serves and has caught up: it has regained its data and its vote in every group, as far as
-    /// reachable members allow. In a rolling restart, wait for this task before you stop the next member.
-    /// </summary>
+    /// <summary>Gets a task that completes when the member serves clients and has caught up in all of its groups.</summary>
+    /// <remarks>
+    /// A member has caught up when it has regained its data and its vote, to the extent that the reachable members allow. In a rolling
+    /// restart, wait for this task before you stop the next member.
+    /// </remarks>
     public Task Ready => StartFailure ?? _runner.Ready;
 
     private Task? StartFailure => IsHosted && _starting.Value.IsFaulted ? _starting.Value : null;
@@ -66,10 +68,11 @@ public sealed partial class QuorateMember : IServed
     /// <summary>Gets the member's options.</summary>
     public QuorateOptions Options => _runner.Options;
 
-    /// <summary>
-    /// Gets or sets the HOST:PORT of the member's HTTP API, including the path prefix under which the application has mapped it. It is
-    /// advertised to the other members. An empty string means no address.
-    /// </summary>
+    /// <summary>Gets or sets the address of the member's HTTP API, or an empty string if the member has no HTTP API.</summary>
+    /// <remarks>
+    /// The address is advertised to the other members. It consists of HOST:PORT and the path prefix under which the application has mapped
+    /// the API.
+    /// </remarks>
     public string Http
     {
         get => _runner.Http;
@@ -96,7 +99,9 @@ public sealed partial class QuorateMember : IServed
     /// <inheritdoc/>
     public bool IsServing => _runner.IsServing && Metrics.AcceptsClients;
 
-    /// <summary>Gets a value indicating whether <see cref="IsServing"/> holds and the member has caught up since it started.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the member is ready, which means that it serves clients and has caught up after starting.
+    /// </summary>
     public bool IsReady => IsServing && Metrics.CaughtUp;
 
     /// <summary>Gets the leader's ID, or 0 if this member knows of no leader.</summary>
@@ -175,10 +180,11 @@ public sealed partial class QuorateMember : IServed
     public Task AddAsync(byte id, string address, CancellationToken cancellationToken = default) =>
         ChangeAsync(MembershipChange.Add, id, address, cancellationToken);
 
-    /// <summary>
-    /// Removes a member from the cluster. A member that holds replicas of partition groups is drained first; repeat the call until it
-    /// succeeds.
-    /// </summary>
+    /// <summary>Removes a member from the cluster.</summary>
+    /// <remarks>
+    /// If the member holds replicas of partition groups, the cluster first drains it by moving those replicas to other members. The call
+    /// throws while the drain is in progress, so repeat it until it succeeds.
+    /// </remarks>
     /// <param name="id">The ID of the member to remove.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
     /// <exception cref="QuorateException">
@@ -187,20 +193,19 @@ public sealed partial class QuorateMember : IServed
     public Task RemoveAsync(byte id, CancellationToken cancellationToken = default) =>
         ChangeAsync(MembershipChange.Remove, id, "", cancellationToken);
 
-    /// <summary>Cancels the drain that <see cref="RemoveAsync"/> started for a member that holds replicas of groups.</summary>
+    /// <summary>Cancels a removal that <see cref="RemoveAsync"/> started, while the member's replicas are still being moved.</summary>
     public Task KeepAsync(byte id, CancellationToken cancellationToken = default) =>
         ChangeAsync(MembershipChange.Keep, id, "", cancellationToken);
 
-    /// <summary>Promotes a learner that has caught up to a voter.</summary>
+    /// <summary>Makes a learner a voter. The learner must have caught up with the leader.</summary>
     /// <param name="id">The learner's ID.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
     /// <exception cref="QuorateException">This member is not the leader, or the change was rejected or timed out.</exception>
     public Task PromoteAsync(byte id, CancellationToken cancellationToken = default) =>
         ChangeAsync(MembershipChange.Promote, id, "", cancellationToken);
 
-    /// <summary>
-    /// Replaces the set of voters in one step. Other voters become learners. Only ZAB can change more than one voter at a time.
-    /// </summary>
+    /// <summary>Replaces the set of voters in one step.</summary>
+    /// <remarks>Current voters that are not in the new set become learners. Only ZAB can change more than one voter at a time.</remarks>
     /// <param name="ids">The IDs of the new voters.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
     /// <exception cref="QuorateException">This member is not the leader, or the change was rejected or timed out.</exception>
@@ -211,12 +216,13 @@ public sealed partial class QuorateMember : IServed
             member.Membership.SetVoters([.. ids.Select(static id => new ReplicaId(id))], answer);
         }, cancellationToken));
 
-    /// <summary>
-    /// Approves a membership change of a PBFT group. It takes effect when f + 1 members have approved the same change (pbft.md §17 H7).
-    /// </summary>
+    /// <summary>Approves a membership change of a PBFT group.</summary>
+    /// <remarks>
+    /// The change takes effect when f + 1 members have approved it, where f is the number of faulty members that the group tolerates.
+    /// </remarks>
     /// <param name="line">
-    /// The new member's line from <c>quorate keys new</c>, which replaces any member with the same ID; or <see langword="null"/> to remove
-    /// a member.
+    /// The line that <c>quorate keys new</c> printed for the new member, or <see langword="null"/> to remove a member. A new member
+    /// replaces any member that has the same ID.
     /// </param>
     /// <param name="without">The ID of the member to remove, if <paramref name="line"/> is <see langword="null"/>.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the approval.</param>
@@ -256,7 +262,7 @@ public sealed partial class QuorateMember : IServed
     }, cancellationToken);
 
     /// <summary>
-    /// Accepts the loss of damaged entries in this member's log. All entries after the lowest of them are lost too (storage.md §2.4).
+    /// Accepts the loss of damaged entries in this member's log. All entries after the first damaged entry are also lost.
     /// </summary>
     /// <param name="indexes">The indexes of the damaged entries.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the operation.</param>

@@ -8,8 +8,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Extension methods that add an embedded member and its health checks to an application.</summary>
 /// <remarks>
-/// <see cref="QuorateServices"/> has equivalent methods. These are generic so that calls are not ambiguous when both namespaces are
-/// imported.
+/// <see cref="QuorateServices"/> has equivalent methods. The methods in this class are generic, which prevents ambiguous calls when the
+/// namespaces of both classes are imported.
 /// </remarks>
 public static class QuorateServiceCollectionExtensions
 {
@@ -27,7 +27,7 @@ public static class QuorateServiceCollectionExtensions
     /// <summary>Adds a member that starts and stops with the host, with options from configuration.</summary>
     /// <param name="services">The service collection.</param>
     /// <param name="section">
-    /// The Quorate section, or the configuration that contains it. Its keys are the names in <see cref="Settings"/>; an unknown key is an
+    /// The Quorate section, or the configuration that contains it. Its keys are the names in <see cref="Settings"/>. An unknown key is an
     /// error.
     /// </param>
     /// <returns>The service collection.</returns>
@@ -39,9 +39,12 @@ public static class QuorateServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Adds a member that the application has created, and may have started already so that its configuration can be read from the
-    /// cluster. The host starts it if necessary, stops it and disposes it.
+    /// Adds an existing member to the host. The host starts the member if it is not running, and later stops and disposes it.
     /// </summary>
+    /// <remarks>
+    /// Use this overload to start the member before the host is built, for example to read the application's configuration from the
+    /// cluster.
+    /// </remarks>
     public static IServiceCollection AddQuorate(this IServiceCollection services, QuorateMember member)
     {
         ArgumentNullException.ThrowIfNull(member);

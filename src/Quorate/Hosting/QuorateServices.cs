@@ -42,7 +42,7 @@ public static class QuorateServices
     /// <param name="services">The service collection.</param>
     /// <param name="section">
     /// The Quorate section, or the configuration that contains it. Its keys are the names in <see cref="Settings"/> or the properties of
-    /// <see cref="QuorateOptions"/>; an unknown key is an error.
+    /// <see cref="QuorateOptions"/>. An unknown key is an error.
     /// </param>
     /// <returns>The service collection.</returns>
     public static IServiceCollection AddQuorate(this IServiceCollection services, IConfiguration section) => services.AddQuorate(options =>

@@ -9,7 +9,7 @@ using Quorate.Storage;
 
 namespace Quorate.Shell;
 
-/// <summary>A member of a leaderless group of registers (the <c>caspaxos</c> protocol) that runs in this process.</summary>
+/// <summary>Runs a member of a <c>caspaxos</c> group in this process. Such a group stores registers and has no leader.</summary>
 /// <param name="options">The member's options.</param>
 /// <param name="logger">The logger for the member's events.</param>
 public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
@@ -41,10 +41,10 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
         return answered ? answer : (AnswerKind.Unknown, null);
     }
 
-    /// <summary>
-    /// Adds a member to the group. Start the new member with the same member list and its own address; it catches up and becomes a voter
-    /// automatically.
-    /// </summary>
+    /// <summary>Adds a member to the group.</summary>
+    /// <remarks>
+    /// Start the new member with the same member list and its own address. It then catches up and becomes a voter automatically.
+    /// </remarks>
     /// <exception cref="QuorateException">The change was rejected, or is still in progress.</exception>
     public Task AddAsync(byte id, string address, CancellationToken cancellationToken = default) =>
         ChangeGroupAsync(MembershipChange.Add, id, address, cancellationToken);

@@ -12,10 +12,11 @@ using Quorate.Storage;
 
 namespace Quorate.Shell;
 
-/// <summary>
-/// A member of a Totem ring without a log (<c>totem</c> set to <c>agreed</c> or <c>safe</c>) that runs in this process. It provides totally
-/// ordered group communication, has no znode tree and needs no quorum.
-/// </summary>
+/// <summary>Runs a member of a Totem ring in this process. The ring delivers messages to its members in a total order.</summary>
+/// <remarks>
+/// Use this class if the <c>totem</c> setting is <c>agreed</c> or <c>safe</c>. Such a ring has no log and no znode tree, and needs no
+/// quorum.
+/// </remarks>
 /// <param name="options">The member's options.</param>
 /// <param name="logger">The logger for the member's events.</param>
 public sealed class RingGroup(QuorateOptions options, ILogger logger)
@@ -26,13 +27,12 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
 
     internal RingMetrics Metrics => Published as RingMetrics ?? RingMetrics.Empty;
 
-    /// <summary>
-    /// Sends a message and completes when it is delivered at this member. Every member that stays on the ring with this one receives it at
-    /// the same position in the order.
-    /// </summary>
+    /// <summary>Sends a message to the ring, and waits until the message is delivered at this member.</summary>
+    /// <remarks>All members that stay on the same ring as this member receive the message at the same position in the order.</remarks>
     /// <exception cref="ArgumentException">The message is too large.</exception>
     /// <exception cref="QuorateException">
-    /// Too many messages are queued, and this one was not sent; or the member stopped or timed out, and it may have been sent.
+    /// The send queue is full, the member stopped, or the call timed out. If the queue was full, the message was not sent. In the other
+    /// cases, it may have been sent.
     /// </exception>
     public async Task SendAsync(ReadOnlyMemory<byte> message, CancellationToken cancellationToken = default)
     {

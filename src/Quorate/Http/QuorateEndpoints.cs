@@ -15,7 +15,8 @@ public static class QuorateEndpoints
     public const string DefaultPrefix = "/quorate";
 
     /// <summary>
-    /// Maps the status page, health checks, metrics, data and administration routes of the member that <c>AddQuorate</c> registered.
+    /// Maps the HTTP routes of the member that <c>AddQuorate</c> registered. They provide the status page, health checks, metrics, data
+    /// access and administration.
     /// </summary>
     /// <param name="endpoints">The application's route builder.</param>
     /// <param name="prefix">The path prefix, or an empty string for the application's root.</param>

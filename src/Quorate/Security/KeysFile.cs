@@ -8,15 +8,15 @@ namespace Quorate;
 
 /// <summary>Reads and writes the keys file that all members of a PBFT cluster share.</summary>
 /// <remarks>
-/// Each member has a line <c>ID HOST:PORT DIRECTORY KEY</c>, as printed by <c>quorate keys new</c>: its ID, peer address, data directory ID
-/// (16 hexadecimal digits) and public key. A line <c>NAME=VALUE</c> sets one of the <see cref="GroupRules"/>. Empty lines and text after #
-/// are ignored.
+/// Each member has a line <c>ID HOST:PORT DIRECTORY KEY</c>, as printed by <c>quorate keys new</c>. The fields are the member's ID, peer
+/// address, data directory ID (16 hexadecimal digits) and public key. A line <c>NAME=VALUE</c> sets one of the <see cref="GroupRules"/>.
+/// Empty lines and text after # are ignored.
 /// </remarks>
 public static class KeysFile
 {
     private const string Heading = "configuration";
 
-    /// <summary>Formats a member's line.</summary>
+    /// <summary>Formats the line that describes a member in a keys file.</summary>
     public static string LineOf(ConfiguredMember member) =>
         string.Create(CultureInfo.InvariantCulture, $"{member.Id.Value} {member.Address} {member.Directory:x16} {member.Key}");
 
@@ -25,10 +25,12 @@ public static class KeysFile
 
     private static string[] SplitFields(string line) => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
 
-    /// <summary>
-    /// Formats the whole file. Later configurations, which a joining member needs, follow the initial one, each under a line
-    /// <c>configuration N behind POSITION</c>.
-    /// </summary>
+    /// <summary>Formats the content of the keys file for a group.</summary>
+    /// <remarks>
+    /// The file lists the group's rules and initial members. It then lists the members after each membership change, because a joining
+    /// member needs that history. Each of those lists starts with a line <c>configuration N behind POSITION</c>, which means that
+    /// configuration N applies after that log position.
+    /// </remarks>
     public static string Write(KeyedGroup group)
     {
         var text = new StringBuilder();
@@ -46,7 +48,9 @@ public static class KeysFile
     /// <param name="text">The content.</param>
     /// <param name="protocol">The name of the group's protocol.</param>
     /// <param name="reason">The error, with a line number where one applies; empty on success.</param>
-    /// <returns>The group, or <see langword="null"/> if the file is invalid or lists too few members to tolerate a faulty one.</returns>
+    /// <returns>
+    /// The group, or <see langword="null"/> if the file is invalid or lists too few members to tolerate one faulty member.
+    /// </returns>
     public static KeyedGroup? Parse(string text, string protocol, out string reason)
     {
         var sections = new List<(uint Number, long Above, List<ConfiguredMember> Members)> { (0, 0, []) };

@@ -2,22 +2,24 @@ using Quorate.Client;
 
 namespace Quorate;
 
-/// <summary>
-/// Starts a real member in this process, with in-memory storage and a free port, for unit tests and experiments. Instances share nothing,
-/// so tests can run in parallel.
-/// </summary>
+/// <summary>Starts a real member in this process for unit tests and experiments.</summary>
+/// <remarks>
+/// Each member stores its data in memory and listens on a free port. Members share nothing, so tests can run in parallel.
+/// </remarks>
 public static class QuorateInMemory
 {
     /// <summary>Starts a member and returns its client. Disposing the client stops the member and discards its data.</summary>
     public static QuorateClient Start() => Start(out _);
 
-    /// <summary>Starts a member, and also returns the connection string for further clients or for "ConnectionStrings:quorate".</summary>
+    /// <summary>Starts a member and returns its client and its connection string.</summary>
+    /// <remarks>Use the connection string to create more clients, or as the value of <c>ConnectionStrings:quorate</c>.</remarks>
     public static QuorateClient Start(out string connectionString) => Start(static _ => { }, out connectionString);
 
-    /// <summary>Starts a member with settings, groups or primitives of your own. It returns when the groups serve.</summary>
+    /// <summary>Starts a member with the specified settings, groups and custom primitives, and returns its client.</summary>
+    /// <remarks>The method blocks until the configured groups are ready.</remarks>
     public static QuorateClient Start(Action<QuorateInMemoryOptions> configure) => Start(configure, out _);
 
-    /// <summary>Starts a configured member, and also returns the connection string for further clients.</summary>
+    /// <summary>Starts a member with the specified options, and returns its client and its connection string.</summary>
     public static QuorateClient Start(Action<QuorateInMemoryOptions> configure, out string connectionString)
     {
         ArgumentNullException.ThrowIfNull(configure);
@@ -41,14 +43,15 @@ public static class QuorateInMemory
         }
     }
 
-    /// <summary>Stops the member of a client that <see cref="Start()"/> returned. Its clients are in an outage from then on.</summary>
+    /// <summary>Simulates an outage by stopping the member of a client that <see cref="Start()"/> returned.</summary>
     public static Task StopMemberAsync(QuorateClient client) => (client as ConnectedClient)?.Member?.DisposeAsync().AsTask()
         ?? throw new ArgumentException("This client was not returned by QuorateInMemory.Start.", nameof(client));
 
-    /// <summary>
-    /// Expires the sessions of any client, as an outage longer than the session timeout would: it loses its grants, and continues in new
-    /// sessions. The task completes when other clients can acquire what it held.
-    /// </summary>
+    /// <summary>Expires a client's sessions, to simulate an outage that is longer than the session timeout.</summary>
+    /// <remarks>
+    /// This method works with any client. The client loses its grants and opens new sessions. The task completes when other clients can
+    /// acquire what the client held.
+    /// </remarks>
     public static Task ExpireSessionAsync(QuorateClient client, CancellationToken cancellationToken = default) =>
         (client as ConnectedClient)?.ExpireSessionsAsync(cancellationToken)
         ?? throw new ArgumentException("This client has no session, because Quorate did not create it.", nameof(client));

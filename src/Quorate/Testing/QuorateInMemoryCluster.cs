@@ -5,9 +5,11 @@ using Quorate.Testing;
 namespace Quorate;
 
 /// <summary>
-/// A real cluster in this process, with in-memory storage, for testing how an application handles network partitions and member failures.
-/// Member N runs on simulated machine N, and each client runs on the machine that you choose.
+/// Runs a real cluster in this process, so that you can test how an application handles network partitions and member failures.
 /// </summary>
+/// <remarks>
+/// The members store their data in memory. Member N runs on simulated machine N, and each client runs on the machine that you choose.
+/// </remarks>
 public sealed class QuorateInMemoryCluster : IAsyncDisposable
 {
     private readonly TestTopology _topology = new();
@@ -21,11 +23,12 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
         for (int id = 1; id <= members; id++) _members[id - 1] = CreateMember(id, "127.0.0.1:0");
     }
 
-    /// <summary>Starts the members, and completes when all of them serve.</summary>
+    /// <summary>Starts a cluster, and waits until all of its members accept clients.</summary>
     public static Task<QuorateInMemoryCluster> StartAsync(int members = 3, CancellationToken cancellationToken = default) =>
         StartAsync(static _ => { }, members, cancellationToken);
 
-    /// <summary>Starts members with settings, groups or primitives of your own, and completes when they and the groups serve.</summary>
+    /// <summary>Starts a cluster with the specified settings, groups and custom primitives.</summary>
+    /// <remarks>The task completes when all members accept clients and the configured groups are ready.</remarks>
     public static async Task<QuorateInMemoryCluster> StartAsync(
         Action<QuorateInMemoryOptions> configure, int members = 3, CancellationToken cancellationToken = default)
     {
@@ -58,9 +61,10 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
         _members.Where(static member => !member.Ended.IsCompleted).GroupBy(static member => member.Leader)
             .FirstOrDefault(led => led.Count() > _members.Length / 2)?.Key ?? 0;
 
-    /// <summary>Creates a client. Dispose of it before the cluster.</summary>
+    /// <summary>Creates a client of this cluster. Dispose of the client before you dispose of the cluster.</summary>
     /// <param name="machine">
-    /// The client's machine: a member's ID to share that member's machine, or any other number for a separate one.
+    /// The simulated machine on which the client runs. Pass a member's ID to use that member's machine, or any other number to use a
+    /// separate machine.
     /// </param>
     /// <param name="configure">Changes the client's options. The session timeout is one second by default.</param>
     /// <returns>The client.</returns>
@@ -84,7 +88,8 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
     /// <summary>Stops a member and discards its data. The cluster keeps its data as long as only a minority is stopped.</summary>
     public Task StopAsync(int member) => Find(member).DisposeAsync().AsTask();
 
-    /// <summary>Starts a member again, after stopping it if it runs, and completes when it has caught up. That needs a quorum.</summary>
+    /// <summary>Restarts a member, and waits until it has caught up.</summary>
+    /// <remarks>If the member is running, it is stopped first. The member can catch up only while the cluster has a quorum.</remarks>
     public async Task RestartAsync(int member, CancellationToken cancellationToken = default)
     {
         string address = Find(member).ZooKeeper;

@@ -13,7 +13,8 @@ public sealed class QuorateInMemoryOptions
     private readonly List<CustomKind> _primitives = [];
 
     /// <summary>
-    /// Gets or sets the partition groups that exist from the start, written as in <see cref="QuorateOptions.Groups"/>: "orders=4,cache".
+    /// Gets or sets the partition groups to create at startup, such as <c>orders=4,cache</c>. The syntax is that of
+    /// <see cref="QuorateOptions.Groups"/>.
     /// </summary>
     public string Groups { get; set; } = "";
 
@@ -23,10 +24,10 @@ public sealed class QuorateInMemoryOptions
     /// <summary>Gets or sets an action that changes the options of each client.</summary>
     public Action<QuorateClientOptions>? ConfigureClient { get; set; }
 
-    /// <summary>Gets or sets where the members and clients log.</summary>
+    /// <summary>Gets or sets the logger factory that the members and clients use.</summary>
     public ILoggerFactory? LoggerFactory { get; set; }
 
-    /// <summary>Adds a primitive of your own to each member.</summary>
+    /// <summary>Registers a custom primitive at every member.</summary>
     [Experimental("QUORATE001")]
     public void AddPrimitive<TRequest, TAnswer>(string kind, CustomPrimitive<TRequest, TAnswer> primitive) =>
         _primitives.Add(CustomKind.Of(kind, primitive));
