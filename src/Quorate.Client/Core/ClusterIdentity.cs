@@ -43,11 +43,16 @@ internal sealed class ClusterIdentity
     /// <summary>Determines whether another cluster answers at the given addresses and at all members that were reached.</summary>
     public bool AreAllOther(IEnumerable<string> given) => given.Concat(_reached).All(_others.Contains);
 
-    /// <summary>Determines whether a list of members, with commas, has a known one. A member without peers sends an empty list.</summary>
-    public bool SharesMember(string members) => members.Length > 0 && members.Split(',').Any(_members.Contains);
+    /// <summary>
+    /// Determines whether most addresses in a comma-separated list are those of known members. One is not enough, because a member of
+    /// another cluster at a known address lists itself. A member without peers sends an empty list.
+    /// </summary>
+    public bool AreMostKnown(string members) =>
+        members.Length > 0 && members.Split(',') is var listed && 2 * listed.Count(_members.Contains) > listed.Length;
 
-    public string Describe(ulong other) => $"it belongs to {(other == 0 ? "another cluster" : $"cluster {ClusterIds.Format(other)}")}, "
-        + $"and this client uses cluster {ClusterIds.Format(Id)}";
+    public static string NameOf(ulong id) => id == 0 ? "another cluster" : $"cluster {ClusterIds.Format(id)}";
+
+    public string Describe(ulong other) => $"it belongs to {NameOf(other)}, and this client uses {NameOf(Id)}";
 
     /// <summary>Records that a member of the client's cluster has responded to a handshake, even if with a refusal.</summary>
     public void OnAnswered(string server)

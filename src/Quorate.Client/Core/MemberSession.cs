@@ -372,7 +372,7 @@ internal sealed class MemberSession(
         bool isCandidate = IsRoot && result != HandshakeResult.NotServing && _identity.MayBeReplacedAt(dialer.Server, dialer.Servers.Count);
         bool isReplaced = isCandidate && (_identity.HasMostAddressesReplaced
             || (!hasSession && (zxid - channel.Zxid >= RecoveryJump || _identity.AreAllOther(settings.Servers))));
-        if (isReplaced) Replace(cluster, $"cluster {ClusterIds.Format(_identity.Id)} was replaced by cluster {ClusterIds.Format(cluster)}");
+        if (isReplaced) Replace(cluster, $"{ClusterIdentity.NameOf(_identity.Id)} was replaced by {ClusterIdentity.NameOf(cluster)}");
 
         // Only a Welcome shows whether the other cluster was recovered, and only a Hello without a session gets one.
         bool startsOver = isReplaced || (isCandidate && !hasSession && Id != 0);
@@ -384,12 +384,12 @@ internal sealed class MemberSession(
 
     /// <summary>
     /// Checks a member of an earlier release, which reports no id. Even at a known address, it belongs to the client's cluster only if it
-    /// resumes the session or lists one of the cluster's members. Until then it cannot end a session that may still be valid.
+    /// resumes the session or lists mostly known members. Until then it cannot end a session that may still be valid.
     /// </summary>
     private bool IsOtherWithoutId(ulong cluster, HandshakeResult result, string addresses, bool hasSession) =>
         cluster == 0 && _identity.Id != 0 && result switch
         {
-            HandshakeResult.Welcome => Id == 0 && !_identity.SharesMember(addresses),
+            HandshakeResult.Welcome => Id == 0 && !_identity.AreMostKnown(addresses),
             HandshakeResult.UnknownSession or HandshakeResult.WrongPassword or HandshakeResult.Deleted => hasSession,
             _ => false,
         };

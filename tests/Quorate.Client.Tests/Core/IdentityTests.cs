@@ -29,8 +29,11 @@ public sealed class IdentityTests
     [InlineData("x:9", "", false)]
     [InlineData("x:9", Members, true)]
     [InlineData("c:3", "", false)]
+    [InlineData("c:3", "c:3,y:7", false)]
+    [InlineData("c:3", "y:7,z:8,c:3", false)]
+    [InlineData("c:3", "b:2,c:3,y:7", true)]
     [InlineData("c:3", Members, true)]
-    public void A_member_without_an_id_must_list_a_known_member(string address, string listed, bool isUsed)
+    public void A_member_without_an_id_must_list_mostly_known_members(string address, string listed, bool isUsed)
     {
         var stage = ServedBy(Members + ",x:9");
         stage.Cluster = 0;

@@ -17,6 +17,7 @@ internal sealed class FakeGroups : IAsyncDisposable
     private readonly ConcurrentDictionary<Socket, int> _open = [];
     private readonly Task _accepting;
     private volatile IReadOnlyList<GroupRow> _groups = [];
+    private volatile string _clusterId = "";
     private int _questions, _droppedAnswers;
 
     public FakeGroups(string member)
@@ -132,6 +133,7 @@ internal sealed class FakeGroups : IAsyncDisposable
                 {
                     w.Byte((byte)verdict);
                     w.Text("");
+                    w.Text(_clusterId); // the client does not accept a refusal from a member of an unknown cluster
                 }));
                 return;
             }
@@ -181,6 +183,7 @@ internal sealed class FakeGroups : IAsyncDisposable
         while (true)
         {
             byte[] frame = await ReadFrameAsync(member);
+            if ((MemberFrame)frame[4] == MemberFrame.Welcome) _clusterId = System.Text.Encoding.ASCII.GetString(frame[^16..]);
             if (partition == 0 || !DropsAnswers) await SendAsync(client, turn, frame);
             else if ((MemberFrame)frame[4] == MemberFrame.Answer) Interlocked.Increment(ref _droppedAnswers);
         }

@@ -187,7 +187,6 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         var lost = new TaskCompletionSource();
         await using var telling = grant.Lost.Register(lost.SetResult);
         var behind = group.GetLock("deleted").AcquireAsync();
-        await group.GetLock("deleted").GetHolderAsync(); // a request that is still on its way would wait for the next group of this name
         cluster.Delete();
         await lost.Task.WaitAsync(s_long);
         Assert.Contains("was deleted", (await Assert.ThrowsAsync<QuorateException>(() => behind)).Message, StringComparison.Ordinal);
