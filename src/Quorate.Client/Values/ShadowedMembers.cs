@@ -10,7 +10,7 @@ namespace Quorate.Client;
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A member whose metadata was trimmed is not reported.")]
 internal static class ShadowedMembers
 {
-    private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.DeclaredOnly;
+    private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     public static MemberInfo[] Find(JsonTypeInfo type)
     {
@@ -19,7 +19,7 @@ internal static class ShadowedMembers
         foreach (var member in stored)
             for (var parent = member.DeclaringType!.BaseType; parent is not null; parent = parent.BaseType)
                 shadowed.AddRange(parent.GetMember(member.Name, MemberTypes.Field | MemberTypes.Property, Declared)
-                    .Where(other => HasOwnState(other, member) && !other.IsDefined(typeof(JsonIgnoreAttribute))));
+                    .Where(other => IsStored(other) && HasOwnState(other, member)));
         return [.. shadowed];
     }
 
@@ -31,6 +31,10 @@ internal static class ShadowedMembers
             : (((FieldInfo)member).FieldType, ((FieldInfo)member).GetValue(owner));
         return options.TryGetTypeInfo(type, out var info) ? JsonSerializer.Serialize(value, info) : "";
     }
+
+    private static bool IsStored(MemberInfo member) => !member.IsDefined(typeof(JsonIgnoreAttribute))
+        && (member is FieldInfo { IsPublic: true } or PropertyInfo { GetMethod.IsPublic: true }
+            || member.IsDefined(typeof(JsonIncludeAttribute)));
 
     private static bool HasOwnState(MemberInfo member, MemberInfo hiding) => member is not PropertyInfo property
         || (property.GetMethod is { } getter && (property.SetMethod is not null || HiddenMembers.FindField(property) is not null)

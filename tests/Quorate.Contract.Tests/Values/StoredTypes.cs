@@ -107,11 +107,15 @@ internal class Shelf
 {
     public int Label { get; set; }
     public Job? Item { get; set; }
+
+    [System.Text.Json.Serialization.JsonInclude]
+    internal int Code { get; set; }
 }
 
 internal sealed class NamedShelf : Shelf
 {
     public new string Label { get; set; } = "";
+    public new string Code { get; set; } = "";
 
     public new Job Item
     {

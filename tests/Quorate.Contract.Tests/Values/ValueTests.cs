@@ -50,6 +50,8 @@ public sealed class ValueTests(SharedCluster shared) : SharedClusterTest(shared)
 
         ((Shelf)shelf).Label = 1;
         await RefusedAsync(shelf, "Shelf.Label", "Rename");
+        (((Shelf)shelf).Label, ((Shelf)shelf).Code) = (0, 1);
+        await RefusedAsync(shelf, "Shelf.Code", "Rename");
     }
 
     [Fact]
