@@ -24,7 +24,7 @@ public class RulesLevelTests
         AssertLevel(stage, RulesLevel.Initial);
         Assert.Contains("member 2 runs an older release", stage[1].Member.Rules.Validate(RulesLevel.V1), StringComparison.Ordinal);
 
-        stage[2].Member.Facts.Announce(MemberFeatures.RulesV1);
+        stage[2].Member.Facts.Announce(MemberFeatures.Of(RulesLevel.V1));
         stage.Street.Run(1_000);
         AssertLevel(stage, RulesLevel.Initial); // until it is used, the older release can be installed again
         Assert.Null(stage[1].Member.Rules.Validate(RulesLevel.V1));
@@ -32,7 +32,7 @@ public class RulesLevelTests
         Write(stage, client, 2);
         AssertLevel(stage, RulesLevel.V1); // no higher than member 2 has announced
 
-        stage[2].Member.Facts.Announce(MemberFeatures.RulesV2);
+        stage[2].Member.Facts.Announce(MemberFeatures.Of(RulesLevel.V2));
         stage.Street.Run(1_000);
         AssertLevel(stage, RulesLevel.V1);
         Write(stage, client, 3);
@@ -82,4 +82,15 @@ public class RulesLevelTests
         Assert.Equal(level, m.Machine.Store.Level);
         Assert.Equal(level, m.Member.Store.Identity.Rules);
     });
+
+    [Theory]
+    [InlineData(1, 32)]
+    [InlineData(2, 64)]
+    [InlineData(3, 128)]
+    public void A_level_keeps_the_feature_bit_that_earlier_builds_announce(int level, ulong bit)
+    {
+        Assert.Equal(bit, MemberFeatures.Of((RulesLevel)level));
+        Assert.Equal(bit, MemberFeatures.AllRules & bit);
+        Assert.Equal(0UL, MemberFeatures.AllRules & (MemberFeatures.Messages | MemberFeatures.Of(RulesLevel.Latest + 1)));
+    }
 }

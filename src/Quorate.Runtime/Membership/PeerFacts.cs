@@ -57,26 +57,14 @@ internal static class MemberFeatures
     /// <summary>Messages between clients: a member without them is sent none.</summary>
     public const ulong Messages = 16;
 
-    /// <summary>The replicated rules, rows and frames of <see cref="RulesLevel.V1"/>.</summary>
-    public const ulong RulesV1 = 32;
+    /// <summary>The features of all rules levels that this release implements.</summary>
+    public const ulong AllRules = (FirstLevel << (int)RulesLevel.Latest) - FirstLevel;
 
-    /// <summary>The same for <see cref="RulesLevel.V2"/>.</summary>
-    public const ulong RulesV2 = 64;
-
-    /// <summary>The same for <see cref="RulesLevel.V3"/>.</summary>
-    public const ulong RulesV3 = 128;
-
-    /// <summary>All levels of rules that this release implements.</summary>
-    public const ulong AllRules = RulesV1 | RulesV2 | RulesV3;
+    /// <summary>The bit of <see cref="RulesLevel.V1"/>. Later levels follow it, so other new features must use bit 32 and above.</summary>
+    private const ulong FirstLevel = 32;
 
     /// <summary>Gets the feature that announces a level above <see cref="RulesLevel.Initial"/>.</summary>
-    public static ulong Of(RulesLevel level) => level switch
-    {
-        RulesLevel.V1 => RulesV1,
-        RulesLevel.V2 => RulesV2,
-        RulesLevel.V3 => RulesV3,
-        _ => throw new ArgumentOutOfRangeException(nameof(level)),
-    };
+    public static ulong Of(RulesLevel level) => FirstLevel << ((int)level - 1);
 }
 
 /// <summary>
