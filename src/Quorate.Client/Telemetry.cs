@@ -17,10 +17,10 @@ internal static class Telemetry
         new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10] });
 
     private static readonly UpDownCounter<long> s_held = s_meter.CreateUpDownCounter<long>(
-        "quorate.client.grants.held", "{grant}", "Locks that this process holds.");
+        "quorate.client.grants.held", "{grant}", "Locks, permits, leaderships and work items that this process holds.");
 
     private static readonly Counter<long> s_lost = s_meter.CreateCounter<long>(
-        "quorate.client.grants.lost", "{grant}", "Locks that were lost before they were released.");
+        "quorate.client.grants.lost", "{grant}", "Grants that were lost before they were released.");
 
     /// <summary>Gets whether there is a listener. Frequent calls need not prepare their names otherwise.</summary>
     public static bool HasListeners => s_duration.Enabled || s_source.HasListeners();

@@ -40,7 +40,22 @@ public class HostingTests
 
     /// <summary>A broken invariant: what was thrown inside a turn ends the member, which says so at once, whatever its last figures told.</summary>
     [Fact]
-    public async Task A_member_whose_strand_breaks_neither_lives_nor_serves()
+    public async Task An_administrative_error_is_reworded_for_the_caller_but_not_for_the_audit_log()
+    {
+        using var host = Build(o => (o.Storage, o.ZooKeeper, o.Peer) = ("memory", "127.0.0.1:0", "127.0.0.1:0"));
+        await host.StartAsync();
+        var member = host.Services.GetRequiredService<QuorateMember>();
+        await member.Serving.WaitAsync(TimeSpan.FromSeconds(30));
+
+        var error = await Assert.ThrowsAsync<QuorateException>(() => member.PromoteAsync(1));
+
+        Assert.EndsWith("is already a voter", error.Message, StringComparison.Ordinal);
+        Assert.EndsWith("votes already", Hosting.AdminErrors.AuditTextOf(error), StringComparison.Ordinal);
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_member_whose_event_loop_breaks_neither_lives_nor_serves()
     {
         using var host = Build(o => (o.Storage, o.ZooKeeper) = ("memory", "127.0.0.1:0"));
         await host.StartAsync();

@@ -32,7 +32,7 @@ internal static class DevCommand
         };
         var protocol = new Option<string>("--protocol")
         {
-            Description = "Consensus protocol; caspaxos serves registers over HTTP, the others serve the ZooKeeper tree",
+            Description = "Consensus protocol; caspaxos provides only registers, over HTTP",
                 DefaultValueFactory = _ => "raft", HelpName = string.Join('|', QuorateOptions.Protocols),
         };
         var set = new Option<string[]>("--set")

@@ -21,6 +21,7 @@ internal static class RefusalTexts
         ("its value is no number: nothing can be added to it", "Cannot add to the stored value, because it is not a 64-bit integer."),
         ("* and * come to more than a number of 8 bytes holds",
             "Adding {1} to {0} would overflow a 64-bit integer. The value was not changed."),
+        ("data has no such command", "The cluster does not support this operation yet. Finish upgrading all members."),
         ("a countdown begins at 0 or more", "The count of a countdown must not be negative."),
         // Locks, barriers and queues
         ("who asks may have * bytes", "The holder's name must not exceed {0} bytes."),

@@ -235,7 +235,7 @@ public sealed partial class QuorateMember : IServed
         var (counts, said) = await _runner.QueryAsync<(bool, string)>((member, answer) =>
             member.Approve(with, new ReplicaId(without), (counts, said) => answer((counts, said))), cancellationToken)
             .ConfigureAwait(false);
-        return counts ? said : throw new QuorateException(said);
+        return counts ? said : throw AdminErrors.Create(said);
     }
 
     /// <summary>Gets the content of the keys file that a member needs to join this PBFT group now.</summary>
@@ -314,13 +314,13 @@ public sealed partial class QuorateMember : IServed
             if (NoLeaderReason(member) is { } nobody) answer(nobody);
             else change(member, answer);
         }, cancellationToken)
-        : Task.FromException(new QuorateException(
+        : Task.FromException(AdminErrors.Create(
             "no single member changes a group in which some may lie: see `quorate members approve`"));
 
     /// <summary>Runs an operation on the event loop. It answers null on success, or an error, which is thrown.</summary>
     private async Task ExecuteAsync(Action<Member, Action<string?>> ask, CancellationToken cancellationToken)
     {
-        if (await _runner.QueryAsync(ask, cancellationToken).ConfigureAwait(false) is { } wrong) throw new QuorateException(wrong);
+        if (await _runner.QueryAsync(ask, cancellationToken).ConfigureAwait(false) is { } wrong) throw AdminErrors.Create(wrong);
     }
 
     /// <summary>

@@ -58,8 +58,8 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
     {
         var (answered, wrong) = await QueryAsync<string?>((member, answer) => member.Change(change, new ReplicaId(id), address, answer),
             s_changeTimeout, cancellationToken).ConfigureAwait(false);
-        if (!answered) throw new QuorateException("still under way: the group looks through its registers first, see status");
-        if (wrong is not null) throw new QuorateException(wrong);
+        if (!answered) throw AdminErrors.Create("still under way: the group looks through its registers first, see status");
+        if (wrong is not null) throw AdminErrors.Create(wrong);
     }
 
     private protected override GroupProtocol Protocol => GroupProtocol.CasPaxos(new CasPaxosOptions());

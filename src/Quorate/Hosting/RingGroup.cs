@@ -40,8 +40,8 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
             throw new ArgumentException($"A message must not be larger than {Limits.MaxRequestBytes} bytes.", nameof(message));
         var (answered, delivered) = await QueryAsync<bool>((member, answer) => member.Deliveries.Send(message.Span, answer),
             MemberRunner.QueryTimeout, cancellationToken).ConfigureAwait(false);
-        if (!answered) throw new QuorateException("it is not known whether the message was sent" + ChangeOutcome.MayHappen);
-        if (!delivered) throw new QuorateException("too many messages wait for the ring: this one was not sent");
+        if (!answered) throw AdminErrors.Create("it is not known whether the message was sent" + ChangeOutcome.MayHappen);
+        if (!delivered) throw AdminErrors.Create("too many messages wait for the ring: this one was not sent");
     }
 
     /// <summary>Streams the current ring configuration, followed by every later delivery without gaps.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Quorate.Hosting;
 using Quorate.Shell;
 
 namespace Quorate.Http;
@@ -75,18 +76,19 @@ internal sealed class AdminApi(QuorateMember member)
 
     private async Task<ApiError> CreateErrorAsync(QuorateException error, CancellationToken stop)
     {
+        string reason = AdminErrors.AuditTextOf(error);
         try
         {
             var status = await member.StatusAsync(stop).ConfigureAwait(false);
-            if (status.Leader == status.Id) return new ApiError(error.Message, status.Leader);
+            if (status.Leader == status.Id) return new ApiError(reason, status.Leader);
             string where = status.Members.FirstOrDefault(m => m.Id == status.Leader)?.Http ?? "";
             string unknown = where.Length > 0 || status.Leader == 0 ? ""
                 : $"; member {status.Leader} is the leader, but its HTTP address is unknown";
-            return new ApiError(error.Message + unknown, status.Leader, where);
+            return new ApiError(reason + unknown, status.Leader, where);
         }
         catch (QuorateException)
         {
-            return new ApiError(error.Message, member.Leader); // the member has stopped, as the first error reports
+            return new ApiError(reason, member.Leader); // the member has stopped, as the first error reports
         }
     }
 

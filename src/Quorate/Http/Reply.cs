@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quorate.Client;
+using Quorate.Hosting;
 
 namespace Quorate.Http;
 
@@ -50,7 +51,7 @@ internal static class Reply
         }
         catch (QuorateException error) when (!context.Response.HasStarted)
         {
-            await ErrorAsync(context, refused, error.Message).ConfigureAwait(false);
+            await ErrorAsync(context, refused, AdminErrors.AuditTextOf(error)).ConfigureAwait(false);
         }
         catch (QuorateException)
         {
