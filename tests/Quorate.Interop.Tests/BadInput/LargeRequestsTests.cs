@@ -19,8 +19,8 @@ public sealed class LargeRequestsTests
         using (var s = new RawSession(member.Port))
         {
             for (var i = 0; i < 5; i++) _ = s.Must(Op.Create, Op.CreateBody("/n" + i, data, Acl.Open, 0));
-            // One byte more, and the log says what to do.
-            s.Connection.Send(RawConnection.Request(99, Op.Create, Op.CreateBody("/m0", [.. data, 1], Acl.Open, 0)));
+            // One byte more, and the log says what to do. The member disconnects on reading the length, so sending the rest could fail.
+            s.Connection.Send(RawConnection.Request(99, Op.Create, Op.CreateBody("/m0", [.. data, 1], Acl.Open, 0)).AsSpan(0, 64));
             Assert.Empty(s.Connection.ReadToEnd());
         }
         for (var end = DateTime.UtcNow.AddSeconds(20); DateTime.UtcNow < end && !Said(member, "Raise jute.maxbuffer");) Thread.Sleep(20);
