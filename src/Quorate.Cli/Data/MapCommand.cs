@@ -125,7 +125,7 @@ internal static class MapCommand
 
     private static async Task<int> WatchAsync(QuorateMap<string, byte[]> map, bool json)
     {
-        // A token of its own lets a watch go on however long no member answers.
+        // With a cancellation token, the watch survives an outage of any length.
         using var interrupt = new Interrupt();
         try
         {

@@ -174,7 +174,7 @@ internal sealed class ProcessFaultInjector(Ensemble ensemble, ChaosWorkload clie
         ensemble.Start(member);
     }
 
-    /// <summary>What a full disk has again when it has room: a few segments, and a snapshot.</summary>
+    /// <summary>The space that a full disk gets back: enough for a few segments and a snapshot.</summary>
     private const int SpareMebibytes = 160;
 
     /// <summary>Moves a member's data to a small tmpfs, fills it, frees the space again, and checks that writes resume.</summary>

@@ -16,7 +16,7 @@ internal sealed class MemberTls
         (_options, _eventLog) = (options, eventLog);
         _certificates = new Certificates(options.TlsFiles!, Log);
         if (options.PeerTlsFiles is not { } files) return;
-        // The own certificate is the same, so only what concerns the members' own authority is reported a second time.
+        // Both ports use the same certificate, so only problems with the members' CA are reported again.
         _peerCertificates = files == options.TlsFiles ? _certificates : new Certificates(files, (level, text) =>
         {
             if (text.Contains(files.Authority, StringComparison.Ordinal)) Log(level, text);
