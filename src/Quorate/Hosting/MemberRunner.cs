@@ -248,7 +248,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     {
         var (answered, answer) = await QueryAsync(query, QueryTimeout, cancellationToken).ConfigureAwait(false);
         if (answered) return answer!;
-        throw new QuorateException((_ended.Task.IsCompleted ? "the member has stopped"
+        throw AdminErrors.Create((_ended.Task.IsCompleted ? "the member has stopped"
             : string.Create(CultureInfo.InvariantCulture, $"no answer within {QueryTimeout.TotalSeconds} s")) + ChangeOutcome.MayHappen);
     }
 

@@ -58,11 +58,11 @@ internal sealed class AuditLog : IAudit
             await change.ConfigureAwait(false);
             outcome = IAudit.Done;
         }
-        catch (QuorateException no)
+        catch (QuorateException error)
         {
-            outcome = (no.Message.Contains(ChangeOutcome.MayHappen, StringComparison.Ordinal) ? "unknown: "
-                : no.Message.Contains(MemberDrains.InProgress, StringComparison.Ordinal) ? "started: " : IAudit.Refused)
-                + no.Message;
+            string reason = AdminErrors.AuditTextOf(error);
+            outcome = (reason.Contains(ChangeOutcome.MayHappen, StringComparison.Ordinal) ? "unknown: "
+                : reason.Contains(MemberDrains.InProgress, StringComparison.Ordinal) ? "started: " : IAudit.Refused) + reason;
             throw;
         }
         finally

@@ -3,6 +3,7 @@ using System.Security.Claims;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
+using Quorate.Hosting;
 using Quorate.Http;
 using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Membership;
@@ -146,7 +147,7 @@ public sealed class HttpAccessTests : IDisposable, IAudit
     [InlineData("member 3 is being drained", "started: member 3 is being drained")]
     public async Task A_change_of_the_members_is_audited_with_its_own_outcome_whatever_the_response(string? failure, string outcome)
     {
-        var change = failure is null ? Task.CompletedTask : Task.FromException(new QuorateException(failure));
+        var change = failure is null ? Task.CompletedTask : Task.FromException(AdminErrors.Create(failure));
         var route = Audited("/api/members/remove", context => Reply.HandleAsync(context, 409, async () =>
         {
             await HttpAudit.TrackAsync(context, change);
