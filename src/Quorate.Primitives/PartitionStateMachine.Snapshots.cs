@@ -6,7 +6,7 @@ namespace Quorate.Primitives;
 /// </summary>
 internal sealed partial class PartitionStateMachine
 {
-    /// <summary>Rows that were written before their change wait here for a piece of their own, at most so many bytes.</summary>
+    /// <summary>Once the row store's preimages reach this size, they are written before the tree's next slice.</summary>
     private const int MaxAhead = 256 * 1024;
 
     private bool _treeWritten;

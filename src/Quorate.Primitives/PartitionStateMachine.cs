@@ -14,11 +14,7 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
 {
     private bool _treeEnded;
 
-    /// <param name="options">The tree's.</param>
-    /// <param name="eventLog">For people.</param>
-    /// <param name="own">Functions of users' own primitives, by their kind.</param>
-    /// <param name="views">Of the protocol primary-backup.</param>
-    /// <param name="limits">The limits of the row store; by default those of the product.</param>
+    /// <param name="own">The functions of custom primitives, by kind.</param>
     public PartitionStateMachine(TreeOptions? options = null, IEventLog? eventLog = null,
         IReadOnlyDictionary<string, CustomFunction>? own = null,
         IViewRules? views = null, RowStoreLimits? limits = null)

@@ -4,7 +4,7 @@ namespace Quorate.Primitives.Convergent;
 /// Records the keys that changed most recently at a replica, for watchers. Recording starts with the first watcher. A watcher whose
 /// position is too old must list all entries again.
 /// </summary>
-/// <param name="first">Positions begin here. No other replica has the same ones, and none is 0.</param>
+/// <param name="first">The first position. No other replica uses the same positions, and none is 0.</param>
 internal sealed class ChangedKeys(long first)
 {
     /// <summary>The number of changes that are kept.</summary>
@@ -22,7 +22,6 @@ internal sealed class ChangedKeys(long first)
     /// <summary>Gets the position after the last change.</summary>
     public long End { get; private set; } = first;
 
-    /// <summary>Starts recording changes.</summary>
     public void Begin()
     {
         if (_keys.Length == 0) _keys = new (byte[], int)[Max];
@@ -48,7 +47,7 @@ internal sealed class ChangedKeys(long first)
         slot = default;
     }
 
-    /// <summary>All changes from this position on are here.</summary>
+    /// <summary>Returns whether all changes from this position on are still recorded.</summary>
     public bool Has(long position)
     {
         long first = _first;

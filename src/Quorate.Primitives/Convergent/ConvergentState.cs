@@ -11,11 +11,10 @@ namespace Quorate.Primitives.Convergent;
 /// change: Sized key; Int32 a count, then the Dot of each sibling that it replaces; Bool whether it adds one; then that Sibling
 /// </code>
 /// </summary>
-/// <param name="replica">The own name in dots.</param>
-/// <param name="firstPosition">Of <see cref="Changed"/>.</param>
+/// <param name="replica">This replica's name in dots.</param>
+/// <param name="firstPosition">The first position of <see cref="Changed"/>.</param>
 internal sealed class ConvergentState(long replica, long firstPosition = 1)
 {
-    /// <summary>Bytes of the longest key.</summary>
     public const int MaxKeyBytes = RowKeys.MaxKeyBytes;
 
     /// <summary>The maximum number of siblings that local writes may leave in an entry.</summary>
@@ -65,7 +64,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         return row != 0;
     }
 
-    /// <summary>Writes a value over these siblings, or over all that are here. Returns the change, for the others.</summary>
+    /// <summary>Writes a value that replaces the specified siblings, or all local ones. Returns the change to send to peers.</summary>
     public ReadOnlySpan<byte> Write(scoped ReadOnlySpan<byte> key, scoped ReadOnlySpan<byte> value, long stamp, IReadOnlyList<Dot>? over)
     {
         var here = Sibling.DotsOf(Find(key));
@@ -102,7 +101,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         return bytes;
     }
 
-    /// <summary>Removes these siblings, or all that are here. What another one writes meanwhile stays.</summary>
+    /// <summary>Removes the specified siblings, or all local ones. A concurrent write at another replica survives.</summary>
     public ReadOnlySpan<byte> Remove(scoped ReadOnlySpan<byte> key, IReadOnlyList<Dot>? over)
     {
         BeginChange(key, over ?? Sibling.DotsOf(Find(key)));
@@ -112,9 +111,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
 
     public static bool IsCounter(ReadOnlySpan<byte> key) => key is [(byte)PrimitiveKind.Counter, ..];
 
-    /// <summary>
-    /// Returns whether an addition keeps this replica's sum within the range of a long, and does not move the counter's value beyond it.
-    /// </summary>
+    /// <summary>Returns whether an addition would overflow neither this replica's sum nor the counter's value.</summary>
     public bool CanAdd(ReadOnlySpan<byte> key, long amount)
     {
         Int128 own = (Int128)OwnShare(key, []) + amount, total = GossipCounters.ExactValue(Find(key)) + amount;
@@ -179,9 +176,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     /// <summary>
     /// Merges another replica's copy of an entry. A sibling that the other replica has seen but does not hold was removed there.
     /// </summary>
-    /// <param name="key">The entry's.</param>
-    /// <param name="theirs">Its siblings there; empty: it is not there.</param>
-    /// <param name="seen">What the other one has seen.</param>
+    /// <param name="theirs">The entry's siblings at the other replica; empty if it does not have the entry.</param>
     public void Merge(ReadOnlySpan<byte> key, ReadOnlySpan<byte> theirs, CausalContext seen)
     {
         var listed = Sibling.DotsOf(theirs);
@@ -262,9 +257,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         return _change.Written;
     }
 
-    /// <summary>
-    /// Filters the siblings of an entry and optionally adds one. They are ordered by dot, so equal entries have equal bytes.
-    /// </summary>
+    /// <summary>Filters an entry's siblings and optionally adds one. They stay in dot order, so equal entries have equal bytes.</summary>
     private void Store(ReadOnlySpan<byte> key, Predicate<Dot> keeps, Sibling added)
     {
         int row = _rows.Find(key);

@@ -2,7 +2,7 @@ namespace Quorate.Primitives.Convergent;
 
 /// <summary>Identifies one change uniquely across all replicas and restarts.</summary>
 /// <param name="Replica">The member and its incarnation. A restarted process never continues an earlier sequence.</param>
-/// <param name="Number">From 1, in the order in which that replica changed something.</param>
+/// <param name="Number">The sequence number of the change at that replica, starting at 1.</param>
 internal readonly record struct Dot(long Replica, long Number) : IComparable<Dot>
 {
     public const int Bytes = 16;
@@ -10,10 +10,7 @@ internal readonly record struct Dot(long Replica, long Number) : IComparable<Dot
     /// <summary>No replica counts this far. A higher number is ignored, so arithmetic on numbers cannot overflow.</summary>
     public const long MaxNumber = 1L << 62;
 
-    /// <param name="member">Whose process it is.</param>
-    /// <param name="life">
-    /// A random number drawn at startup. A counter on disk could repeat after the disk is replaced or restored.
-    /// </param>
+    /// <param name="life">A random number from startup. A counter on disk could repeat after the disk is replaced or restored.</param>
     public static long ReplicaOf(ReplicaId member, ulong life) => (long)member.Value << 48 | (long)(life & 0xFFFF_FFFF_FFFF);
 
     public int CompareTo(Dot other) => Replica != other.Replica ? Replica.CompareTo(other.Replica) : Number.CompareTo(other.Number);

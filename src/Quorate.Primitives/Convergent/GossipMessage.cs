@@ -17,7 +17,7 @@ internal enum GossipMessage : byte
     /// <summary>For each branch that differs: Int32 its number, and the sums of its leaves.</summary>
     Leaves = 4,
 
-    /// <summary>For each leaf that differs: Int32 its number, and the prints of its entries.</summary>
+    /// <summary>For each leaf that differs: Int32 its number, and the fingerprints of its entries.</summary>
     Prints = 5,
 
     /// <summary>
@@ -59,7 +59,6 @@ internal enum GossipMessage : byte
 /// <summary>Provides extension methods for writing gossip messages.</summary>
 internal static class GossipMessages
 {
-    /// <summary>Begins a message of this kind.</summary>
     public static ByteWriter Begin(this GossipMessage kind)
     {
         var w = new ByteWriter(256);

@@ -6,7 +6,7 @@ namespace Quorate.Primitives.Convergent;
 /// </summary>
 internal sealed class HashTree
 {
-    /// <summary>Leaves of a branch, and branches.</summary>
+    /// <summary>The number of leaves per branch, and the number of branches.</summary>
     public const int Width = 128;
 
     public const int Leaves = Width * Width;
@@ -19,9 +19,7 @@ internal sealed class HashTree
 
     public ulong Leaf(int leaf) => _leaves[leaf];
 
-    /// <param name="leaf">Of the entry's key.</param>
-    /// <param name="before">The entry's print; 0: there was none.</param>
-    /// <param name="after">The same now.</param>
+    /// <summary>Replaces an entry's fingerprint in the sums. The fingerprint of a missing entry is 0.</summary>
     public void Change(int leaf, ulong before, ulong after)
     {
         ulong change = unchecked(after - before);

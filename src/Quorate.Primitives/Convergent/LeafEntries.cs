@@ -11,7 +11,6 @@ internal ref struct LeafEntries(RowTable rows, int leaf, ReadOnlySpan<byte> from
 
     public readonly ReadOnlySpan<byte> Siblings => rows.Value(_row);
 
-    /// <summary>Gets the hash of the key.</summary>
     public readonly ulong Hash => rows[_row].Hash;
 
     public bool MoveNext()

@@ -1,8 +1,6 @@
 namespace Quorate.Primitives.Convergent;
 
-/// <summary>A member whose link is up.</summary>
-/// <param name="Id">The member's id.</param>
-/// <param name="IsLegacy">Whether it knows only the messages of release 0.1.</param>
+/// <summary>A member whose link is up. A legacy peer knows only the messages of release 0.1.</summary>
 internal readonly record struct GossipPeer(byte Id, bool IsLegacy);
 
 /// <summary>What a replica knows about one peer since their link came up.</summary>

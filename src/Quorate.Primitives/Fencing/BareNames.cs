@@ -17,10 +17,8 @@ internal sealed class BareNames(FenceMarks marks)
     /// </summary>
     public Func<string?> OwnGroup { get; set; } = static () => null;
 
-    /// <summary>Judges a token that the mark of a holder in the default group does not decide.</summary>
-    /// <param name="fence">A fence of the default group.</param>
+    /// <summary>Checks a fence of the default group that the mark of a holder in that group does not decide.</summary>
     /// <param name="byMark">The result of comparing the token with that lock's mark.</param>
-    /// <param name="asker">The request.</param>
     /// <returns>Done or Fenced, or <see langword="null"/> if the token must be confirmed.</returns>
     public AnswerCode? CheckToken(in FenceMark fence, AnswerCode? byMark, Rows asker)
     {
@@ -31,7 +29,7 @@ internal sealed class BareNames(FenceMarks marks)
     }
 
     /// <summary>Checks a token that is about to be marked for the default group's lock, which has this floor.</summary>
-    /// <returns>Fenced or Busy, or <see langword="null"/> if nothing speaks against it.</returns>
+    /// <returns>Fenced or Busy, or <see langword="null"/> if the token may be marked.</returns>
     public AnswerCode? CheckNewMark(in FenceMark fence, FenceFloor floor, long askedAt, Rows asker)
     {
         var alias = AliasOf(fence, asker);

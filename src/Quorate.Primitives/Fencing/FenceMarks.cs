@@ -34,7 +34,6 @@ internal readonly record struct EvictedMarks(long HighestToken, long NewestVersi
 /// </code>
 /// </summary>
 /// <param name="own">A view that ignores row locks. This class checks them where they matter.</param>
-/// <param name="locks">The row locks of prepared transactions.</param>
 internal sealed class FenceMarks(Rows own, RowLocks locks)
 {
     private const byte Mark = 1, Age = 2, Alias = 3;

@@ -7,7 +7,6 @@ internal sealed class UnconfirmedFenceException : Exception
 {
     private readonly ByteWriter _answer = new(64);
 
-    /// <param name="fence">The fence of the request.</param>
     /// <param name="isMark">Whether the request does nothing but mark the fence.</param>
     public UnconfirmedFenceException(in FenceMark fence, bool isMark)
     {

@@ -10,7 +10,7 @@ namespace Quorate.Primitives.Groups;
 internal sealed class CatalogHead
 {
     private const byte Format = 1;
-    private readonly List<(int First, int Last)> _gone = []; // in order, and never side by side
+    private readonly List<(int First, int Last)> _gone = []; // sorted, and never adjacent
 
     /// <summary>The number of the next partition; the root has 0.</summary>
     public int Next { get; private set; } = 1;
@@ -46,11 +46,7 @@ internal sealed class CatalogHead
     private const int NumberGap = 1_000_000;
 
     /// <summary>Allocates partition numbers that were never used, and returns the first.</summary>
-    /// <param name="count">How many numbers to allocate.</param>
-    /// <param name="held">
-    /// Above every number that members hold and this catalog does not know: it was set back, and gave them out before that
-    /// (partitions.md §4.4). 0: there is none.
-    /// </param>
+    /// <param name="held">An upper bound of the numbers that were issued before a rollback (partitions.md §4.4), or 0.</param>
     public int AllocateNumbers(int count, int held = 0)
     {
         if (held > Next) Next = held > int.MaxValue - NumberGap ? int.MaxValue : held + NumberGap;
@@ -73,9 +69,7 @@ internal sealed class CatalogHead
         _gone.Insert(at, (first, last));
     }
 
-    /// <summary>
-    /// Checks whether a number is retired. An unallocated number is not, because this state may be stale (partitions.md §4.4).
-    /// </summary>
+    /// <summary>Checks whether a number is retired. An unknown one is not, as this state may be stale (partitions.md §4.4).</summary>
     public bool IsGone(int partition)
     {
         bool isGone = false;

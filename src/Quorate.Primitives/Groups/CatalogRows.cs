@@ -9,7 +9,7 @@ namespace Quorate.Primitives.Groups;
 /// <code>
 /// (the empty key): CatalogHead
 /// 1, name: GroupRow
-/// 2, name: UInt32 the highest epoch that any group of this name has named; it stays when the group goes. Without a name: of all names
+/// 2, name: UInt32 the highest epoch that a group of this name has used; it outlives the group. The empty name stands for all names
 /// 3, first number of an offer (big-endian): the group's name; once one of its partitions was renewed, there is a row for each of them
 /// 4, number of a primary-backup partition (big-endian): its view (the primary and the in-sync replicas)
 /// </code>
@@ -28,7 +28,7 @@ internal static class CatalogRows
     public static GroupRow? Find(Rows rows, string name) =>
         name.Length > 0 && rows.TryGet(Key(Group, name), out var row) ? Read(row) : null;
 
-    /// <summary>The group that was offered, or serves, this partition.</summary>
+    /// <summary>Finds the group to which a partition belongs, in any state.</summary>
     public static GroupRow? Find(Rows rows, int partition)
     {
         if (partition is <= 0 or int.MaxValue) return null;
@@ -36,9 +36,9 @@ internal static class CatalogRows
         return Find(rows, Encoding.UTF8.GetString(offer.Value)) is { } group && IndexOf(group, partition) >= 0 ? group : null;
     }
 
-    /// <summary>The same, when the partition serves.</summary>
+    /// <summary>Finds the group of a partition that is serving.</summary>
     public static GroupRow? FindListed(Rows rows, int partition) =>
-        Find(rows, partition) is { } group && group.Partitions[IndexOf(group, partition)].StateIn(group) == GroupState.Listed
+        Find(rows, partition) is { } group && PartitionOf(group, partition).StateIn(group) == GroupState.Listed
         ? group : null;
 
     public static int IndexOf(GroupRow group, int partition)
@@ -48,11 +48,21 @@ internal static class CatalogRows
         return -1;
     }
 
+    public static GroupPartition PartitionOf(GroupRow group, int partition) => group.Partitions[IndexOf(group, partition)];
+
+    /// <summary>Returns a copy of the group in which the partition with this number is replaced.</summary>
+    public static GroupRow Replace(GroupRow group, int partition, GroupPartition replacement)
+    {
+        var partitions = group.Partitions.ToArray();
+        partitions[IndexOf(group, partition)] = replacement;
+        return group with { Partitions = partitions };
+    }
+
     public static void Put(Rows rows, GroupRow group) => rows.Put(Key(Group, group.Name), group.Encode());
 
     public static void Delete(Rows rows, GroupRow group) => rows.Delete(Key(Group, group.Name));
 
-    /// <summary>All groups, in order of their names.</summary>
+    /// <summary>Returns all groups, ordered by name.</summary>
     public static List<GroupRow> All(Rows rows)
     {
         var all = new List<GroupRow>();
@@ -61,7 +71,7 @@ internal static class CatalogRows
         return all;
     }
 
-    /// <summary>Null: nothing has changed since the partition began.</summary>
+    /// <summary>Returns a partition's view, or null if it is still the initial one.</summary>
     public static byte[]? View(Rows rows, int partition) => rows.TryGet(Key(partition, Views), out var row) ? row.Value.ToArray() : null;
 
     public static void PutView(Rows rows, int partition, byte[] view) => rows.Put(Key(partition, Views), view);
@@ -72,7 +82,7 @@ internal static class CatalogRows
             if (group.Protocol == GroupRow.PrimaryBackup) rows.Delete(Key(partition.Number, Views));
     }
 
-    /// <summary>0: no group of this name has named any, and none that was forgotten with its cluster can have.</summary>
+    /// <summary>Returns the highest epoch that a group of this name can have used, even in a lost cluster, or 0 for none.</summary>
     public static uint HighestEpoch(Rows rows, string name)
     {
         uint own = rows.TryGet(Key(Epoch, name), out var row) ? BinaryPrimitives.ReadUInt32LittleEndian(row.Value) : 0;
@@ -104,7 +114,7 @@ internal static class CatalogRows
             if (rows.TryGet(Key(partition.Number), out _)) rows.Delete(Key(partition.Number));
     }
 
-    /// <summary>The numbers of these partitions do not follow one another any more.</summary>
+    /// <summary>Writes one index row per partition, because their numbers are no longer consecutive.</summary>
     public static void IndexEachPartition(Rows rows, GroupRow group)
     {
         foreach (var partition in group.Partitions) rows.Put(Key(partition.Number), Encoding.UTF8.GetBytes(group.Name));

@@ -17,7 +17,7 @@ internal sealed partial class GroupCatalog
         var going = new ReplicaId(r.Byte());
         if (r.Failed || coming is not { Members.Length: <= 1 }) return AnswerCode.Invalid; // the caller reports it
         if (CatalogRows.FindListed(rows, partition) is not { } group || group.Version != version) return AnswerCode.No;
-        var at = group.Partitions[CatalogRows.IndexOf(group, partition)];
+        var at = CatalogRows.PartitionOf(group, partition);
         bool mayResize = rows.Level >= RulesLevel.V1;
         if (coming.Members is [var newcomer])
         {
@@ -68,7 +68,7 @@ internal sealed partial class GroupCatalog
         if (r.Failed || present is null) return AnswerCode.Invalid; // the caller reports it
         if (CatalogRows.FindListed(rows, partition) is not { } group) return AnswerCode.No;
         if (group.Protocol == GroupRow.PrimaryBackup) return AnswerCode.No; // its view determines its replicas
-        var at = group.Partitions[CatalogRows.IndexOf(group, partition)];
+        var at = CatalogRows.PartitionOf(group, partition);
         Mutants.Swap(Mutant.MovedOfAnotherMove, ref move, at.Moves);
         if (move != at.Moves || index <= at.PresentAt || !at.IsSettledBy(present) || !at.IsChangedBy(present)) return AnswerCode.No;
         Change(rows, group, at with
@@ -89,7 +89,7 @@ internal sealed partial class GroupCatalog
         var id = new ReplicaId(r.Byte());
         ulong directory = r.UInt64();
         if (r.Failed || CatalogRows.FindListed(rows, partition) is not { } group) return AnswerCode.No;
-        var at = group.Partitions[CatalogRows.IndexOf(group, partition)];
+        var at = CatalogRows.PartitionOf(group, partition);
         bool isWanted = at.Names(id);
         Mutants.Swap(Mutant.StrayBelievesItself, ref isWanted, false);
         if (isWanted) return AnswerCode.No;
@@ -153,10 +153,6 @@ internal sealed partial class GroupCatalog
         return AnswerCode.Done;
     }
 
-    private static void Change(Rows rows, GroupRow group, GroupPartition partition)
-    {
-        var partitions = group.Partitions.ToArray();
-        partitions[CatalogRows.IndexOf(group, partition.Number)] = partition;
-        Change(rows, group with { Partitions = partitions });
-    }
+    private static void Change(Rows rows, GroupRow group, GroupPartition partition) =>
+        Change(rows, CatalogRows.Replace(group, partition.Number, partition));
 }

@@ -8,7 +8,7 @@ namespace Quorate.Primitives.Groups;
 /// 1. The root's leader learns that no replica can continue, and submits Lost. The partition is now leaving, and no member restarts it.
 /// 2. Each member stops its replica and submits Over, even a member whose directory is not known here.
 /// 3. One maximum session timeout after the partition has become unable to commit, the root's leader submits Renew: the same
-///    slots get a partition under a new number, above every epoch that the old one can have named.
+///    slots get a partition under a new number, above every epoch that the old one can have used.
 /// 4. Its members persist their replica assignments, as for a new group. The partition is then listed, and starts.
 /// </code>
 /// </summary>
@@ -48,12 +48,8 @@ internal sealed partial class GroupCatalog
         CatalogRows.RemoveOffer(rows, group);
         CatalogRows.DeleteViews(rows, group with { Partitions = [at] });
         head.AddGone(at.Number, 1);
-        var partitions = group.Partitions.ToArray();
-        partitions[CatalogRows.IndexOf(group, at.Number)] = new GroupPartition(head.AllocateNumbers(1, held), planned, [])
-        {
-            State = GroupState.Offered, Epoch = epoch,
-        };
-        group = group with { Partitions = partitions };
+        var renewed = new GroupPartition(head.AllocateNumbers(1, held), planned, []) { State = GroupState.Offered, Epoch = epoch };
+        group = CatalogRows.Replace(group, at.Number, renewed);
         CatalogRows.IndexEachPartition(rows, group);
         CatalogRows.PutEpoch(rows, group.Name, epoch);
         CatalogRows.Put(rows, head);
@@ -66,13 +62,13 @@ internal sealed partial class GroupCatalog
         int partition = r.Int32();
         uint epoch = r.UInt32();
         if (r.Failed || CatalogRows.Find(rows, partition) is not { } group) return AnswerCode.No;
-        var at = group.Partitions[CatalogRows.IndexOf(group, partition)];
+        var at = CatalogRows.PartitionOf(group, partition);
         if (epoch >= MaxEpoch - group.EpochsAhead || epoch + group.EpochsAhead / 2 <= group.LastEpochOf(at)) return AnswerCode.No;
         Change(rows, group, at with { LastEpoch = epoch + group.EpochsAhead });
         return AnswerCode.Done;
     }
 
-    /// <summary>The group is deleted, and its members may have forgotten which epochs they have named.</summary>
+    /// <summary>Records the epochs of a group that is being deleted, because its members may have lost track of them.</summary>
     private static void KeepEpochs(Rows rows, GroupRow group)
     {
         if (!group.IsVolatile) return;
@@ -91,34 +87,28 @@ internal sealed partial class GroupCatalog
     /// </summary>
     private static GroupRow? RecordEmptied(GroupRow group, int partition, byte member)
     {
-        int index = CatalogRows.IndexOf(group, partition);
-        var at = group.Partitions[index];
+        var at = CatalogRows.PartitionOf(group, partition);
         if (!group.IsVolatile || !at.Names(new ReplicaId(member))) return null;
         if (at.HasReportedOver(new ReplicaId(member))) return group;
-        var partitions = group.Partitions.ToArray();
-        partitions[index] = at with { Emptied = [.. at.Emptied, member] };
-        return group with { Partitions = partitions };
+        return CatalogRows.Replace(group, partition, at with { Emptied = [.. at.Emptied, member] });
     }
 
-    /// <summary>The partition is listed when all its members have written down that they hold it.</summary>
+    /// <summary>Lists the partition once all of its members have persisted their assignments.</summary>
     private static GroupRow ListIfReady(GroupRow group, int partition)
     {
-        int index = CatalogRows.IndexOf(group, partition);
-        var at = group.Partitions[index];
+        var at = CatalogRows.PartitionOf(group, partition);
         if (at.State != GroupState.Offered || !at.Formed.Members.All(m => at.Reported.Contains(m.Id.Value))) return group;
-        var partitions = group.Partitions.ToArray();
-        partitions[index] = at with { State = GroupState.Listed };
-        return group with { Partitions = partitions };
+        return CatalogRows.Replace(group, partition, at with { State = GroupState.Listed });
     }
 
-    /// <summary>A partition that is in one of these states, in a listed group that has not changed since.</summary>
+    /// <summary>Reads a partition number and a version. Finds that partition if its group is listed and still has that version.</summary>
     private static (GroupRow, GroupPartition)? FindIn(ref ByteReader r, Rows rows, params ReadOnlySpan<GroupState> states)
     {
         int partition = r.Int32();
         long version = r.Int64();
         if (r.Failed || CatalogRows.Find(rows, partition) is not { State: GroupState.Listed } group) return null;
         if (group.Version != version) return null;
-        var at = group.Partitions[CatalogRows.IndexOf(group, partition)];
+        var at = CatalogRows.PartitionOf(group, partition);
         return states.Contains(at.State) ? (group, at) : null;
     }
 }

@@ -15,7 +15,7 @@ internal sealed partial class GroupCatalog
         var request = r.Sized();
         if (r.Failed) return AnswerCode.Invalid; // the caller reports it
         if (CatalogRows.FindListed(rows, partition) is not { Protocol: GroupRow.PrimaryBackup } group) return AnswerCode.No;
-        var at = group.Partitions[CatalogRows.IndexOf(group, partition)];
+        var at = CatalogRows.PartitionOf(group, partition);
         if (Views.Decide(ViewOf(rows, group, at), request) is not { } next) return AnswerCode.No;
         StoreView(rows, group, at, next);
         return AnswerCode.Done;
@@ -36,7 +36,7 @@ internal sealed partial class GroupCatalog
             throw new FunctionException($"the group \"{name}\" has no partition {partition}: quorate groups names those that wait");
         if (group.Protocol != GroupRow.PrimaryBackup)
             throw new FunctionException($"{group.Protocol} chooses its leaders by itself: start members until most are there");
-        var at = group.Partitions[CatalogRows.IndexOf(group, partition)];
+        var at = CatalogRows.PartitionOf(group, partition);
         if (!at.Names(member)) throw new FunctionException($"member {member.Value} does not hold partition {partition}");
         if (Views.Promote(ViewOf(rows, group, at), member, out string refusal) is not { } next)
             throw new FunctionException($"partition {partition} is not given to member {member.Value}: {refusal}");
@@ -44,9 +44,7 @@ internal sealed partial class GroupCatalog
         return AnswerCode.Done;
     }
 
-    /// <summary>
-    /// Stores a view. A departing replica is removed in the first view that no longer needs it, so removal takes no separate step.
-    /// </summary>
+    /// <summary>Stores a view, and removes a departing replica as soon as the view no longer needs it.</summary>
     private void StoreView(Rows rows, GroupRow group, GroupPartition at, byte[] view)
     {
         var next = at;

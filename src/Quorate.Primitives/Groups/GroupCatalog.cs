@@ -8,7 +8,7 @@ namespace Quorate.Primitives.Groups;
 /// </summary>
 internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitive
 {
-    /// <summary>The upper half of a version, which is never below 0.</summary>
+    /// <summary>An epoch is the upper half of a version, which must not be negative.</summary>
     private const uint MaxEpoch = int.MaxValue;
 
     public static IReadOnlyList<string> Protocols { get; } = ["raft", "multi-paxos", "zab", GroupRow.PrimaryBackup, GroupRow.Gossip];
@@ -56,12 +56,7 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
         return AnswerCode.Done;
     }
 
-    public void Ended(in Row row, Rows rows)
-    {
-        // Its rows have no owner.
-    }
-
-    /// <summary>There is one catalog: a second one would give out the same numbers.</summary>
+    /// <summary>Rejects any other name, because a second catalog would issue the same partition numbers.</summary>
     private static void ThrowIfElsewhere(Rows rows)
     {
         if (!rows.Name.SequenceEqual(GroupRow.CatalogKey))
@@ -138,7 +133,7 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
         if (name.Equals(GroupRow.DefaultName, StringComparison.OrdinalIgnoreCase))
             throw new FunctionException($"\"{GroupRow.DefaultName}\" is the group that every cluster has: it cannot be deleted");
         if (CatalogRows.Find(rows, name) is not { } group) return AnswerCode.No;
-        if (group.Name != name) // rights are to names as they are written
+        if (group.Name != name) // permissions apply to names as written
             throw new FunctionException($"the group is named \"{group.Name}\", and not \"{name}\": delete it by that name");
         if (group.Protocol == GroupRow.Gossip)
         {
@@ -153,9 +148,9 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
         }
         if (group.State == GroupState.Listed)
         {
-            var nobody = group.Partitions.Select(p => p with { Reported = [], Emptied = [] });
+            var unreported = group.Partitions.Select(p => p with { Reported = [], Emptied = [] });
             KeepEpochs(rows, group);
-            Change(rows, group with { State = GroupState.Leaving, IsForced = isForced, Trouble = "", Partitions = [.. nobody] });
+            Change(rows, group with { State = GroupState.Leaving, IsForced = isForced, Trouble = "", Partitions = [.. unreported] });
         }
         else Remove(rows, group);
         return AnswerCode.Done;
@@ -202,16 +197,16 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
         ulong directory = r.UInt64();
         if (r.Failed || CatalogRows.Find(rows, partition) is not { State: GroupState.Offered or GroupState.Listed } group)
             return AnswerCode.No;
-        if (RecordReport(group, partition, member, directory) is not { } said) return AnswerCode.No;
-        if (ReferenceEquals(said, group)) return AnswerCode.Done;
+        if (RecordReport(group, partition, member, directory) is not { } updated) return AnswerCode.No;
+        if (ReferenceEquals(updated, group)) return AnswerCode.Done;
         if (group.State == GroupState.Listed)
         {
-            Change(rows, ListIfReady(said, partition));
+            Change(rows, ListIfReady(updated, partition));
             return AnswerCode.Done;
         }
-        bool all = said.Partitions.All(p => p.Formed.Members.All(m => p.Reported.Contains(m.Id.Value)));
-        Mutants.Swap(Mutant.CatalogueListedEarly, ref all, said.Partitions.All(p => p.HasMajorityReport));
-        Change(rows, all ? said with { State = GroupState.Listed, Trouble = "" } : said);
+        bool all = updated.Partitions.All(p => p.Formed.Members.All(m => p.Reported.Contains(m.Id.Value)));
+        Mutants.Swap(Mutant.CatalogueListedEarly, ref all, updated.Partitions.All(p => p.HasMajorityReport));
+        Change(rows, all ? updated with { State = GroupState.Listed, Trouble = "" } : updated);
         return AnswerCode.Done;
     }
 
@@ -227,14 +222,14 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
             return CatalogRows.Head(rows).IsGone(partition) ? AnswerCode.Done
                 : throw new FunctionException($"there is no partition {partition}: it cannot be over");
         }
-        if (group.Partitions[CatalogRows.IndexOf(group, partition)].StateIn(group) != GroupState.Leaving)
+        if (CatalogRows.PartitionOf(group, partition).StateIn(group) != GroupState.Leaving)
             throw new FunctionException($"partition {partition} belongs to the group \"{group.Name}\", which was not deleted");
         if (epoch > MaxEpoch) throw new FunctionException($"{epoch} is no epoch");
-        if ((RecordReport(group, partition, member, directory) ?? RecordEmptied(group, partition, member)) is not { } said)
+        if ((RecordReport(group, partition, member, directory) ?? RecordEmptied(group, partition, member)) is not { } updated)
             return AnswerCode.No;
         uint highest = CatalogRows.HighestEpoch(rows, group.Name), named = Math.Max(epoch, group.Epoch);
         if (named > highest) CatalogRows.PutEpoch(rows, group.Name, named);
-        if (named > highest || !ReferenceEquals(said, group)) Change(rows, said);
+        if (named > highest || !ReferenceEquals(updated, group)) Change(rows, updated);
         return AnswerCode.Done;
     }
 
@@ -265,7 +260,7 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
         uint highest = CatalogRows.HighestEpoch(rows, group.Name);
         foreach (var p in group.Partitions) highest = Math.Max(highest, group.LastEpochOf(p));
         CatalogRows.PutEpoch(rows, group.Name, Math.Min(highest + UnknownEpochs, MaxEpoch));
-        Change(rows, group, group.Partitions[CatalogRows.IndexOf(group, partition)].Abandoned);
+        Change(rows, group, CatalogRows.PartitionOf(group, partition).Abandoned);
         return AnswerCode.Done;
     }
 
@@ -275,15 +270,12 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
     /// </summary>
     private static GroupRow? RecordReport(GroupRow group, int partition, byte member, ulong directory)
     {
-        int index = CatalogRows.IndexOf(group, partition);
-        var at = group.Partitions[index];
+        var at = CatalogRows.PartitionOf(group, partition);
         bool isNamed = at.Names(new ReplicaId(member), directory);
         Mutants.Swap(Mutant.CatalogueAnyDirectory, ref isNamed, at.Names(new ReplicaId(member)));
         if (!isNamed) return null;
         if (at.Reported.Contains(member)) return group;
-        var partitions = group.Partitions.ToArray();
-        partitions[index] = at with { Reported = [.. at.Reported, member] };
-        return group with { Partitions = partitions };
+        return CatalogRows.Replace(group, partition, at with { Reported = [.. at.Reported, member] });
     }
 
     private static void Change(Rows rows, GroupRow group)

@@ -9,9 +9,7 @@ namespace Quorate.Primitives.Locks;
 /// </summary>
 internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
 {
-    /// <summary>
-    /// The maximum number of grants in one transaction. The next transaction continues; 100,000 readers may wait for one writer.
-    /// </summary>
+    /// <summary>The maximum number of grants in one transaction. Further waiters are granted in the next one.</summary>
     private const int MaxAtOnce = 500;
 
     /// <summary>The capacity of a read-write lock and the weight of a writer. A reader weighs 1.</summary>
@@ -33,11 +31,11 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
         WaitQueueOperation.Lease when kind == PrimitiveKind.Lock => Lease(ref arguments, rows),
         WaitQueueOperation.Renew when kind == PrimitiveKind.Lock => Renew(ref arguments, rows),
         WaitQueueOperation.Return when kind == PrimitiveKind.Lock => Return(arguments.Int64(), rows),
-        _ => Refuse(answer, "a line has no such command"),
+        _ => answer.Refuse("a line has no such command"),
     };
 
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
-        (WaitQueueOperation)operation == WaitQueueOperation.Holders ? Holders(rows, answer) : Refuse(answer, "a line has no such read");
+        (WaitQueueOperation)operation == WaitQueueOperation.Holders ? Holders(rows, answer) : answer.Refuse("a line has no such read");
 
     /// <summary>Removes the entry of an ended session or lease, and continues granting.</summary>
     public void Ended(in Row row, Rows rows)
@@ -54,7 +52,7 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
         int permits = r.Int32(), capacity = r.Int32();
         bool shared = r.Bool(), waits = r.Bool();
         var who = r.Sized();
-        if (Validate(permits, capacity, shared, who) is { } refusal) return Refuse(answer, refusal);
+        if (Validate(permits, capacity, shared, who) is { } refusal) return answer.Refuse(refusal);
         TryReadHead(rows, out var head);
         var before = head;
         head.Capacity = kind == PrimitiveKind.ReaderWriterLock ? ExclusiveWeight : capacity;
@@ -250,11 +248,5 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
     {
         _entry.Clear();
         entry.Write(_entry);
-    }
-
-    private static AnswerCode Refuse(ByteWriter answer, string reason)
-    {
-        answer.Text(reason);
-        return AnswerCode.Invalid;
     }
 }

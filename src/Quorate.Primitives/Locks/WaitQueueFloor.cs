@@ -5,7 +5,6 @@ namespace Quorate.Primitives.Locks;
 /// <summary>Computes the <see cref="FenceFloor"/> of a lock, a read-write lock or an election.</summary>
 internal static class WaitQueueFloor
 {
-    /// <param name="rows">The rows of the lock.</param>
     /// <param name="nextVersion">A lower bound for the version of the next grant in this partition.</param>
     public static FenceFloor Of(Rows rows, long nextVersion)
     {

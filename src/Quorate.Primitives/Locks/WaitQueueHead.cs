@@ -16,7 +16,7 @@ internal record struct WaitQueueHead
     /// <summary>The total weight of the holders. It never exceeds the capacity at the time of the last grant.</summary>
     public long Held;
 
-    /// <summary>Entries that hold, and that wait.</summary>
+    /// <summary>The number of holders and of waiters.</summary>
     public long Holders, Waiting;
 
     /// <summary>The version that separates holders, which arrived earlier, from waiters.</summary>
@@ -51,24 +51,15 @@ internal static class WaitQueueKeys
     public const int PositionBytes = 1 + 8;
     private const byte Entry = 1, Position = 2;
 
-    /// <summary>Before every place.</summary>
+    /// <summary>A key that precedes all position rows.</summary>
     public static ReadOnlySpan<byte> FirstPosition => [Position, 0, 0, 0, 0, 0, 0, 0, 0];
 
-    public static void WriteEntry(Span<byte> into, long session, long number)
-    {
-        into[0] = Entry;
-        BinaryPrimitives.WriteInt64BigEndian(into[1..], session);
-        BinaryPrimitives.WriteInt64BigEndian(into[9..], number);
-    }
+    public static void WriteEntry(Span<byte> into, long session, long number) => RowKeys.Tagged(into, Entry, session, number);
 
     public static (long Session, long Number) NameOf(ReadOnlySpan<byte> entryKey) =>
         (BinaryPrimitives.ReadInt64BigEndian(entryKey[1..]), BinaryPrimitives.ReadInt64BigEndian(entryKey[9..]));
 
-    public static void WritePosition(Span<byte> into, long came)
-    {
-        into[0] = Position;
-        BinaryPrimitives.WriteInt64BigEndian(into[1..], came);
-    }
+    public static void WritePosition(Span<byte> into, long came) => RowKeys.Tagged(into, Position, came);
 
     public static long PositionOf(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt64BigEndian(key[1..]);
 }

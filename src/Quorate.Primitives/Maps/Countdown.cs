@@ -15,11 +15,7 @@ internal sealed class Countdown(KeyedData data) : IPrimitive
         var mark = FenceMark.Read(ref arguments);
         long count = arguments.Int64();
         if (rows.IsFenced(mark)) return AnswerCode.Fenced;
-        if (count < 0)
-        {
-            answer.Text("a countdown begins at 0 or more");
-            return AnswerCode.Invalid;
-        }
+        if (count < 0) return answer.Refuse("a countdown begins at 0 or more");
         var before = rows.TryGet(default, out var row) ? CountdownRow.Read(row.Value) : new(count, 0);
         bool isSignal = (CountdownOperation)operation == CountdownOperation.Signal, isOver = before.Left == 0;
         Mutants.Swap(Mutant.CountdownPassesZero, ref isOver, false);
@@ -34,9 +30,4 @@ internal sealed class Countdown(KeyedData data) : IPrimitive
 
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
         data.Read(operation, ref arguments, rows, answer);
-
-    public void Ended(in Row row, Rows rows)
-    {
-        // Its row has no owner.
-    }
 }

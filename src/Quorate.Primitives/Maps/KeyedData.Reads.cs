@@ -5,20 +5,20 @@ namespace Quorate.Primitives.Maps;
 /// <summary>Implements reads of keyed data against the applied state.</summary>
 internal sealed partial class KeyedData
 {
-    /// <summary>Rows that one answer counts: about a millisecond.</summary>
+    /// <summary>The maximum number of rows that one response counts, which takes about a millisecond.</summary>
     private const int MaxCounted = 50_000;
 
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
         var mark = FenceMark.Read(ref arguments);
-        if (rows.IsFenced(mark)) return Fenced(ref arguments);
+        if (rows.IsFenced(mark)) return PrimitiveAnswers.Fenced(ref arguments);
         return (DataOperation)operation switch
         {
             DataOperation.Get => Get(arguments.Sized(), rows, answer),
             DataOperation.Read => ReadPage(ref arguments, rows, answer),
             DataOperation.Count => Count(arguments.Sized(), arguments.Sized(), rows, answer),
             DataOperation.Family when rows.Families is { } families => Describe(families, rows, answer),
-            _ => Refuse(answer, "data has no such read"),
+            _ => answer.Refuse("data has no such read"),
         };
     }
 
@@ -41,7 +41,7 @@ internal sealed partial class KeyedData
         ReadOnlySpan<byte> first = r.Sized(), until = r.Sized();
         bool backwards = r.Bool(), values = r.Bool();
         int max = r.Int32(), start = answer.Length, count = 0;
-        if (max < 1) return Refuse(answer, "a page has at least one row");
+        if (max < 1) return answer.Refuse("a page has at least one row");
         answer.Int32(0);
         var scan = backwards ? rows.ScanBack(until) : rows.Scan(first);
         bool more = false;

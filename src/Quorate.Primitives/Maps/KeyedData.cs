@@ -19,26 +19,14 @@ internal sealed partial class KeyedData : IPrimitive
     {
         var mark = FenceMark.Read(ref arguments);
         if ((DataOperation)operation == DataOperation.Mark && mark.Kind != default)
-            return rows.TryMark(mark) ? AnswerCode.Done : Fenced(ref arguments);
-        if (rows.IsFenced(mark)) return Fenced(ref arguments);
+            return rows.TryMark(mark) ? AnswerCode.Done : PrimitiveAnswers.Fenced(ref arguments);
+        if (rows.IsFenced(mark)) return PrimitiveAnswers.Fenced(ref arguments);
         return (DataOperation)operation switch
         {
             DataOperation.Change => Change(ref arguments, rows, answer),
-            DataOperation.Mark => Refuse(answer, "there is no grant to mark"),
-            _ => Refuse(answer, "data has no such command"),
+            DataOperation.Mark => answer.Refuse("there is no grant to mark"),
+            _ => answer.Refuse("data has no such command"),
         };
-    }
-
-    public void Ended(in Row row, Rows rows)
-    {
-        // None of its rows requests a notification.
-    }
-
-    /// <summary>Skips the remaining arguments and rejects the request as fenced.</summary>
-    private static AnswerCode Fenced(ref ByteReader arguments)
-    {
-        arguments.Bytes(arguments.Remaining);
-        return AnswerCode.Fenced;
     }
 
     /// <summary>
@@ -48,12 +36,12 @@ internal sealed partial class KeyedData : IPrimitive
     private static AnswerCode Change(ref ByteReader r, Rows rows, ByteWriter answer)
     {
         int count = r.Int32();
-        if (count < 1) return Refuse(answer, "there is nothing to change");
+        if (count < 1) return answer.Refuse("there is nothing to change");
         var changes = r;
         for (int i = 0; i < count && r.Ok; i++)
         {
             var change = DataChange.Read(ref r);
-            if (Validate(change) is { } refusal) return Refuse(answer, refusal);
+            if (Validate(change) is { } refusal) return answer.Refuse(refusal);
             if (change.Condition == DataCondition.Always) continue;
             bool isThere = rows.TryGet(change.Key, out var row);
             bool holds = IsConditionMet(change, isThere, row.Version);
@@ -69,7 +57,7 @@ internal sealed partial class KeyedData : IPrimitive
         for (int i = 0; i < count && changes.Ok; i++)
         {
             var change = DataChange.Read(ref changes);
-            if (ApplyChange(change, rows, out long number) is { } refusal) return Refuse(answer, refusal);
+            if (ApplyChange(change, rows, out long number) is { } refusal) return answer.Refuse(refusal);
             answer.Int64(number);
         }
         return AnswerCode.Done;
@@ -165,13 +153,6 @@ internal sealed partial class KeyedData : IPrimitive
         return removed;
     }
 
-    /// <param name="key">Some row's.</param>
-    /// <param name="until">The first key that is not wanted any more; empty: all are.</param>
+    /// <summary>Returns whether a key precedes an exclusive upper bound. An empty bound is unlimited.</summary>
     private static bool IsBefore(ReadOnlySpan<byte> key, ReadOnlySpan<byte> until) => until.IsEmpty || key.SequenceCompareTo(until) < 0;
-
-    private static AnswerCode Refuse(ByteWriter answer, string reason)
-    {
-        answer.Text(reason);
-        return AnswerCode.Invalid;
-    }
 }

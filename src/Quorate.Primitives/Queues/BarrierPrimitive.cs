@@ -19,11 +19,11 @@ internal sealed class BarrierPrimitive : IPrimitive
     {
         BarrierOperation.Arrive => Arrive(arguments.Int32(), rows, answer),
         BarrierOperation.Leave => Leave(arguments.Int64(), rows),
-        _ => Refuse(answer, "a barrier has no such command"),
+        _ => answer.Refuse("a barrier has no such command"),
     };
 
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
-        Refuse(answer, "a barrier has no reads");
+        answer.Refuse("a barrier has no reads");
 
     /// <summary>Handles the end of a participant's session, or checks whether the phase is complete.</summary>
     public void Ended(in Row row, Rows rows)
@@ -34,10 +34,10 @@ internal sealed class BarrierPrimitive : IPrimitive
 
     private static AnswerCode Arrive(int participants, Rows rows, ByteWriter answer)
     {
-        if (participants is < 1 or > MaxParticipants) return Refuse(answer, $"a barrier has 1 to {MaxParticipants} participants");
+        if (participants is < 1 or > MaxParticipants) return answer.Refuse($"a barrier has 1 to {MaxParticipants} participants");
         Span<byte> key = stackalloc byte[ArrivalBytes], place = stackalloc byte[PositionBytes], phase = stackalloc byte[sizeof(long)];
-        WriteArrival(key, rows.Session, rows.Number);
-        WritePosition(place, rows.Version);
+        RowKeys.Tagged(key, Arrival, rows.Session, rows.Number);
+        RowKeys.Tagged(place, Position, rows.Version);
         phase.Clear();
         rows.Put(key, phase, rows.Session, tellsEnd: true);
         rows.Put(place, key);
@@ -52,7 +52,7 @@ internal sealed class BarrierPrimitive : IPrimitive
     private static AnswerCode Leave(long number, Rows rows)
     {
         Span<byte> key = stackalloc byte[ArrivalBytes];
-        WriteArrival(key, rows.Session, number);
+        RowKeys.Tagged(key, Arrival, rows.Session, number);
         if (!rows.TryGet(key, out var row)) return AnswerCode.NotHeld;
         rows.Delete(key);
         if (PhaseOf(row) == 0) StopWaiting(row.Created, rows);
@@ -63,7 +63,7 @@ internal sealed class BarrierPrimitive : IPrimitive
     private static void StopWaiting(long came, Rows rows)
     {
         Span<byte> place = stackalloc byte[PositionBytes];
-        WritePosition(place, came);
+        RowKeys.Tagged(place, Position, came);
         if (!rows.TryGet(place, out _)) return;
         rows.Delete(place);
         var (waiting, participants) = ReadHead(rows);
@@ -78,12 +78,12 @@ internal sealed class BarrierPrimitive : IPrimitive
         Mutants.Swap(Mutant.BarrierCountsWhoLeft, ref isComplete, waiting > 0);
         if (!isComplete) return;
         Span<byte> place = stackalloc byte[PositionBytes], phase = stackalloc byte[sizeof(long)];
-        WritePosition(place, 0);
+        RowKeys.Tagged(place, Position, 0);
         BinaryPrimitives.WriteInt64LittleEndian(phase, rows.Version);
         bool found = rows.TryGetFrom(place, out var next);
         for (int left = participants; left > 0 && found; left--)
         {
-            // One whose session ended a moment ago was there when the last one came, and so counts.
+            // A participant whose session has just ended was present at the last arrival, so it counts.
             if (rows.TryGet(next.Value, out _)) rows.SetValue(next.Value, phase);
             rows.Delete(next.Key);
             waiting--;
@@ -114,23 +114,4 @@ internal sealed class BarrierPrimitive : IPrimitive
     }
 
     private static long PhaseOf(in Row row) => BinaryPrimitives.ReadInt64LittleEndian(row.Value);
-
-    private static void WriteArrival(Span<byte> into, long session, long number)
-    {
-        into[0] = Arrival;
-        BinaryPrimitives.WriteInt64BigEndian(into[1..], session);
-        BinaryPrimitives.WriteInt64BigEndian(into[9..], number);
-    }
-
-    private static void WritePosition(Span<byte> into, long came)
-    {
-        into[0] = Position;
-        BinaryPrimitives.WriteInt64BigEndian(into[1..], came);
-    }
-
-    private static AnswerCode Refuse(ByteWriter answer, string reason)
-    {
-        answer.Text(reason);
-        return AnswerCode.Invalid;
-    }
 }

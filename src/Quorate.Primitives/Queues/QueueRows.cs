@@ -16,10 +16,10 @@ internal record struct QueueHead
     /// </summary>
     public long Items, Ready;
 
-    /// <summary>Takers that wait.</summary>
+    /// <summary>The number of waiting consumers.</summary>
     public long Waiting;
 
-    /// <summary>No item that can be taken has a smaller id; no taker that waits came at an earlier version.</summary>
+    /// <summary>Lower bounds for the id of an available item, and for the arrival version of a waiting consumer.</summary>
     public long FirstReady, FirstWaiting;
 
     public readonly bool IsEmpty => Items == 0 && Waiting == 0;
@@ -78,41 +78,30 @@ internal enum QueueRow : byte
     /// <summary>Part, id: <see cref="ItemState"/>.</summary>
     State = 4,
 
-    /// <summary>Part, id: the item can be taken.</summary>
+    /// <summary>Part, id: marks an available item.</summary>
     Ready = 5,
 
-    /// <summary>Part, id: the same when this row's time is over.</summary>
+    /// <summary>Part, id: marks an item that becomes available when this row expires.</summary>
     Delayed = 6,
 
-    /// <summary>
-    /// Part, the version at which a taker came: the key of its row, while it waits, and then its <see cref="FenceMark"/> if it has one.
-    /// That is the order of takers.
-    /// </summary>
+    /// <summary>Part, arrival version: the key of a waiting taker's row, then its <see cref="FenceMark"/> if it has one.</summary>
     Position = 7,
 }
 
-/// <summary>Keys within a queue. Numbers are big-endian, so that their order is that of the keys.</summary>
+/// <summary>Encodes the keys within a queue. Numbers are big-endian, so keys sort in numeric order.</summary>
 internal static class QueueKeys
 {
     public const int HeadBytes = 2, ValueBytes = 1 + 8, NumberedBytes = 2 + 8, TakerBytes = 1 + 8 + 8;
 
     public static void WriteHead(Span<byte> into, QueuePart part) => (into[0], into[1]) = ((byte)QueueRow.Head, (byte)part);
 
-    public static void WriteTaker(Span<byte> into, long session, long number)
-    {
-        into[0] = (byte)QueueRow.Taker;
-        BinaryPrimitives.WriteInt64BigEndian(into[1..], session);
-        BinaryPrimitives.WriteInt64BigEndian(into[9..], number);
-    }
+    public static void WriteTaker(Span<byte> into, long session, long number) =>
+        RowKeys.Tagged(into, (byte)QueueRow.Taker, session, number);
 
-    /// <summary>The number of the Take that made a taker's row.</summary>
+    /// <summary>Returns the number of the Take command that created a taker's row.</summary>
     public static long TakeOf(ReadOnlySpan<byte> taker) => BinaryPrimitives.ReadInt64BigEndian(taker[9..]);
 
-    public static void WriteValue(Span<byte> into, long id)
-    {
-        into[0] = (byte)QueueRow.Value;
-        BinaryPrimitives.WriteInt64BigEndian(into[1..], id);
-    }
+    public static void WriteValue(Span<byte> into, long id) => RowKeys.Tagged(into, (byte)QueueRow.Value, id);
 
     public static void Write(Span<byte> into, QueueRow row, QueuePart part, long number)
     {

@@ -28,11 +28,6 @@ internal sealed class RecordLog(KeyedData data, bool keepsAll) : IPrimitive
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
         data.Read(operation, ref arguments, rows, answer);
 
-    public void Ended(in Row row, Rows rows)
-    {
-        // None of its rows requests a notification.
-    }
-
     private long Append(ReadOnlySpan<byte> value, Rows rows)
     {
         ReadOnlySpan<byte> last = [0];

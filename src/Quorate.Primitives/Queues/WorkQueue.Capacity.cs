@@ -14,20 +14,20 @@ internal sealed partial class WorkQueue
     {
         int capacity = r.Int32();
         var value = r.Sized();
-        if (capacity < 1) return Refuse(answer, "a queue has room for 1 item at least");
+        if (capacity < 1) return answer.Refuse("a queue has room for 1 item at least");
         Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
         QueueKeys.WriteTaker(key, rows.Session, rows.Number);
-        var line = HeadOf(QueuePart.Room, rows);
-        bool fits = line.Waiting == 0;
+        var producers = HeadOf(QueuePart.Room, rows);
+        bool fits = producers.Waiting == 0;
         Mutants.Swap(Mutant.QueueAdderPassesWhoWaits, ref fits, true);
         fits = fits && HeadOf(QueuePart.Items, rows).Items < capacity;
         if (fits) AddItem(QueuePart.Items, 0, value, rows);
         else
         {
-            line.Ready = capacity;
+            producers.Ready = capacity;
             var terms = new TakeTerms(QueuePart.Room, 0, 1, 0);
-            Wait(ref line, key, new TakenItem { HasValue = true, Value = value, Terms = terms }, fence, rows);
-            SetHead(QueuePart.Room, line, rows);
+            Wait(ref producers, key, new TakenItem { HasValue = true, Value = value, Terms = terms }, fence, rows);
+            SetHead(QueuePart.Room, producers, rows);
             AdmitProducer(rows); // the capacity may have grown
         }
         answer.Int64(fits ? rows.Version : 0);
@@ -38,11 +38,11 @@ internal sealed partial class WorkQueue
     /// <summary>Admits the first waiting producer if the queue has capacity.</summary>
     private void AdmitProducer(Rows rows)
     {
-        var line = HeadOf(QueuePart.Room, rows);
-        if (line.Waiting == 0 || HeadOf(QueuePart.Items, rows).Items >= line.Ready) return;
-        var turn = TakeFirst(ref line, QueuePart.Room, rows, out var key, out var row);
+        var producers = HeadOf(QueuePart.Room, rows);
+        if (producers.Waiting == 0 || HeadOf(QueuePart.Items, rows).Items >= producers.Ready) return;
+        var turn = TakeFirst(ref producers, QueuePart.Room, rows, out var key, out var row);
         if (turn == WaiterTurn.SessionEnded) return;
-        SetHead(QueuePart.Room, line, rows);
+        SetHead(QueuePart.Room, producers, rows);
         if (turn == WaiterTurn.Served)
         {
             var waited = Decode(row.Value);
@@ -50,7 +50,7 @@ internal sealed partial class WorkQueue
             rows.Put(key, _taken.Written, row.Owner, tellsEnd: true);
             AddItem(QueuePart.Items, 0, waited.Value, rows);
         }
-        if (line.Waiting > 0 && HeadOf(QueuePart.Items, rows).Items < line.Ready) Continue(QueuePart.Room, rows);
+        if (producers.Waiting > 0 && HeadOf(QueuePart.Items, rows).Items < producers.Ready) Continue(QueuePart.Room, rows);
     }
 
     private static void Continue(QueuePart part, Rows rows)

@@ -10,16 +10,16 @@ internal sealed partial class WorkQueue
     /// </summary>
     private const int MaxAtOnce = 500;
 
-    /// <summary>Bytes of the largest value that comes with its item. Larger ones are not written a second time for each attempt.</summary>
+    /// <summary>The size limit of a value that is copied into its consumer's row, and so is rewritten for each attempt.</summary>
     private const int MaxInlineValueBytes = 4 * 1024;
 
-    /// <summary>Delays are doubled up to here.</summary>
+    /// <summary>The limit of the exponential backoff.</summary>
     private const long MaxBackoffMillis = 24L * 60 * 60 * 1000;
 
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
         var mark = FenceMark.Read(ref arguments);
-        if (rows.IsFenced(mark)) return Fenced(ref arguments);
+        if (rows.IsFenced(mark)) return PrimitiveAnswers.Fenced(ref arguments);
         switch ((QueueOperation)operation)
         {
             case QueueOperation.Count:
@@ -33,11 +33,11 @@ internal sealed partial class WorkQueue
                 if (!rows.TryGet(key, out var row)) return AnswerCode.No;
                 answer.Sized(row.Value);
                 return AnswerCode.Done;
-            default: return Refuse(answer, "a work queue has no such read");
+            default: return answer.Refuse("a work queue has no such read");
         }
     }
 
-    /// <summary>The item can be taken, now or after a delay.</summary>
+    /// <summary>Makes an item available to consumers, now or after a delay.</summary>
     private void MakeAvailable(ref QueueHead head, QueuePart part, long id, long delayMillis, Rows rows)
     {
         Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
@@ -102,9 +102,7 @@ internal sealed partial class WorkQueue
     }
 
     /// <summary>Requeues or dead-letters an item that its consumer did not complete.</summary>
-    /// <param name="taken">The value of the consumer's deleted row.</param>
     /// <param name="hasFailed">Whether the attempt counts.</param>
-    /// <param name="rows">The queue's.</param>
     /// <param name="delayMillis">The delay until the next attempt, or a negative value to use the consumer's terms.</param>
     private void Requeue(scoped in TakenItem taken, bool hasFailed, Rows rows, long delayMillis = -1)
     {
@@ -132,7 +130,7 @@ internal sealed partial class WorkQueue
         return retryMillis > longest >> doublings ? longest : retryMillis << doublings;
     }
 
-    /// <summary>From one part into the other. The value stays where it is.</summary>
+    /// <summary>Moves an item between the queue and its dead letters. The row with its value does not change.</summary>
     private void Move(scoped in TakenItem taken, QueuePart to, int attempts, long delayMillis, Rows rows)
     {
         var from = taken.Terms.Part;
@@ -159,7 +157,7 @@ internal sealed partial class WorkQueue
         SetHead(part, head, rows);
     }
 
-    /// <summary>The item is gone, whatever it waits for.</summary>
+    /// <summary>Removes an item in any state.</summary>
     private static void Remove(ref QueueHead head, QueuePart part, long id, Rows rows)
     {
         Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];

@@ -9,7 +9,7 @@ namespace Quorate.Primitives.Queues;
 /// </summary>
 internal sealed partial class WorkQueue : IPrimitive
 {
-    /// <summary>Items that one Clear removes.</summary>
+    /// <summary>The maximum number of items that one Clear removes.</summary>
     private const int MaxCleared = 1_000;
 
     /// <summary>A thousand years.</summary>
@@ -27,19 +27,19 @@ internal sealed partial class WorkQueue : IPrimitive
         if ((QueueOperation)operation == QueueOperation.Leave) return Leave(arguments.Int64(), arguments.Bool(), rows, answer);
         var mark = FenceMark.Read(ref arguments);
         if ((QueueOperation)operation == QueueOperation.Mark && mark.Kind != default)
-            return rows.TryMark(mark) ? AnswerCode.Done : Fenced(ref arguments);
-        if (rows.IsFenced(mark)) return Fenced(ref arguments);
-        switch ((QueueOperation)operation)
+            return rows.TryMark(mark) ? AnswerCode.Done : PrimitiveAnswers.Fenced(ref arguments);
+        if (rows.IsFenced(mark)) return PrimitiveAnswers.Fenced(ref arguments);
+        return (QueueOperation)operation switch
         {
-            case QueueOperation.Take: return Take(TakeTerms.Read(ref arguments), mark, rows, answer);
-            case QueueOperation.Add: return Add(ref arguments, rows, answer);
-            case QueueOperation.Put: return Put(ref arguments, mark, rows, answer);
-            case QueueOperation.Complete: return Complete(arguments.Int64(), arguments.Int64(), rows);
-            case QueueOperation.Retry: return Retry(ref arguments, rows, answer);
-            case QueueOperation.Extend: return Extend(arguments.Int64(), arguments.Int64(), rows);
-            case QueueOperation.Clear: return Clear((QueuePart)arguments.Byte(), rows, answer);
-            default: return Refuse(answer, "a work queue has no such command");
-        }
+            QueueOperation.Take => Take(TakeTerms.Read(ref arguments), mark, rows, answer),
+            QueueOperation.Add => Add(ref arguments, rows, answer),
+            QueueOperation.Put => Put(ref arguments, mark, rows, answer),
+            QueueOperation.Complete => Complete(arguments.Int64(), arguments.Int64(), rows),
+            QueueOperation.Retry => Retry(ref arguments, rows, answer),
+            QueueOperation.Extend => Extend(arguments.Int64(), arguments.Int64(), rows),
+            QueueOperation.Clear => Clear((QueuePart)arguments.Byte(), rows, answer),
+            _ => answer.Refuse("a work queue has no such command"),
+        };
     }
 
     /// <summary>Handles an expired consumer or session, the end of a delay, or assignments that did not fit into one transaction.</summary>
@@ -59,14 +59,14 @@ internal sealed partial class WorkQueue : IPrimitive
         var part = (QueuePart)r.Byte();
         long delay = r.Int64();
         var value = r.Sized();
-        if (part > QueuePart.DeadLetters) return Refuse(answer, UnknownPart);
-        if (delay is < 0 or > MaxMillis) return Refuse(answer, $"a delay has 0 to {MaxMillis} milliseconds");
+        if (part > QueuePart.DeadLetters) return answer.Refuse(UnknownPart);
+        if (delay is < 0 or > MaxMillis) return answer.Refuse($"a delay has 0 to {MaxMillis} milliseconds");
         AddItem(part, delay, value, rows);
         answer.Int64(rows.Version);
         return AnswerCode.Done;
     }
 
-    /// <summary>Its id is the version at which it came.</summary>
+    /// <summary>Adds an item, whose id is the current version.</summary>
     private void AddItem(QueuePart part, long delayMillis, ReadOnlySpan<byte> value, Rows rows)
     {
         long id = rows.Version;
@@ -82,9 +82,9 @@ internal sealed partial class WorkQueue : IPrimitive
 
     private AnswerCode Take(in TakeTerms terms, in FenceMark fence, Rows rows, ByteWriter answer)
     {
-        if (terms.Part > QueuePart.DeadLetters) return Refuse(answer, UnknownPart);
+        if (terms.Part > QueuePart.DeadLetters) return answer.Refuse(UnknownPart);
         if (terms.MaxAttempts < 1 || terms.TtlMillis is < 0 or > MaxMillis || terms.RetryMillis is < 0 or > MaxMillis)
-            return Refuse(answer, $"attempts are counted from 1, and times have 0 to {MaxMillis} milliseconds");
+            return answer.Refuse($"attempts are counted from 1, and times have 0 to {MaxMillis} milliseconds");
         Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
         QueueKeys.WriteTaker(key, rows.Session, rows.Number);
         var head = HeadOf(terms.Part, rows);
@@ -165,7 +165,7 @@ internal sealed partial class WorkQueue : IPrimitive
     private AnswerCode Retry(ref ByteReader r, Rows rows, ByteWriter answer)
     {
         long id = r.Int64(), token = r.Int64(), delay = r.Int64();
-        if (delay is < 0 or > MaxMillis) return Refuse(answer, $"a delay has 0 to {MaxMillis} milliseconds");
+        if (delay is < 0 or > MaxMillis) return answer.Refuse($"a delay has 0 to {MaxMillis} milliseconds");
         Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
         if (!TryFindTaker(id, token, key, rows, out var row)) return AnswerCode.No;
         rows.Delete(key);
@@ -183,10 +183,10 @@ internal sealed partial class WorkQueue : IPrimitive
         return AnswerCode.Done;
     }
 
-    /// <summary>Each item can be taken, or has a state, or both: delayed ones have one from the beginning.</summary>
+    /// <summary>Removes items. Every item has a Ready row or a State row; a delayed item has a state from the start.</summary>
     private AnswerCode Clear(QueuePart part, Rows rows, ByteWriter answer)
     {
-        if (part > QueuePart.DeadLetters) return Refuse(answer, UnknownPart);
+        if (part > QueuePart.DeadLetters) return answer.Refuse(UnknownPart);
         var head = HeadOf(part, rows);
         int left = MaxCleared;
         Clear(ref head, QueueRow.Ready, part, ref left, rows);
@@ -208,17 +208,5 @@ internal sealed partial class WorkQueue : IPrimitive
             left--;
             found = rows.TryGetAfter(row.Key, out row);
         }
-    }
-
-    private static AnswerCode Fenced(ref ByteReader arguments)
-    {
-        arguments.Bytes(arguments.Remaining);
-        return AnswerCode.Fenced;
-    }
-
-    private static AnswerCode Refuse(ByteWriter answer, string reason)
-    {
-        answer.Text(reason);
-        return AnswerCode.Invalid;
     }
 }

@@ -10,7 +10,7 @@ namespace Quorate.Primitives.Registers;
 /// </summary>
 internal sealed class RegisterTable
 {
-    private const int Slack = 16; // of a row in a snapshot
+    private const int Slack = 16; // the overhead of a row in a snapshot
 
     private readonly Dictionary<string, int> _index = new(StringComparer.Ordinal);
     private readonly PayloadChunks _chunks = new();
@@ -28,18 +28,18 @@ internal sealed class RegisterTable
         public bool Live;
     }
 
-    /// <summary>Registers that are not erased.</summary>
+    /// <summary>Gets the number of registers that are not erased.</summary>
     public int Count => _live;
 
-    /// <summary>Bytes of their records.</summary>
+    /// <summary>Gets the total size of their records.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Of all records, in no order: equal tables have equal ones.</summary>
+    /// <summary>Gets a digest of all records that does not depend on their order.</summary>
     public ulong Digest { get; private set; }
 
     public long EncodedBytes => Bytes + ((long)_live * Slack);
 
-    /// <summary>The key of a record; null when the bytes are none.</summary>
+    /// <summary>Returns the key of a record, or null if the record is malformed.</summary>
     public static string? KeyOf(ReadOnlySpan<byte> record, out bool erased)
     {
         var r = new ByteReader(record);
@@ -48,10 +48,11 @@ internal sealed class RegisterTable
         return r.Ok ? System.Text.Encoding.UTF8.GetString(key) : null;
     }
 
-    /// <summary>Takes a record in the place of the register's older one.</summary>
+    /// <summary>Stores a record, replacing the register's previous one.</summary>
     public void Put(ReadOnlySpan<byte> record)
     {
-        string key = KeyOf(record, out bool erased) ?? throw new InvariantException("RecordReadable", $"{record.Length} bytes are no register's record");
+        string key = KeyOf(record, out bool erased)
+            ?? throw new InvariantException("RecordReadable", $"{record.Length} bytes are not a register record");
         ref int at = ref CollectionsMarshal.GetValueRefOrAddDefault(_index, key, out bool known);
         if (!known) at = AddRow();
         ref var row = ref _rows[at];
@@ -65,7 +66,7 @@ internal sealed class RegisterTable
         Digest = unchecked(Digest + FingerprintOf(row.Record));
     }
 
-    /// <summary>Every record, in the order in which the registers first came.</summary>
+    /// <summary>Returns all records, in the order in which their registers were first written.</summary>
     public IReadOnlyList<Payload> Records()
     {
         var records = new List<Payload>(_live);
@@ -74,7 +75,6 @@ internal sealed class RegisterTable
         return records;
     }
 
-    /// <summary>Freezes the view.</summary>
     public void BeginSnapshot()
     {
         _frozen = true;
@@ -84,7 +84,7 @@ internal sealed class RegisterTable
         _early.Clear();
     }
 
-    /// <summary>Appends records as of the frozen view until at least so many bytes were appended, or all were (then true).</summary>
+    /// <summary>Appends about the specified number of bytes of the snapshot. Returns true when it is complete.</summary>
     public bool WriteSlice(int bytes, ByteWriter into)
     {
         int begin = into.Length;
@@ -109,7 +109,6 @@ internal sealed class RegisterTable
         _early.Clear();
     }
 
-    /// <summary>Empties the table.</summary>
     public void BeginRestore()
     {
         _index.Clear();
@@ -120,7 +119,7 @@ internal sealed class RegisterTable
         _frozen = false;
     }
 
-    /// <summary>False when the bytes are no slice of a table.</summary>
+    /// <summary>Returns false if the slice is malformed.</summary>
     public bool RestoreSlice(ReadOnlySpan<byte> slice)
     {
         var r = new ByteReader(slice);

@@ -28,19 +28,14 @@ internal sealed class CustomPrimitives(IReadOnlyDictionary<string, CustomFunctio
             throw new FunctionException(
                 $"no primitive \"{kind}\" is registered at the leader: add it at every member, by services.AddQuoratePrimitive");
         }
-        byte[] told = Run(kind, function, request, rows);
+        byte[] response = Run(kind, function, request, rows);
         rows.Spend(0); // the function may have caught the exception for exceeding its budget
-        answer.Sized(told);
+        answer.Sized(response);
         return AnswerCode.Done;
     }
 
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
         throw new FunctionException("a user's own primitive has no reads");
-
-    public void Ended(in Row row, Rows rows)
-    {
-        // Its rows have no owner.
-    }
 
     private static byte[] Run(string kind, CustomFunction function, byte[] request, Rows rows)
     {

@@ -24,7 +24,6 @@ internal sealed class Fences
     private readonly ByteWriter _key = new(128);
 
     /// <param name="own">A view that ignores row locks.</param>
-    /// <param name="locks">The row locks of prepared transactions.</param>
     public Fences(Rows own, RowLocks locks)
     {
         _own = own;

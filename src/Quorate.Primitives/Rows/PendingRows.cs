@@ -77,9 +77,7 @@ internal sealed class PendingRows(RowTable applied)
     }
 
     /// <summary>Sets the expiry of an existing row, and keeps its version.</summary>
-    /// <param name="key">The full key.</param>
-    /// <param name="value">The one that it has.</param>
-    /// <param name="end">The new one.</param>
+    /// <param name="value">The row's current value.</param>
     public void SetExpiry(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RowExpiry end)
     {
         int row = Touch(key);
@@ -88,7 +86,6 @@ internal sealed class PendingRows(RowTable applied)
         _rows.SetExpiry(row, end);
     }
 
-    /// <param name="key">The full key.</param>
     /// <param name="isTold">Whether the row expired, so that its primitive is notified if it requested that.</param>
     public void Delete(ReadOnlySpan<byte> key, bool isTold = false)
     {
@@ -121,15 +118,13 @@ internal sealed class PendingRows(RowTable applied)
         _ends.Enqueue((sequence, session));
     }
 
-    /// <summary>Appends what the present request changes.</summary>
-    /// <param name="scope">What most of its keys begin with.</param>
-    /// <param name="transaction">Where to.</param>
+    /// <summary>Appends the current request's changes. Keys that begin with <paramref name="scope"/> are written without it.</summary>
     public void Write(ReadOnlySpan<byte> scope, ByteWriter transaction)
     {
         for (int t = 0; t < _touchedCount; t++) Write(_touched[t], scope, transaction);
     }
 
-    /// <summary>What the present request changes counts from here on, until <paramref name="sequence"/> was applied.</summary>
+    /// <summary>Keeps the current request's changes pending until <paramref name="sequence"/> is applied.</summary>
     public void Commit(long sequence)
     {
         for (int t = 0; t < _touchedCount; t++)
@@ -167,7 +162,7 @@ internal sealed class PendingRows(RowTable applied)
         FreeAside();
     }
 
-    /// <summary>Drops every row whose last change is at or below this sequence: it is applied.</summary>
+    /// <summary>Drops the rows whose last change is applied, which are those up to this sequence number.</summary>
     public void Release(long sequence)
     {
         while (_oldest != 0 && _sides[_oldest].Sequence <= sequence) Drop(_oldest);
@@ -182,7 +177,7 @@ internal sealed class PendingRows(RowTable applied)
         _ends.Clear();
     }
 
-    /// <summary>The row with this key as the present request finds it, ready to be changed.</summary>
+    /// <summary>Returns the pending row with this key, after saving its state for a rollback.</summary>
     private int Touch(ReadOnlySpan<byte> key)
     {
         int row = _rows.Find(key);
@@ -195,7 +190,7 @@ internal sealed class PendingRows(RowTable applied)
             _touched[_touchedCount++] = new Touched { Row = row, IsNew = isNew, Existed = Exists(_rows[row]), Before = _rows[row] };
             side.Touched = _touchedCount;
             RequestBytes += key.Length + ChangeBytes;
-            if (!isNew) _rows.SetPiece(row, 0, 0); // the piece is the touched one's now
+            if (!isNew) _rows.SetPiece(row, 0, 0); // the saved state now owns the value
         }
         return row;
     }
@@ -306,16 +301,15 @@ internal enum RowChanges : byte
 {
     None = 0,
 
-    /// <summary>It is a new row, whatever was there before.</summary>
+    /// <summary>The row is created, and replaces any earlier row with its key.</summary>
     New = 1,
     Value = 2,
     Owner = 4,
     Deleted = 8,
 
-    /// <summary>Its key is written whole, and not within the primitive that the transaction names.</summary>
+    /// <summary>The full key is written, because it is outside the transaction's scope.</summary>
     WholeKey = 16,
 
-    /// <summary>The change sets the expiry.</summary>
     Expiry = 32,
 
     /// <summary>The row expired. Its primitive is notified, as at the end of the owner's session.</summary>

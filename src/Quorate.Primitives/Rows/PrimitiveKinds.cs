@@ -10,8 +10,8 @@ namespace Quorate.Primitives;
 /// <summary>Maps each kind of primitive to its implementation.</summary>
 internal static class PrimitiveKinds
 {
-    /// <param name="own">Users' own functions, by their kind.</param>
-    /// <param name="views">Of the protocol primary-backup; null: no group has it.</param>
+    /// <param name="own">The functions of custom primitives, by kind.</param>
+    /// <param name="views">The view rules of primary-backup, or null if no group uses that protocol.</param>
     public static Dictionary<PrimitiveKind, IPrimitive> All(IReadOnlyDictionary<string, CustomFunction>? own = null,
         IViewRules? views = null)
     {

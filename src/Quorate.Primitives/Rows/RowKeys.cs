@@ -9,7 +9,7 @@ namespace Quorate.Primitives;
 /// </summary>
 internal static class RowKeys
 {
-    /// <summary>Bytes of the longest key within a primitive.</summary>
+    /// <summary>The size limit of a key within a primitive.</summary>
     public const int MaxKeyBytes = 4 * 1024;
 
     /// <summary>Bytes of the longest key below <see cref="Locks"/>: a tag, and the kind, name, zero and key of the locked row.</summary>
@@ -21,13 +21,12 @@ internal static class RowKeys
     /// <summary>Marks the row store as used and is never deleted. Its value is empty, or one byte: the <see cref="RulesLevel"/>.</summary>
     public static ReadOnlySpan<byte> WasUsed => [Internal, Used];
 
-    /// <summary>The row that holds the running time.</summary>
     public static ReadOnlySpan<byte> RunningTime => [Internal, Time];
 
     /// <summary>Gets the key of the row that holds the epoch of the last recovery. A state that was never recovered has none.</summary>
     public static ReadOnlySpan<byte> RecoveredEpoch => [Internal, Recovery];
 
-    /// <summary>What the keys of all fence marks begin with.</summary>
+    /// <summary>Gets the prefix of the rows that hold fence marks.</summary>
     public static ReadOnlySpan<byte> Fences => [Internal, Fence];
 
     /// <summary>Gets the prefix of the rows that record the locks of prepared transactions.</summary>
@@ -44,7 +43,22 @@ internal static class RowKeys
     public static bool IsName(ReadOnlySpan<byte> name) =>
         name.Length is > 0 and <= PrimitiveRequest.MaxNameBytes && !name.Contains((byte)0);
 
-    /// <summary>What all keys of a primitive begin with.</summary>
+    /// <summary>Writes a key that consists of a tag and a number, and returns <paramref name="into"/>.</summary>
+    public static Span<byte> Tagged(Span<byte> into, byte tag, long number)
+    {
+        into[0] = tag;
+        BinaryPrimitives.WriteInt64BigEndian(into[1..], number);
+        return into;
+    }
+
+    /// <summary>Writes a key that consists of a tag, a session and a number, and returns <paramref name="into"/>.</summary>
+    public static Span<byte> Tagged(Span<byte> into, byte tag, long session, long number)
+    {
+        BinaryPrimitives.WriteInt64BigEndian(into[9..], number);
+        return Tagged(into, tag, session);
+    }
+
+    /// <summary>Writes the prefix that all keys of a primitive share.</summary>
     public static void WriteScope(ByteWriter into, PrimitiveKind kind, ReadOnlySpan<byte> name)
     {
         into.Byte((byte)kind);
@@ -65,7 +79,7 @@ internal static class RowKeys
         return true;
     }
 
-    /// <summary>Where the due list begins.</summary>
+    /// <summary>Gets the prefix of the due list.</summary>
     public static ReadOnlySpan<byte> FirstDue => [Internal, Due];
 
     /// <summary>Writes the key of a due list entry: the version at which it was queued, and the key of the row that ended.</summary>
@@ -78,15 +92,15 @@ internal static class RowKeys
 
     public static bool IsDue(ReadOnlySpan<byte> key) => key.Length > DueHeader && key.StartsWith(FirstDue);
 
-    /// <summary>The key that a row on the due list had.</summary>
+    /// <summary>Returns the original key of a row on the due list.</summary>
     public static ReadOnlySpan<byte> OfDue(ReadOnlySpan<byte> due) => due[DueHeader..];
 
     private const int DueHeader = 2 + 8;
 
-    /// <summary>Bytes of the key of what is kept of a session: the number of the last command that took effect.</summary>
+    /// <summary>The key size of a session's row, which holds the number of its last command that took effect.</summary>
     public const int SessionBytes = 2 + 8;
 
-    /// <summary>Bytes of the key of an answer that is kept: the session's, and the command's number.</summary>
+    /// <summary>The key size of a kept response: the session's key, then the command's number.</summary>
     public const int AnswerBytes = SessionBytes + 8;
 
     public static void WriteSession(Span<byte> into, long session)

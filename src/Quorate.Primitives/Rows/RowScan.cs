@@ -13,11 +13,8 @@ internal ref struct RowScan
     private readonly ReadOnlySpan<byte> _locked;
     private SortedRows<AllRows>.Cursor _a, _p;
 
-    /// <param name="rows">Whose rows, and how they are shown.</param>
-    /// <param name="applied">The rows below.</param>
-    /// <param name="pending">Those above; null: only what is applied counts.</param>
-    /// <param name="key">The full key. The first row is the next one from here on, or backwards the last one before it.</param>
-    /// <param name="backwards">From the last one to the first.</param>
+    /// <param name="pending">The pending rows, or null to see only applied rows.</param>
+    /// <param name="key">The full key at which a forward scan begins. A backward scan begins just before it.</param>
     internal RowScan(Rows rows, RowTable applied, PendingRows? pending, ReadOnlySpan<byte> key, bool backwards)
     {
         (_rows, _applied, _pending, _backwards) = (rows, applied, pending?.Rows, backwards);

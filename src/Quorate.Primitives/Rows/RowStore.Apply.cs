@@ -12,9 +12,7 @@ internal sealed partial class RowStore
     /// <summary>Gets the number of transactions that all members skipped because they were prepared for a different version.</summary>
     internal long Skipped { get; private set; }
 
-    /// <summary>
-    /// Gets the number of changes that found their row in an unexpected state. Any value but 0 indicates a bug in prepare.
-    /// </summary>
+    /// <summary>Gets the number of changes that found their row in an unexpected state, which indicates a bug in prepare.</summary>
     internal long Mismatches { get; private set; }
 
     internal void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, ByteWriter result)
@@ -29,7 +27,7 @@ internal sealed partial class RowStore
         if (counts && !WasUsed) Insert(RowKeys.WasUsed, default, context.Zxid, context.Zxid, 0, RowFlags.None);
         while (counts && !r.AtEnd && r.Ok) ApplyChange(context.Zxid, scope, ref r);
         if (r.Failed)
-            throw new InvariantException("Space.Transaction", $"index {context.Index}: {transaction.Length} bytes are no transaction");
+            throw new InvariantException("Space.Transaction", $"index {context.Index}: {transaction.Length} bytes are not a transaction");
         if (!counts && !waits) Skip();
         else if (counts && context.Session != 0)
             RecordAnswer(context, number, confirmed, changes || IsKeptUnchanged(answer) ? answer : default);
@@ -79,9 +77,7 @@ internal sealed partial class RowStore
         return true;
     }
 
-    /// <summary>
-    /// Orphans a row that a prepared transaction has locked. It is deleted when that transaction ends (transactions.md §3).
-    /// </summary>
+    /// <summary>Orphans a locked row, which is deleted when the locking transaction ends (transactions.md §3).</summary>
     private void Orphan(int row)
     {
         BeforeChange(row);
@@ -128,9 +124,7 @@ internal sealed partial class RowStore
         if (IsChange(what)) NotifyWatcher(key, version, isThere: true, _rows.Value(row));
     }
 
-    /// <summary>
-    /// Checks whether a change is visible. Renewing a time to live is not, so it keeps the version that clients have read.
-    /// </summary>
+    /// <summary>Checks whether a change gives the row a new version. Renewing a time to live does not.</summary>
     private static bool IsChange(RowChanges what) => (what & (RowChanges.New | RowChanges.Value | RowChanges.Owner)) != 0;
 
     private int Insert(
@@ -177,9 +171,9 @@ internal sealed partial class RowStore
         Watcher.Changed(new RowChange { Kind = kind, Name = name, Key = key, Version = version, Exists = isThere, Value = value });
     }
 
-    // ---- What is kept for a session: the number of its last command, and the answers that it has not confirmed (primitives.md §5)
+    // ---- A session's rows: the number of its last command, and its unconfirmed responses (primitives.md §5)
 
-    // These rows go with their session by their keys. They have no owner, which each command would pay for.
+    // These rows are found by key when their session ends. Giving them an owner would slow down every command.
 
     private int FirstOf(long session)
     {
@@ -194,7 +188,7 @@ internal sealed partial class RowStore
     /// <summary>Checks whether the answer of a command that changed nothing is kept. A client repeats a command that has none.</summary>
     private bool IsKeptUnchanged(ReadOnlySpan<byte> answer) => answer.Length <= LargeAnswers.KeptBytes || Level < RulesLevel.V1;
 
-    /// <summary>Collects the rows in batches, because a removal invalidates a place and each search costs as much as a removal.</summary>
+    /// <summary>Collects the rows in batches, because a removal invalidates a cursor and each search costs as much as a removal.</summary>
     private void RemoveConfirmed(in ApplyContext context, ReadOnlySpan<byte> firstKey, long confirmed)
     {
         Span<int> batch = stackalloc int[32];

@@ -15,7 +15,7 @@ internal sealed partial class RowStore
         NotifyBucketWatcher();
     }
 
-    /// <summary>Appends the bucket's rows, sorted; nothing for an empty one.</summary>
+    /// <summary>Appends the bucket's rows in key order. An empty bucket appends nothing.</summary>
     internal void WriteBucket(int bucket, ByteWriter into)
     {
         var cursor = _rows.SeekBucket(bucket);

@@ -19,7 +19,7 @@ internal sealed partial class RowStore
     /// <summary>The version that marks a postponed transaction.</summary>
     private const long PostponedVersion = -1;
 
-    /// <summary>No transaction of the tree begins with it.</summary>
+    /// <summary>The first byte of the store's transactions. No transaction of the tree begins with it.</summary>
     internal const byte TransactionMark = 0xF0;
 
     private const string NoRequest =
@@ -136,7 +136,7 @@ internal sealed partial class RowStore
         _answer.Bytes(answer);
     }
 
-    private bool _isPostponed; // for a row that the present request needs
+    private bool _isPostponed; // the current request must be sent again
 
     private void Refuse(string reason)
     {
@@ -230,7 +230,7 @@ internal sealed partial class RowStore
     /// <summary>Checks whether a row has expired or awaits its primitive's notification, and no request for that is in flight.</summary>
     internal bool HasDue(long clockMillis) => IsTimeDue(RunningAt(clockMillis)) | IsDue(_rows.At(FirstDue()));
 
-    /// <summary>Adds at most so many requests, each of which runs the function of one row that ended.</summary>
+    /// <summary>Adds up to <paramref name="max"/> requests, each of which notifies a primitive of one row that ended.</summary>
     internal void CollectDue(int max, List<byte[]> requests)
     {
         if (IsTimeDue(_now.Running)) requests.Add(TimeRequest());
@@ -253,9 +253,7 @@ internal sealed partial class RowStore
 
     private bool IsDue(int row) => row != 0 && RowKeys.IsDue(_rows.Key(row));
 
-    /// <summary>
-    /// Runs the function of a row that ended. Returns the row's key on the due list; empty when that was done already, or is about to be.
-    /// </summary>
+    /// <summary>Notifies a primitive of a row that ended. Returns its key on the due list, or nothing if it is already handled.</summary>
     private ReadOnlySpan<byte> PrepareDue(in PrepareContext context, ReadOnlySpan<byte> request)
     {
         var r = new ByteReader(request);
@@ -271,7 +269,7 @@ internal sealed partial class RowStore
         _dueTaken.Clear();
         _dueTaken.Bytes(due);
         RowKeys.TrySplit(RowKeys.OfDue(due), out var kind, out var name, out var key);
-        if (!_primitives.TryGetValue(kind, out var primitive)) return default; // a newer release's: its next leader does it
+        if (!_primitives.TryGetValue(kind, out var primitive)) return default; // left for a leader of a newer release
         _view.BeginCommand(context, kind, name, 0, TtlStart(context));
         _view.LiftBudget(); // a refusal would drop the work for good
         ref var ended = ref _rows[row];

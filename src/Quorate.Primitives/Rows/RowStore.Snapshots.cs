@@ -1,4 +1,3 @@
-using System.Numerics;
 using Quorate.Primitives.Tree;
 
 namespace Quorate.Primitives;
@@ -13,18 +12,17 @@ internal sealed partial class RowStore
     internal const int SliceMark = -1;
     private const int RowBytes = 41;
     private readonly SnapshotPreimages _ahead = new();
-    private ulong[] _settled = [];
-    private int _frozenLimit, _cursor, _frozenCount;
+    private readonly SnapshotCursor _cursor = new();
+    private int _frozenCount;
     private ulong _frozenDigest;
     private bool _snapshotting, _headerWritten;
 
-    /// <summary>What the slices come to, about.</summary>
+    /// <summary>Gets the approximate size of a snapshot.</summary>
     internal long EncodedBytes => _rows.Count == 0 ? 0 : (long)_rows.Count * RowBytes + _rows.Bytes + 64;
 
-    /// <summary>Rows that were written before their change, and that no slice took yet.</summary>
+    /// <summary>Gets the size of the preimages that are not in a slice yet.</summary>
     internal long AheadBytes => _ahead.Length;
 
-    /// <summary>Rows of the frozen view are still to be written.</summary>
     internal bool IsSnapshotting => _snapshotting;
 
     internal void BeginSnapshot()
@@ -33,13 +31,11 @@ internal sealed partial class RowStore
         if (_rows.Count == 0) return;
         _snapshotting = true;
         _headerWritten = false;
-        (_frozenLimit, _cursor, _frozenCount, _frozenDigest) = (_rows.Limit, 1, _rows.Count, _digest);
-        int words = (_frozenLimit + 63) >> 6;
-        if (_settled.Length < words) _settled = new ulong[words + words / 4];
-        else Array.Clear(_settled, 0, words);
+        (_frozenCount, _frozenDigest) = (_rows.Count, _digest);
+        _cursor.Begin(_rows.Limit);
     }
 
-    /// <summary>Appends rows until at least so many bytes were appended or all are written (then true).</summary>
+    /// <summary>Appends about the specified number of bytes of the snapshot. Returns true when it is complete.</summary>
     internal bool WriteSnapshotSlice(int bytes, ByteWriter into)
     {
         int start = into.Length;
@@ -54,22 +50,10 @@ internal sealed partial class RowStore
         int rows = into.Length;
         bool isLevel = _ahead.MoveTo(into);
         // The header does not count towards the size, so that each slice makes progress.
-        while (isLevel && _cursor < _frozenLimit && into.Length - rows < bytes)
-        {
-            // Whole words of rows that need nothing are passed at once.
-            ulong open = ~_settled[_cursor >> 6] >> (_cursor & 63);
-            if (open == 0)
-            {
-                _cursor = (_cursor | 63) + 1;
-                continue;
-            }
-            _cursor += BitOperations.TrailingZeroCount(open);
-            if (_cursor >= _frozenLimit) break;
-            if (_rows.IsInUse(_cursor)) Encode(_cursor, into);
-            Settle(_cursor++);
-        }
+        while (isLevel && into.Length - rows < bytes && _cursor.TakeNext() is not 0 and var row)
+            if (_rows.IsInUse(row)) Encode(row, into);
         into.PatchInt32(start + 4, into.Length - start - 8);
-        _snapshotting = _cursor < _frozenLimit;
+        _snapshotting = !_cursor.IsAtEnd;
         return !_snapshotting;
     }
 
@@ -86,9 +70,7 @@ internal sealed partial class RowStore
 #if MUTANTS
         if (Mutants.On(Mutant.SpaceRowEncodedLate)) return;
 #endif
-        if (!_snapshotting || row >= _frozenLimit || IsSettled(row)) return;
-        Encode(row, _ahead.NextRow());
-        Settle(row);
+        if (_snapshotting && _cursor.Settle(row)) Encode(row, _ahead.NextRow());
     }
 
     private void CreatedDuringSnapshot(int row)
@@ -96,12 +78,8 @@ internal sealed partial class RowStore
 #if MUTANTS
         if (Mutants.On(Mutant.SpaceBornRowEncoded)) return;
 #endif
-        if (_snapshotting && row < _frozenLimit) Settle(row);
+        if (_snapshotting) _cursor.Settle(row);
     }
-
-    private bool IsSettled(int row) => (_settled[row >> 6] >> (row & 63) & 1) != 0;
-
-    private void Settle(int row) => _settled[row >> 6] |= 1UL << (row & 63);
 
     private void Encode(int row, ByteWriter into)
     {
@@ -134,7 +112,7 @@ internal sealed partial class RowStore
         _restoreBegun = _restoreBad = _restoredBuckets = false;
     }
 
-    /// <summary>Takes what <see cref="WriteSnapshotSlice"/> appended, behind its mark and its length.</summary>
+    /// <summary>Restores a slice of <see cref="WriteSnapshotSlice"/>, without its mark and its length.</summary>
     internal bool RestoreSlice(ReadOnlySpan<byte> slice)
     {
         var r = new ByteReader(slice);
@@ -148,7 +126,7 @@ internal sealed partial class RowStore
         return !_restoreBad && r.Ok;
     }
 
-    /// <summary>False when it is not whole. What comes by buckets was certified, and has no header.</summary>
+    /// <summary>Returns false if the state is incomplete. Buckets are certified instead, and have no header to check.</summary>
     internal bool EndRestore()
     {
 #if MUTANTS

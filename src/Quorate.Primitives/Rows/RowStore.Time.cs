@@ -19,7 +19,7 @@ internal sealed partial class RowStore
     /// </summary>
     private const long MaxStepMillis = 2_000;
 
-    /// <summary>Rows that end in one transaction.</summary>
+    /// <summary>The maximum number of rows that expire in one transaction.</summary>
     private const int MaxEnded = 1_000;
 
     private const int EndedBytes = 16;
@@ -27,14 +27,13 @@ internal sealed partial class RowStore
     /// <summary>The layout of the running time row: the time, then each member's id and report since it was written.</summary>
     private const int TimeBytes = 8, TimeReportBytes = 1 + 8;
 
-    private (long Running, long Clock) _seen; // the written number, and the own clock when that was so; no clock: it has not led since
-    private (long Running, long Clock) _asked; // what it wrote itself
+    private (long Running, long Clock) _seen; // the logged value, and the local clock at that time; the clock is 0 after a reset
+    private (long Running, long Clock) _asked; // this member's last request
     private (long Running, long Clock) _now;
-    private long _askedBefore = -1; // what was written when it asked last
-    private long _timeTaken; // the sequence of the transaction that writes it down and is under way; 0: none is
+    private long _askedBefore = -1; // the logged value at the time of that request
+    private long _timeTaken; // the sequence number of the pending transaction that logs the time, or 0
     private bool _hasLeader = true;
 
-    /// <summary>Some row will go by itself.</summary>
     internal bool HasExpiringRows => _rows.AtExpiring(_rows.FirstExpiring) != 0;
 
     internal long WrittenRunning => _rows.Find(RowKeys.RunningTime) is not 0 and var row
@@ -116,12 +115,9 @@ internal sealed partial class RowStore
         return w.Written.ToArray();
     }
 
-    /// <summary>Writes the running time down, and ends some of the rows whose time is over.</summary>
-    /// <param name="context">The context of prepare.</param>
+    /// <summary>Logs the running time, and deletes some of the expired rows.</summary>
     /// <param name="asked">The running time of the requester: the leader, or without one the member that runs background tasks.</param>
-    /// <param name="before">
-    /// The logged value at the time of the request. Without a leader, several members may report the same interval, which must count once.
-    /// </param>
+    /// <param name="before">The logged value at the time of the request. An interval that several members report counts once.</param>
     private void PrepareTime(in PrepareContext context, long asked, long before)
     {
         _hasLeader = context.ClockMillis != 0;
@@ -135,7 +131,7 @@ internal sealed partial class RowStore
     }
 
     /// <summary>
-    /// Deletes some of the rows whose time is over. Locked rows stay at the head of the order, so after meeting one the next call resumes
+    /// Deletes some of the expired rows. Locked rows stay at the head of the order, so after meeting one the next call resumes
     /// where this one stopped. Otherwise, enough locked rows would keep all other rows from expiring.
     /// </summary>
     private void ExpireRows(in PrepareContext context, long now)
@@ -188,19 +184,19 @@ internal sealed partial class RowStore
 
     private void WriteTime(in PrepareContext context, long now)
     {
-        int words = now > WrittenRunning ? 0 : _timeReports.Count; // each counts from the written number, and none beyond the next one
-        Span<byte> value = stackalloc byte[TimeBytes + words * TimeReportBytes];
+        int reports = now > WrittenRunning ? 0 : _timeReports.Count; // reports are valid only until the logged value advances
+        Span<byte> value = stackalloc byte[TimeBytes + reports * TimeReportBytes];
         BinaryPrimitives.WriteInt64LittleEndian(value, now);
-        for (int i = 0; i < words; i++)
+        for (int i = 0; i < reports; i++)
         {
-            var word = value[(TimeBytes + i * TimeReportBytes)..];
-            word[0] = _timeReports[i].Member;
-            BinaryPrimitives.WriteInt64LittleEndian(word[1..], _timeReports[i].Running);
+            var report = value[(TimeBytes + i * TimeReportBytes)..];
+            report[0] = _timeReports[i].Member;
+            BinaryPrimitives.WriteInt64LittleEndian(report[1..], _timeReports[i].Running);
         }
         _pending.Put(RowKeys.RunningTime, value, 0, RowFlags.None, default, context.Zxid);
     }
 
-    private readonly List<(byte Member, long Running)> _timeReports = []; // of the request that is looked at
+    private readonly List<(byte Member, long Running)> _timeReports = []; // for the current request
 
     /// <summary>
     /// Adds this report and returns the time that at least one correct member has reached. The Byzantine members alone can neither expire a
@@ -213,8 +209,8 @@ internal sealed partial class RowStore
         Mutants.Swap(Mutant.LifeEndedByOneThatLies, ref witnesses, 1);
         if (witnesses == 1) return asked;
         if (_rows.Find(RowKeys.RunningTime) is not 0 and var row)
-            for (var said = _rows.Value(row)[TimeBytes..]; said.Length >= TimeReportBytes; said = said[TimeReportBytes..])
-                if (said[0] != context.Member) _timeReports.Add((said[0], BinaryPrimitives.ReadInt64LittleEndian(said[1..])));
+            for (var stored = _rows.Value(row)[TimeBytes..]; stored.Length >= TimeReportBytes; stored = stored[TimeReportBytes..])
+                if (stored[0] != context.Member) _timeReports.Add((stored[0], BinaryPrimitives.ReadInt64LittleEndian(stored[1..])));
         _timeReports.Add((context.Member, asked));
         if (_timeReports.Count < witnesses) return 0;
         Span<long> counted = stackalloc long[_timeReports.Count];

@@ -24,8 +24,6 @@ internal sealed partial class RowStore
 
     private ulong _digest;
 
-    /// <param name="primitives">The functions of each kind; by default those of this release.</param>
-    /// <param name="limits">The limits; by default those of the product.</param>
     public RowStore(Dictionary<PrimitiveKind, IPrimitive>? primitives = null, RowStoreLimits? limits = null)
     {
         limits ??= RowStoreLimits.Default;
@@ -60,11 +58,9 @@ internal sealed partial class RowStore
     /// <summary>Gets the level of rules as applied at this member (primitives.md §12).</summary>
     public RulesLevel Level => Rows.LevelIn(_rows);
 
-    /// <summary>Answers a read. What it shows are the rows as applied here.</summary>
-    /// <param name="query">Kind, name, operation and arguments, as <see cref="ClientFrame.Ask"/> has them.</param>
-    /// <param name="answer">
-    /// Takes the <see cref="AnswerCode"/> and what belongs to it. Behind Locked it is the whole key of a row: <see cref="LockOf"/>.
-    /// </param>
+    /// <summary>Answers a read from the applied state.</summary>
+    /// <param name="query">Kind, name, operation and arguments, as in <see cref="ClientFrame.Ask"/>.</param>
+    /// <param name="answer">Receives the code and its payload. After Locked, that is a full key for <see cref="LockOf"/>.</param>
     /// <param name="since">For a read that has waited for a lock, the version that was applied when it first ran.</param>
     public void Query(ReadOnlySpan<byte> query, ByteWriter answer, long since = long.MaxValue)
     {
@@ -81,7 +77,7 @@ internal sealed partial class RowStore
             {
                 _view.BeginRead(kind, name, since);
                 var code = _primitives[kind].Read(operation, ref r, _view, answer);
-                answer.Array[start] = (byte)code; // which may be another array than before
+                answer.Array[start] = (byte)code; // the writer may have replaced its array
                 if (r.Failed || !r.AtEnd) refusal = WrongArguments;
             }
         }
@@ -127,10 +123,8 @@ internal sealed partial class RowStore
         return RowsOf(kind, name).TryGet(key, out row);
     }
 
-    /// <summary>
-    /// Returns a number that changes when the holders of a row lock change, or 0 if the row is not locked. Waiters poll it.
-    /// </summary>
-    /// <param name="key">The whole key of a locked row, or of a reservation.</param>
+    /// <summary>Returns a number that changes with the holders of a row lock, or 0 if there is no lock. Waiters poll it.</summary>
+    /// <param name="key">The full key of a locked row, or of a reservation.</param>
     public long LockOf(ReadOnlySpan<byte> key)
     {
         if (!key.StartsWith(RowKeys.Reservations)) return LockVersionOf(key);
@@ -140,7 +134,7 @@ internal sealed partial class RowStore
     private long LockVersionOf(ReadOnlySpan<byte> key) =>
         _rows.Locks == 0 ? 0 : _locks.VersionOf(RowsOf(PrimitiveKind.Transaction, TransactionLog.Key), key);
 
-    /// <summary>Transactions that wait for their decision here, prepared at this version at the latest.</summary>
+    /// <summary>Collects the undecided transactions that were prepared here at or before the specified version.</summary>
     public void CollectPrepared(long newest, List<TransactionId> into)
     {
         if (_rows.Locks > 0) _locks.Collect(RowsOf(PrimitiveKind.Transaction, TransactionLog.Key), newest, into);
@@ -156,7 +150,7 @@ internal sealed partial class RowStore
         return _locks.TryGet(_view, id, out _, out _);
     }
 
-    /// <summary>The number of the session's last command that took effect, as applied here; 0 when none did.</summary>
+    /// <summary>Returns the number of the session's last applied command, or 0 for none.</summary>
     public long LastNumberOf(long session)
     {
         Span<byte> key = stackalloc byte[RowKeys.SessionBytes];
@@ -234,10 +228,9 @@ internal readonly ref struct RowChange
     public ReadOnlySpan<byte> Name { get; init; }
     public ReadOnlySpan<byte> Key { get; init; }
 
-    /// <summary>The version that the change has.</summary>
     public long Version { get; init; }
 
-    /// <summary>False: it is gone, and has no value.</summary>
+    /// <summary>Gets whether the row exists. A deleted row has no value.</summary>
     public bool Exists { get; init; }
     public ReadOnlySpan<byte> Value { get; init; }
 }

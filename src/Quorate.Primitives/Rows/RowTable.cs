@@ -30,7 +30,7 @@ internal sealed class RowTable : IMeasuredState
     private bool _isShrinking;
     private long _coordination;
 
-    /// <param name="findsEnds">Keeps an order by owner, too, and one by time.</param>
+    /// <param name="findsEnds">Whether rows are also ordered by owner and by expiry.</param>
     public RowTable(bool findsEnds)
     {
         _index = new HashIndex<StoredRow>(_rows);
@@ -60,7 +60,7 @@ internal sealed class RowTable : IMeasuredState
 
     private int FreeSlots => Limit - 1 - Count;
 
-    /// <summary>Runs one step of compaction. It is not for a table whose owner sets pieces aside.</summary>
+    /// <summary>Runs one step of compaction. Do not call it on a table that uses <see cref="SetValueAside"/>.</summary>
     public bool Compact()
     {
         if (!_bytes.BeginStep()) return false;
@@ -177,7 +177,7 @@ internal sealed class RowTable : IMeasuredState
         return 0;
     }
 
-    /// <summary>The place of the first row that is not before this key. Places hold until a row comes or goes.</summary>
+    /// <summary>Returns the position of the first row at or after this key. Adding or removing a row invalidates positions.</summary>
     public SortedRows<AllRows>.Cursor Seek(ReadOnlySpan<byte> key) => _order.Seek(0, key);
 
     public int At(SortedRows<AllRows>.Cursor cursor) => _order.At(cursor);
@@ -186,31 +186,31 @@ internal sealed class RowTable : IMeasuredState
 
     public SortedRows<AllRows>.Cursor Previous(SortedRows<AllRows>.Cursor cursor) => _order.Previous(cursor);
 
-    /// <summary>The first of what this session owns, by key; 0 when it owns nothing.</summary>
+    /// <summary>Returns the session's first row in key order, or 0 if it owns none.</summary>
     public int FirstOwned(long session)
     {
         int row = _owned!.At(_owned.Seek(session, default));
         return row != 0 && _rows[row].Owner == session ? row : 0;
     }
 
-    /// <summary>Gets the place of the first row that a session owns. Rows of other owners follow its last one.</summary>
+    /// <summary>Returns the position of a session's first row. Rows of other owners follow its last one.</summary>
     public SortedRows<RowsByOwner>.Cursor SeekOwned(long session) => _owned!.Seek(session, default);
 
     public int AtOwned(SortedRows<RowsByOwner>.Cursor cursor) => _owned!.At(cursor);
 
     public SortedRows<RowsByOwner>.Cursor NextOwned(SortedRows<RowsByOwner>.Cursor cursor) => _owned!.Next(cursor);
 
-    /// <summary>Gets the place of the first row that ends at this time and has this key, or follows it.</summary>
+    /// <summary>Returns the position of the first row at or after this expiry and key.</summary>
     public SortedRows<RowsByExpiry>.Cursor SeekExpiring(long ends, ReadOnlySpan<byte> key) => _expiring!.Seek(ends, key);
 
-    /// <summary>Where the rows begin that have an end, the next one first.</summary>
+    /// <summary>Gets the position of the row that expires next.</summary>
     public SortedRows<RowsByExpiry>.Cursor FirstExpiring => _expiring!.Seek(0, default);
 
     public int AtExpiring(SortedRows<RowsByExpiry>.Cursor cursor) => _expiring!.At(cursor);
 
     public SortedRows<RowsByExpiry>.Cursor NextExpiring(SortedRows<RowsByExpiry>.Cursor cursor) => _expiring!.Next(cursor);
 
-    /// <summary>From now on rows are found by bucket, too.</summary>
+    /// <summary>Creates the order by bucket, and maintains it from now on.</summary>
     public void OrderBuckets()
     {
         _buckets = new SortedRows<RowsByBucket>(_rows, _bytes);
@@ -223,7 +223,7 @@ internal sealed class RowTable : IMeasuredState
 
     public SortedRows<RowsByBucket>.Cursor NextInBuckets(SortedRows<RowsByBucket>.Cursor cursor) => _buckets!.Next(cursor);
 
-    /// <summary>A new row with this key and value; the caller fills in the rest, but for the owner.</summary>
+    /// <summary>Adds a row. The caller sets its versions, flags and expiry.</summary>
     public int Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner)
     {
         int row = _free;
@@ -267,12 +267,10 @@ internal sealed class RowTable : IMeasuredState
         r.ValueLength = value.Length;
     }
 
-    /// <summary>
-    /// Gives the row another value; the piece that held the former one is the caller's, and is given back by <see cref="Free"/>.
-    /// </summary>
+    /// <summary>Replaces a row's value without freeing the old one. The caller must pass that to <see cref="Free"/>.</summary>
     public void SetValueAside(int row, ReadOnlySpan<byte> value) => SetPiece(row, _bytes.Store(value), value.Length);
 
-    /// <summary>Puts a piece that was set aside in the place of the row's present one, which is the caller's then.</summary>
+    /// <summary>Gives the row a value that is already stored. The caller becomes responsible for the old one.</summary>
     public void SetPiece(int row, uint piece, int length)
     {
         ref var r = ref _rows[row];

@@ -62,7 +62,7 @@ internal sealed class Rows
     /// <summary>Gets the session that sent the command, or 0 in a notification of a row's end.</summary>
     public long Session { get; private set; }
 
-    /// <summary>The number of the command; unique in its session.</summary>
+    /// <summary>Gets the number of the command, which is unique in its session.</summary>
     public long Number { get; private set; }
 
     /// <summary>Gets the version that changed rows receive. It is greater than all earlier versions.</summary>
@@ -71,7 +71,6 @@ internal sealed class Rows
     /// <summary>Gets the log time in Unix milliseconds. It may stall, so it is meant for display.</summary>
     public long TimeMillis { get; private set; }
 
-    /// <summary>The name of the primitive.</summary>
     public ReadOnlySpan<byte> Name => _key.Written[1..(_scope - 1)];
 
     /// <summary>Gets whether only the leader runs this command. Otherwise, every member runs it and must compute the same result.</summary>
@@ -86,7 +85,7 @@ internal sealed class Rows
     public bool TryGet(scoped ReadOnlySpan<byte> key, out Row row)
     {
         Spend(1);
-        var full = Full(key);
+        var full = FullKey(key);
         Locks?.ThrowIfHeld(this, full, changes: false);
         bool foresees = !_reads;
         Mutants.Swap(Mutant.DataConditionOfApplied, ref foresees, false);
@@ -98,20 +97,18 @@ internal sealed class Rows
         return isThere;
     }
 
-    /// <summary>The first row whose key is not before <paramref name="key"/>.</summary>
-    public bool TryGetFrom(ReadOnlySpan<byte> key, out Row row) => TryFind(Full(key), out row);
+    /// <summary>Gets the first row at or after <paramref name="key"/>.</summary>
+    public bool TryGetFrom(ReadOnlySpan<byte> key, out Row row) => TryFind(FullKey(key), out row);
 
     /// <summary>Gets the first row after <paramref name="key"/>.</summary>
     public bool TryGetAfter(ReadOnlySpan<byte> key, out Row row)
     {
-        Full(key);
-        _key.Byte(0); // nothing comes between a key and this one
+        FullKey(key);
+        _key.Byte(0); // the smallest key after this one
         return TryFind(_key.Written, out row);
     }
 
     /// <summary>Writes a row, replacing its value, owner and time to live.</summary>
-    /// <param name="key">Within the primitive.</param>
-    /// <param name="value">Its value.</param>
     /// <param name="owner">The owning session: the caller's, or one whose row this function has read. 0 for none.</param>
     /// <param name="tellsEnd">Whether to notify the primitive when the row ends (<see cref="IPrimitive.Ended"/>).</param>
     /// <param name="lifeMillis">The time to live, or 0 for none.</param>
@@ -144,9 +141,7 @@ internal sealed class Rows
         _pending.Delete(Changed(key));
     }
 
-    /// <summary>
-    /// Checks whether a later holder has used its fence here (primitives.md §4). A request without a fence is never fenced.
-    /// </summary>
+    /// <summary>Checks whether the request has a fence, and a later holder has used its own here (primitives.md §4).</summary>
     public bool IsFenced(in FenceMark mark) => mark.Kind != default && _fences!.Refuses(mark, this);
 
     /// <summary>Determines whether a fence that passed earlier still passes without another confirmation.</summary>
@@ -163,7 +158,7 @@ internal sealed class Rows
     {
         SpendChange(key, default);
         _own.Clear();
-        RowKeys.WriteDue(_own, Version, Full(key));
+        RowKeys.WriteDue(_own, Version, FullKey(key));
         _pending.Put(_own.Written, default, 0, RowFlags.None, default, Version);
     }
 
@@ -209,14 +204,12 @@ internal sealed class Rows
     /// <summary>Makes a read wait for the prepared transactions that add items to this queue.</summary>
     internal void ThrowIfAdding() => Locks!.ThrowIfAdding(this);
 
-    /// <param name="key">Within the primitive.</param>
     /// <param name="alone">Whether the lock is exclusive.</param>
-    /// <param name="id">The transaction's.</param>
-    internal void Lock(ReadOnlySpan<byte> key, bool alone, in TransactionId id) => Locks!.Take(this, Full(key), alone, id);
+    internal void Lock(ReadOnlySpan<byte> key, bool alone, in TransactionId id) => Locks!.Take(this, FullKey(key), alone, id);
 
-    internal void ThrowIfHeld(ReadOnlySpan<byte> key, bool changes) => Locks!.ThrowIfHeld(this, Full(key), changes);
+    internal void ThrowIfHeld(ReadOnlySpan<byte> key, bool changes) => Locks!.ThrowIfHeld(this, FullKey(key), changes);
 
-    internal void Unlock(ReadOnlySpan<byte> key, in TransactionId id) => Locks!.Release(this, Full(key), id);
+    internal void Unlock(ReadOnlySpan<byte> key, in TransactionId id) => Locks!.Release(this, FullKey(key), id);
 
     internal bool IsMarkWaiting(in FenceMark mark) => mark.Kind != default && _fences!.IsMarkWaiting(mark, this);
 
@@ -227,25 +220,19 @@ internal sealed class Rows
     /// <summary>Deletes a row whose session ended while it was locked, once its last lock is released.</summary>
     internal void DeleteIfOrphaned(ReadOnlySpan<byte> key)
     {
-        if (Locks!.IsHeld(this, Full(key)) || !TryGet(key, out var row) || row.Owner != StoredRow.Orphaned) return;
-        _pending.Delete(Full(key), isTold: true);
+        if (Locks!.IsHeld(this, FullKey(key)) || !TryGet(key, out var row) || row.Owner != StoredRow.Orphaned) return;
+        _pending.Delete(FullKey(key), isTold: true);
     }
 
     /// <summary>Postpones the request if the row is locked.</summary>
     internal void ThrowIfLocked(in Row row)
     {
-        if (row.IsLocked) throw Locks!.Conflict(Full(row.Key));
+        if (row.IsLocked) throw Locks!.Conflict(FullKey(row.Key));
     }
-
-    internal ReadOnlySpan<byte> FullKey(ReadOnlySpan<byte> key) => Full(key);
 
     internal ReadOnlySpan<byte> Scope => _key.Written[.._scope];
 
-    /// <param name="context">The context of prepare.</param>
-    /// <param name="kind">The primitive's.</param>
-    /// <param name="name">The primitive's.</param>
-    /// <param name="number">The command's.</param>
-    /// <param name="runningMillis">From when on a time to live counts that begins now.</param>
+    /// <param name="runningMillis">The running time from which a new time to live counts.</param>
     internal void BeginCommand(in PrepareContext context, PrimitiveKind kind, ReadOnlySpan<byte> name, long number, long runningMillis)
     {
         (_runningMillis, ClockMillis) = (runningMillis, context.ClockMillis);
@@ -296,16 +283,16 @@ internal sealed class Rows
         return scan.TryNext(out row);
     }
 
-    /// <summary>The last row before <paramref name="key"/>; the last of all when that is empty.</summary>
+    /// <summary>Gets the last row before <paramref name="key"/>, or the last of all if the key is empty.</summary>
     public bool TryGetBefore(ReadOnlySpan<byte> key, out Row row) => ScanBack(key).TryNext(out row);
 
-    /// <summary>Rows from this key on, one after the other. Nothing may be changed meanwhile.</summary>
-    public RowScan Scan(ReadOnlySpan<byte> from) => new(this, _applied, _reads ? null : _pending, Full(from), backwards: false);
+    /// <summary>Scans the rows from this key on. No row may change during the scan.</summary>
+    public RowScan Scan(ReadOnlySpan<byte> from) => new(this, _applied, _reads ? null : _pending, FullKey(from), backwards: false);
 
-    /// <summary>The same backwards, from the last row before <paramref name="until"/>; an empty key: from the last of all.</summary>
+    /// <summary>Scans backward from the last row before <paramref name="until"/>, or from the last of all if that is empty.</summary>
     public RowScan ScanBack(ReadOnlySpan<byte> until)
     {
-        Full(until);
+        FullKey(until);
         if (until.IsEmpty) _key.Array[_scope - 1]++; // the zero after the name, so all of its rows come before this key
         var scan = new RowScan(this, _applied, _reads ? null : _pending, _key.Written, backwards: true);
         if (until.IsEmpty) _key.Array[_scope - 1]--;
@@ -324,15 +311,15 @@ internal sealed class Rows
         };
     }
 
-    /// <summary>The whole key of a row that is to change.</summary>
+    /// <summary>Returns the full key of a row that is about to change. Throws if the row is locked.</summary>
     private ReadOnlySpan<byte> Changed(ReadOnlySpan<byte> key)
     {
-        var full = Full(key);
+        var full = FullKey(key);
         Locks?.ThrowIfHeld(this, full, changes: true);
         return full;
     }
 
-    private ReadOnlySpan<byte> Full(ReadOnlySpan<byte> key)
+    internal ReadOnlySpan<byte> FullKey(ReadOnlySpan<byte> key)
     {
         _key.Length = _scope;
         _key.Bytes(key);

@@ -20,16 +20,13 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     /// <summary>The leaf in which the last search ended, or 0. Rows are often removed right after they were found.</summary>
     private int _sought;
 
-    /// <summary>
-    /// A leaf: the numbers of its rows. An inner node: its children, and from <see cref="Fanout"/> on the first row of each.
-    /// </summary>
+    /// <summary>A leaf holds row numbers. An inner node holds children, and from slot <see cref="Fanout"/> on their first rows.</summary>
     private struct Node
     {
         public int Count, Next, Previous;
         public Slots Slots;
     }
 
-    /// <summary>The inline storage of a node.</summary>
     [InlineArray(LeafWidth)]
     private struct Slots
     {
@@ -63,7 +60,7 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     /// <summary>A position in the order. It is valid until the order changes.</summary>
     public readonly record struct Cursor(int Leaf, int Slot);
 
-    /// <summary>The row at a place; 0 after the last.</summary>
+    /// <summary>Returns the row at a position, or 0 at the end.</summary>
     public int At(Cursor cursor) => cursor.Leaf == 0 ? 0 : _nodes[cursor.Leaf].Slots[cursor.Slot];
 
     public Cursor Next(Cursor cursor)
@@ -72,9 +69,7 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         return cursor.Slot + 1 < leaf.Count ? cursor with { Slot = cursor.Slot + 1 } : new Cursor(leaf.Next, 0);
     }
 
-    /// <summary>
-    /// Returns the previous position. From the end, this is the last row; before the first row, it is a position without a row.
-    /// </summary>
+    /// <summary>Returns the previous position. The last row precedes the end, and a position without a row precedes the first.</summary>
     public Cursor Previous(Cursor cursor)
     {
         if (cursor.Slot > 0) return cursor with { Slot = cursor.Slot - 1 };
@@ -89,7 +84,7 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         return node;
     }
 
-    /// <summary>The first row that is not before this key.</summary>
+    /// <summary>Returns the position of the first row at or after this group and key.</summary>
     public Cursor Seek(long group, ReadOnlySpan<byte> key)
     {
         if (_root == 0) return default;
@@ -123,7 +118,7 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         Invariant.That(_levels < MaxLevels, "Space.Order", "the order is too deep");
     }
 
-    /// <summary>Called while the row still has the group and the key that it was added with.</summary>
+    /// <summary>Removes a row, which must still have the group and key with which it was added.</summary>
     public void Remove(int row)
     {
         if (TryRemoveFromSought(row)) return;
@@ -175,7 +170,7 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         }
     }
 
-    /// <summary>How many of the node's rows come before the key, or, with <paramref name="orEqual"/>, not after it.</summary>
+    /// <summary>Counts the node's rows that precede the key, or with <paramref name="orEqual"/> also equal it.</summary>
     private int LowerBound(ref Node node, int from, long group, ReadOnlySpan<byte> key, bool orEqual)
     {
         int low = 0, high = node.Count;
@@ -267,7 +262,7 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         Merge(ref node, i, level - 1);
     }
 
-    /// <summary>Puts a child that has become small and a neighbor together when they fit well into one.</summary>
+    /// <summary>Merges a small child with a neighbor if the result is at most three quarters full.</summary>
     private void Merge(ref Node node, int i, int level)
     {
         int width = level == 1 ? LeafWidth : Fanout;
@@ -284,7 +279,7 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         Drop(ref node, i + 1);
     }
 
-    /// <summary>Takes a child out of the node and gives it back.</summary>
+    /// <summary>Unlinks a child and frees it.</summary>
     private void Drop(ref Node node, int i)
     {
         int child = node.Slots[i];

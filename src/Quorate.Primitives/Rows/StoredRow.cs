@@ -3,12 +3,10 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.Primitives;
 
-/// <summary>
-/// The in-memory form of a row. Its key and value are in slabs, so it has no references for the garbage collector to scan.
-/// </summary>
+/// <summary>A row in memory. Its key and value are in slabs, so it has no references for the garbage collector to scan.</summary>
 internal struct StoredRow : IHashed
 {
-    /// <summary>Of the key: it finds the row, and begins its print.</summary>
+    /// <summary>The hash of the key, which indexes the row and seeds its fingerprint.</summary>
     public ulong Hash;
 
     /// <summary>The owner of a row whose session ended while it was locked. The row is deleted when the locking transaction ends.</summary>
@@ -16,7 +14,7 @@ internal struct StoredRow : IHashed
 
     readonly ulong IHashed.Hash => Hash;
 
-    /// <summary>The transaction that changed it last, and the one that made it.</summary>
+    /// <summary>The versions at which the row was last changed and created.</summary>
     public long Version, Created;
 
     /// <summary>The session whose end deletes the row, or 0 for none.</summary>
@@ -40,7 +38,7 @@ internal struct StoredRow : IHashed
         set => _keyLengthAndMarks = _keyLengthAndMarks & ~0xffu | (byte)value;
     }
 
-    /// <summary>The next free one, where the slot holds no row: then it has no key.</summary>
+    /// <summary>The next free slot, if this slot is free. It shares its storage with the key.</summary>
     public int Next
     {
         readonly get => (int)Key;
@@ -67,42 +65,38 @@ internal enum RowFlags : byte
     /// <summary>The primitive is notified through the due list when the row's session ends or the row expires.</summary>
     NotifiesOnEnd = 2,
 
-    /// <summary>Among pending changes: the row will be gone.</summary>
+    /// <summary>The row's deletion is pending.</summary>
     Deleted = 4,
 
-    /// <summary>Where rows are written: its end follows.</summary>
+    /// <summary>In a snapshot, the row's expiry follows.</summary>
     HasExpiry = 8,
 }
 
 /// <summary>A row as a function or a reader sees it. Its spans are valid until the function returns.</summary>
 internal readonly ref struct Row
 {
-    /// <summary>Within its primitive.</summary>
+    /// <summary>Gets the key within the primitive.</summary>
     public ReadOnlySpan<byte> Key { get; init; }
 
     public ReadOnlySpan<byte> Value { get; init; }
 
-    /// <summary>The version that changed it last. Versions only grow and none comes twice.</summary>
+    /// <summary>Gets the version of the last change. Versions increase and are never reused.</summary>
     public long Version { get; init; }
 
-    /// <summary>The version that made it.</summary>
+    /// <summary>Gets the version at which the row was created.</summary>
     public long Created { get; init; }
 
     /// <summary>The session whose end deletes the row, or 0 for none.</summary>
     public long Owner { get; init; }
 
-    /// <summary>
-    /// Gets whether this is a placeholder for a locked key. Nothing from this key on is known until the transaction ends.
-    /// </summary>
+    /// <summary>Gets whether this is a placeholder for a locked key, from which on nothing can be read yet.</summary>
     public bool IsLocked { get; init; }
 
     /// <summary>Gets the time to live since the last write or renewal, or 0 for none.</summary>
     public long TtlMillis { get; init; }
 }
 
-/// <summary>The expiry of a row.</summary>
-/// <param name="AtMillis">In running time.</param>
-/// <param name="TtlMillis">The time to live that was set.</param>
+/// <summary>The running time at which a row expires, and the time to live that was set.</summary>
 internal readonly record struct RowExpiry(long AtMillis, long TtlMillis);
 
 /// <summary>Selects the primary sort key of an order. Rows in the same group are ordered by key.</summary>

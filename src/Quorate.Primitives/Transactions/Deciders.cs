@@ -17,14 +17,14 @@ internal static class Deciders
     private const int KeyBytes = 1 + 8;
 
     /// <summary>Gets the decider of the session that sent the command.</summary>
-    public static long Of(Rows rows) => rows.TryGet(Key(stackalloc byte[KeyBytes], Current, rows.Session), out var row)
+    public static long Of(Rows rows) => rows.TryGet(RowKeys.Tagged(stackalloc byte[KeyBytes], Current, rows.Session), out var row)
         ? BinaryPrimitives.ReadInt64LittleEndian(row.Value) : rows.Session;
 
     /// <summary>Registers the decider of the session that sent the command, and returns it.</summary>
     public static long Register(Rows rows)
     {
         long decider = Of(rows);
-        var key = Key(stackalloc byte[KeyBytes], Decider, decider);
+        var key = RowKeys.Tagged(stackalloc byte[KeyBytes], Decider, decider);
         rows.TryGet(key, out var row);
         rows.Put(key, row.Value, rows.Session);
         return decider;
@@ -33,31 +33,24 @@ internal static class Deciders
     /// <summary>Gets the session of a registered decider, and the numbers of its recorded aborts as Int64 values.</summary>
     public static bool TryGet(Rows rows, long decider, out long session, out ReadOnlySpan<byte> aborts)
     {
-        bool isRegistered = rows.TryGet(Key(stackalloc byte[KeyBytes], Decider, decider), out var row);
+        bool isRegistered = rows.TryGet(RowKeys.Tagged(stackalloc byte[KeyBytes], Decider, decider), out var row);
         session = row.Owner;
         aborts = row.Value;
         return isRegistered;
     }
 
     public static void SetAborts(Rows rows, long decider, ReadOnlySpan<byte> aborts) =>
-        rows.SetValue(Key(stackalloc byte[KeyBytes], Decider, decider), aborts);
+        rows.SetValue(RowKeys.Tagged(stackalloc byte[KeyBytes], Decider, decider), aborts);
 
     /// <summary>Retires a decider. The next one is a negated version, which no session and no other decider has as its id.</summary>
     public static void Retire(Rows rows, long decider, long session)
     {
         Span<byte> key = stackalloc byte[KeyBytes], next = stackalloc byte[sizeof(long)];
-        rows.Delete(Key(key, Decider, decider));
+        rows.Delete(RowKeys.Tagged(key, Decider, decider));
         BinaryPrimitives.WriteInt64LittleEndian(next, -rows.Version);
 #if MUTANTS
         if (Mutants.On(Mutant.RetiredDeciderReturns)) return;
 #endif
-        rows.Put(Key(key, Current, session), next, session);
-    }
-
-    private static Span<byte> Key(Span<byte> into, byte what, long id)
-    {
-        into[0] = what;
-        BinaryPrimitives.WriteInt64BigEndian(into[1..], id);
-        return into;
+        rows.Put(RowKeys.Tagged(key, Current, session), next, session);
     }
 }

@@ -73,9 +73,7 @@ internal sealed class Decisions(TransactionParts parts)
         if (isOver)
         {
             r.Bytes(r.Remaining);
-            answer.Int32(-1);
-            answer.Byte((byte)AnswerCode.No);
-            return AnswerCode.No;
+            return answer.FailPart(-1, AnswerCode.No);
         }
         var code = parts.Run(ref r, rows, answer);
         if (code != AnswerCode.Done || r.Failed) return code;
@@ -256,12 +254,7 @@ internal sealed class Decisions(TransactionParts parts)
     private static bool IsCommitted(ReadOnlySpan<byte> value) =>
         value is [(byte)StoredOutcome.Committed or (byte)StoredOutcome.CommittedAndQueried, ..];
 
-    public static void WriteKey(Span<byte> key, in TransactionId id)
-    {
-        key[0] = Decision;
-        BinaryPrimitives.WriteInt64BigEndian(key[1..], id.Session);
-        BinaryPrimitives.WriteInt64BigEndian(key[9..], id.Number);
-    }
+    public static void WriteKey(Span<byte> key, in TransactionId id) => RowKeys.Tagged(key, Decision, id.Session, id.Number);
 
     /// <summary>Reads the id from a row's key. Returns false if the row is not a decision.</summary>
     public static bool TryReadKey(ReadOnlySpan<byte> key, out TransactionId id)

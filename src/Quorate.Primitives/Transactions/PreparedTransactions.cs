@@ -24,12 +24,7 @@ internal sealed class PreparedTransactions(TransactionParts parts)
         var code = parts.Run(ref r, rows, answer, waits);
         if (code != AnswerCode.Done || r.Failed) return code;
         rows.RollbackKeepingLevel();
-        if (FindHeldPart(bytes, rows, waits) is >= 0 and var held)
-        {
-            answer.Int32(held);
-            answer.Byte((byte)AnswerCode.Busy);
-            return AnswerCode.No;
-        }
+        if (FindHeldPart(bytes, rows, waits) is >= 0 and var held) return answer.FailPart(held, AnswerCode.Busy);
         Mutants.Swap(Mutant.QueueItemUnlocked, ref locksQueues, false);
         LockAll(bytes, id, rows, locksQueues);
         rows.Locks.Prepare(rows, id, bytes);

@@ -120,10 +120,5 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
         return bytes;
     }
 
-    private static Span<byte> Key(Span<byte> into, byte what, TransactionId id)
-    {
-        Decisions.WriteKey(into, id);
-        into[0] = what;
-        return into;
-    }
+    private static Span<byte> Key(Span<byte> into, byte what, TransactionId id) => RowKeys.Tagged(into, what, id.Session, id.Number);
 }

@@ -21,7 +21,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     private readonly ByteWriter _key = new(256), _value = new(64), _bytes = new(256);
     private readonly List<int> _owned = [];
 
-    /// <summary>The whole key of the row that the last <see cref="LockedException"/> was about.</summary>
+    /// <summary>Gets the full key of the row that caused the last <see cref="LockedException"/>.</summary>
     public ByteWriter ConflictKey { get; } = new(256);
 
     /// <summary>Gets or sets when a write first met a shared lock since readers last paused, by this leader's clock.</summary>
@@ -30,9 +30,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     /// <summary>Checks whether any lock exists. Usually none does, and requests skip all lock lookups.</summary>
     public bool Any(Rows asker) => applied.Locks > 0 || (!asker.Reads && pending.Rows.Locks > 0);
 
-    /// <param name="asker">Whose command or read it is.</param>
-    /// <param name="key">The full key.</param>
-    /// <param name="changes">Else it is looked at.</param>
+    /// <summary>Postpones a request if a lock on the row with this full key conflicts with reading it, or with changing it.</summary>
     public void ThrowIfHeld(Rows asker, ReadOnlySpan<byte> key, bool changes)
     {
         if (!Any(asker) || asker.IgnoresLocks || !TryGet(asker, key, out bool alone, out _) || !(changes || alone)) return;
@@ -53,10 +51,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
         return new LockedException();
     }
 
-    /// <summary>
-    /// The whole key of the first locked row of this primitive from here on, or backwards of the last one before; empty: there is none. For
-    /// a read only what is about to change counts.
-    /// </summary>
+    /// <summary>Returns the full key of the scan's next locked row, or an empty span. A read ignores shared locks.</summary>
     public ReadOnlySpan<byte> Next(Rows asker, ReadOnlySpan<byte> from, bool backwards)
     {
         if (!Any(asker) || asker.IgnoresLocks) return default;
@@ -177,8 +172,6 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     public bool IsHeld(Rows asker, ReadOnlySpan<byte> key) => Any(asker) && TryGet(asker, key, out _, out _);
 
     /// <summary>Keeps the locked rows of an ending session until their transactions are finished.</summary>
-    /// <param name="asker">The leader's, in a command.</param>
-    /// <param name="session">Which ends.</param>
     public void KeepRowsOf(Rows asker, long session)
     {
         if (!Any(asker) || TryKeepOwned(asker, session)) return;
@@ -211,7 +204,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
         return true;
     }
 
-    /// <summary>Transactions that were prepared here at this version at the latest, as applied here.</summary>
+    /// <summary>Collects the transactions that were prepared at or before the specified version.</summary>
     public void Collect(Rows asker, long newest, List<TransactionId> into)
     {
         if (!Any(asker)) return;
@@ -267,7 +260,5 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     }
 }
 
-/// <summary>
-/// Reports that a prepared transaction has locked a row. The request had no effect and can be retried when the lock is released.
-/// </summary>
+/// <summary>Reports that a prepared transaction has locked a row. The request had no effect and can be retried.</summary>
 internal sealed class LockedException : Exception;

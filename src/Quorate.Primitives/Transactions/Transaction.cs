@@ -32,9 +32,7 @@ internal sealed class Transaction : IPrimitive
         if (byReader && !readers.Admits(what, bytes, rows))
         {
             arguments = rest;
-            answer.Int32(0);
-            answer.Byte((byte)AnswerCode.Busy);
-            return AnswerCode.No;
+            return answer.FailPart(0, AnswerCode.Busy);
         }
         var code = Dispatch(what, ref arguments, rows, answer);
         if (code != AnswerCode.Done || arguments.Failed) return code;
@@ -44,24 +42,22 @@ internal sealed class Transaction : IPrimitive
         return code;
     }
 
-    private AnswerCode Dispatch(TransactionOperation operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
-    {
-        switch (operation)
+    private AnswerCode Dispatch(TransactionOperation operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
+        operation switch
         {
-            case TransactionOperation.Run: return Run(ref arguments, rows, answer);
-            case TransactionOperation.Prepare: return _prepared.Prepare(ref arguments, rows, answer);
-            case TransactionOperation.Finish: return _prepared.Finish(ref arguments, rows, isMember: false);
-            case TransactionOperation.Resolve: return _prepared.Finish(ref arguments, rows, isMember: true);
-            case TransactionOperation.Begin: return Decisions.Begin(rows, answer);
-            case TransactionOperation.Decide: return _decisions.Decide(ref arguments, rows, answer);
-            case TransactionOperation.Settle: return Decisions.Settle(ref arguments, rows);
-            case TransactionOperation.Ask: return Decisions.QueryOutcome(ref arguments, rows, answer);
-            case TransactionOperation.Finished: return Decisions.Finish(ref arguments, rows);
-            case TransactionOperation.Reserve: return rows.Reservations!.Reserve(ref arguments, rows, answer);
-            case TransactionOperation.Release: return rows.Reservations!.Release(ref arguments, rows);
-            default: throw new FunctionException(Unknown);
-        }
-    }
+            TransactionOperation.Run => Run(ref arguments, rows, answer),
+            TransactionOperation.Prepare => _prepared.Prepare(ref arguments, rows, answer),
+            TransactionOperation.Finish => _prepared.Finish(ref arguments, rows, isMember: false),
+            TransactionOperation.Resolve => _prepared.Finish(ref arguments, rows, isMember: true),
+            TransactionOperation.Begin => Decisions.Begin(rows, answer),
+            TransactionOperation.Decide => _decisions.Decide(ref arguments, rows, answer),
+            TransactionOperation.Settle => Decisions.Settle(ref arguments, rows),
+            TransactionOperation.Ask => Decisions.QueryOutcome(ref arguments, rows, answer),
+            TransactionOperation.Finished => Decisions.Finish(ref arguments, rows),
+            TransactionOperation.Reserve => rows.Reservations!.Reserve(ref arguments, rows, answer),
+            TransactionOperation.Release => rows.Reservations!.Release(ref arguments, rows),
+            _ => throw new FunctionException(Unknown),
+        };
 
     private AnswerCode Run(ref ByteReader arguments, Rows rows, ByteWriter answer)
     {

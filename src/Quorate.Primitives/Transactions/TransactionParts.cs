@@ -16,8 +16,7 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
     }
 
     /// <param name="r">Int32 a count, then each <see cref="TransactionPart"/>; optionally Int64 a ticket.</param>
-    /// <param name="rows">What they change.</param>
-    /// <param name="answer">With No: which part could not be done, and its code.</param>
+    /// <param name="answer">If the result is No, receives the index of the part that failed, and its code.</param>
     /// <param name="waits">Whether a locked row postpones the command instead of failing it with Busy.</param>
     public AnswerCode Run(ref ByteReader r, Rows rows, ByteWriter answer, bool waits = true)
     {
@@ -28,10 +27,7 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
         if (r.Failed) return AnswerCode.Invalid; // the row store reports it
         int blocked = rows.Reservations!.FindBlockedPart(parts, ticket, rows);
         Mutants.Swap(Mutant.ReservationIgnored, ref blocked, -1);
-        if (blocked < 0) return RunParts(ref parts, rows, answer, waits);
-        answer.Int32(blocked);
-        answer.Byte((byte)AnswerCode.Busy);
-        return AnswerCode.No;
+        return blocked < 0 ? RunParts(ref parts, rows, answer, waits) : answer.FailPart(blocked, AnswerCode.Busy);
     }
 
     /// <summary>Writes one change of a prepared part. Its condition and fence were checked when it was prepared.</summary>
@@ -79,10 +75,8 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
             if (!Mutants.On(Mutant.TransactionKeepsPart))
 #endif
             rows.Rollback();
-            answer.Int32(i);
-            answer.Byte((byte)code);
-            while (++i < count && !r.Failed) TransactionPart.Read(ref r);
-            return AnswerCode.No;
+            for (int next = i + 1; next < count && !r.Failed; next++) TransactionPart.Read(ref r);
+            return answer.FailPart(i, code);
         }
         return AnswerCode.Done;
     }

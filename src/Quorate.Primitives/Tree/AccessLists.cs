@@ -6,10 +6,10 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal sealed class AccessLists
 {
-    /// <summary>world:anyone, all permissions. Never freed.</summary>
+    /// <summary>The list that grants world:anyone all permissions. It is never freed.</summary>
     public const int Open = 1;
 
-    /// <summary>world:anyone may read: the config node's. Never freed.</summary>
+    /// <summary>The list of the config node, which lets world:anyone read. It is never freed.</summary>
     public const int ReadOnly = 2;
 
     private const ulong HashSeed = 0xAC1;
@@ -20,10 +20,8 @@ internal sealed class AccessLists
 
     public AccessLists() => Clear();
 
-    /// <summary>Lists that are held.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Bytes of all lists.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>One more than the highest number in use.</summary>
@@ -35,7 +33,7 @@ internal sealed class AccessLists
 
     public ulong HashOf(int list) => _lists[list].Hash;
 
-    /// <summary>What world:anyone may.</summary>
+    /// <summary>Returns the permissions of world:anyone.</summary>
     public int WorldPerms(int list) => _lists[list].WorldPerms;
 
     public void Hold(int list) => _lists[list].Holders++;
@@ -45,7 +43,7 @@ internal sealed class AccessLists
         if (--_lists[list].Holders == 0) Remove(list);
     }
 
-    /// <summary>The number of this list, held once more.</summary>
+    /// <summary>Returns the number of a list, and adds a reference to it.</summary>
     public int Intern(ReadOnlySpan<byte> bytes)
     {
         ulong hash = Hash64.Of(bytes, HashSeed);
@@ -90,7 +88,7 @@ internal sealed class AccessLists
         return true;
     }
 
-    /// <summary>Ends a restore: frees what no row held, and the numbers between.</summary>
+    /// <summary>Ends a restore by freeing unreferenced lists and unused numbers.</summary>
     public void EndRestore()
     {
         _free = 0;
@@ -161,7 +159,7 @@ internal sealed class AccessLists
         public ulong Hash;
         public int Holders, WorldPerms;
 
-        /// <summary>In its bucket; of a free number: the next free one.</summary>
+        /// <summary>The next list in the bucket, or the next free number.</summary>
         public int Next;
     }
 }

@@ -50,7 +50,7 @@ internal static class AccessRules
         return true;
     }
 
-    /// <summary>One of these identities matches an entry that grants any of these permissions.</summary>
+    /// <summary>Returns whether an entry grants any of these permissions to any of these identities.</summary>
     public static bool Allows(ReadOnlySpan<byte> list, int perms, ReadOnlySpan<byte> identities, IdentitySource source)
     {
         var ids = Identities.Read(identities);
@@ -136,12 +136,10 @@ internal static class AccessRules
     private static bool WasAcceptedByFirstRules(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id) =>
         FirstRules.Accepts(scheme, id) || (scheme.SequenceEqual("ip"u8) && TryNet(id, out _, out _, out _));
 
-    /// <summary>
-    /// An IPv4 address in IPv6 notation: ZooKeeper's provider refuses it, and a client of that address is known by its IPv4 form.
-    /// </summary>
+    /// <summary>Detects an IPv4 address in IPv6 notation. ZooKeeper rejects it, and knows such a client by its IPv4 form.</summary>
     private static bool IsDottedV6(ReadOnlySpan<byte> id) => id.Contains((byte)':') && id.Contains((byte)'.');
 
-    /// <summary>Java's split(":") gives two parts: parts that are empty at the end do not count, one at the beginning does.</summary>
+    /// <summary>Requires two parts as Java's split(":") counts them: empty parts count at the start, but not at the end.</summary>
     private static bool IsDigest(ReadOnlySpan<byte> id)
     {
         id = id.TrimEnd((byte)':');
@@ -157,7 +155,7 @@ internal static class AccessRules
         return net >> drop == mine >> drop;
     }
 
-    /// <summary>ADDRESS or ADDRESS/BITS.</summary>
+    /// <summary>Parses ADDRESS or ADDRESS/BITS.</summary>
     private static bool TryNet(ReadOnlySpan<byte> text, out UInt128 address, out int bytes, out int bits)
     {
         int slash = text.IndexOf((byte)'/');
@@ -196,7 +194,7 @@ internal static class AccessRules
         return true;
     }
 
-    /// <summary>Groups of up to four hexadecimal digits, one "::", and a dotted address at the end if it likes.</summary>
+    /// <summary>Parses groups of up to four hexadecimal digits, with at most one "::" and an optional dotted address at the end.</summary>
     private static bool TryV6(ReadOnlySpan<byte> text, out UInt128 address)
     {
         address = 0;

@@ -29,7 +29,7 @@ internal sealed partial class ByteSlabs
     private int[] _ownFree = new int[4];
     private int _ownCount = 1, _ownFreeCount;
 
-    /// <summary>Bytes taken from the collector.</summary>
+    /// <summary>Gets the bytes allocated from the heap.</summary>
     public long Reserved => _slabBytes + _ownBytes;
 
     /// <summary>Bytes of the pieces in use, each rounded up to its class.</summary>
@@ -52,7 +52,7 @@ internal sealed partial class ByteSlabs
         : length > MaxPiece ? _own[at].AsSpan(0, length)
         : _slabs[at >> (SlabBits - UnitBits)].AsSpan((int)(at << UnitBits) & ((1 << SlabBits) - 1), length);
 
-    /// <summary>The array of a large piece, which is written once and never again; null for a piece within a slab.</summary>
+    /// <summary>Returns the array of a large piece, which is immutable, or null for a piece within a slab.</summary>
     public byte[]? OwnArray(uint at, int length) => length > MaxPiece ? _own[at] : null;
 
     public uint Store(ReadOnlySpan<byte> bytes)
@@ -62,7 +62,7 @@ internal sealed partial class ByteSlabs
         return at;
     }
 
-    /// <summary>Stores bytes in the place of others; in the very same piece where the class is the same.</summary>
+    /// <summary>Replaces a piece's bytes, in place if the size class stays the same.</summary>
     public uint Replace(uint at, int length, ReadOnlySpan<byte> bytes)
     {
         bool same = length > 0 && bytes.Length > 0 && length <= MaxPiece && bytes.Length <= MaxPiece && ClassOf(length) == ClassOf(bytes.Length);
@@ -154,7 +154,7 @@ internal sealed partial class ByteSlabs
         _used = _current == 0 ? 1 << UnitBits : 0;   // reference 0 means none
     }
 
-    /// <summary>Cuts what the slab has left into pieces, so that nothing of it is lost.</summary>
+    /// <summary>Adds the unused end of the current slab to the free lists.</summary>
     private void FreeRemainder()
     {
         int slab = _current, end = _slabs[slab].Length;
@@ -173,7 +173,7 @@ internal sealed partial class ByteSlabs
         _free[c] = at;
     }
 
-    /// <summary>8, 16, ... 128, then four classes a doubling.</summary>
+    /// <summary>Returns the size class. The classes are 8, 16, ... 128, and then four for each power of two.</summary>
     private static int ClassOf(int length)
     {
         if (length <= 128) return (length + 7 >> 3) - 1;

@@ -33,7 +33,8 @@ internal sealed partial class DataTree
                 ApplyOne(context, op, ref r, sink, output);
                 break;
         }
-        if (!r.Ok || !r.AtEnd) throw new InvariantException("Tree.Transaction", $"index {context.Index}: {transaction.Length} bytes are no transaction");
+        if (!r.Ok || !r.AtEnd)
+            throw new InvariantException("Tree.Transaction", $"index {context.Index}: {transaction.Length} bytes are not a transaction");
     }
 
     public void ApplySessionEnd(in ApplyContext context, long session, IApplySink sink) =>
@@ -60,7 +61,7 @@ internal sealed partial class DataTree
             nodes[at++] = node;
         }
 
-        // By age, then path: a replica that was restored from a snapshot has its rows in another order.
+        // A replica that was restored from a snapshot has its rows in a different order.
         if (!sorted) nodes.Sort(_byAge);
     }
 
@@ -219,7 +220,7 @@ internal sealed partial class DataTree
         output.Int32(0);
     }
 
-    /// <summary>The order in which a session's nodes go.</summary>
+    /// <summary>Orders a session's nodes for deletion: by creation, then by path.</summary>
     private int CompareAge(int x, int y)
     {
         int age = _rows[x].Czxid.CompareTo(_rows[y].Czxid);

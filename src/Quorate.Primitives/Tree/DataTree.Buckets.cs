@@ -7,7 +7,7 @@ namespace Quorate.Primitives.Tree;
 internal sealed partial class DataTree : IBucketedMachine
 {
     private const int BucketRowBytes = 72;
-    private readonly List<ReadOnlyMemory<byte>> _restored = []; // rows, by path at the end
+    private readonly List<ReadOnlyMemory<byte>> _restored = []; // encoded rows, which are sorted when the restore ends
     private readonly Comparison<int> _byPath;
     private TreeBuckets? _buckets;
     private readonly ByteWriter _pathOfX = new(), _pathOfY = new(); // the caller may be using the tree's scratch path
@@ -36,7 +36,7 @@ internal sealed partial class DataTree : IBucketedMachine
         for (int i = 0; i < count; i++) WriteRow(_bucket[i], into);
     }
 
-    /// <summary>By hash, and by path where two have the same.</summary>
+    /// <summary>Compares nodes by path hash, and by path if the hashes collide.</summary>
     private int ComparePaths(int x, int y)
     {
         int order = _rows[x].PathHash.CompareTo(_rows[y].PathHash);
@@ -84,7 +84,7 @@ internal sealed partial class DataTree : IBucketedMachine
         _restoreBad |= r.Failed;
     }
 
-    /// <summary>Parents before children: a path begins with its parent's.</summary>
+    /// <summary>Inserts the restored rows in path order, which puts parents before their children.</summary>
     private bool EndBuckets()
     {
         _restored.Sort(static (x, y) => PathOf(x).SequenceCompareTo(PathOf(y)));

@@ -12,9 +12,7 @@ internal sealed partial class DataTree
     private long _ensembleZxid, _ensembleMillis;
 
     /// <summary>Sets the content of /zookeeper/config, or restores the stored data if null. The caller notifies watchers.</summary>
-    /// <param name="text">Server lines and a version.</param>
-    /// <param name="zxid">As of which it shows that: a client that comes back and saw less has missed the change.</param>
-    /// <param name="timeMillis">When it changed.</param>
+    /// <param name="zxid">The zxid of the change. A client that reconnects with a lower one has missed it.</param>
     public void SetEnsemble(byte[]? text, long zxid, long timeMillis)
     {
         _ensemble = text;
@@ -94,8 +92,8 @@ internal sealed partial class DataTree
             quota.LoggedAt = timeMillis;
             string path = quota.Path.Length == 0 ? "/" : System.Text.Encoding.UTF8.GetString(quota.Path);
             _log.Log(LogEvent.QuotaExceeded, 2, isHard
-                ? $"quota of {path}: a write was refused, since it would make {after} {what}, and the hard limit is {limit}"
-                : $"quota of {path}: {after} {what}, more than the soft limit of {limit}");
+                ? $"quota of {path}: a write was refused, because {after} {what} would exceed the hard limit of {limit}"
+                : $"quota of {path}: {after} {what} exceed the soft limit of {limit}");
         }
         return !isHard;
     }

@@ -16,7 +16,7 @@ internal sealed partial class DataTree : IDirectMachine
         int error = node == 0 ? TreeError.NoNode : Allows(Access(node), TreePerms.Read, IdentityOf(asker), IdentitySource.ClientSignature) ? TreeError.Ok : TreeError.NoAuth;
         answer.Int32(error);
         if (error != TreeError.Ok) return;
-        // What a member knows of the ensemble is its own: every replica has to answer alike.
+        // All replicas must give the same answer, so a member's own view of the ensemble is not used.
         bool isOwn = _rows[node].DataSource == NodeDataSource.Ensemble;
         (isOwn ? StoredStat(node) : Stat(node)).WriteTo(answer.Take(TreeStat.Size));
         answer.Bytes(isOwn ? Stored(node) : Data(node));

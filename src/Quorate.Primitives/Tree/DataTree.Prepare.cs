@@ -11,7 +11,6 @@ internal sealed partial class DataTree
     private readonly ByteWriter _finalPath = new();
     private readonly ByteWriter _owner = new();
 
-    /// <summary>Nodes with pending changes.</summary>
     public int PendingCount => _pending.Count;
 
     public void Prepare(in PrepareContext context, ReadOnlySpan<byte> request, ByteWriter transaction)
@@ -39,7 +38,7 @@ internal sealed partial class DataTree
 
     public void PrepareSessionEnd(long sequence, long session) => PrepareSessionEnd(sequence, session, int.MaxValue);
 
-    private int _preparedTo; // of the owned nodes of a session whose end is being prepared; 0: none is
+    private int _preparedTo; // the next owned node of a session whose end is being prepared, or 0
 
     public bool PrepareSessionEnd(long sequence, long session, int max)
     {
@@ -80,9 +79,7 @@ internal sealed partial class DataTree
         };
     }
 
-    /// <summary>
-    /// Prepares a multi. It is decoded completely first, because a malformed part fails the whole with -5 (zookeeper.md §1.5).
-    /// </summary>
+    /// <summary>Decodes a multi before preparing it, because one malformed part fails it with -5 (zookeeper.md §1.5).</summary>
     private int PrepareMulti(in Requester requester, ref ByteReader r, ByteWriter transaction)
     {
         int count = r.Count(9);
@@ -143,7 +140,7 @@ internal sealed partial class DataTree
         error = CheckQuota(path, 1, sub.Data.Length, requester.TimeMillis);
         if (error != 0) return error;
 
-        // The stored counter sticks at its end (zookeeper.md §2.2).
+        // The stored counter saturates (zookeeper.md §2.2).
         var changed = parent;
         if (changed.Cversion < int.MaxValue) changed.Cversion++;
         changed.Children++;
@@ -203,9 +200,7 @@ internal sealed partial class DataTree
         return 0;
     }
 
-    /// <summary>
-    /// Prepares a deletion by the sweep. The node must still be due, so one that was recreated since it was collected stays.
-    /// </summary>
+    /// <summary>Prepares a deletion by the sweep. The node must still be due, because it may have been recreated.</summary>
     private int PrepareDeleteContainer(in Requester requester, ReadOnlySpan<byte> path, ByteWriter transaction)
     {
         if (requester.Session != 0) return TreeError.BadArguments;
@@ -279,7 +274,7 @@ internal sealed partial class DataTree
         return false;
     }
 
-    /// <summary>Path, existence, permission, in this order.</summary>
+    /// <summary>Checks the path, the node's existence and the permission, in that order.</summary>
     private int LookUpAuthorized(in Requester requester, ReadOnlySpan<byte> path, int perms, out ulong hash, out PendingNodeState node)
     {
         hash = 0;
@@ -289,13 +284,13 @@ internal sealed partial class DataTree
         return Allows(node.Access, perms, requester.Identities, requester.Source) ? 0 : TreeError.NoAuth;
     }
 
-    /// <summary>A node as all prepared transactions leave it.</summary>
+    /// <summary>Finds a node's state after all pending changes.</summary>
     private bool TryLookUp(ReadOnlySpan<byte> path, out ulong hash, out PendingNodeState facts)
     {
         facts = default;
         if (!TreePaths.TryHash(path, out hash)) return false;
         if (path.IsEmpty) path = "/"u8;
-        if (_pending.TryGet(hash, path, out facts, out _)) return facts.Exists;
+        if (_pending.TryGet(hash, path, out facts)) return facts.Exists;
         int node = Find(hash, path);
         if (node == 0) return false;
         facts = FactsOf(node);

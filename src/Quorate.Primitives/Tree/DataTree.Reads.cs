@@ -9,7 +9,7 @@ internal sealed partial class DataTree
     private int[] _scratchRows = new int[16];
     private byte[] _scratchPath = new byte[256];
 
-    /// <summary>0 when there is none; a string that can be no path is none. The empty path is the root.</summary>
+    /// <summary>Returns the node, or 0 if it does not exist or the path is invalid. The empty path is the root.</summary>
     public int Find(ReadOnlySpan<byte> path) => TreePaths.TryHash(path, out ulong hash) ? Find(hash, path) : 0;
 
     public TreeStat Stat(int node) => _rows[node].DataSource == NodeDataSource.AsStored ? StoredStat(node) : ComputedStat(node);
@@ -24,20 +24,19 @@ internal sealed partial class DataTree
             NodeOwner.IsSession(side.Owner) ? side.Owner : 0, row.StoredLength, side.Children, side.Pzxid);
     }
 
-    /// <summary>The data; empty also when it is null.</summary>
+    /// <summary>Returns the data, which is empty if it is null.</summary>
     public ReadOnlySpan<byte> Data(int node) => _rows[node].DataSource == NodeDataSource.AsStored ? Stored(node) : ComputedData(node);
 
-    /// <summary>The data in an array that no later change touches: the node's own where the data is large, else a copy.</summary>
+    /// <summary>Returns the data in an immutable array: the node's own if the data is large, and otherwise a copy.</summary>
     public byte[] KeepData(int node) =>
         (IsComputed(node) ? null : _slabs.OwnArray(_rows[node].Data, _rows[node].StoredLength)) ?? Data(node).ToArray();
 
-    /// <summary>What the node shows is made for each read, and changes without a transaction of its own.</summary>
+    /// <summary>Returns whether the node's data is computed for each read, and so changes without a transaction of its own.</summary>
     public bool IsComputed(int node) => _rows[node].DataSource != NodeDataSource.AsStored;
 
-    /// <summary>The zxid that made the node.</summary>
     public long Czxid(int node) => _rows[node].Czxid;
 
-    /// <summary>The node above it; 0 for the root.</summary>
+    /// <summary>Returns the parent, or 0 for the root.</summary>
     public int ParentOf(int node) => _rows[node].Parent;
 
     public bool DataIsNull(int node) => _rows[node].DataLength < 0 && Data(node).IsEmpty;
@@ -47,10 +46,10 @@ internal sealed partial class DataTree
     /// <summary>The number of the node's access list.</summary>
     public int Access(int node) => _rows[node].Access;
 
-    /// <summary>The entries of an access list. Ids are whole: masking digests is the asker's matter (zookeeper.md §2.5).</summary>
+    /// <summary>Returns the entries of an access list. The caller must mask digests (zookeeper.md §2.5).</summary>
     public AclReader Acl(int access) => new(_access.BytesOf(access));
 
-    /// <summary>These identities (<see cref="Identities.Encode"/>) may do any one of <paramref name="perms"/>.</summary>
+    /// <summary>Returns whether these identities (<see cref="Identities.Encode"/>) have any of the permissions.</summary>
     public bool Allows(int access, int perms, ReadOnlySpan<byte> identities) => Allows(access, perms, identities, MemberIdentitySource);
 
     private bool Allows(int access, int perms, ReadOnlySpan<byte> identities, IdentitySource source) =>
@@ -64,16 +63,15 @@ internal sealed partial class DataTree
 
     public int NextSibling(int node) => _rows[node].Next;
 
-    /// <summary>The last component of its path.</summary>
+    /// <summary>Returns the last component of the node's path.</summary>
     public ReadOnlySpan<byte> Name(int node) => _slabs.Span(_rows[node].Name, _rows[node].NameLength);
 
-    /// <summary>
-    /// Returns the children in bytewise order, in a buffer that is valid until the next call. Children created in order need no sort.
-    /// </summary>
+    /// <summary>Returns the children in bytewise order, in a buffer that is valid until the next call.</summary>
     public ReadOnlySpan<int> SortedChildren(int node)
     {
         int count = ChildCount(node);
-        var children = Scratch(count);
+        if (_scratchRows.Length < count) _scratchRows = new int[Math.Max(count, _scratchRows.Length * 2)];
+        var children = _scratchRows.AsSpan(0, count);
         int at = 0;
         bool sorted = true;
         for (int child = FirstChild(node); child != 0; child = NextSibling(child))
@@ -85,10 +83,9 @@ internal sealed partial class DataTree
         return children;
     }
 
-    /// <summary>Appends the node's whole path.</summary>
     public void WritePath(int node, ByteWriter into) => FillPath(node, into.Take(PathLength(node)));
 
-    /// <summary>Nodes below this one (getAllChildrenNumber): walks them all.</summary>
+    /// <summary>Counts the nodes below this one by visiting them (getAllChildrenNumber).</summary>
     public long Descendants(int node)
     {
         if (node == Root) return _nodes - 1;
@@ -97,7 +94,7 @@ internal sealed partial class DataTree
         return count;
     }
 
-    /// <summary>The first of the session's ephemerals, 0 when it has none.</summary>
+    /// <summary>Returns the session's first ephemeral node, or 0 for none.</summary>
     public int FirstEphemeral(long session) => _owned.First(session);
 
     public int NextEphemeral(int node) => _owned.Next(node);
@@ -105,11 +102,9 @@ internal sealed partial class DataTree
     private int Find(ulong hash, ReadOnlySpan<byte> path)
     {
         int probe = 0;
-        while (true)
-        {
-            int node = _index.Find(hash, ref probe);
-            if (node == 0 || IsAt(node, path)) return node;
-        }
+        while (_index.Find(hash, ref probe) is not 0 and var node)
+            if (IsAt(node, path)) return node;
+        return 0;
     }
 
     private bool IsAt(int node, ReadOnlySpan<byte> path)
@@ -146,19 +141,13 @@ internal sealed partial class DataTree
         }
     }
 
-    /// <summary>The node's path in the tree's own scratch.</summary>
+    /// <summary>Returns the node's path in a buffer that is valid until the next call.</summary>
     private ReadOnlySpan<byte> ScratchPath(int node)
     {
         int length = PathLength(node);
         if (length > _scratchPath.Length) _scratchPath = new byte[Math.Max(length, _scratchPath.Length * 2)];
         FillPath(node, _scratchPath.AsSpan(0, length));
         return _scratchPath.AsSpan(0, length);
-    }
-
-    private Span<int> Scratch(int count)
-    {
-        if (_scratchRows.Length < count) _scratchRows = new int[Math.Max(count, _scratchRows.Length * 2)];
-        return _scratchRows.AsSpan(0, count);
     }
 
     /// <summary>Returns the next node of a subtree in preorder, or 0 after the last, so a subtree can be walked in slices.</summary>

@@ -55,7 +55,7 @@ internal sealed partial class DataTree
         if (_restoreBad || !_restoreBegun || _nodes != _restoreNodes || !_rows.IsCovered(Root) || IsFree(Root) || _rows[Root].Parent != 0) return false;
         for (int node = _rows.Limit - 1; node >= Root; node--)
         {
-            // Downwards, so that low numbers are given again first. A chunk that no row lies in is not made.
+            // In descending order, so that low numbers are reused first. A chunk without rows is not allocated.
             if (_rows.IsCovered(node) && IsFree(node)) FreeRow(node);
         }
         for (int node = Root + 1; node < _rows.Limit; node++)
@@ -70,7 +70,7 @@ internal sealed partial class DataTree
         return _digest == _restoreDigest;
     }
 
-    /// <summary>From the root down: hashes, index, digest, sums, owners. False when some row hangs on no root.</summary>
+    /// <summary>Rebuilds hashes, index, digest, sizes and owners. Returns false if a row is unreachable from the root.</summary>
     private bool Index()
     {
         int reached = 0, length = 0;
@@ -151,10 +151,9 @@ internal sealed partial class DataTree
     private static ReadOnlySpan<byte> ReadRowData(scoped ref ByteReader r, out int length)
     {
         length = r.Int32();
-        if (length != -1) return r.Bytes(length);
-        return default;
+        return length == -1 ? default : r.Bytes(length);
     }
 
-    // A row of a restore that nothing was put into is all zero: no list has number 0.
+    // A row that a restore has not filled is all zeros, and no access list has the number 0.
     private bool IsFree(int node) => _rows[node].Access is 0 or NodeRow.FreeMark;
 }

@@ -1,5 +1,3 @@
-using System.Numerics;
-
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
@@ -13,24 +11,19 @@ internal sealed partial class DataTree
     private const int SnapshotRowBytes = 41;
     private const int SnapshotSideBytes = 44;
     private readonly SnapshotPreimages _ahead = new();
-    private ulong[] _settled = [];
-    private int _frozenLimit, _cursor;
+    private readonly SnapshotCursor _cursor = new();
     private bool _snapshotting;
 
     public void BeginSnapshot(ByteWriter firstSlice)
     {
         AbandonSnapshot();
         _snapshotting = true;
-        _frozenLimit = _rows.Limit;
-        _cursor = Root;
-        int words = (_frozenLimit + 63) >> 6;
-        if (_settled.Length < words) _settled = new ulong[words + words / 4];
-        else Array.Clear(_settled, 0, words);
+        _cursor.Begin(_rows.Limit);
 
         firstSlice.UInt32(SnapshotMark);
         firstSlice.UInt64(_digest);
         firstSlice.Int32(_nodes);
-        firstSlice.Int32(_frozenLimit);
+        firstSlice.Int32(_rows.Limit);
         int at = firstSlice.Length;
         int lists = 0;
         firstSlice.Int32(0);
@@ -49,23 +42,10 @@ internal sealed partial class DataTree
         int start = into.Length;
         if (!_ahead.MoveTo(into)) return false;
         if (!_snapshotting) return true;
-        while (_cursor < _frozenLimit && into.Length - start < bytes)
-        {
-            // Whole words of rows that need nothing are passed at once.
-            ulong open = ~_settled[_cursor >> 6] >> (_cursor & 63);
-            if (open == 0)
-            {
-                _cursor = (_cursor | 63) + 1;
-                continue;
-            }
-            _cursor += BitOperations.TrailingZeroCount(open);
-            if (_cursor >= _frozenLimit) break;
-            if (_rows.IsCovered(_cursor) && _rows[_cursor].Access != NodeRow.FreeMark) Encode(_cursor, into);
-            Settle(_cursor++);
-        }
-        if (_cursor < _frozenLimit) return false;
-        _snapshotting = false;
-        return true;
+        while (into.Length - start < bytes && _cursor.TakeNext() is not 0 and var node)
+            if (_rows.IsCovered(node) && _rows[node].Access != NodeRow.FreeMark) Encode(node, into);
+        _snapshotting = !_cursor.IsAtEnd;
+        return !_snapshotting;
     }
 
     public void AbandonSnapshot()
@@ -74,16 +54,14 @@ internal sealed partial class DataTree
         _ahead.Clear();
     }
 
-    /// <summary>Called before a row is changed or deleted for the first time, and every time after.</summary>
+    /// <summary>Called before every change or deletion of a row.</summary>
     private void BeforeChange(int node)
     {
         _buckets?.Changing(node);
 #if MUTANTS
         if (Mutants.On(Mutant.RowEncodedLate)) return;
 #endif
-        if (!_snapshotting || node >= _frozenLimit || IsSettled(node)) return;
-        Encode(node, _ahead.NextRow());
-        Settle(node);
+        if (_snapshotting && _cursor.Settle(node)) Encode(node, _ahead.NextRow());
     }
 
     private void CreatedDuringSnapshot(int node)
@@ -91,12 +69,8 @@ internal sealed partial class DataTree
 #if MUTANTS
         if (Mutants.On(Mutant.BornRowEncoded)) return;
 #endif
-        if (_snapshotting && node < _frozenLimit) Settle(node);
+        if (_snapshotting) _cursor.Settle(node);
     }
-
-    private bool IsSettled(int node) => (_settled[node >> 6] >> (node & 63) & 1) != 0;
-
-    private void Settle(int node) => _settled[node >> 6] |= 1UL << (node & 63);
 
     private void Encode(int node, ByteWriter into)
     {

@@ -25,7 +25,7 @@ internal sealed partial class DataTree
         }
     }
 
-    /// <summary>A childless node of this owner may go.</summary>
+    /// <summary>Returns whether a childless container or TTL node may be deleted.</summary>
     private bool IsDue(long owner, int cversion, long mtime, long timeMillis)
     {
         if (NodeOwner.IsTtl(owner)) return timeMillis - mtime > NodeOwner.Ttl(owner);

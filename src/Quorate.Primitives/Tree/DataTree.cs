@@ -54,21 +54,21 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
 
     public long EncodedBytes => (long)_nodes * SnapshotRowBytes + (long)_sideCount * SnapshotSideBytes + _nameAndDataBytes + _access.Bytes + 64;
 
-    /// <summary>All znodes, the root once.</summary>
+    /// <summary>Gets the number of znodes, counting the root once.</summary>
     public int NodeCount => _nodes;
 
     public long EphemeralCount => _ephemerals;
 
-    /// <summary>Sessions that own znodes.</summary>
+    /// <summary>Gets the number of sessions that own znodes.</summary>
     public int EphemeralSessions => _owned.Sessions;
 
-    /// <summary>Bytes of all paths and data: zk_approximate_data_size.</summary>
+    /// <summary>Gets the size of all paths and data (zk_approximate_data_size).</summary>
     public long DataBytes => _pathAndDataBytes;
 
-    /// <summary>Bytes of memory that names and data have taken, free pieces included.</summary>
+    /// <summary>Gets the memory allocated for names and data, including free pieces.</summary>
     public long SlabBytes => _slabs.Reserved;
 
-    /// <summary>What a new server has: all stats zero (zookeeper.md §2.2).</summary>
+    /// <summary>Creates the nodes of a new server, whose stats are all zero (zookeeper.md §2.2).</summary>
     private void InsertInitialNodes()
     {
         _access.Hold(AccessLists.Open);
@@ -108,7 +108,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         return Insert(path, Find(TreePaths.Parent(path)), default, dataLength: 0, access, NodeOwner.None, zxid: 0, timeMillis: 0);
     }
 
-    /// <summary>A new row under its parent, whose own stat the caller changes. Takes over the caller's hold on the access list.</summary>
+    /// <summary>Adds a node, which takes over the caller's reference to the access list. The caller updates the parent's stat.</summary>
     private int Insert(ReadOnlySpan<byte> path, int parent, ReadOnlySpan<byte> data, int dataLength, int access, long owner, long zxid, long timeMillis)
     {
         var name = TreePaths.Name(path);
@@ -138,7 +138,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         return node;
     }
 
-    /// <summary>Takes a childless row away; the caller changes its parent's stat and releases its access list.</summary>
+    /// <summary>Deletes a childless node. The caller updates its parent's stat and releases its access list.</summary>
     private void Delete(int node, int pathLength)
     {
         ref var row = ref _rows[node];
@@ -254,7 +254,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         if (NodeOwner.IsSession(owner)) _ephemerals--;
     }
 
-    // The digest is a sum over all nodes of two prints, so that a change of stat need not read the data, nor the other way round.
+    // The digest sums two fingerprints per node, so that a change of stat need not read the data, and vice versa.
     private ulong DataFingerprint(int node)
     {
         ref var row = ref _rows[node];

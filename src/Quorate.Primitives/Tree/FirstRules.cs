@@ -9,7 +9,7 @@ internal static class FirstRules
     public static bool Accepts(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id) =>
         scheme.SequenceEqual("sasl"u8) ? IsPrincipal(id) : scheme.SequenceEqual("x509"u8) && IsSubject(id);
 
-    /// <summary>KerberosName: a service name, or service[/host]@realm.</summary>
+    /// <summary>Checks the form that KerberosName accepts: a service name, or service[/host]@realm.</summary>
     private static bool IsPrincipal(ReadOnlySpan<byte> id)
     {
         int at = id.IndexOf((byte)'@');
@@ -20,7 +20,7 @@ internal static class FirstRules
         return realm.IndexOfAny((byte)'@', (byte)'/') < 0 && (slash < 0 || name[(slash + 1)..].IndexOf((byte)'/') < 0);
     }
 
-    /// <summary>The form of RFC 2253: attribute=value, joined by commas or plus signs; which attributes exist is not looked up.</summary>
+    /// <summary>Checks the form of RFC 2253: attribute=value, joined by commas or plus signs. Any attribute name is accepted.</summary>
     private static bool IsSubject(ReadOnlySpan<byte> id)
     {
         bool quoted = false, hasEquals = false;

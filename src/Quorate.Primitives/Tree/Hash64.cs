@@ -11,7 +11,7 @@ internal static class Hash64
 {
     private const ulong K0 = 0xA0761D6478BD642F, K1 = 0xE7037ED1A0B428DB, K2 = 0x8EBC6AF09C88C6E3;
 
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)] // whole at its first call: large data is hashed before it is warm
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)] // large data is hashed before tiered compilation would optimize it
     public static ulong Of(ReadOnlySpan<byte> bytes, ulong seed)
     {
         ulong h = Fold(seed ^ K0, (ulong)bytes.Length ^ K1), b = Tail(bytes);

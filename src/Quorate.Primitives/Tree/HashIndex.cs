@@ -20,7 +20,7 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
     private Table _now = new(FirstSlots), _old = Table.None;
     private int _moved;
 
-    /// <summary>The next candidate of this hash after a probe position; 0 when there is none. Begin with <c>probe = 0</c>. A caller compares names itself.</summary>
+    /// <summary>Returns the next row with this hash, or 0. Start with <c>probe = 0</c>. The caller compares the keys.</summary>
     public int Find(ulong hash, ref int probe)
     {
         // Positions of the first table count from 1 up, those of the second from -1 down.
@@ -74,7 +74,7 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
         if (_moved == _old.Slots) _old = Table.None;
     }
 
-    /// <summary>One table, its slots in chunks that are made when first written.</summary>
+    /// <summary>A table whose slots are in chunks that are allocated on first write.</summary>
     private sealed class Table
     {
         public static Table None => new(0);
@@ -98,7 +98,7 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
 
         public void Set(int slot, int row) => (_chunks[slot >> ChunkBits] ??= GC.AllocateArray<int>(_chunkMask + 1, pinned: true))[slot & _chunkMask] = row;
 
-        /// <summary><paramref name="probe"/> is one more than the slots already looked at from the hash's home.</summary>
+        /// <param name="probe">The distance from the hash's home slot at which the search continues.</param>
         public int Find(StructPool<TRow> rows, ulong hash, ref int probe)
         {
             int home = (int)hash;
@@ -123,7 +123,7 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
             Used++;
         }
 
-        /// <summary>Takes the row out and closes the gap behind it (no marks in the newer table).</summary>
+        /// <summary>Removes a row and closes the gap after it, so the newer table needs no tombstones.</summary>
         public bool Remove(StructPool<TRow> rows, int row)
         {
             int slot = SlotOf(rows, row);
@@ -143,7 +143,7 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
             return true;
         }
 
-        /// <summary>Marks the row's slot: runs that pass it go on.</summary>
+        /// <summary>Replaces a row with a tombstone, which probes pass over.</summary>
         public bool Unlink(StructPool<TRow> rows, int row)
         {
             int slot = Slots == 0 ? -1 : SlotOf(rows, row);

@@ -9,13 +9,13 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal static class Identities
 {
-    /// <summary>Pairs that one connection may have.</summary>
+    /// <summary>The maximum number of identities of one connection.</summary>
     public const int MaxPairs = 1000;
 
-    /// <summary>Bytes of one scheme or id: what is longer never matches anything and is cut here.</summary>
+    /// <summary>The size at which a scheme or id is truncated. A longer one never matches anything.</summary>
     public const int MaxTextBytes = 60_000;
 
-    /// <summary>Makes the blob of these pairs, in their order, each once.</summary>
+    /// <summary>Encodes the pairs in their order.</summary>
     public static byte[] Encode(IReadOnlyList<(string Scheme, string Id)> pairs)
     {
         var w = new ByteWriter(64);
@@ -29,7 +29,7 @@ internal static class Identities
         return w.Written.ToArray();
     }
 
-    /// <summary>A connection that has shown nothing but its address.</summary>
+    /// <summary>Encodes the identities of a connection that has not authenticated.</summary>
     public static byte[] OfAddress(string address) => Encode([("ip", address)]);
 
     public static IdentityReader Read(ReadOnlySpan<byte> blob) => new(blob);

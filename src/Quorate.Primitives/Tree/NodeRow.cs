@@ -5,10 +5,10 @@ internal enum NodeDataSource
 {
     AsStored,
 
-    /// <summary>A zookeeper_stats node: what its quota counts.</summary>
+    /// <summary>A zookeeper_stats node, which shows the usage of its quota.</summary>
     Usage,
 
-    /// <summary>/zookeeper/config: what this member knows of the ensemble.</summary>
+    /// <summary>/zookeeper/config, which shows this member's view of the ensemble.</summary>
     Ensemble,
 }
 
@@ -17,7 +17,7 @@ internal enum NodeDataSource
 /// </summary>
 internal struct NodeRow : IHashed
 {
-    /// <summary>Never a row's own list: the row is free.</summary>
+    /// <summary>The value of <see cref="Access"/> in a free row.</summary>
     public const int FreeMark = -1;
 
     public ulong PathHash;
@@ -27,18 +27,18 @@ internal struct NodeRow : IHashed
     /// <summary>0 for the root.</summary>
     public int Parent;
 
-    /// <summary>The next sibling, 0 after the last. In a free row: the next free one.</summary>
+    /// <summary>The next sibling, or 0 after the last. In a free row, the next free row.</summary>
     public int Next;
 
-    /// <summary>The sibling before; the first one's is the last of all. In a free row: the free one before.</summary>
+    /// <summary>The previous sibling; the first child links to the last. In a free row, the previous free row.</summary>
     public int Previous;
     public uint Name, Data;
     public int NameLength;
 
-    /// <summary>-1: null.</summary>
+    /// <summary>The size of the data, or -1 if the data is null.</summary>
     public int DataLength;
 
-    /// <summary>In <see cref="AccessLists"/>; <see cref="FreeMark"/> when the row is free.</summary>
+    /// <summary>The number of the node's list in <see cref="AccessLists"/>.</summary>
     public int Access;
 
     /// <summary>The side record, or 0 for a leaf that has no owner and was never modified.</summary>
@@ -59,7 +59,7 @@ internal struct NodeSide
     public long Mzxid, Pzxid, Mtime, Owner;
     public int Version;
 
-    /// <summary>As stored: creations of children (zookeeper.md §2.2).</summary>
+    /// <summary>The number of children ever created, which differs from the cversion that clients see (zookeeper.md §2.2).</summary>
     public int Cversion;
     public int Aversion;
 
@@ -69,6 +69,6 @@ internal struct NodeSide
     /// <summary>The row that has this side; 0 in a free side.</summary>
     public int Node;
 
-    /// <summary>The list of what one owner has. In a free side: the list of free sides.</summary>
+    /// <summary>Links the nodes of one owner. In a free side, links the free sides.</summary>
     public int OwnedNext, OwnedPrevious;
 }

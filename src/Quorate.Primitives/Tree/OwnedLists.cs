@@ -8,7 +8,6 @@ internal sealed class OwnedLists(StructPool<NodeSide> sides, StructPool<NodeRow>
     private readonly Dictionary<long, Ends> _sessions = [];
     private Ends _containers, _ttls;
 
-    /// <summary>Sessions that own something.</summary>
     public int Sessions => _sessions.Count;
 
     public int FirstContainer => _containers.First;

@@ -25,15 +25,14 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
 
     public int Count { get; private set; }
 
-    /// <summary>The facts of a node that an entry names; <paramref name="entry"/> is 0 when none does.</summary>
-    public bool TryGet(ulong hash, ReadOnlySpan<byte> path, out PendingNodeState facts, out int entry)
+    public bool TryGet(ulong hash, ReadOnlySpan<byte> path, out PendingNodeState facts)
     {
-        entry = Find(hash, path);
+        int entry = Find(hash, path);
         facts = entry == 0 ? default : _entries[entry].Facts;
         return entry != 0;
     }
 
-    /// <summary>Changes a node's facts from <paramref name="before"/> to <paramref name="after"/>, to be taken back until Commit. The entry holds the access list that it names.</summary>
+    /// <summary>Changes a node's state, revocably until <see cref="Commit"/>. The entry holds a reference to its access list.</summary>
     public void Change(ulong hash, ReadOnlySpan<byte> path, in PendingNodeState before, in PendingNodeState after)
     {
         if (quotas.IsEnforced) quotas.Expect(path, (after.Exists ? 1 : 0) - (before.Exists ? 1 : 0), after.DataLength - before.DataLength);
@@ -44,7 +43,7 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
         if (_undoCount == _undo.Length) Array.Resize(ref _undo, _undoCount * 2);
         _undo[_undoCount++] = new Undo { Entry = i, IsNew = isNew, Facts = isNew ? before : entry.Facts };
 
-        // The old value's hold on its list goes over to the undo record.
+        // The undo record takes over the old state's reference to its access list.
         entry.Facts = after;
         if (after.Access != 0) access.Hold(after.Access);
     }
@@ -94,7 +93,7 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
         quotas.Release(long.MaxValue);
     }
 
-    /// <summary>The entries that this session owned when they were committed; they may have changed hands since.</summary>
+    /// <summary>Returns the first entry that the session owned when it was committed. Its owner may have changed since.</summary>
     public int FirstOwned(long session) => _owned.TryGetValue(session, out int first) ? first : 0;
 
     public int NextOwned(int entry) => _entries[entry].OwnedNext;

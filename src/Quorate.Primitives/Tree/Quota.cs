@@ -8,10 +8,10 @@ internal sealed class Quota(byte[] path)
     private readonly byte[] _text = new byte[64];
     private int _textLength;
 
-    /// <summary>The path that it is for; empty for the root.</summary>
+    /// <summary>Gets the path of the subtree, which is empty for the root.</summary>
     public byte[] Path { get; } = path;
 
-    /// <summary>Another one whose path has the same hash.</summary>
+    /// <summary>Gets or sets the next quota whose path has the same hash.</summary>
     public Quota? Next { get; set; }
 
     /// <summary>The row of its zookeeper_stats, and of its zookeeper_limits; 0 for none.</summary>
@@ -19,7 +19,7 @@ internal sealed class Quota(byte[] path)
 
     public int LimitsRow { get; set; }
 
-    /// <summary>Read from the limits' data when they are needed; null after a change of them.</summary>
+    /// <summary>Gets or sets the parsed limits, or null until they are next needed.</summary>
     public QuotaLimits? Limits { get; set; }
 
     /// <summary>Gets whether usage is tracked. The subtree is counted on first use, and updated incrementally afterward.</summary>
@@ -28,12 +28,12 @@ internal sealed class Quota(byte[] path)
     public long Nodes { get; private set; }
     public long Bytes { get; private set; }
 
-    /// <summary>What prepared and not yet applied transactions will add.</summary>
+    /// <summary>Gets or sets the usage that pending transactions will add.</summary>
     public long PendingNodes { get; set; }
 
     public long PendingBytes { get; set; }
 
-    /// <summary>The log time at which its last line was written.</summary>
+    /// <summary>Gets or sets the log time of the last warning about this quota.</summary>
     public long LoggedAt { get; set; } = long.MinValue;
 
     public void Begin(long nodes, long bytes)
@@ -51,7 +51,7 @@ internal sealed class Quota(byte[] path)
         _textLength = 0;
     }
 
-    /// <summary>As StatsTrack writes it: count=N,bytes=N.</summary>
+    /// <summary>Gets the usage in the format of StatsTrack: count=N,bytes=N.</summary>
     public ReadOnlySpan<byte> Text
     {
         get
@@ -72,8 +72,8 @@ internal sealed class Quota(byte[] path)
 internal readonly record struct QuotaLimits(long Nodes, long Bytes, long HardNodes, long HardBytes)
 {
     /// <summary>
-    /// As StatsTrack reads them: key=N, separated by commas or semicolons; what stands behind a second equals sign is ignored, and so is
-    /// what is no number.
+    /// Parses key=N pairs, separated by commas or semicolons. Like StatsTrack, it ignores invalid numbers and any text after a second
+    /// equals sign.
     /// </summary>
     public static QuotaLimits Parse(ReadOnlySpan<byte> text)
     {

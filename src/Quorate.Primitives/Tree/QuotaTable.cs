@@ -39,7 +39,7 @@ internal sealed class QuotaTable
         }
     }
 
-    /// <summary>A change that was applied.</summary>
+    /// <summary>Counts a change that was applied.</summary>
     public void Add(ReadOnlySpan<byte> path, int nodes, long bytes)
     {
         foreach (var quota in Covering(path)) quota.Add(nodes, bytes);
@@ -74,10 +74,10 @@ internal sealed class QuotaTable
         while (_ahead.Count > 0 && _ahead.Peek().Sequence <= sequence) Forget(_ahead.Dequeue());
     }
 
-    /// <summary>The quota whose usage this row shows.</summary>
+    /// <summary>Returns the quota whose usage this row shows.</summary>
     public Quota OfStats(int row) => _byStats[row];
 
-    /// <summary>A node was made; true when it is some quota's zookeeper_stats.</summary>
+    /// <summary>Registers a new node. Returns true if it is the zookeeper_stats node of a quota.</summary>
     public bool OnCreated(ReadOnlySpan<byte> path, int row)
     {
         if (!TryTarget(path, out var target, out bool isStats)) return false;
@@ -132,7 +132,7 @@ internal sealed class QuotaTable
         ahead.Quota.PendingBytes -= ahead.Bytes;
     }
 
-    /// <summary>/zookeeper/quota/PATH/zookeeper_limits and .../zookeeper_stats are PATH's; without a path in between, the root's.</summary>
+    /// <summary>Extracts PATH from /zookeeper/quota/PATH/zookeeper_limits or zookeeper_stats. It is empty for the root.</summary>
     private static bool TryTarget(ReadOnlySpan<byte> path, out ReadOnlySpan<byte> target, out bool isStats)
     {
         target = default;

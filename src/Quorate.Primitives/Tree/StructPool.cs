@@ -26,7 +26,7 @@ internal sealed class StructPool<T>
         return slot;
     }
 
-    /// <summary>Makes sure that the slot exists.</summary>
+    /// <summary>Allocates the slot's chunk if necessary.</summary>
     public void Cover(int slot)
     {
         int chunk = slot >> ChunkBits;

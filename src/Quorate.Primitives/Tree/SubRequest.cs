@@ -13,7 +13,7 @@ internal ref struct SubRequest
 
     public readonly bool IsSequential => Flags is 2 or 3 or 6;
 
-    /// <summary>Reads the operation's fields; an operation that is no sub-operation fails the reader.</summary>
+    /// <summary>Reads an operation's fields. An unsupported operation fails the reader.</summary>
     public static SubRequest Read(TreeOp op, scoped ref ByteReader r)
     {
         var sub = new SubRequest { Op = op };
@@ -45,7 +45,7 @@ internal ref struct SubRequest
         return sub;
     }
 
-    /// <summary>The list with its count before it; empty for the null list.</summary>
+    /// <summary>Reads an access list including its count. Returns an empty span for the null list.</summary>
     public static ReadOnlySpan<byte> ReadAcl(scoped ref ByteReader r)
     {
         var whole = r;

@@ -46,6 +46,6 @@ internal sealed class TreeBuckets(StructPool<NodeRow> rows, IBucketWatcher watch
         }
     }
 
-    // By the bits that the index does not begin with.
+    // Uses the high bits, because the hash index uses the low ones.
     private int Of(int node) => (int)(rows[node].PathHash >> (64 - Bits));
 }

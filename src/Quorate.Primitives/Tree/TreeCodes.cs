@@ -3,7 +3,7 @@ namespace Quorate.Primitives.Tree;
 /// <summary>The operations of the tree. The values are ZooKeeper's opcodes, which makes dumps easy to read (zookeeper.md §1.4).</summary>
 internal enum TreeOp : byte
 {
-    /// <summary>In a transaction: nothing happened but an error. Never a request.</summary>
+    /// <summary>A request that failed. It occurs only in transactions.</summary>
     Error = 0,
     Create = 1,
     Delete = 2,
@@ -16,11 +16,11 @@ internal enum TreeOp : byte
     Create2 = 15,
     CreateContainer = 19,
 
-    /// <summary>The sweep's own: refused unless session 0 asks.</summary>
+    /// <summary>A deletion by the sweep. It is rejected unless it comes from session 0.</summary>
     DeleteContainer = 20,
     CreateTtl = 21,
 
-    /// <summary>In a transaction: a multi whose sub-operation failed. Never a request.</summary>
+    /// <summary>A multi in which an operation failed. It occurs only in transactions.</summary>
     FailedMulti = 22,
 }
 
@@ -58,11 +58,11 @@ internal static class TreeEvent
 {
     public const int Created = 1;
 
-    /// <summary>Once a node: the frontend hands it to the data table, then to the child table.</summary>
+    /// <summary>Raised once per node. The frontend passes it to data watches, and then to child watches.</summary>
     public const int Deleted = 2;
     public const int DataChanged = 3;
 
-    /// <summary>At the parent; <c>access</c> is the parent's.</summary>
+    /// <summary>Raised for the parent, with the parent's access list.</summary>
     public const int ChildrenChanged = 4;
 }
 
@@ -82,6 +82,5 @@ internal static class NodeOwner
 
     public static long Ttl(long owner) => owner & MaxTtl;
 
-    /// <summary>A session owns it.</summary>
     public static bool IsSession(long owner) => owner != None && owner != Container && !IsTtl(owner);
 }

@@ -18,19 +18,16 @@ internal sealed record TreeOptions
     /// <summary>Gets the version of the rules that prepare follows. Any change in validation needs a new version.</summary>
     public byte Rules { get; init; } = NewestRules;
 
-    /// <summary>extendedTypesEnabled: off, createTTL answers -6.</summary>
+    /// <summary>Gets the setting extendedTypesEnabled. If it is off, createTTL fails with -6.</summary>
     public bool ExtendedTypes { get; init; } = true;
 
-    /// <summary>skipACL: no access is ever refused. Lists are still checked for form.</summary>
+    /// <summary>Gets the setting skipACL, which allows all access. The format of lists is still validated.</summary>
     public bool SkipAcl { get; init; }
 
-    /// <summary>
-    /// znode.container.maxNeverUsedIntervalMs: containers that never had a child go so many milliseconds after their last change; 0 keeps
-    /// them.
-    /// </summary>
+    /// <summary>Gets how long a container that never had a child is kept after its last change; 0 keeps it forever.</summary>
     public long ContainerMaxNeverUsedMillis { get; init; }
 
-    /// <summary>enforceQuota: a write that would exceed a hard limit is refused. Off, quotas are only counted.</summary>
+    /// <summary>Gets whether a write that would exceed a hard limit is refused. Otherwise, usage is only counted.</summary>
     public bool EnforceQuota { get; init; }
 
     /// <summary>
@@ -50,7 +47,7 @@ internal sealed record TreeOptions
         return w.Written.ToArray();
     }
 
-    /// <summary>Null when they are of rules that this version does not know.</summary>
+    /// <summary>Returns null if the settings are malformed, or have rules that this release does not know.</summary>
     public static TreeOptions? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);

@@ -8,12 +8,12 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal static class TreePaths
 {
-    /// <summary>The hash of the root; a child's is made of its parent's and its name, so that a row's hash can be had without its path.</summary>
+    /// <summary>The hash of the root. A child's hash combines its parent's hash and its name, so it needs no full path.</summary>
     public const ulong RootHash = 0x5175_6F72_6174_6521;
 
     public static ulong ChildHash(ulong parent, ReadOnlySpan<byte> name) => Hash64.Of(name, parent);
 
-    /// <summary>False for a string that can be no node's path: no slash before it, an empty component. "" and "/" are the root.</summary>
+    /// <summary>Hashes a path. Returns false if it lacks the leading slash or has an empty component. "" and "/" are the root.</summary>
     public static bool TryHash(ReadOnlySpan<byte> path, out ulong hash)
     {
         hash = RootHash;
@@ -33,10 +33,10 @@ internal static class TreePaths
 
     public static bool IsRoot(ReadOnlySpan<byte> path) => path.Length == 0 || (path.Length == 1 && path[0] == '/');
 
-    /// <summary>Everything before the last slash; empty for a child of the root.</summary>
+    /// <summary>Returns the parent's path, which is empty for a child of the root.</summary>
     public static ReadOnlySpan<byte> Parent(ReadOnlySpan<byte> path) => path[..path.LastIndexOf((byte)'/')];
 
-    /// <summary>The parent's path as events show it.</summary>
+    /// <summary>Returns the parent's path as events show it, with "/" for the root.</summary>
     public static ReadOnlySpan<byte> EventParent(ReadOnlySpan<byte> path)
     {
         int slash = path.LastIndexOf((byte)'/');
@@ -49,7 +49,7 @@ internal static class TreePaths
     public static bool IsSpecial(ReadOnlySpan<byte> path) =>
         path.SequenceEqual("/"u8) || path.SequenceEqual("/zookeeper"u8) || path.SequenceEqual("/zookeeper/quota"u8) || path.SequenceEqual("/zookeeper/config"u8);
 
-    /// <summary>PathUtils.validatePath.</summary>
+    /// <summary>Validates a path like ZooKeeper's PathUtils.validatePath.</summary>
     public static bool IsValid(ReadOnlySpan<byte> path)
     {
         if (path.IsEmpty || path[0] != '/') return false;

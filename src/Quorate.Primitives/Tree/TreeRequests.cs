@@ -13,20 +13,15 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal static class TreeRequests
 {
-    /// <summary>Operations in one multi that prepare takes; the frame's size bounds them before.</summary>
+    /// <summary>The maximum number of operations in one multi. The frame size is normally the tighter limit.</summary>
     public const int MaxMultiOps = 100_000;
 
-    /// <summary>Entries of one access list.</summary>
     public const int MaxAclEntries = 10_000;
 
-    /// <summary>Begins every request: who asks, as <see cref="Identities.Encode"/> made it (the client's address is the pair of scheme ip).</summary>
+    /// <summary>Begins a request with the client's identities (<see cref="Identities.Encode"/>), which include its address.</summary>
     public static void Begin(ByteWriter w, ReadOnlySpan<byte> identities) => w.Sized(identities);
 
-    /// <param name="w">Where to.</param>
     /// <param name="op">Create, Create2, CreateContainer or CreateTtl.</param>
-    /// <param name="path">As received.</param>
-    /// <param name="data">Its data.</param>
-    /// <param name="dataIsNull">The data was null, not empty.</param>
     public static void Create(ByteWriter w, TreeOp op, ReadOnlySpan<byte> path, ReadOnlySpan<byte> data, bool dataIsNull)
     {
         w.Byte((byte)op);
@@ -41,10 +36,10 @@ internal static class TreeRequests
         w.Int64(ttl);
     }
 
-    /// <summary>Begins the access list: as many <see cref="Acl"/> as <paramref name="count"/> follow; -1 (or less) is the null list.</summary>
+    /// <summary>Begins an access list of <paramref name="count"/> entries. A negative count is the null list.</summary>
     public static void Acls(ByteWriter w, int count) => w.Int32(count);
 
-    /// <summary>One entry; a null scheme or id is written empty.</summary>
+    /// <summary>Writes one entry. A null scheme or id is written as empty.</summary>
     public static void Acl(ByteWriter w, int perms, ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id)
     {
         w.Int32(perms);

@@ -38,18 +38,16 @@ internal ref struct TreeResult
 
     public int Error { get; private set; }
 
-    /// <summary>
-    /// Gets whether the result has per-operation entries. A malformed multi has none: its Op is Multi and its Error is -5.
-    /// </summary>
+    /// <summary>Gets whether the result has an entry per operation. A malformed multi has none, and its Error is -5.</summary>
     public bool IsMulti { get; }
 
-    /// <summary>A sub-operation failed: every entry is an error.</summary>
+    /// <summary>Gets whether an operation of the multi failed, so that every entry is an error.</summary>
     public bool Failed { get; }
 
-    /// <summary>Sub-operations of the multi.</summary>
+    /// <summary>Gets the number of operations in the multi.</summary>
     public int Count { get; }
 
-    /// <summary>A create's final path, UTF-8.</summary>
+    /// <summary>Gets the final path of a created node, in UTF-8.</summary>
     public ReadOnlySpan<byte> Path { get; private set; }
 
     public readonly bool HasStat => !_stat.IsEmpty;

@@ -26,7 +26,7 @@ internal readonly record struct TreeStat(
         BinaryPrimitives.WriteInt64LittleEndian(s[60..], Pzxid);
     }
 
-    /// <summary>The same fields as Jute's Stat: big-endian, same order.</summary>
+    /// <summary>Writes the same fields big-endian, as Jute's Stat has them.</summary>
     public void WriteBigEndian(Span<byte> s)
     {
         BinaryPrimitives.WriteInt64BigEndian(s, Czxid);
