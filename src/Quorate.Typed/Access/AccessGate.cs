@@ -19,8 +19,7 @@ internal sealed class AccessGate
 {
     private readonly LinkedList<ClientAccess> _clients = new();
 
-    /// <param name="users">The users; null if every client may do everything.</param>
-    /// <param name="audit">The audit log; null if there is none.</param>
+    /// <param name="users">The users, or null if every client has all permissions.</param>
     public AccessGate(IUsers? users = null, IAudit? audit = null)
     {
         (Users, Audit) = (users, audit);

@@ -10,7 +10,6 @@ namespace Quorate.Typed;
 internal static class CapacityRules
 {
     /// <summary>Checks a typed or gossip write before it takes effect or is numbered.</summary>
-    /// <param name="request">A request whose operation has a row.</param>
     /// <param name="sessions">The partition that would store it; the root for a gossip write.</param>
     /// <returns>The refusal, or <see langword="null"/> if there is space.</returns>
     public static Refusal? Check(in ClientRequest request, ISessions sessions)

@@ -7,7 +7,7 @@ namespace Quorate.Typed;
 /// <summary>Holds the identity of one connection, and authorizes and audits its requests.</summary>
 internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connection connection)
 {
-    /// <summary>The most that is accepted from a client that has not logged in.</summary>
+    /// <summary>The maximum input, in bytes, from a client that has not logged in.</summary>
     public const int MaxLoginBytes = 4096;
 
     private readonly AuditedClient? _audited = gate.Audit is null ? null : new AuditedClient(gate.Audit, connection);

@@ -9,11 +9,8 @@ internal enum Proof : byte
     Certificate,
 }
 
-/// <summary>A user of the member, with its credentials and permissions.</summary>
-/// <param name="Name">The login name, or the common name of the certificate.</param>
-/// <param name="Proof">How the user logs in.</param>
-/// <param name="Secret">The password's hash. It differs after the password was changed.</param>
-/// <param name="Rights">What the user may do.</param>
+/// <summary>A user with its credentials and permissions. For a certificate user, the name is the certificate's common name.</summary>
+/// <param name="Secret">The password's hash, which changes with the password.</param>
 internal sealed record User(string Name, Proof Proof, string Secret, UserRights Rights)
 {
     /// <summary>Stands for every client of a member without users, and for an HTTP caller that is accepted as an operator.</summary>
@@ -55,10 +52,7 @@ internal enum LoginResult : byte
 }
 
 /// <summary>A password that waits to be verified.</summary>
-/// <param name="name">The name that the client gave.</param>
-/// <param name="user">The password user of that name; null if there is none.</param>
-/// <param name="password">The password that the client gave.</param>
-/// <param name="completed">Receives the result.</param>
+/// <param name="user">The password user with the name that the client gave, or null if there is none.</param>
 internal sealed class PasswordCheck(string name, User? user, string password, Action<LoginResult> completed)
 {
     public string Name => name;

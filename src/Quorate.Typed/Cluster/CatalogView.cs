@@ -10,7 +10,6 @@ namespace Quorate.Typed;
 /// Caches the catalog of groups from the root's rows. The member queries it in every turn, so the rows are read again only when the head
 /// row has changed. While a snapshot is restored in slices it returns the previous catalog, which remains valid.
 /// </summary>
-/// <param name="space">The rows of the root partition.</param>
 internal sealed class CatalogView(RowStore space) : ICatalog
 {
     private CatalogHead _head = new();

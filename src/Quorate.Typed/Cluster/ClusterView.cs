@@ -90,8 +90,8 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
         bool knowsTyped = member.Facts.Has(new ReplicaId(id), MemberFeatures.Typed);
         if (knowsTyped && Rules.InUse > RulesLevel.Initial)
         {
-            eventLog.Log(LogEvent.MemberOutdated, 2, $"member {id} runs an older release, and this cluster follows the rules of release " +
-                "0.2.0: typed commands fail wherever that member leads or executes them. Upgrade that member");
+            eventLog.Log(LogEvent.MemberOutdated, 2, $"member {id} runs an older release, but this cluster already requires release "
+                + "0.2.0. Typed commands fail when that member is the leader or must execute them. Upgrade that member");
             return;
         }
         if (knowsTyped)

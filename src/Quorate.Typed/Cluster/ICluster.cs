@@ -39,9 +39,7 @@ internal interface ICluster
     string? ValidateForcedDelete(string group) => null;
 
     /// <summary>Explains why the present members cannot carry out a command on groups, or returns <see langword="null"/>.</summary>
-    /// <param name="operation">The command.</param>
-    /// <param name="arguments">Its arguments.</param>
-    /// <param name="groups">The groups as the leader foresees them, or <see langword="null"/> for those that this member knows.</param>
+    /// <param name="groups">The groups including the leader's pending changes, or null for those that this member knows.</param>
     string? ValidateGroupCommand(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow>? groups = null) => null;
 
     /// <summary>Lists the groups, each with everything that this member knows to be wrong with it.</summary>
@@ -50,9 +48,7 @@ internal interface ICluster
     /// <summary>Gets a message that names a member which may not support labels in groups, or <see langword="null"/>.</summary>
     string? LabelsUnsupportedReason => null;
 
-    /// <summary>
-    /// Gets the presence of members and clients, or <see langword="null"/> if it is not tracked. It is only reported to clients.
-    /// </summary>
+    /// <summary>Gets the presence of members and clients, which is only reported to clients, or null if it is not tracked.</summary>
     FailureDetectorHost? Peers => null;
 
     /// <summary>Gets the relay for messages between clients, or <see langword="null"/> if this member has none.</summary>

@@ -29,8 +29,7 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
     private readonly record struct Request(ClientFrame Frame, long Id, int Part, bool IsMark);
 
     /// <summary>Takes over a request that was answered with <see cref="AnswerCode.Unconfirmed"/>.</summary>
-    /// <param name="frame">A command or a read.</param>
-    /// <param name="id">Its number or ID.</param>
+    /// <param name="id">The number of the command, or the ID of the read.</param>
     /// <param name="answer">The bytes after the code.</param>
     public void Add(ClientFrame frame, long id, ReadOnlySpan<byte> answer)
     {

@@ -74,7 +74,6 @@ internal sealed class ConnectionFollows(FramedConnection client)
     }
 
     /// <summary>Sends a change, or marks the follow as late if the change cannot be written now.</summary>
-    /// <param name="follow">The follow whose range contains the row.</param>
     /// <param name="position">The position of the change in <see cref="RecentChanges"/>.</param>
     /// <param name="frame">The encoded change, or an empty span if it has been dropped.</param>
     /// <param name="isLast">Whether this is the last change of its version in the range.</param>

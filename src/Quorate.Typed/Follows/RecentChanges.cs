@@ -50,7 +50,6 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     /// <summary>Gets the position after the last change.</summary>
     public long End => _next == _first ? _next << OffsetBits : ((_next - 1) << OffsetBits) + Newest.Bytes.Length;
 
-    /// <summary>Gets the bytes that it holds.</summary>
     public long Bytes => _bytes + _lastPositions.Length * sizeof(long);
 
     private int SegmentBytes => (int)Math.Min(segmentBytes, Math.Max(MinSegmentBytes, _limit / 4));
@@ -156,9 +155,7 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
 
     public static long VersionOf(ReadOnlySpan<byte> frame) => BinaryPrimitives.ReadInt64LittleEndian(frame[VersionAt..]);
 
-    /// <summary>
-    /// Returns the position of the first change after a version, or <see cref="End"/> if the range has not changed since.
-    /// </summary>
+    /// <summary>Returns the position of the first change after a version, or <see cref="End"/> if the range has none.</summary>
     public long FirstAfter(long version, FollowedRange range)
     {
         long last = LastOf(range.Hash);
@@ -171,8 +168,6 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     }
 
     /// <summary>Returns the position of the next change in a range, that at which the search stopped, or <see cref="End"/>.</summary>
-    /// <param name="range">The rows.</param>
-    /// <param name="position">The position at which the search begins.</param>
     /// <param name="skips">The number of changes that may be skipped. It is reduced by those that were.</param>
     public long Find(FollowedRange range, long position, ref int skips)
     {

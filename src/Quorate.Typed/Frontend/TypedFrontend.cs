@@ -17,10 +17,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     private readonly Queue<RowWatch> _watchesToRemove = new();
     private long _addressesVersion;
 
-    /// <param name="space">The rows that clients read and watch.</param>
-    /// <param name="sessions">The sessions of the same partition.</param>
     /// <param name="shares">The budgets that are shared with the ZooKeeper frontend, which polls them.</param>
-    /// <param name="cluster">What this member knows of the others.</param>
     public TypedFrontend(RowStore space, ISessions sessions, ClientResources shares, ICluster cluster)
     {
         Store = space;

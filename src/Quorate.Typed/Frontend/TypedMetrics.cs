@@ -8,7 +8,6 @@ internal sealed class TypedMetrics
     /// <summary>Gets or sets the number of watches and follows.</summary>
     public int Watches { get; set; }
 
-    /// <summary>Gets or sets the number of frames received from clients.</summary>
     public long Received { get; set; }
 
     public long Sent { get; set; }

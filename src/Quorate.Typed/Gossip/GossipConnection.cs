@@ -7,9 +7,7 @@ using Quorate.Wire;
 
 namespace Quorate.Typed.Gossip;
 
-/// <summary>
-/// A client's connection to a gossip group. Every request except a watch is answered immediately from this member's replica.
-/// </summary>
+/// <summary>A client's connection to a gossip group. This member's replica answers every request but a watch at once.</summary>
 internal sealed class GossipConnection(Member member, ClientResources shares, GossipFrontend port, Connection own)
     : IConnectionOwner, IGatedClient
 {
@@ -152,7 +150,6 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
     /// <summary>Gets a value indicating whether watches must wait because too much output is unread.</summary>
     internal bool IsBehind => own.Unsent > MaxUnsent || shares.Backlog.IsFlooded;
 
-    /// <summary>Answers a watch.</summary>
     internal void Answer(long id, Action<ByteWriter> write)
     {
         CountWatches(-1);

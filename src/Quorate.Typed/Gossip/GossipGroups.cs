@@ -92,9 +92,7 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
         : CloseReasonOf(group) is null ? null
         : $"the gossip group \"{group}\" is closed at this member after an internal failure: use another member, and see this one's log";
 
-    /// <summary>
-    /// Executes a client's request on a group that is available here, and appends the answer. Returns false if the request is malformed.
-    /// </summary>
+    /// <summary>Executes a request on an available group, and appends the answer. Returns false if the request is malformed.</summary>
     public bool Execute(string name, scoped in GossipRequest request, ref ByteReader r, ByteWriter answer)
     {
         var group = _groups[name];

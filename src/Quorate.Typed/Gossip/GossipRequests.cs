@@ -10,10 +10,7 @@ internal static class GossipRequests
     public const int MaxReplaced = 4_096;
 
     /// <summary>Appends the answer, beginning with its <see cref="AnswerCode"/>. Returns false if the request is malformed.</summary>
-    /// <param name="core">The group's replica.</param>
-    /// <param name="request">The operation and its key.</param>
     /// <param name="r">The arguments after the key.</param>
-    /// <param name="answer">Receives the answer.</param>
     public static bool Execute(ConvergentCore core, scoped in GossipRequest request, ref ByteReader r, ByteWriter answer)
     {
         int start = answer.Length;

@@ -6,8 +6,6 @@ namespace Quorate.Typed.Gossip;
 /// A long poll for changes to one gossip primitive. Each request gets one response, so a slow client receives only the current state of an
 /// entry, and the member buffers nothing for it.
 /// </summary>
-/// <param name="client">The connection that waits.</param>
-/// <param name="id">The ID of the request.</param>
 /// <param name="scope">The prefix of all keys of the primitive.</param>
 /// <param name="position">The position up to which the client has seen all changes.</param>
 /// <param name="until">The monotonic time in microseconds at which an empty response shows that the member is still alive.</param>

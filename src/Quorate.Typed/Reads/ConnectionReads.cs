@@ -45,8 +45,6 @@ internal sealed class ConnectionReads(TypedConnection client)
     }
 
     /// <summary>Authorizes an Ask, Watch or Follow frame, and sends the refusal if there is one.</summary>
-    /// <param name="frame">The kind of frame.</param>
-    /// <param name="id">The ID of the frame.</param>
     /// <param name="r">A reader of the fields that follow those which all reads share.</param>
     private bool Authorize(ClientFrame frame, long id, ByteReader r)
     {
@@ -110,7 +108,6 @@ internal sealed class ConnectionReads(TypedConnection client)
     }
 
     /// <summary>Answers a read from the applied state.</summary>
-    /// <param name="frame">The whole frame.</param>
     /// <param name="since">For a read that has waited for a lock, the time at which it began to wait.</param>
     /// <param name="firstVersion">For such a read, the version that was applied when it first ran.</param>
     /// <returns><see langword="false"/> if the frame cannot be decoded.</returns>

@@ -12,7 +12,6 @@ internal sealed class WaitingReads
     public int Bytes => _bytes.Length - _begin;
     public bool IsEmpty => Bytes == 0;
 
-    /// <summary>Gets the size of the buffer.</summary>
     public int Capacity => _bytes.Capacity;
 
     /// <summary>Gets an upper bound of the bytes by which adding a frame enlarges the buffer.</summary>
