@@ -116,7 +116,7 @@ public class HostingTests
             OptionsOf(c => c, new("Logging:LogLevel:Default", "Information"), new("AllowedHosts", "*"), new("Quorate:Id", "3"),
             new("Quorate:LogLevel", "debug"));
         Assert.Equal(3, options.Id);
-        Assert.StartsWith("LogLevel: a setting of `quorate serve`", Assert.Single(options.Notices).Text, StringComparison.Ordinal);
+        Assert.StartsWith("LogLevel: ignored by an embedded member", Assert.Single(options.Notices).Text, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -37,8 +37,8 @@ public sealed partial class SecuritySettingsTests : IDisposable
             Warning(ServeSettings.Read(Config("""{ "users": "u" }"""), [], ["users="], [])));
         Assert.StartsWith("QUORATE_USERS is empty (the environment): every client",
             Warning(ServeSettings.Read(null, [new("QUORATE_USERS", "")], [], [])), StringComparison.Ordinal);
-        Assert.EndsWith("it clears r", Warning(ServeSettings.Read(null, [], ["record=r", "record="], [])), StringComparison.Ordinal);
-        Assert.Contains("no file of settings is read", Warning(ServeSettings.Read(null, [new("QUORATE_CONFIG", "")], [], [])),
+        Assert.EndsWith("value r is cleared", Warning(ServeSettings.Read(null, [], ["record=r", "record="], [])), StringComparison.Ordinal);
+        Assert.Contains("no settings file is read", Warning(ServeSettings.Read(null, [new("QUORATE_CONFIG", "")], [], [])),
             StringComparison.Ordinal);
         Assert.Matches("^users .* is ignored, because it is outside the section Quorate",
             Warning(ServeSettings.Read(Config("""{ "users": "u", "Other": 1, "Quorate": { "id": 1 } }"""), [], [], [])));
@@ -47,9 +47,9 @@ public sealed partial class SecuritySettingsTests : IDisposable
 
     [Theory]
     [InlineData("tlsCertificate: nothing is encrypted", "tlsCertificate=c")]
-    [InlineData("tlsAuthority: no client is asked", "tlsCertificate=c", "tlsAuthority=a", "http=https://127.0.0.1:1")]
-    [InlineData("tlsClients: no client is asked", "tlsClients=need")]
-    [InlineData("tlsClients: a client certificate of any authority", "tlsCertificate=c", "secureClientPort=1", "tlsClients=need")]
+    [InlineData("tlsAuthority: client certificates are not checked", "tlsCertificate=c", "tlsAuthority=a", "http=https://127.0.0.1:1")]
+    [InlineData("tlsClients: client certificates are not checked", "tlsClients=need")]
+    [InlineData("tlsClients: client certificates from every CA", "tlsCertificate=c", "secureClientPort=1", "tlsClients=need")]
     [InlineData("secureClientPort: no TLS port is opened, because no certificate", "secureClientPort=1")]
     [InlineData("secureClientPort: no TLS port is opened, because this kind", "secureClientPort=1", "protocol=caspaxos")]
     public void A_TLS_setting_without_effect_is_a_warning(string warning, params string[] sets) =>

@@ -216,7 +216,7 @@ public class SettingsTests
     [InlineData("segmentBytes=3GiB", "is too large")]
     [InlineData("id=7x", "is not a number")]
     [InlineData("extendedTypesEnabled=maybe", "is neither true nor false")]
-    [InlineData("zookeeper=2181", "the host is missing; 127.0.0.1:2181?")]
+    [InlineData("zookeeper=2181", "the host is missing; did you mean 127.0.0.1:2181?")]
     [InlineData("zookeeper=*:2181", "write 0.0.0.0:2181")]
     [InlineData("http=http://0.0.0.0:8080/", "write 0.0.0.0:8080")]
     [InlineData("peer=fe80::1:7101", "[fe80::1]:7101")]
@@ -252,8 +252,8 @@ public class SettingsTests
         Assert.Equal(2000, options.TickTime);
         Assert.Equal(
             [
-                "there is no setting 'QUORATE_HOME' (the environment), and it is ignored",
-                "there is no setting 'QUORATE_TICKTIMES' (the environment), and it is ignored; did you mean QUORATE_TICKTIME?",
+                "there is no setting 'QUORATE_HOME' (the environment), so it is ignored",
+                "there is no setting 'QUORATE_TICKTIMES' (the environment), so it is ignored; did you mean QUORATE_TICKTIME?",
             ], NoticesOf(options));
         Assert.All(options.Notices, n => Assert.Equal(2, n.Level));
     }
@@ -268,7 +268,8 @@ public class SettingsTests
         Assert.Equal(3000, options.TickTime);
         var notice = Assert.Single(options.Notices);
         Assert.Equal((1,
-            "initLimit, syncLimit, autopurge.purgeInterval, admin.serverPort, zookeeper.snapCount: settings of ZooKeeper: no effect here"),
+            "initLimit, syncLimit, autopurge.purgeInterval, admin.serverPort, zookeeper.snapCount: "
+                + "these ZooKeeper settings have no effect in Quorate"),
             (notice.Level, notice.Text));
         Assert.All(Read(sets: ["secureClientPort=2281", "ssl.keyStore.location=/k", "authProvider.1=x",
             "enforce.auth.enabled=true"]).Notices, n => Assert.Equal(2, n.Level));
@@ -307,7 +308,7 @@ public class SettingsTests
     {
         var options = Read(environment: new() { ["QUORATE_STORAGE"] = "", ["QUORATE_TICKTIME"] = " " });
         Assert.Equal(("disk", 2000), (options.Storage, options.TickTime));
-        Assert.Equal("QUORATE_STORAGE is empty (the environment): it stays disk", NoticesOf(options)[0]);
+        Assert.Equal("QUORATE_STORAGE is empty (the environment): keeping the value disk", NoticesOf(options)[0]);
     }
 
     [Theory]

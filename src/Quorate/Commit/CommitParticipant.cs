@@ -3,9 +3,7 @@ using Quorate.Storage;
 
 namespace Quorate.Commit;
 
-/// <summary>
-/// Runs the two-phase commit core of one resource, with its log and the messages that wait for a durable write. Used on the event loop.
-/// </summary>
+/// <summary>Runs the two-phase commit core of one resource and its log, on the event loop.</summary>
 internal sealed class CommitParticipant : IDisposable
 {
     private const long RecoveryScanMicros = 5_000_000;
@@ -20,12 +18,8 @@ internal sealed class CommitParticipant : IDisposable
 
     private readonly record struct PendingMessage(Ticket After, ReplicaId To, ProtocolMessage Message);
 
-    /// <param name="number">The resource's number.</param>
-    /// <param name="resource">The resource.</param>
     /// <param name="log">The resource's partition of the journal.</param>
-    /// <param name="turn">The owner, which routes messages.</param>
     /// <param name="post">Runs an action on the event loop.</param>
-    /// <param name="eventLog">The event log.</param>
     public CommitParticipant(int number, ICommitResource resource, PartitionLog log, CommitTurn turn, Action<Action> post,
         IEventLog eventLog)
     {
@@ -68,8 +62,8 @@ internal sealed class CommitParticipant : IDisposable
         if (HasNewDurableWrites)
         {
             _durable = _log.Durable;
-            foreach (var word in _pendingMessages)
-                if (word.After <= _durable) _turn.Send(Number, word.To, word.Message);
+            foreach (var (after, to, message) in _pendingMessages)
+                if (after <= _durable) _turn.Send(Number, to, message);
             _pendingMessages.RemoveAll(w => w.After <= _durable);
             _core.Durable(now, _durable, _outbox);
             DrainOutbox();
@@ -89,10 +83,10 @@ internal sealed class CommitParticipant : IDisposable
     /// <summary>
     /// Passes a resource's response to the core. A transaction whose coordinator is unknown stays prepared until an operator resolves it.
     /// </summary>
-    private void OnResourceResponse(ResourceMessage word)
+    private void OnResourceResponse(ResourceMessage response)
     {
-        if (_turn.IsClosing || (word.Reply == ResourceReply.Holds && !_turn.HasKnownCoordinator(Number, word.Id))) return;
-        Receive(_turn.Now, Sender.Host, ResourceMessage.Of(word.Reply, word.Id));
+        if (_turn.IsClosing || (response.Reply == ResourceReply.Holds && !_turn.HasKnownCoordinator(Number, response.Id))) return;
+        Receive(_turn.Now, Sender.Host, ResourceMessage.Of(response.Reply, response.Id));
     }
 
     private void DrainOutbox()

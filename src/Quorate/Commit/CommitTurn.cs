@@ -65,7 +65,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
         Now = now;
         _mesh.SetPeers([.. _processes.Values.Distinct().Where(p => p != Self).Select(p => (p, _remoteAddresses[p.Value]))]);
         var all = new ClusterConfiguration(_processes.Keys.Select(static number => new ConfiguredMember(number, 0, true, "")));
-        foreach (var place in _participants) place.Start(now, Run, all);
+        foreach (var participant in _participants) participant.Start(now, Run, all);
     }
 
     public void BeginTurn(Instant now)
@@ -92,7 +92,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
         while (_participants.Exists(static p => p.HasNewDurableWrites));
         _mesh.Poll(now);
         long wake = Math.Min(_store.NextWake, _mesh.NextWake);
-        foreach (var place in _participants) wake = Math.Min(wake, place.NextWake);
+        foreach (var participant in _participants) wake = Math.Min(wake, participant.NextWake);
         return wake;
     }
 
@@ -106,7 +106,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
 
     public void Answer(long proposal, AnswerKind answer, string? reason)
     {
-        if (_pendingCommits.Remove(proposal, out var tell)) tell(answer, reason);
+        if (_pendingCommits.Remove(proposal, out var callback)) callback(answer, reason);
     }
 
     /// <summary>Starts flushing pending writes to disk.</summary>
@@ -118,7 +118,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
 
     public void Dispose()
     {
-        foreach (var place in _participants) place.Dispose();
+        foreach (var participant in _participants) participant.Dispose();
         _store.Dispose();
     }
 
@@ -151,40 +151,25 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
         return true;
     }
 
-    public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link)
-    {
-        // The cores retransmit on a timer.
-    }
+    // The cores retransmit on a timer, and do not use the state of connections for failure detection.
+    public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link) { }
 
-    public void OnLinkDown(ReplicaId peer)
-    {
-        // The cores do not use connection state for failure detection.
-    }
+    public void OnLinkDown(ReplicaId peer) { }
 
-    public void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length)
-    {
-        // Two-phase commit has no bulk transfers, so any that arrive are dropped.
-    }
+    // Two-phase commit has no bulk transfers, so any that arrive are dropped.
+    public void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length) { }
 
-    public void OnBulkBytes(Sender from, ReadOnlySpan<byte> bytes)
-    {
-        // As above.
-    }
+    public void OnBulkBytes(Sender from, ReadOnlySpan<byte> bytes) { }
 
-    public void OnBulkEnd(Sender from, bool whole)
-    {
-        // As above.
-    }
+    public void OnBulkEnd(Sender from, bool whole) { }
 
-    /// <summary>
-    /// Returns whether the transaction's coordinator can be queried. A coordinator that lost its data directory must not presume an abort.
-    /// </summary>
-    public bool HasKnownCoordinator(ReplicaId place, TransactionId id)
+    /// <summary>Returns whether the transaction's coordinator can be queried. One that lost its data must not presume an abort.</summary>
+    public bool HasKnownCoordinator(ReplicaId resource, TransactionId id)
     {
         if (_processes.TryGetValue(id.Coordinator, out var process) && (process != Self || BeganInThisDirectory(id))) return true;
         if (_orphanedTransactions.Add(id))
-            _eventLog.Log(LogEvent.Waiting, 2, $"resource {place.Value} has prepared {TransactionName.Format(id)}, but its coordinator's " +
-                "records are lost: check the outcome at the other resources, then commit or roll it back manually");
+            _eventLog.Log(LogEvent.Waiting, 2, $"resource {resource.Value} has prepared {TransactionName.Format(id)}, but its " +
+                "coordinator's records are lost: check the outcome at the other resources, then commit or roll it back manually");
         return false;
     }
 
@@ -194,7 +179,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
 
     private void PollParticipants()
     {
-        foreach (var place in _participants) place.Poll(Now);
+        foreach (var participant in _participants) participant.Poll(Now);
         while (_messages.TryDequeue(out var message))
         {
             if (message.Message is Inquiry m && m.Id.Coordinator == message.To && !HasKnownCoordinator(message.From, m.Id)) continue;

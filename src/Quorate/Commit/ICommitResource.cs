@@ -21,18 +21,14 @@ public interface ICommitResource
     Task<CommitVote> PrepareAsync(string transaction, CancellationToken cancellationToken);
 
     /// <summary>Commits a prepared transaction.</summary>
-    /// <remarks>
-    /// If the resource has no prepared transaction with this name, an earlier call has committed it, and this call must do nothing.
-    /// </remarks>
+    /// <remarks>The call may be repeated. If the resource has no prepared transaction with this name, the method must do nothing.</remarks>
     Task CommitAsync(string transaction, CancellationToken cancellationToken);
 
     /// <summary>Rolls back the transaction, whether or not it is prepared.</summary>
     /// <returns><see langword="false"/> if there was nothing to roll back.</returns>
     Task<bool> AbortAsync(string transaction, CancellationToken cancellationToken);
 
-    /// <summary>
-    /// Lists the names of all prepared transactions. The list may include names that Quorate did not create, which it ignores.
-    /// </summary>
+    /// <summary>Lists the names of all prepared transactions. Quorate ignores names that it did not create.</summary>
     Task<IReadOnlyCollection<string>> FindPreparedAsync(CancellationToken cancellationToken);
 }
 

@@ -7,7 +7,7 @@ namespace Quorate.Commit;
 /// Calls a resource on behalf of its core, off the event loop, and retries failed calls. Calls are sequential within a transaction and
 /// concurrent across transactions. Requests come from the event loop, and results are posted back to it.
 /// </summary>
-internal sealed class ResourceCalls(int place, ICommitResource resource, Action<Action> post, Action<ResourceMessage> hear,
+internal sealed class ResourceCalls(int number, ICommitResource resource, Action<Action> post, Action<ResourceMessage> respond,
     IEventLog eventLog)
     : IDisposable
 {
@@ -21,16 +21,14 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
     /// <summary>The outstanding calls of one transaction.</summary>
     private readonly record struct CallChain(Task Last, int Count);
 
-    public void Enqueue(ResourceMessage word)
+    public void Enqueue(ResourceMessage request)
     {
-        var callChain = _chains.GetValueOrDefault(word.Id, new CallChain(Task.CompletedTask, 0));
-        _chains[word.Id] = new CallChain(Task.Run(() => InvokeAsync(callChain.Last, word)), callChain.Count + 1);
-        _touchedDuringScan?.Add(word.Id);
+        var callChain = _chains.GetValueOrDefault(request.Id, new CallChain(Task.CompletedTask, 0));
+        _chains[request.Id] = new CallChain(Task.Run(() => InvokeAsync(callChain.Last, request)), callChain.Count + 1);
+        _touchedDuringScan?.Add(request.Id);
     }
 
-    /// <summary>
-    /// Queries the prepared transactions. Those with a concurrent call are skipped, because that call's result is more recent.
-    /// </summary>
+    /// <summary>Queries the prepared transactions. Skips those with a concurrent call, whose result is more recent.</summary>
     public void ScanPrepared()
     {
         if (_touchedDuringScan is not null) return;
@@ -48,11 +46,11 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
 
     public void Dispose() => _stopped.Dispose();
 
-    private async Task InvokeAsync(Task before, ResourceMessage word)
+    private async Task InvokeAsync(Task before, ResourceMessage request)
     {
         await before.ConfigureAwait(false);
-        string name = TransactionName.Format(word.Id);
-        var says = word.Command switch
+        string name = TransactionName.Format(request.Id);
+        var reply = request.Command switch
         {
             ResourceCommand.Prepare => await PrepareAsync(name).ConfigureAwait(false),
             ResourceCommand.Commit => await RetryAsync("commit " + name, async stopped =>
@@ -64,10 +62,10 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
         };
         post(() =>
         {
-            var callChain = _chains[word.Id];
-            if (callChain.Count == 1) _chains.Remove(word.Id);
-            else _chains[word.Id] = callChain with { Count = callChain.Count - 1 };
-            hear(new ResourceMessage(word.Id, (byte)says));
+            var callChain = _chains[request.Id];
+            if (callChain.Count == 1) _chains.Remove(request.Id);
+            else _chains[request.Id] = callChain with { Count = callChain.Count - 1 };
+            respond(new ResourceMessage(request.Id, (byte)reply));
         });
     }
 
@@ -86,7 +84,7 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
         }
         catch (Exception failed) when (!_stopped.IsCancellationRequested)
         {
-            eventLog.Log(LogEvent.Protocol, 2, $"resource {place} could not prepare {name}, so it aborts: {failed.Message}");
+            eventLog.Log(LogEvent.Protocol, 2, $"resource {number} could not prepare {name}, so the transaction aborts: {failed.Message}");
             return await AbortAsync(name).ConfigureAwait(false) ? ResourceReply.No : ResourceReply.NothingHere;
         }
     }
@@ -98,11 +96,11 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
         var names = await RetryAsync("list prepared transactions", resource.FindPreparedAsync).ConfigureAwait(false);
         post(() =>
         {
-            var moved = _touchedDuringScan!;
+            var touched = _touchedDuringScan!;
             _touchedDuringScan = null;
             foreach (string name in names)
-                if (TransactionName.ParseId(name) is { } id && !moved.Contains(id))
-                    hear(new ResourceMessage(id, (byte)ResourceReply.Holds));
+                if (TransactionName.ParseId(name) is { } id && !touched.Contains(id))
+                    respond(new ResourceMessage(id, (byte)ResourceReply.Holds));
         });
     }
 
@@ -116,13 +114,13 @@ internal sealed class ResourceCalls(int place, ICommitResource resource, Action<
                 var answer = await ask(_stopped.Token).ConfigureAwait(false);
                 if (failures > 0)
                     eventLog.Log(LogEvent.Protocol, 1, string.Create(CultureInfo.InvariantCulture,
-                        $"resource {place} managed to {what} after {failures} failures"));
+                        $"resource {number} was able to {what} after {failures} failed attempts"));
                 return answer;
             }
             catch (Exception failed) when (!_stopped.IsCancellationRequested)
             {
                 if (failures == 0)
-                    eventLog.Log(LogEvent.Waiting, 2, $"resource {place} could not {what}, retrying: {failed.Message}");
+                    eventLog.Log(LogEvent.Waiting, 2, $"resource {number} could not {what}, retrying: {failed.Message}");
             }
             await Task.Delay(pause, _stopped.Token).ConfigureAwait(false);
         }

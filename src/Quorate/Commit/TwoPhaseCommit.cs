@@ -134,10 +134,10 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
         if (TransactionName.ParseId(transaction) is not { } id || id.Coordinator != _turn.Self)
             throw new ArgumentException($"Transaction '{transaction}' was not begun by this process.", nameof(transaction));
         int[] all = [.. resources];
-        if (Array.Find(all, r => !_resources.Contains(r)) is > 0 and var stranger)
-            throw new ArgumentException($"Resource {stranger} is not configured.", nameof(resources));
+        if (Array.Find(all, r => !_resources.Contains(r)) is > 0 and var unknown)
+            throw new ArgumentException($"Resource {unknown} is not configured.", nameof(resources));
         if (id.Run != _turn.Run || !_begun.TryRemove(id.Number, out _)) // a second vote could have a different outcome
-            throw new QuorateOutcomeUnknownException($"Transaction {transaction} was already submitted for commit, or is too old.");
+            throw new QuorateOutcomeUnknownException($"Transaction {transaction} was already submitted, or is too old to commit.");
         var answer = new TaskCompletionSource<(AnswerKind Kind, string? Reason)>(TaskCreationOptions.RunContinuationsAsynchronously);
         var request = new CommitRequest(id, [.. all.Select(static r => new ReplicaId((byte)r))]);
         _eventLoop.Post(() => _turn.Commit(request, (kind, reason) => answer.TrySetResult((kind, reason))));

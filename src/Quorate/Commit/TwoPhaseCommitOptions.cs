@@ -18,9 +18,7 @@ public sealed class TwoPhaseCommitOptions
     /// <summary>Gets the resources of this process, keyed by their numbers (1 to 254).</summary>
     public required IReadOnlyDictionary<int, ICommitResource> Here { get; init; }
 
-    /// <summary>
-    /// Gets the HOST:PORT of the process that hosts each remote resource, keyed by resource number. The default is empty.
-    /// </summary>
+    /// <summary>Gets the address (HOST:PORT) of each resource in another process, keyed by the resource's number.</summary>
     public IReadOnlyDictionary<int, string> Elsewhere { get; init; } = new Dictionary<int, string>();
 
     /// <summary>Gets the HOST:PORT on which this process listens for other processes.</summary>
@@ -54,7 +52,7 @@ public sealed class TwoPhaseCommitOptions
             if (number is < 1 or > 254) return $"resource {number}: the number must be from 1 to 254";
         foreach (var (number, address) in Elsewhere)
         {
-            if (Here.ContainsKey(number)) return $"resource {number} is both here and elsewhere";
+            if (Here.ContainsKey(number)) return $"resource {number} is listed in both Here and Elsewhere: remove it from one of them";
             if (Quorate.Address.Parse(address, out string why) is null) return $"Elsewhere: resource {number}: {why}";
         }
         if (Elsewhere.Count > 0 && Quorate.Address.Parse(Address, out string reason) is null) return $"Address: {reason}";

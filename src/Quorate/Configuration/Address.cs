@@ -20,13 +20,13 @@ public readonly record struct Address(string Host, int Port)
         if (bracketed) host = host[1..^1];
         reason = text.Length == 0 ? "it is empty"
             : scheme >= 0 ? $"write {text[(scheme + 3)..].TrimEnd('/')}"
-            : colon < 0 && IsPort(text, out _) ? $"the host is missing; 127.0.0.1:{text}?"
+            : colon < 0 && IsPort(text, out _) ? $"the host is missing; did you mean 127.0.0.1:{text}?"
             : colon < 0 || port.Length == 0 || (text.StartsWith('[') && text.EndsWith(']')) ? "the port is missing"
             : !bracketed && host.Contains(':', StringComparison.Ordinal) ? $"an IPv6 address is written in brackets: [{host}]:{port}"
-            : host.Length == 0 ? $"the host is missing; 127.0.0.1:{port}?"
-            : host is "*" or "+" ? $"write 0.0.0.0:{port} for every address of this machine"
+            : host.Length == 0 ? $"the host is missing; did you mean 127.0.0.1:{port}?"
+            : host is "*" or "+" ? $"write 0.0.0.0:{port} to listen on all addresses of this machine"
             : !IsPort(port, out _) ? "the port is not a number from 0 to 65535"
-            : Uri.CheckHostName(host) == UriHostNameType.Unknown ? "the host is not a name or an address"
+            : Uri.CheckHostName(host) == UriHostNameType.Unknown ? "the host is not a valid host name or IP address"
             : "";
         return reason.Length == 0 && IsPort(port, out int number) ? new Address(host, number) : null;
     }

@@ -73,9 +73,7 @@ internal sealed class JsonSettings
 
     private string SourceAt(int line) => string.Create(CultureInfo.InvariantCulture, $"{_file} line {line}");
 
-    /// <summary>
-    /// Joins an array of scalars with commas, as list settings expect. Any other array stays JSON, which no setting accepts.
-    /// </summary>
+    /// <summary>Joins an array of scalars with commas. Any other array stays JSON, which no setting accepts.</summary>
     private string ReadValue(ref Utf8JsonReader reader)
     {
         if (reader.TokenType == JsonTokenType.String) return reader.GetString()!;

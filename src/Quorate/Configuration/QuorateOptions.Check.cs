@@ -96,7 +96,7 @@ public sealed partial class QuorateOptions
             return InvalidValue("electionTimeoutMs", ElectionTimeoutMs, $"{usual} with the protocol {Protocol}, which has no such timeout");
         return ElectionTimeoutMs >= min && ElectionTimeoutMs <= max ? null
             : InvalidValue("electionTimeoutMs", ElectionTimeoutMs,
-                $"milliseconds from {min} to {max}, an eighth of the shortest session timeout");
+                $"milliseconds from {min} to {max} (one eighth of the minimum session timeout)");
     }
 
     private string? CheckClients()
@@ -126,7 +126,7 @@ public sealed partial class QuorateOptions
         if (SegmentBytes < min || SegmentBytes % Limits.BlockBytes != 0)
             return InvalidValue("segmentBytes", SegmentBytes,
                 string.Create(CultureInfo.InvariantCulture,
-                $"a multiple of {Limits.BlockBytes} from {min} (four of the largest entries)"));
+                $"a multiple of {Limits.BlockBytes} and at least {min}, to hold four of the largest entries"));
         if (Record.Length > 0 && Protocol == RegisterMember.Protocol)
             return InvalidValue("record", Record,
                 $"empty with the protocol {Protocol}: the flight recorder supports only members with a client port");

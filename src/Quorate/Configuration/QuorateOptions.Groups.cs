@@ -33,7 +33,7 @@ public sealed partial class QuorateOptions
         Wire.Labels.Parse(Labels, isChoice: false, out string reason) is null ? "labels: " + reason
             : Labels.Length > 0 && (IsRingAlone || Protocol == "caspaxos")
                 ? InvalidValue("labels", Labels,
-                    $"empty with {(IsRingAlone ? "totem=" + Totem : "the protocol " + Protocol)}: it does not use labels")
+                    $"empty with {(IsRingAlone ? "totem=" + Totem : "the protocol " + Protocol)}, which does not use labels")
             : null;
 
     /// <summary>

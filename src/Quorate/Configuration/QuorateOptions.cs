@@ -17,10 +17,8 @@ public sealed partial class QuorateOptions
     /// <summary>Gets or sets this member's ID in its cluster, from 1 to 254. The default is 1.</summary>
     public int Id { get; set; } = 1;
 
-    /// <summary>
-    /// Gets or sets the ID and peer address of every member, as <c>1=HOST:PORT,2=HOST:PORT</c>. If it is empty, this member forms a
-    /// single-member cluster and does not listen for peers.
-    /// </summary>
+    /// <summary>Gets or sets the ID and peer address of every member, as <c>1=HOST:PORT,2=HOST:PORT</c>.</summary>
+    /// <remarks>If the value is empty, this member forms a single-member cluster and does not listen for peers.</remarks>
     public string Members { get; set; } = "";
 
     /// <summary>
@@ -87,10 +85,8 @@ public sealed partial class QuorateOptions
         set => _quorums = string.Join(',', SettingValues.SplitList(value));
     }
 
-    /// <summary>
-    /// Gets or sets ZAB's leader election algorithm: <c>fast</c> (the default), <c>leader</c> or <c>auth</c>. All members must use the same
-    /// one.
-    /// </summary>
+    /// <summary>Gets or sets ZAB's election algorithm: <c>fast</c> (the default), <c>leader</c> or <c>auth</c>.</summary>
+    /// <remarks>All members must use the same algorithm.</remarks>
     public string Election
     {
         get => _election;
@@ -201,7 +197,7 @@ public sealed partial class QuorateOptions
     /// <remarks>A segment must be large enough for four log entries of the maximum size and a checkpoint record.</remarks>
     public int SegmentBytes { get; set; } = Limits.SegmentBytes;
 
-    /// <summary>Gets or sets the number of bytes written to the log before a snapshot is taken.</summary>
+    /// <summary>Gets or sets how much the log must grow before the next snapshot is taken, in bytes.</summary>
     public long SnapshotDueBytes { get; set; } = Limits.SnapshotDueBytes;
 
     /// <summary>

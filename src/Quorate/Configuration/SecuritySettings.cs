@@ -33,14 +33,14 @@ internal static class SecuritySettings
                 ? "no certificate is configured: set tlsCertificate" : "this kind of member serves clients only over HTTP");
         }
         if (hasCertificate && !hasSecurePort && !hasHttps && !securesMembers)
-            yield return "tlsCertificate: nothing is encrypted, because no port uses it: set secureClientPort, tlsMembers or HTTPS";
+            yield return "tlsCertificate: nothing is encrypted, because no port uses TLS: set secureClientPort, tlsMembers or HTTPS";
         if (options.ClientCertificateMode == Wire.Tls.ClientCertificatePolicy.None) yield break;
         if (!hasSecurePort && (options.TlsClients.Length > 0 || !securesMembers))
         {
             yield return (options.TlsClients.Length > 0 ? "tlsClients" : "tlsAuthority")
-                + ": no client is asked for a certificate, because only secureClientPort asks for one, and there is no such port";
+                + ": client certificates are not checked, because this member has no TLS client port: set secureClientPort";
         }
         if (hasSecurePort && options.TlsAuthority.Length == 0)
-            yield return "tlsClients: a client certificate of any authority that the system trusts is accepted: set tlsAuthority";
+            yield return "tlsClients: client certificates from every CA in the system trust store are accepted: set tlsAuthority";
     }
 }

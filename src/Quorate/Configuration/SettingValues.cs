@@ -32,9 +32,7 @@ internal static partial class SettingValues
         return flag || plain is "false" or "no" or "off" or "0" ? null : "is neither true nor false";
     }
 
-    /// <summary>
-    /// Returns the allowed value that matches, ignoring case and punctuation. Otherwise returns the text, which validation rejects later.
-    /// </summary>
+    /// <summary>Returns the matching allowed value, ignoring case and punctuation, or else the text, which validation rejects.</summary>
     public static string MatchChoice(string text, IEnumerable<string> allowed)
     {
         string plain = Unquote(text), letters = Normalize(plain);
@@ -51,9 +49,7 @@ internal static partial class SettingValues
         _ => MatchChoice(text, allowed),
     };
 
-    /// <summary>
-    /// Keeps only letters and digits, in lowercase, so that jute.maxbuffer, JuteMaxBuffer and JUTE_MAXBUFFER compare equal.
-    /// </summary>
+    /// <summary>Keeps only letters and digits, in lowercase, so that jute.maxbuffer and JUTE_MAXBUFFER compare equal.</summary>
     public static string Normalize(string text)
     {
         var letters = new StringBuilder(text.Length);
@@ -124,10 +120,7 @@ internal static partial class SettingValues
     [GeneratedRegex(@"\s*=\s*")]
     private static partial Regex AroundEquals();
 
-    /// <summary>
-    /// Accepts the ".0" that spreadsheets and scripts append to integers. Rejects 2.000, which means two or two thousand depending on
-    /// locale.
-    /// </summary>
+    /// <summary>Accepts the ".0" that scripts append to integers. Rejects 2.000, which is two thousand in some locales.</summary>
     [GeneratedRegex(@"^(?<digits>[+-]?[0-9]+(_[0-9]+)*)(\.0)?\s*(?<unit>[A-Za-z]*)$")]
     private static partial Regex WithUnit();
 }

@@ -4,7 +4,6 @@ namespace Quorate;
 
 /// <summary>A setting as the user wrote it.</summary>
 /// <param name="Name">The name, without a source-specific prefix such as QUORATE_.</param>
-/// <param name="Value">The unparsed value.</param>
 /// <param name="Source">The source, for messages: <c>--set</c>, <c>the environment</c>, <c>c.json line 3</c>.</param>
 /// <param name="Written">The name as written in the source, if it differs.</param>
 internal readonly record struct GivenSetting(string Name, string Value, string Source, string Written = "")
@@ -12,28 +11,23 @@ internal readonly record struct GivenSetting(string Name, string Value, string S
     public string DisplayName => Written.Length > 0 ? Written : Name;
 }
 
-/// <summary>A message about the settings that does not prevent the member from starting.</summary>
-/// <param name="Level">The log level: 1 for information, 2 for a warning.</param>
-/// <param name="Text">The one-line message.</param>
+/// <summary>A one-line message about the settings that does not prevent startup. Level 1 is information, and 2 is a warning.</summary>
 internal readonly record struct SettingNotice(int Level, string Text);
 
 /// <summary>
 /// Applies settings from files, the environment, flags and .NET configuration to options, in layers; a later layer wins. Errors are thrown
 /// as a <see cref="QuorateConfigurationException"/> that names the setting, its value and its source.
 /// </summary>
-/// <param name="options">The options to fill.</param>
 /// <param name="embedded">Whether the member is embedded, so that settings of <c>quorate serve</c> do not apply.</param>
 internal sealed class SettingsReader(QuorateOptions options, bool embedded = false)
 {
     private readonly List<(Setting Setting, GivenSetting Given)> _applied = [];
     private readonly List<SettingNotice> _notices = [];
-    private readonly List<string> _ignored = [], _encryption = [], _login = [], _revocation = [], _audit = [], _serveOnly = [];
+    private readonly List<(ZooKeeperSetting Kind, string Name)> _zooKeeper = [];
+    private readonly List<string> _serveOnly = [];
 
     /// <summary>Applies one layer. Two different values for a setting within a layer are an error.</summary>
-    /// <param name="layer">The settings.</param>
-    /// <param name="isOurs">
-    /// Whether an unknown name is an error. In the environment it is only a warning, because images and orchestrators add variables.
-    /// </param>
+    /// <param name="isOurs">Whether an unknown name is an error. In the environment, to which others add variables, it is not.</param>
     public void Apply(IEnumerable<GivenSetting> layer, bool isOurs = true)
     {
         int before = _applied.Count;
@@ -42,7 +36,7 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
             if (Settings.Find(given.Name) is not { } setting) HandleUnknown(given, isOurs);
             else if (embedded && setting.IsServeOnly) _serveOnly.Add(given.DisplayName);
             else if (IsLeftEmpty(setting, given))
-                AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): it stays {setting.Show(options)}");
+                AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): keeping the value {setting.Show(options)}");
             else
             {
                 ThrowIfConflicting(setting, _applied.Skip(before).FirstOrDefault(t => t.Setting == setting).Given, given);
@@ -80,12 +74,13 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
         var members = _applied.LastOrDefault(t => t.Setting.Name == "members");
         if (members.Setting is not null && options.Members.Length + options.Keys.Length == 0)
             AddNotice(2, $"members is empty ({members.Given.Source}): this member forms a single-member cluster");
-        AddNotice(1, _ignored, "of ZooKeeper: no effect here");
-        AddNotice(2, _encryption, "of ZooKeeper: no effect here, and no encryption is enabled: see docs/security.md");
-        AddNotice(2, _login, "of ZooKeeper: no effect here: only the ip and digest schemes are supported, and neither is required");
-        AddNotice(2, _revocation, "of ZooKeeper: no effect here: a revoked certificate is accepted until it expires (docs/security.md)");
-        AddNotice(2, _audit, "of ZooKeeper: no effect here: set auditLog=FILE to keep an audit log");
-        AddNotice(1, _serveOnly, "of `quorate serve`: no effect in an application, which controls its own logging and startup");
+        NoteIgnored(1, ZooKeeperSetting.Ignored, "");
+        NoteIgnored(2, ZooKeeperSetting.Encryption, "; no encryption is enabled: see docs/security.md");
+        NoteIgnored(2, ZooKeeperSetting.Login, "; only the ip and digest schemes are supported, and neither is required");
+        NoteIgnored(2, ZooKeeperSetting.Revocation, "; a revoked certificate is accepted until it expires (docs/security.md)");
+        NoteIgnored(2, ZooKeeperSetting.Audit, "; set auditLog=FILE to keep an audit log");
+        if (_serveOnly.Count > 0)
+            AddNotice(1, $"{string.Join(", ", _serveOnly)}: ignored by an embedded member, and used only by `quorate serve`");
         options.Notices = [.. options.Notices, .. _notices];
     }
 
@@ -93,25 +88,22 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     {
         if (ZooKeeperSettings.FindReplacement(given.Name) is { } instead)
         {
-            if (isOurs) throw new QuorateConfigurationException($"{given.DisplayName} ({given.Source}) has another name here: {instead}");
-            AddNotice(2, $"{given.DisplayName} ({given.Source}) has another name here, and it is ignored: {instead}");
+            string written = $"{given.DisplayName} ({given.Source})";
+            if (isOurs) throw new QuorateConfigurationException($"{written} has a different name in Quorate: {instead}");
+            AddNotice(2, $"{written} is ignored, because it has a different name in Quorate: {instead}");
             return;
         }
-        switch (ZooKeeperSettings.Find(given.Name))
+        if (ZooKeeperSettings.Find(given.Name) is not ZooKeeperSetting.Unknown and var kind)
         {
-            case ZooKeeperSetting.Ignored: _ignored.Add(given.DisplayName); return;
-            case ZooKeeperSetting.Encryption: _encryption.Add(given.DisplayName); return;
-            case ZooKeeperSetting.Login: _login.Add(given.DisplayName); return;
-            case ZooKeeperSetting.Revocation: _revocation.Add(given.DisplayName); return;
-            case ZooKeeperSetting.Audit: _audit.Add(given.DisplayName); return;
-            default: break;
+            _zooKeeper.Add((kind, given.DisplayName));
+            return;
         }
         string? near = Settings.Nearest(given.Name, Settings.All.Select(s => s.Name))
             ?? Settings.Nearest(given.Name, ZooKeeperSettings.All);
         if (near is not null && !isOurs) near = Setting.EnvironmentNameOf(near);
         string what = $"there is no setting '{given.DisplayName}' ({given.Source})", hint = near is null ? "" : $"; did you mean {near}?";
         if (isOurs) throw new QuorateConfigurationException(what + hint);
-        AddNotice(2, $"{what}, and it is ignored{hint}");
+        AddNotice(2, $"{what}, so it is ignored{hint}");
     }
 
     /// <summary>
@@ -153,7 +145,7 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     {
         if (SecuritySettings.EffectOfEmpty(setting) is { } effect) AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): {effect}");
         else if (setting.Get(options).Length > 0)
-            AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): it clears {setting.Show(options)}");
+            AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): the earlier value {setting.Show(options)} is cleared");
     }
 
     private static void ThrowIfConflicting(Setting setting, in GivenSetting before, in GivenSetting given)
@@ -176,8 +168,10 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
 
     private void AddNotice(int level, string text) => _notices.Add(new SettingNotice(level, text));
 
-    private void AddNotice(int level, List<string> names, string what)
+    private void NoteIgnored(int level, ZooKeeperSetting kind, string consequence)
     {
-        if (names.Count > 0) AddNotice(level, $"{string.Join(", ", names)}: {(names.Count == 1 ? "a setting" : "settings")} {what}");
+        string[] names = [.. _zooKeeper.Where(z => z.Kind == kind).Select(static z => z.Name)];
+        string subject = names.Length == 1 ? "this ZooKeeper setting has" : "these ZooKeeper settings have";
+        if (names.Length > 0) AddNotice(level, $"{string.Join(", ", names)}: {subject} no effect in Quorate{consequence}");
     }
 }

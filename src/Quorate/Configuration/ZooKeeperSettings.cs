@@ -20,7 +20,7 @@ internal enum ZooKeeperSetting : byte
     /// <summary>Requests certificate revocation checks, which are not supported.</summary>
     Revocation,
 
-    /// <summary>It asks for ZooKeeper's audit log; the setting here is auditLog.</summary>
+    /// <summary>Requests ZooKeeper's audit log. Quorate's equivalent is auditLog.</summary>
     Audit,
 }
 

@@ -44,6 +44,7 @@ internal sealed class CustomKind<TRequest, TAnswer>(string name, CustomPrimitive
 
     private byte[] Invoke(CustomPrimitiveThread thread, byte[] request, Rows rows)
     {
+        // These texts are replicated. The client rewords them (RefusalTexts).
         if (thread.IsBusy) throw new FunctionException($"an earlier request to the primitive \"{Name}\" has not ended yet at the leader");
         var seen = new CustomRowsAdapter(rows);
         byte[] answer = [];

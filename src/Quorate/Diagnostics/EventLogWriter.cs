@@ -31,21 +31,21 @@ internal readonly record struct LogState(DateTimeOffset At, int Member, string T
 internal sealed class EventLogWriter(ILogger logger, int member)
 {
     /// <summary>Writes queued events until the queue is completed.</summary>
-    public async Task DrainAsync(EventLogQueue notes)
+    public async Task DrainAsync(EventLogQueue events)
     {
-        await foreach (var note in notes.Reader.ReadAllAsync().ConfigureAwait(false)) Write(note);
-        if (notes.Dropped > 0)
+        await foreach (var logged in events.Reader.ReadAllAsync().ConfigureAwait(false)) Write(logged);
+        if (events.Dropped > 0)
             Write(new TimedLogEvent(DateTimeOffset.UtcNow, LogEvent.Stopped, 2,
-                string.Create(CultureInfo.InvariantCulture, $"{notes.Dropped} log lines were dropped")));
+                string.Create(CultureInfo.InvariantCulture, $"{events.Dropped} log lines were dropped")));
     }
 
-    public void Write(in TimedLogEvent note)
+    public void Write(in TimedLogEvent logged)
     {
-        var level = note.Level switch { 0 => LogLevel.Debug, 1 => LogLevel.Information, 2 => LogLevel.Warning, _ => LogLevel.Error };
+        var level = logged.Level switch { 0 => LogLevel.Debug, 1 => LogLevel.Information, 2 => LogLevel.Warning, _ => LogLevel.Error };
         if (!logger.IsEnabled(level)) return;
         // These events quote texts that are also stored in the group catalog.
-        string text = note.Kind is LogEvent.PartitionClosed or LogEvent.Setting ? RefusalTexts.RewordPhrases(note.Text) : note.Text;
-        logger.Log(level, new EventId((int)note.Kind, note.Kind.ToString()), new LogState(note.At, member, text), null,
-            static (said, _) => said.Text);
+        string text = logged.Kind is LogEvent.PartitionClosed or LogEvent.Setting ? RefusalTexts.RewordPhrases(logged.Text) : logged.Text;
+        logger.Log(level, new EventId((int)logged.Kind, logged.Kind.ToString()), new LogState(logged.At, member, text), null,
+            static (state, _) => state.Text);
     }
 }

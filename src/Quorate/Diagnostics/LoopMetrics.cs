@@ -1,8 +1,6 @@
 namespace Quorate.Hosting;
 
-/// <summary>
-/// An immutable snapshot of metrics that the event loop publishes up to ten times per second, and that any thread can read.
-/// </summary>
+/// <summary>An immutable snapshot of metrics for any thread. The event loop publishes up to ten per second.</summary>
 internal record LoopMetrics
 {
     public static LoopMetrics None { get; } = new();
@@ -20,10 +18,9 @@ internal record LoopMetrics
 
     public MemberLinks Links { get; init; } = MemberLinks.None;
 
-    /// <summary>
-    /// The number of event loop turns longer than 50 ms since startup. The next property is the longest turn of the last 30 to 60 seconds.
-    /// </summary>
+    /// <summary>The number of event loop turns longer than 50 ms since startup.</summary>
     public long SlowTurns { get; init; }
+    /// <summary>The longest turn of the last 30 to 60 seconds.</summary>
     public long LongestTurnMicros { get; init; }
 
     /// <summary>The total bytes allocated by the event loop's thread. Differences give the cost per request.</summary>

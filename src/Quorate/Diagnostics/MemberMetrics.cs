@@ -7,7 +7,7 @@ internal sealed record MemberMetrics : LoopMetrics
 
     public bool Formed { get; init; }
 
-    /// <summary>The disk of this member is full.</summary>
+    /// <summary>Whether this member's disk is full.</summary>
     public bool LowSpace { get; init; }
 
     /// <summary>Whether writes are rejected because too many disks are full, or a member's memory is.</summary>
@@ -15,7 +15,7 @@ internal sealed record MemberMetrics : LoopMetrics
 
     public MemoryMetrics Memory { get; init; }
 
-    /// <summary>New sessions can be opened.</summary>
+    /// <summary>Whether new sessions can be opened.</summary>
     public bool AcceptsClients { get; init; }
     public int Damaged { get; init; }
     public long DamagedHighest { get; init; }

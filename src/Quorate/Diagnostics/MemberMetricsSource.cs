@@ -17,8 +17,8 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
     public void Observe()
     {
         var status = member.Status;
-        bool stands = status.Role is Kernel.Role.Candidate or Kernel.Role.Leader;
-        if (status.Role != _role && stands && _role is not Kernel.Role.Candidate) _elections++;
+        bool campaigns = status.Role is Kernel.Role.Candidate or Kernel.Role.Leader;
+        if (status.Role != _role && campaigns && _role is not Kernel.Role.Candidate) _elections++;
         _role = status.Role;
         if (status.Marked < _damaged) _repaired += _damaged - status.Marked;
         _damaged = status.Marked;
@@ -74,8 +74,8 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
     {
         if (now.Micros < _nextProtocolValues || member.Host is not { Begun: true } host) return _last.ProtocolValues;
         _nextProtocolValues = now.Micros + RefreshMicros;
-        var words = new CoreMetrics();
-        host.Notify(words);
-        return words.Metrics;
+        var values = new CoreMetrics();
+        host.Notify(values);
+        return values.Metrics;
     }
 }

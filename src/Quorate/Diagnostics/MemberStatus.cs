@@ -52,7 +52,7 @@ public sealed record MemberStatus
     /// </remarks>
     public int? ClusterMayFail { get; init; }
 
-    /// <summary>Gets a value indicating whether this member can stop now without any group becoming unavailable or losing data.</summary>
+    /// <summary>Gets a value indicating whether this member can stop now without causing an outage or data loss in any group.</summary>
     /// <remarks>The value is <see langword="null"/> for older releases, register groups and rings.</remarks>
     public bool? SafeToStop { get; init; }
 
@@ -64,7 +64,7 @@ public sealed record MemberStatus
 
     private readonly IReadOnlyList<string>? _memoryWarnings; // null in the status of an earlier release
 
-    /// <summary>Gets one sentence for each reachable member whose memory budget is nearly or completely used up.</summary>
+    /// <summary>Gets a warning for each reachable member whose memory budget is nearly or completely used up.</summary>
     public IReadOnlyList<string> MemoryWarnings { get => _memoryWarnings ?? []; init => _memoryWarnings = value; }
 
     /// <summary>Gets the IDs of the members that restarted without their data and cannot vote yet.</summary>
@@ -175,7 +175,7 @@ public sealed record ProtocolWord(string Name, string Value);
 /// <param name="Id">The member's ID.</param>
 /// <param name="Address">The member's peer address.</param>
 /// <param name="Voter">Whether the member counts toward quorums. Otherwise it is a learner.</param>
-/// <param name="Linked">Whether the reporting member is connected to this member, or is this member.</param>
+/// <param name="Linked">Whether the reporting member is connected to this member. It is always true for the reporting member.</param>
 /// <param name="Applied">The applied index that the member last reported, or <see langword="null"/> if it has not reported one.</param>
 /// <param name="Http">The member's HTTP address, or an empty string if it has none or it is unknown.</param>
 public sealed record MemberView(int Id, string Address, bool Voter, bool Linked, long? Applied, string Http)
@@ -185,9 +185,7 @@ public sealed record MemberView(int Id, string Address, bool Voter, bool Linked,
     public string Why { get; init; } = "";
 
     /// <summary>Gets the reason why the member is not connected, such as "connection refused".</summary>
-    /// <remarks>
-    /// The value is empty if the member is connected or the reason is unknown. In JSON, this property is named <c>why</c>.
-    /// </remarks>
+    /// <remarks>The value is empty if the member is connected or the reason is unknown. Its name in JSON is <c>why</c>.</remarks>
     [JsonIgnore]
     public string DisconnectReason => Why;
 

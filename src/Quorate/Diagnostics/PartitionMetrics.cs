@@ -8,11 +8,8 @@ using Quorate.Storage;
 namespace Quorate.Hosting;
 
 /// <summary>The metrics of one partition replica at this member, which has at most 64.</summary>
-/// <param name="Group">The group's name.</param>
 /// <param name="Number">The partition's ID, which is never reused.</param>
-/// <param name="Serving">Whether the replica serves clients.</param>
 /// <param name="Leader">The leader's ID, or 0 if it is unknown.</param>
-/// <param name="Applied">The last applied log index.</param>
 internal sealed record PartitionMetrics(string Group, int Number, bool Serving, int Leader, long Applied)
 {
     private static readonly (string Name, string About, Func<PartitionMetrics, double> Read)[] s_metrics =
@@ -22,9 +19,7 @@ internal sealed record PartitionMetrics(string Group, int Number, bool Serving, 
         ("quorate.partition.applied", "the last applied log index of the partition", p => p.Applied),
     ];
 
-    /// <summary>
-    /// Collects the metrics on the event loop. Includes assigned replicas that are not running because their records are damaged.
-    /// </summary>
+    /// <summary>Collects the metrics on the event loop, including those of replicas that are stopped by damaged records.</summary>
     public static IReadOnlyList<PartitionMetrics> Of(Member member)
     {
         if (member.Groups is not { } groups) return [];
@@ -46,7 +41,7 @@ internal sealed record PartitionMetrics(string Group, int Number, bool Serving, 
         foreach (var (dotted, about, read) in s_metrics)
         {
             string name = dotted.Replace('.', '_');
-            text.Append("# HELP ").Append(name).Append(' ').Append(about).Append("\n# TYPE ").Append(name).Append(" gauge\n");
+            PrometheusText.Heading(text, name, about);
             foreach (var p in partitions)
                 text.Append(CultureInfo.InvariantCulture,
                     $"{name}{{id=\"{id}\",group=\"{p.Group}\",partition=\"{p.Number}\"}} {read(p)}\n");

@@ -11,5 +11,5 @@ internal sealed class ProcessMetrics(Func<long, long>? through = null, bool isRe
     /// <summary>The limit on open files, or -1 if it is unknown.</summary>
     public long Limit => Through(isReplay ? -1 : OpenFiles.Limit() ?? -1);
 
-    private long Through(long figure) => through is null ? figure : through(figure);
+    private long Through(long value) => through is null ? value : through(value);
 }

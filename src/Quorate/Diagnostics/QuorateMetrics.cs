@@ -54,7 +54,7 @@ public sealed class QuorateMetrics : IDisposable
         new("quorate.tree.size", "By", "bytes of paths and data", false, f => f.DataBytes),
         new("quorate.requests", "{request}", "requests read from clients", true, f => f.Received),
         new("quorate.groups.troubled", "{group}",
-            "groups that lack a leader, a voter or a copy, or are stuck: `quorate status` shows the reason",
+            "groups that are stuck, or lack a leader, a voter or a replica: `quorate status` shows the reason",
             false, f => f.TroubledGroups),
         new("quorate.cluster.may_fail", "{member}",
             "members that may fail while every partition keeps serving; -1: a partition is unavailable",
@@ -62,7 +62,7 @@ public sealed class QuorateMetrics : IDisposable
         new("quorate.member.safe_to_stop", "", "1 while this member can stop without making any group unavailable", false, f => f.SafeToStop
             ? 1 : 0),
         new("quorate.member.caught_up", "", "1 once this member has caught up after its start", false, f => f.CaughtUp ? 1 : 0),
-        new("quorate.partitions.emptied", "{partition}", "partitions in memory or mapped files that lost their data, since the start", true,
+        new("quorate.partitions.emptied", "{partition}", "memory or mapped partitions that have lost their data since startup", true,
             f => f.EmptiedPartitions),
         new("quorate.partitions.moving", "{partition}", "partitions with a replica that is moving to another member", false,
             f => f.MovingPartitions),

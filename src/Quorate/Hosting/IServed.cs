@@ -31,9 +31,7 @@ public interface IServed : IAsyncDisposable
     /// <summary>Gets a value indicating whether the member is in a quorum, is caught up and accepts clients.</summary>
     bool IsServing { get; }
 
-    /// <summary>
-    /// Gets a value indicating whether the member is ready, which means that it serves clients and has caught up after starting.
-    /// </summary>
+    /// <summary>Gets a value indicating whether the member serves clients and has caught up after starting.</summary>
     bool IsReady => IsServing;
 
     /// <summary>Opens the data directory and the ports, and starts the member. If it fails, nothing is left open.</summary>

@@ -5,9 +5,7 @@ using Quorate.Runtime.Signatures.Cryptography;
 
 namespace Quorate.Hosting;
 
-/// <summary>
-/// A member's identity in a group with keys: the group from the shared keys file, and the member's own key, which that file must list.
-/// </summary>
+/// <summary>A member's own key, and the group from the shared keys file, which must list that key.</summary>
 internal sealed record KeyedIdentity(KeyedGroup Group, MemberKey Key, Signer Self)
 {
     /// <summary>Loads and cross-checks the keys. Throws <see cref="QuorateConfigurationException"/> or a StorageRefusal.</summary>

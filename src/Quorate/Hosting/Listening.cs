@@ -23,7 +23,7 @@ public static class Listening
         try
         {
             var found = IPAddress.TryParse(address.Host, out var parsed) ? [parsed] : Dns.GetHostAddresses(address.Host);
-            string? refusal = $"{setting}: the host of {address} has no address";
+            string? refusal = $"{setting}: the host name in {address} does not resolve to an IP address";
             foreach (var host in found)
                 if ((refusal = Try(setting, address, new IPEndPoint(host, address.Port))) is null) return null;
             return refusal;
@@ -51,7 +51,7 @@ public static class Listening
                 SocketError.AddressAlreadyInUse => $"{setting}: {address} is in use by another process",
                 SocketError.AddressNotAvailable =>
                     $"{setting}: {address} is not an address of this machine; use a local address, or 0.0.0.0:{endPoint.Port} for all",
-                SocketError.AccessDenied => $"{setting}: this user may not listen on {address}; ports from 1024 on are open to all users",
+                SocketError.AccessDenied => $"{setting}: this user may not listen on {address}; use a port of 1024 or higher",
                 _ => $"{setting}: cannot listen on {address}: {error.Message}",
             };
         }

@@ -13,9 +13,7 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Hosting;
 
-/// <summary>
-/// Creates a member's state machines and client frontends: the ZooKeeper frontend with its four-letter words, and the typed frontend.
-/// </summary>
+/// <summary>Creates a member's state machines and its client frontends.</summary>
 internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMachine machine, IEventLog eventLog, TurnClock clock,
     ProcessMetrics process,
     IUsers? users = null, IAudit? audit = null, IReadOnlyDictionary<string, CustomFunction>? own = null)
@@ -130,7 +128,7 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
             lines.Add(new("peerType", Mode == "observer" ? "1" : "0"));
         }
 
-        /// <summary>Followers are the other voters, observers those without a vote; only those that are linked count.</summary>
+        /// <summary>Adds the values that only a leader reports. Only connected members count as followers or observers.</summary>
         private void AddLeaders(Action<string, long> add)
         {
             int followers = 0, observers = 0;

@@ -6,9 +6,7 @@ using Quorate.Transport;
 namespace Quorate.Hosting;
 
 /// <summary>This member's connections to other members, for metrics.</summary>
-/// <param name="Voting">The number of voters in the cluster.</param>
 /// <param name="VotingLinked">The number of connected voters, including this member if it votes.</param>
-/// <param name="Others">The state of the connection to each other member.</param>
 internal sealed record MemberLinks(int Voting, int VotingLinked, IReadOnlyList<MemberLink> Others)
 {
     public static MemberLinks None { get; } = new(0, 0, []);
@@ -32,10 +30,9 @@ internal sealed record MemberLinks(int Voting, int VotingLinked, IReadOnlyList<M
     /// <summary>Appends the metrics in the Prometheus text format.</summary>
     public void AddTo(StringBuilder text, int id)
     {
-        PrometheusText.Heading(text, "quorate_members_voting", "voting members of the cluster");
-        text.Append(CultureInfo.InvariantCulture, $"quorate_members_voting{{id=\"{id}\"}} {Voting}\n");
-        PrometheusText.Heading(text, "quorate_members_linked", "voting members connected to this member, including itself");
-        text.Append(CultureInfo.InvariantCulture, $"quorate_members_linked{{id=\"{id}\"}} {VotingLinked}\n");
+        PrometheusText.Add(text, "quorate_members_voting", "voting members of the cluster", false, Voting, id);
+        PrometheusText.Add(text, "quorate_members_linked", "voting members connected to this member, including itself",
+            false, VotingLinked, id);
         if (Others.Count == 0) return;
         PrometheusText.Heading(text, "quorate_member_linked", "1 while this member is connected to the other member");
         foreach (var other in Others)

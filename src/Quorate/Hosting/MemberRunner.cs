@@ -25,9 +25,7 @@ internal interface IRunnable
         // Optional.
     }
 
-    /// <summary>
-    /// Called once per second, off the event loop. It must post to the loop, so that an idle loop still proves that it is live.
-    /// </summary>
+    /// <summary>Called once per second, off the event loop. It must post to the loop, so that an idle loop counts as live.</summary>
     void Tick() => Runner.Post(static _ => { }, static _ => { });
 
     /// <summary>Called when the member stops, before it is disposed.</summary>
@@ -78,7 +76,6 @@ internal sealed class MemberRunner : IAsyncDisposable
     public QuorateOptions Options { get; }
     public EventLogQueue EventLog { get; } = new();
 
-    /// <summary>Logs startup and shutdown.</summary>
     public LifecycleLog Lifecycle { get; }
 
     /// <summary>The HTTP address that is advertised to other members; empty for none.</summary>
@@ -110,7 +107,6 @@ internal sealed class MemberRunner : IAsyncDisposable
 
     public double UptimeSeconds => Math.Round((BootClock.Micros() - _began) / 1e6, 1);
 
-    /// <summary>Returns the runner of a member.</summary>
     public static MemberRunner Of(IServed member) => member is IRunnable run ? run.Runner
         : throw new ArgumentException($"{member.GetType().Name} is not a supported member type.", nameof(member));
 
@@ -130,12 +126,8 @@ internal sealed class MemberRunner : IAsyncDisposable
             throw new QuorateConfigurationException(reason);
     }
 
-    /// <summary>
-    /// Opens all resources and starts the member. On failure it throws <see cref="QuorateConfigurationException"/> and leaves nothing open.
-    /// </summary>
-    /// <param name="members">The number of members.</param>
+    /// <summary>Opens all resources and starts the member. If it fails, nothing is left open.</summary>
     /// <param name="peer">The peer listen address, or null for none.</param>
-    /// <param name="hasClientPort">Whether the member has a client port.</param>
     public void Start(int members, string? peer, bool hasClientPort)
     {
         Tls = MemberTls.Open(Options, EventLog);
@@ -202,13 +194,11 @@ internal sealed class MemberRunner : IAsyncDisposable
         if (_tickTimer is not null) await _tickTimer.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Runs a query on the event loop. A <see cref="QuorateException"/> from the query goes to the callback and does not stop the loop.
-    /// </summary>
+    /// <summary>Runs a query on the event loop. A <see cref="QuorateException"/> goes to the callback and does not stop the loop.</summary>
     /// <exception cref="QuorateException">The member is not running.</exception>
     public void Post(Action<Member> query, Action<Exception> failed)
     {
-        if (_eventLoop is null || _turn is null) throw new QuorateException("the member does not run");
+        if (_eventLoop is null || _turn is null) throw new QuorateException("the member is not running");
         var turn = _turn;
         _eventLoop.Post(() =>
         {

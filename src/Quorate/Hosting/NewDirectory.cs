@@ -13,8 +13,6 @@ internal sealed class NewDirectory
     private readonly string _data, _root;
     private readonly bool _isNew, _hadData;
 
-    /// <param name="data">The data directory.</param>
-    /// <param name="storage">disk, mapped or memory.</param>
     /// <param name="freeIn">Returns the free bytes at a path; null to query the operating system.</param>
     public NewDirectory(string data, string storage, Func<string, long>? freeIn = null)
     {

@@ -129,5 +129,5 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource 
         _runner.QueryAsync<T>((_, answer) => query(Kind, answer), timeout, cancellationToken);
 
     /// <summary>Posts an action to the event loop without waiting. It is dropped if the member has stopped.</summary>
-    private protected void Post(Action<TMember> word) => _runner.Post(_ => word(Kind), static _ => { });
+    private protected void Post(Action<TMember> action) => _runner.Post(_ => action(Kind), static _ => { });
 }

@@ -214,9 +214,7 @@ public sealed partial class QuorateMember : IRunnable
         }
     }
 
-    /// <summary>
-    /// Returns the function that hashes a password into an identity. A recorder captures the identity, never the password.
-    /// </summary>
+    /// <summary>Returns the function that hashes a password into an identity. A recorder captures only the identity.</summary>
     private static Func<string, string> CreateDigestFunction(Recording? recording) => recording is null ? ZooKeeperConnection.DigestOf
         : recording.Name<Func<string, string>>("digest", shown => recording.Digest(ZooKeeperConnection.DigestOf(shown)));
 }

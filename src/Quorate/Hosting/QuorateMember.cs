@@ -33,14 +33,13 @@ public sealed partial class QuorateMember : IServed
         _starting = new(TryStart);
     }
 
-    /// <summary>The application's custom primitives.</summary>
     internal IReadOnlyList<CustomKind> CustomKinds
     {
         get => _customKinds;
         init => _customKinds = [.. value];
     }
 
-    /// <summary>Gets whether a host starts it. Code that waits for it before the host has started then starts it.</summary>
+    /// <summary>Gets whether a host starts the member. If so, waiting for the member before the host has started also starts it.</summary>
     internal bool IsHosted { get; init; }
 
     /// <summary>Gets the id of the cluster if this member serves it alone.</summary>
@@ -79,7 +78,6 @@ public sealed partial class QuorateMember : IServed
         set => _runner.Http = value;
     }
 
-    /// <summary>Logs startup and shutdown.</summary>
     internal LifecycleLog Lifecycle => _runner.Lifecycle;
 
     /// <summary>Gets the bound HOST:PORT of the client port, or an empty string before the member has started.</summary>
@@ -99,9 +97,7 @@ public sealed partial class QuorateMember : IServed
     /// <inheritdoc/>
     public bool IsServing => _runner.IsServing && Metrics.AcceptsClients;
 
-    /// <summary>
-    /// Gets a value indicating whether the member is ready, which means that it serves clients and has caught up after starting.
-    /// </summary>
+    /// <summary>Gets a value indicating whether the member serves clients and has caught up after starting.</summary>
     public bool IsReady => IsServing && Metrics.CaughtUp;
 
     /// <summary>Gets the leader's ID, or 0 if this member knows of no leader.</summary>
@@ -261,9 +257,7 @@ public sealed partial class QuorateMember : IServed
         }
     }, cancellationToken);
 
-    /// <summary>
-    /// Accepts the loss of damaged entries in this member's log. All entries after the first damaged entry are also lost.
-    /// </summary>
+    /// <summary>Accepts the loss of damaged entries in this member's log, and of all entries after the first damaged one.</summary>
     /// <param name="indexes">The indexes of the damaged entries.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the operation.</param>
     /// <exception cref="QuorateException">No entries are damaged, or the request was rejected.</exception>
@@ -323,9 +317,7 @@ public sealed partial class QuorateMember : IServed
         if (await _runner.QueryAsync(ask, cancellationToken).ConfigureAwait(false) is { } wrong) throw AdminErrors.Create(wrong);
     }
 
-    /// <summary>
-    /// ZooKeeper's <c>mntr</c> and <c>srvr</c> count the root twice. Every node count here does the same, so that monitors agree.
-    /// </summary>
+    /// <summary>All node counts include the root twice, to agree with ZooKeeper's <c>mntr</c> and <c>srvr</c>.</summary>
     internal const int ExtraRootCount = 1;
 
     private MemberStatus Describe(Member member)

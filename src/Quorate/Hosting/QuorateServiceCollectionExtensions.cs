@@ -49,7 +49,7 @@ public static class QuorateServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(member);
         services.AddSingleton(provider => !provider.GetServices<CustomKind>().Any() ? member : throw new InvalidOperationException(
-            "AddQuoratePrimitive has no effect on a member that the application has created. Call AddPrimitive of that member instead."));
+            "AddQuoratePrimitive has no effect on a member that the application has created. Call AddPrimitive on that member instead."));
         return QuorateServices.AddHosting(services);
     }
 

@@ -29,7 +29,7 @@ public static class QuorateServices
         return AddHosting(services);
     }
 
-    /// <summary>Lets the host start, stop and measure the member among its services.</summary>
+    /// <summary>Registers the services that start and stop the member and publish its metrics.</summary>
     internal static IServiceCollection AddHosting(IServiceCollection services)
     {
         services.AddMetrics();

@@ -8,9 +8,6 @@ namespace Quorate.Hosting;
 /// Chooses the thread that syncs a batch. After a turn with one or two requests the event loop syncs, which avoids waking another thread.
 /// Under load the journal's thread syncs one batch while the next accumulates (DESIGN §4).
 /// </summary>
-/// <param name="member">The member.</param>
-/// <param name="frontends">The frontends, which count requests.</param>
-/// <param name="disk">The disk.</param>
 /// <param name="signatures">The signing threads, to which the same choice applies; null in groups without keys.</param>
 internal sealed class SyncScheduler(Member member, MemberFrontends frontends, FileDisk disk, SignatureThreads? signatures)
 {

@@ -61,10 +61,10 @@ internal sealed class AdminApi(QuorateMember member)
             }
         }));
 
-    private static async Task SendTextAsync(HttpContext context, Task<string> said)
+    private static async Task SendTextAsync(HttpContext context, Task<string> text)
     {
-        await HttpAudit.TrackAsync(context, said).ConfigureAwait(false);
-        await Reply.TextAsync(context, 200, (await said.ConfigureAwait(false)).TrimEnd() + "\n").ConfigureAwait(false);
+        await HttpAudit.TrackAsync(context, text).ConfigureAwait(false);
+        await Reply.TextAsync(context, 200, (await text.ConfigureAwait(false)).TrimEnd() + "\n").ConfigureAwait(false);
     }
 
     private Task<string> ApproveAsync(HttpContext context)

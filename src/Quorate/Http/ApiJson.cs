@@ -3,7 +3,6 @@ using System.Text.Json.Serialization;
 namespace Quorate.Http;
 
 /// <summary>The body of an HTTP error response.</summary>
-/// <param name="Error">A one-line message.</param>
 /// <param name="Leader">The leader's ID, or 0 if it is unknown.</param>
 /// <param name="LeaderHttp">The leader's HTTP address, if the request must go to the leader and the address is known.</param>
 /// <param name="KeyFile">The path of the <see cref="OperatorKey"/> on the member's machine, or null if no key is requested.</param>

@@ -3,13 +3,11 @@ using Quorate.Runtime.Health;
 
 namespace Quorate.Http;
 
-/// <summary>
-/// Summarizes a member's view of its cluster in one sentence, for the status page, <c>quorate status</c> and /api/status.
-/// </summary>
+/// <summary>Summarizes a member's view of its cluster in one sentence, for all forms of its status.</summary>
 internal static class ClusterSummary
 {
     /// <summary>
-    /// The levels. A warning means that the cluster works but needs attention; an error, that this member serves no clients.
+    /// The levels. A warning means that the cluster works but needs attention; an error, that this member is not serving.
     /// </summary>
     public const string Ok = "ok", Warning = "warning", Error = "error";
 
@@ -30,13 +28,13 @@ internal static class ClusterSummary
     private static (string, string) Forming(MemberStatus s)
     {
         var missing = s.Members.Where(m => !m.Linked).ToArray();
-        string waits = missing.Length == 0 ? "the members are agreeing on it" : $"waiting for {DescribeMembers(missing)}";
+        string waits = missing.Length == 0 ? "the members are forming it" : $"waiting for {DescribeMembers(missing)}";
         return (Warning, $"there is no cluster yet: {waits}");
     }
 
     private static (string, string) RingAlone(MemberStatus s, MemberView[] missing)
     {
-        if (!s.Serving) return (Error, "the ring is being formed again");
+        if (!s.Serving) return (Error, "the members are forming a new ring");
         return missing.Length == 0 ? (Ok, $"all {Text(s.Members.Count)} members are on the ring") : (Warning, Missing(s, missing));
     }
 
@@ -104,7 +102,7 @@ internal static class ClusterSummary
     public static string FormatTime(string time, string today) =>
         time.Length < 19 ? time : (today.StartsWith(time[..10], StringComparison.Ordinal) ? "" : time[..10] + " ") + time[11..19] + " UTC";
 
-    /// <summary>member 2 (connection refused) and member 3 (no such host); members 2 and 3 (connection refused).</summary>
+    /// <summary>Lists members with the reasons why they are unreachable, as in "members 2 and 3 (connection refused)".</summary>
     private static string DescribeMembers(MemberView[] members)
     {
         string reason = members[0].Why;

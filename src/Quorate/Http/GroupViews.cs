@@ -7,9 +7,7 @@ using Quorate.Wire;
 
 namespace Quorate.Http;
 
-/// <summary>
-/// Builds the status of partition groups from the catalog, the health of all replicas and the local replicas. Runs on the event loop.
-/// </summary>
+/// <summary>Builds the status of partition groups. Runs on the event loop.</summary>
 internal static class GroupViews
 {
     public static IReadOnlyList<GroupStatus> Of(Member member, ClusterHealth health)

@@ -9,18 +9,12 @@ using Quorate.Wire;
 namespace Quorate.Http;
 
 /// <summary>
-/// Takes every HTTP request through the <see cref="AccessGate"/> (docs/design/access.md §4). It decides only what is particular to HTTP:
-/// which web pages are admitted, and whether the caller is an operator.
-/// <list type="number">
-/// <item>A page of another site, open in an operator's browser, can post to every port that the browser reaches.
-/// Browsers name the page's origin, and programs do not: a foreign origin is refused.</item>
-/// <item>Such a page can also have its own name lead to this port (DNS rebinding), and is then no foreign origin any more.
-/// So an origin counts as ours only when the port was asked by an address or as localhost, or when the application authorized it.</item>
-/// <item>Where the port is not the operators' own, an operator shows their key, or is authorized by the application.</item>
-/// </list>
+/// Passes every HTTP request through the <see cref="AccessGate"/> (docs/design/access.md §4), and adds three rules. First, any web page in
+/// an operator's browser can post to this port, so a request with a foreign origin is refused. Second, DNS rebinding can make such a page
+/// look local, so an origin is accepted only if the host is an IP address or localhost, or the application has authorized the request.
+/// Third, unless changes are open to anyone, the caller must send the operator's key or be authorized by the application.
 /// </summary>
 /// <param name="anyone">Whether changes need no key (httpChanges).</param>
-/// <param name="key">The operator's key.</param>
 /// <param name="memberHosts">The host names in the member's own settings.</param>
 /// <param name="audit">Returns the audit log, which is opened when the member starts.</param>
 internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollection<string> memberHosts, Func<IAudit?> audit)
@@ -37,7 +31,7 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         return new(options.HttpChanges == "anyone", new OperatorKey(options.Data), hosts, () => (member as QuorateMember)?.Audit);
     }
 
-    /// <summary>Returns the route with its answer behind the gate.</summary>
+    /// <summary>Wraps a route's handler in the access checks.</summary>
     public HttpRoute Guard(HttpRoute route) => route with { Handler = context => HandleAsync(route, context) };
 
     private Task HandleAsync(HttpRoute route, HttpContext context)
@@ -132,7 +126,7 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         }
     }
 
-    /// <summary>The endpoint asks for authorization, and the request has come through it.</summary>
+    /// <summary>Returns whether the endpoint requires authorization, which the request must then have passed.</summary>
     private static bool IsAuthorized(HttpContext context) =>
         context.GetEndpoint()?.Metadata is { } metadata
         && metadata.GetMetadata<IAuthorizeData>() is not null && metadata.GetMetadata<IAllowAnonymous>() is null;

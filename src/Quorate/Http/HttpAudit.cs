@@ -7,8 +7,6 @@ using Quorate.Runtime.Frontends;
 namespace Quorate.Http;
 
 /// <summary>Writes the audit line of one HTTP request.</summary>
-/// <param name="audit">The audit log.</param>
-/// <param name="context">The request.</param>
 /// <param name="what">The name of its operation.</param>
 /// <param name="who">The caller's name; the caller's address is used if it is empty.</param>
 internal sealed class HttpAudit(IAudit audit, HttpContext context, string what, string who)

@@ -1,8 +1,6 @@
 namespace Quorate.Http;
 
 /// <summary>A member's HTTP address with its path prefix, written as HOST:PORT/PREFIX, preceded by https:// if the port uses TLS.</summary>
-/// <param name="Tls">Whether the port uses TLS.</param>
-/// <param name="Address">The host and port.</param>
 /// <param name="Prefix">Empty, or a path that begins with a slash and does not end with one.</param>
 internal readonly record struct HttpEndpoint(bool Tls, Address Address, string Prefix)
 {
@@ -27,8 +25,7 @@ internal readonly record struct HttpEndpoint(bool Tls, Address Address, string P
     }
 
     /// <summary>
-    /// Makes an advertised address reachable from other machines, by replacing the wildcard host 0.0.0.0 or [::] with the member's peer
-    /// host.
+    /// Replaces the wildcard host 0.0.0.0 or [::] with the member's peer host, so that other machines can use the address.
     /// </summary>
     public static string Reachable(string told, string peerAddress)
     {

@@ -11,7 +11,6 @@ internal sealed class LoadMeter(string directory)
     private TimeSpan _cpuTime;
 
     /// <param name="requests">The number of client requests since startup.</param>
-    /// <param name="http">The member's HTTP address.</param>
     public MeasuredLoad Measure(long requests, string http)
     {
         long now = Stopwatch.GetTimestamp();

@@ -17,7 +17,7 @@ internal static class LogIndexes
             string[] ends = part.Trim().Split('-');
             if (ends.Length > 2 || !TryIndex(ends[0], out long first) || !TryIndex(ends[^1], out long last) || last < first)
             {
-                reason = $"'{part}' is not allowed; indexes are numbers above 0 and ranges of them, as in 20,22-25";
+                reason = $"'{part}' is not allowed; specify positive numbers or ranges, as in 20,22-25";
                 return null;
             }
             if (last - first >= Max - found.Count)

@@ -10,8 +10,6 @@ namespace Quorate.Http;
 /// <param name="Member">The member itself, or the one that the client is connected to.</param>
 /// <param name="Name">A client's name.</param>
 /// <param name="Address">A member's client address, or a client's remote address.</param>
-/// <param name="Version">Its Quorate version.</param>
-/// <param name="Labels">Its labels, such as zone=a.</param>
 /// <param name="Load">A member's CPU usage in percent of the machine, or the load that a client reports.</param>
 internal sealed record PeerView(
     string Id, string Kind, string State, int Member, string Name, string Address, string Version, string Labels, int Load)

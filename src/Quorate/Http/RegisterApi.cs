@@ -15,7 +15,7 @@ internal sealed class RegisterApi(RegisterGroup group)
     private const string ClientHeader = "Quorate-Client", SequenceHeader = "Quorate-Sequence",
         NoPromotionMessage = "caspaxos does not use promotion: a member becomes a voter automatically when it has caught up",
         NothingToAccept = "a caspaxos member with damaged records rejoins automatically under a new directory ID: "
-            + "there is nothing to accept";
+            + "accept-loss is not needed";
 
     public IReadOnlyList<HttpRoute> Routes =>
     [
@@ -65,9 +65,9 @@ internal sealed class RegisterApi(RegisterGroup group)
         {
             AnswerKind.Value => ResultAsync(context, result!),
             AnswerKind.Refused => Reply.ErrorAsync(context, 400, "the change is not allowed"),
-            AnswerKind.Busy => Reply.ErrorAsync(context, 503, "the member is busy: nothing happened; try again"),
-            _ => Reply.ErrorAsync(context, 504, "the outcome is unknown: it may or may not have happened; "
-                + "read the register, or send the same Quorate-Client and Quorate-Sequence again"),
+            AnswerKind.Busy => Reply.ErrorAsync(context, 503, "the member is busy; the request had no effect, so you can retry it"),
+            _ => Reply.ErrorAsync(context, 504, "the outcome is unknown: the change may have been applied; "
+                + "read the register, or retry with the same Quorate-Client and Quorate-Sequence headers"),
         }).ConfigureAwait(false);
     }
 
@@ -100,9 +100,7 @@ internal sealed class RegisterApi(RegisterGroup group)
         throw new FormatException($"If-Match: '{match}' is not allowed; it must be \"VERSION\", as given in the ETag");
     }
 
-    /// <summary>
-    /// Adds the client ID and sequence number, with which a repeated request takes effect once and gets the original response.
-    /// </summary>
+    /// <summary>Adds the client ID and sequence number, which make a repeated request idempotent.</summary>
     private static RegisterChange WithSequence(HttpContext context, RegisterChange change)
     {
         string client = context.Request.Headers[ClientHeader].ToString(), sequence = context.Request.Headers[SequenceHeader].ToString();

@@ -32,8 +32,7 @@ internal static class Reply
     }
 
     /// <summary>
-    /// Runs a handler and turns its exceptions into responses: 400 for a malformed request, and the specified code if the member rejects
-    /// it.
+    /// Runs a handler. Responds with 400 if the request is malformed, and with the specified code if the member rejects it.
     /// </summary>
     public static async Task HandleAsync(HttpContext context, int refused, Func<Task> answer)
     {

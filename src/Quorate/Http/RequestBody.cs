@@ -20,7 +20,7 @@ internal static class RequestBody
             limit.MaxRequestBodySize = max + DroppedBytes;
     }
 
-    /// <summary>Throws <see cref="BadHttpRequestException"/> (413) when it has more than <paramref name="max"/> bytes.</summary>
+    /// <summary>Reads the body. Throws <see cref="BadHttpRequestException"/> (413) if it exceeds <paramref name="max"/> bytes.</summary>
     public static async Task<byte[]> ReadAsync(HttpContext context, int max)
     {
         AllowDropping(context, max);

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Unicode;
 using Microsoft.AspNetCore.Http;
 using Quorate.Runtime.Rings;
 using Quorate.Shell;
@@ -27,8 +28,6 @@ internal sealed partial class RingJson : JsonSerializerContext;
 /// </summary>
 internal sealed class RingApi(RingGroup ring)
 {
-    private static readonly UTF8Encoding s_strict = new(false, throwOnInvalidBytes: true);
-
     public IReadOnlyList<HttpRoute> Routes =>
     [
         new("/ring", context => Reply.HandleAsync(context, 503, () =>
@@ -59,20 +58,8 @@ internal sealed class RingApi(RingGroup ring)
     private async Task SendAsync(HttpContext context)
     {
         byte[] message = await RequestBody.ReadAsync(context, MemberHttp.MaxBodyBytes).ConfigureAwait(false);
-        CheckText(message);
+        if (!Utf8.IsValid(message)) throw new FormatException("a message must be UTF-8 text");
         await HttpAudit.TrackAsync(context, ring.SendAsync(message, context.RequestAborted)).ConfigureAwait(false);
         await Reply.TextAsync(context, 200, "delivered\n").ConfigureAwait(false);
-    }
-
-    private static void CheckText(byte[] message)
-    {
-        try
-        {
-            s_strict.GetCharCount(message);
-        }
-        catch (DecoderFallbackException error)
-        {
-            throw new FormatException("a message must be UTF-8 text", error);
-        }
     }
 }

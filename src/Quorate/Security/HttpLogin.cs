@@ -7,7 +7,7 @@ namespace Quorate.Hosting;
 
 /// <summary>
 /// The login of the built-in user <see cref="UsersFile.Member"/>. Each process draws its own password and announces the hash to the other
-/// members, because its HTTP side needs them for the partitions that it does not hold (access.md §4).
+/// members, because its HTTP API logs in to them to reach partitions that it does not hold (access.md §4).
 /// </summary>
 internal sealed class HttpLogin
 {

@@ -75,9 +75,13 @@ public static class KeysFile
     private static string ReadHeading(string line, List<(uint Number, long Above, List<ConfiguredMember> Members)> sections)
     {
         string[] words = SplitFields(line);
-        if (words is not [Heading, var n, "behind", var p] || !uint.TryParse(n, NumberStyles.None, CultureInfo.InvariantCulture, out uint number) || !long.TryParse(p, NumberStyles.None, CultureInfo.InvariantCulture, out long above)) return $"must be `{Heading} N behind POSITION`";
+        if (words is not [Heading, var n, "behind", var p]
+            || !uint.TryParse(n, NumberStyles.None, CultureInfo.InvariantCulture, out uint number)
+            || !long.TryParse(p, NumberStyles.None, CultureInfo.InvariantCulture, out long above))
+            return $"must be `{Heading} N behind POSITION`";
         var last = sections[^1];
-        if (sections.Count > 1 && (number != last.Number + 1 || above <= last.Above)) return "does not follow the configuration before it";
+        if (sections.Count > 1 && (number != last.Number + 1 || above <= last.Above))
+            return "this configuration must have the next number and a later position than the one before it";
         sections.Add((number, above, []));
         return "";
     }
@@ -116,7 +120,8 @@ public static class KeysFile
     {
         foreach (var other in members)
         {
-            string? shared = other.Id == member.Id ? "the id" : other.Key == member.Key ? "the key" : other.Directory == member.Directory ? "the directory" : other.Address == member.Address ? "the address" : null;
+            string? shared = other.Id == member.Id ? "the id" : other.Key == member.Key ? "the key"
+                : other.Directory == member.Directory ? "the directory" : other.Address == member.Address ? "the address" : null;
             if (shared is not null)
                 return string.Create(CultureInfo.InvariantCulture,
                     $"{shared} is already used by member {other.Id.Value}; it must be unique");

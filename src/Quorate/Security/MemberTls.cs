@@ -34,9 +34,7 @@ internal sealed class MemberTls
         }
     }
 
-    /// <summary>
-    /// Returns null if no certificate is configured. Throws <see cref="QuorateConfigurationException"/> if the files cannot be used.
-    /// </summary>
+    /// <summary>Returns null if no certificate is configured. Throws if the certificate files cannot be used.</summary>
     public static MemberTls? Open(QuorateOptions options, IEventLog eventLog)
     {
         foreach (string warning in SecuritySettings.TlsWarnings(options)) eventLog.Log(LogEvent.Setting, 2, warning);

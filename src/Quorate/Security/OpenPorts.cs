@@ -6,9 +6,7 @@ namespace Quorate.Hosting;
 internal static class OpenPorts
 {
     /// <summary>Returns one warning for all such ports, or null if there are none.</summary>
-    /// <param name="options">The member's options.</param>
     /// <param name="peer">The peer listen address, or null for none.</param>
-    /// <param name="hasClientPort">Whether the member has a client port.</param>
     public static string? Warning(QuorateOptions options, string? peer, bool hasClientPort = true)
     {
         var open = new List<string>();

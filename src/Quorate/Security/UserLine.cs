@@ -40,7 +40,7 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
         }
     }
 
-    /// <summary>pbkdf2-sha256:ROUNDS:SALT:HASH, with a salt of its own.</summary>
+    /// <summary>Hashes a password with a new salt, as pbkdf2-sha256:ROUNDS:SALT:HASH.</summary>
     public static string SecretOf(string password)
     {
         byte[] salt = RandomNumberGenerator.GetBytes(SaltBytes);

@@ -17,11 +17,9 @@ internal sealed class UsersFile : IUsers
     private readonly Lock _reloadLock = new();
     private Dictionary<string, User> _users;
 
-    /// <summary>The file's content at the previous look, and the content that was last applied or reported as unusable.</summary>
+    /// <summary>The file's content at the previous check, and the content that was last applied or reported as unusable.</summary>
     private Content _seen, _handled;
 
-    /// <param name="path">The file.</param>
-    /// <param name="eventLog">Receives warnings, and a line for each reload.</param>
     /// <param name="post">Runs an action on the member's event loop.</param>
     /// <exception cref="QuorateConfigurationException">The file cannot be read, or one of its lines is invalid.</exception>
     public UsersFile(string path, IEventLog eventLog, Action<Action> post)
@@ -50,7 +48,7 @@ internal sealed class UsersFile : IUsers
     public void Cancel(PasswordCheck check) => _verifier.Cancel(check);
 
     /// <summary>
-    /// Checks the file for a change; called once per second, off the event loop. A change counts when two looks in a row agree on it, so
+    /// Checks the file for a change; called once per second, off the event loop. A change counts when two checks in a row agree on it, so
     /// that a file which an editor has only half written does not disconnect the users that are missing from it.
     /// </summary>
     public void ReloadIfChanged()
@@ -111,7 +109,7 @@ internal sealed class UsersFile : IUsers
         _users = users;
         Changed?.Invoke();
         _eventLog.Log(LogEvent.Users, 1, string.Create(CultureInfo.InvariantCulture,
-            $"the users file was reloaded: {users.Count} in {_path}"));
+            $"the users file was reloaded from {_path}; number of users: {users.Count}"));
     });
 
     /// <summary>Reads the content itself, because times and sizes do not show a swapped symbolic link.</summary>

@@ -12,7 +12,7 @@ internal sealed class LinkedNetwork(TestTopology topology, int machine, INetwork
 
     public Connection Connect(string address, IConnectionOwner owner)
     {
-        _outgoing.RemoveAll(static dialled => dialled.Connection.Owner is null);
+        _outgoing.RemoveAll(static outgoing => outgoing.Connection.Owner is null);
         if (topology.Find(machine, address, out int to) is not { } bound)
         {
             var none = new NoConnection { RemoteAddress = address, Owner = owner };
@@ -45,7 +45,7 @@ internal sealed class LinkedNetwork(TestTopology topology, int machine, INetwork
             connection.Abort();
             owner?.OnClosed(connection, NoRoute);
         }
-        _outgoing.RemoveAll(dialled => !topology.AreLinked(machine, dialled.To));
+        _outgoing.RemoveAll(outgoing => !topology.AreLinked(machine, outgoing.To));
     });
 
     /// <summary>A connection attempt that fails.</summary>

@@ -3,9 +3,7 @@ using Quorate.Client;
 namespace Quorate;
 
 /// <summary>Starts a real member in this process for unit tests and experiments.</summary>
-/// <remarks>
-/// Each member stores its data in memory and listens on a free port. Members share nothing, so tests can run in parallel.
-/// </remarks>
+/// <remarks>Each member stores its data in memory and listens on a free port, so tests can run in parallel.</remarks>
 public static class QuorateInMemory
 {
     /// <summary>Starts a member and returns its client. Disposing the client stops the member and discards its data.</summary>

@@ -29,7 +29,7 @@ internal readonly record struct DataPath(string Name, string? Key)
     {
         string path = (context.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "").Split('?')[0];
         if (path.Split('/').Any(static segment => segment.Length <= 6 && Uri.UnescapeDataString(segment) is "." or ".."))
-            throw new FormatException("the path has a segment '.' or '..', which HTTP resolves: write the slashes of such a key as %2F");
+            throw new FormatException("the path must not have a segment '.' or '..'; in a key, encode the slashes as %2F");
     }
 
     /// <summary>

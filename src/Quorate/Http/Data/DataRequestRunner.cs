@@ -4,23 +4,20 @@ using Quorate.Client;
 namespace Quorate.Http.Data;
 
 /// <summary>Runs data request handlers with a concurrency limit, which bounds their memory, and maps exceptions to status codes.</summary>
-/// <param name="max">The maximum number of concurrent requests.</param>
 internal sealed class DataRequestRunner(int max)
 {
     private int _running;
 
     public RequestDelegate Wrap(RequestDelegate answer) => context => RunAsync(context, answer);
 
-    /// <param name="context">The request.</param>
-    /// <param name="answer">The handler.</param>
     /// <param name="unavailable">Sends a response with the reason instead of a 503; null to send the 503.</param>
     public async Task RunAsync(HttpContext context, RequestDelegate answer, Func<HttpContext, string, Task>? unavailable = null)
     {
         try
         {
             if (Interlocked.Increment(ref _running) <= max) await answer(context).ConfigureAwait(false);
-            else await RefuseAsync(context, 503, $"too many concurrent requests (limit {max}): nothing happened; try again", unavailable)
-                .ConfigureAwait(false);
+            else await RefuseAsync(context, 503, $"too many concurrent requests (limit {max}); nothing was changed, so try again",
+                unavailable).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {

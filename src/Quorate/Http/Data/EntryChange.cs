@@ -46,6 +46,6 @@ internal sealed class EntryChange(QuorateMap<string, byte[]> map, string key, En
             if (!condition.MatchHolds(version) || !condition.NoneMatchHolds(version)) return null;
             if (await tryChange(version).ConfigureAwait(false) is { } result) return result;
         }
-        throw new QuorateUnavailableException($"other writers changed the entry {MaxAttempts} times: nothing happened; try again");
+        throw new QuorateUnavailableException($"the entry was not changed after {MaxAttempts} conflicts with other writers; try again");
     }
 }

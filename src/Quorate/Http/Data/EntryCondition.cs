@@ -8,7 +8,7 @@ namespace Quorate.Http.Data;
 /// proxies that compress weaken the tag, but the version in it still identifies exactly one value.
 /// </summary>
 /// <param name="Match">The unquoted tags of If-Match; empty if the header is absent.</param>
-/// <param name="NoneMatch">The same of If-None-Match.</param>
+/// <param name="NoneMatch">The unquoted tags of If-None-Match.</param>
 internal readonly record struct EntryCondition(string[] Match, string[] NoneMatch)
 {
     private const string Any = "*";
@@ -37,7 +37,6 @@ internal readonly record struct EntryCondition(string[] Match, string[] NoneMatc
     /// <summary>Returns whether If-Match holds for an entry of this version; null stands for an entry that does not exist.</summary>
     public bool MatchHolds(long? version) => Match is [] || Lists(Match, version);
 
-    /// <summary>Returns the same for If-None-Match.</summary>
     public bool NoneMatchHolds(long? version) => !Lists(NoneMatch, version);
 
     public static string TagOf(long version) => $"\"{EntryJson.VersionOf(version)}\"";

@@ -46,7 +46,7 @@ internal sealed class LockApi(MemberClient member, DataRequestRunner answers, Da
         bool renews = HttpMethods.IsPut(method);
         var lease = renews ? LeaseOf(context) : default;
         bool done = await (renews ? held.RenewAsync(fence, lease) : held.ReleaseAsync(fence)).ConfigureAwait(false);
-        if (!done) await Reply.ErrorAsync(context, 404, "the lock is not held by this fence: its lease has ended").ConfigureAwait(false);
+        if (!done) await Reply.ErrorAsync(context, 404, "this fence no longer holds the lock: its lease has ended").ConfigureAwait(false);
         else if (renews) await SendLeaseAsync(context, fence, lease).ConfigureAwait(false);
         else context.Response.StatusCode = StatusCodes.Status204NoContent;
     }

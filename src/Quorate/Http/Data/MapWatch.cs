@@ -61,14 +61,14 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
 
     private static async Task StreamAsync(HttpContext context, TextMap map, FollowedRows rows, CancellationToken stop)
     {
-        var heard = rows.TakeAsync(stop).AsTask();
+        var next = rows.TakeAsync(stop).AsTask();
         while (true)
         {
             byte[] events = ":\n\n"u8.ToArray(); // a comment
             try
             {
-                events = EventsOf(map, await heard.WaitAsync(s_keepAliveInterval, stop).ConfigureAwait(false));
-                heard = rows.TakeAsync(stop).AsTask();
+                events = EventsOf(map, await next.WaitAsync(s_keepAliveInterval, stop).ConfigureAwait(false));
+                next = rows.TakeAsync(stop).AsTask();
             }
             catch (TimeoutException)
             {
@@ -79,10 +79,10 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
         }
     }
 
-    private static byte[] EventsOf(TextMap map, ByteWriter news)
+    private static byte[] EventsOf(TextMap map, ByteWriter changed)
     {
         using var events = new MemoryStream();
-        for (var r = new ByteReader(news.Written); !r.AtEnd;)
+        for (var r = new ByteReader(changed.Written); !r.AtEnd;)
         {
             var one = RowEvent.Read(ref r);
             string version = EntryJson.VersionOf(one.Version);
@@ -100,12 +100,12 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
         _ => "whole",
     };
 
-    private static byte[] DataOf(TextMap map, in RowEvent news, string version)
+    private static byte[] DataOf(TextMap map, in RowEvent changed, string version)
     {
         string? key = null, field = "key";
-        if (news.Kind is RowEventKind.Present or RowEventKind.Removed && !map.Rows.ReadKey(map.Keys, news.Key).TryGet(out key))
-            (field, key) = ("keyBytes", Convert.ToHexString(news.Key));
-        byte[]? value = news.Kind == RowEventKind.Present ? news.Value.ToArray() : null;
+        if (changed.Kind is RowEventKind.Present or RowEventKind.Removed && !map.Rows.ReadKey(map.Keys, changed.Key).TryGet(out key))
+            (field, key) = ("keyBytes", Convert.ToHexString(changed.Key));
+        byte[]? value = changed.Kind == RowEventKind.Present ? changed.Value.ToArray() : null;
         return EntryJson.Line(json =>
         {
             if (key is not null) json.WriteString(field, key);

@@ -5,12 +5,10 @@ using Quorate.Wire;
 
 namespace Quorate.Http.Data;
 
-/// <summary>
-/// Converts between the keys of a family and their text on the command line and in HTTP. A tuple is a JSON array of its elements.
-/// </summary>
+/// <summary>Converts keys to and from text, for the command line and HTTP. A tuple is written as a JSON array.</summary>
 internal sealed class TextKeys(KeyFamily family) : KeyFormat<string>(family)
 {
-    public const string Types = "string, integer, guid, date or time; several of them with commas for a tuple; or bytes, in hexadecimal";
+    public const string Types = "string, integer, guid, date, time, bytes (in hexadecimal), or a tuple such as string,integer";
 
     private readonly KeyPart[] _parts = [.. family.Parts];
     private readonly KeyFormat[] _formats = [.. family.Parts.Select(KeyFormats.Of)];
@@ -105,10 +103,10 @@ internal sealed class TextKeys(KeyFamily family) : KeyFormat<string>(family)
             _ => "\"2026-12-31T23:59:59Z\"",
         })];
         string example = examples is [var only] ? only.Trim('"') : $"[{string.Join(',', examples)}]";
-        return new($"'{text}' is not a key of this map, whose keys are of type {Family}, such as {example}");
+        return new($"'{text}' is not a valid key: the keys of this map are of type {Family}, such as {example}");
     }
 
-    /// <summary>Reaches any key, whatever wrote it. It reports no family, so its writes are never refused.</summary>
+    /// <summary>Represents any key in hexadecimal. It reports no key family, so its writes are never refused.</summary>
     private sealed class HexKeys() : KeyFormat<string>(default(KeyFamily))
     {
         public override void Write(string key, ByteWriter into) =>

@@ -9,12 +9,9 @@ internal sealed record TextMap(DataRows Rows, KeyFormat<string> Keys)
     public ConnectedMap<string, byte[]> All => new(Rows.Client, Rows, Keys, KeyRange.All);
 
     /// <summary>Opens a map with the key type that the caller has named, or else with the one that the map has recorded.</summary>
-    /// <param name="group">The group.</param>
-    /// <param name="name">The map.</param>
-    /// <param name="keyType">The caller's key type, or an empty string.</param>
-    /// <param name="option">How the caller names a key type, for messages.</param>
-    /// <param name="cancellationToken">The caller's token.</param>
     /// <exception cref="FormatException">The key type is not known, or differs from the recorded one.</exception>
+    /// <param name="keyType">The caller's key type, or an empty string.</param>
+    /// <param name="option">The name of the option that sets the key type, for messages.</param>
     public static async Task<TextMap> OpenAsync(
         QuorateGroup group, string name, string keyType, string option, CancellationToken cancellationToken)
     {
@@ -25,14 +22,14 @@ internal sealed record TextMap(DataRows Rows, KeyFormat<string> Keys)
             throw new FormatException($"the keys of {rows} are of type {recorded}, not {named.Family}: omit {option}");
         if (named is null && !recorded.IsKnown && !isText)
             throw new FormatException(
-                $"the keys of {rows} are not strings, and it has no record of their type: set {option} to {TextKeys.Types}");
+                $"the keys of {rows} are not strings, and their type is not recorded: set {option} to {TextKeys.Types}");
         return new(rows, named ?? TextKeys.Of(recorded.IsKnown ? recorded : KeyFamily.String));
     }
 
     /// <summary>Gets the keys that begin with a prefix, which only strings and bytes have.</summary>
     public KeyRange RangeOf(string prefix) => prefix.Length == 0 ? KeyRange.All
         : Keys is not TextKeys ? KeyRange.WithPrefix(Keys.BytesOf(prefix))
-        : throw new FormatException($"a prefix needs keys that are strings, and those of {Rows} are of type {Keys.Family}");
+        : throw new FormatException($"cannot filter by prefix: the keys of {Rows} are of type {Keys.Family}, not string");
 
     /// <summary>Gets the view of the keys that begin with a prefix, from a first key on. Either may be empty.</summary>
     public ConnectedMap<string, byte[]> Part(string prefix, string first = "") =>

@@ -4,10 +4,9 @@ using Microsoft.AspNetCore.Http;
 namespace Quorate.Http.Data;
 
 /// <summary>
-/// Receives the body of a PUT before the request takes its place among those that are answered. A slow upload therefore delays no other
-/// request, and all bodies together stay within a budget.
+/// Receives the body of a PUT before the request counts against the limit on concurrent requests. A slow upload therefore delays no other
+/// request. All bodies together stay within a budget until their requests complete.
 /// </summary>
-/// <param name="budgetBytes">Bytes of all bodies that are being received or answered.</param>
 internal sealed class Uploads(long budgetBytes)
 {
     public const int MaxConcurrentUploads = 128;
@@ -53,12 +52,12 @@ internal sealed class Uploads(long budgetBytes)
                 body.Write(piece, 0, taken);
                 if (Interlocked.Add(ref _bytes, taken) > budgetBytes && body.Length > piece.Length)
                     throw new BadHttpRequestException(
-                        "the memory for uploads is used up: nothing happened; try again, or raise clientMemoryBudget", 503);
+                        "the member has no memory left for this upload, so nothing was stored; retry, or raise clientMemoryBudget", 503);
             }
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
-            throw new BadHttpRequestException($"no part of the body arrived for {s_idleTimeout.TotalSeconds} s: nothing happened", 408);
+            throw new BadHttpRequestException($"the upload stalled for {s_idleTimeout.TotalSeconds} s, so nothing was stored", 408);
         }
         finally
         {
