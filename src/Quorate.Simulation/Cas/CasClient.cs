@@ -11,12 +11,12 @@ internal sealed class CasClient(CasWorld world, int number, ulong seed)
     private const long TimeoutMicros = 400_000;
     private const int MaxTries = 8;
     private readonly long[] _versions = new long[world.Plan.Keys];
-    private Prng _turns = new(seed), _prng; // of each turn its own, so that a turn that is let pass moves no other
+    private Prng _turns = new(seed), _prng; // each turn has its own generator, so that skipping a turn does not affect the others
     private int _incarnations, _target, _turn, _finalKey = -1, _tries;
     private long _asking, _sequence;
     private bool _finalRead;
 
-    /// <summary>Its last words (a write and a read of each key) were answered.</summary>
+    /// <summary>Whether the final writes and reads have completed.</summary>
     public bool Done { get; private set; }
 
     private int Identity => number + _incarnations * 1000;
@@ -27,7 +27,7 @@ internal sealed class CasClient(CasWorld world, int number, ulong seed)
         world.Schedule.After(_prng.Below(world.Plan.ThinkMicros) + 1, Next);
     }
 
-    /// <summary>From now on: one write and one read of each key, until they succeed, and then silence.</summary>
+    /// <summary>Writes and reads each key, retrying until that succeeds, and then stops.</summary>
     public void Finish() => _finalKey = 0;
 
     private void Next()
@@ -43,7 +43,7 @@ internal sealed class CasClient(CasWorld world, int number, ulong seed)
         bool final = _finalKey >= 0;
         if (!final && !world.Asks(number, ++_turn))
         {
-            Again();
+            ScheduleNext();
             return;
         }
         int key = final ? _finalKey : (int)_prng.Below(world.Plan.Keys);
@@ -94,25 +94,19 @@ internal sealed class CasClient(CasWorld world, int number, ulong seed)
     {
         if (asking != _asking) return;
         world.Trace.Timeline?.Ends("c" + number, Picture.TimelineSpanKind.Operation, world.Schedule.NowMicros, answer == AnswerKind.Value ? $"{result!.Outcome}, version {result.Version}" : answer == AnswerKind.Unknown ? "unknown" : "refused");
-        if (answer == AnswerKind.Unknown)
+        // A refusal had no effect, but the outcome of an earlier attempt remains unknown.
+        if (answer == AnswerKind.Unknown || (answer != AnswerKind.Value && _tries > 1))
         {
             Unanswered(operation, change);
             return;
         }
+        _asking++;
         if (answer != AnswerKind.Value)
         {
-            // Nothing happened; of an earlier try of the same nobody knows.
-            if (_tries > 1)
-            {
-                Unanswered(operation, change);
-                return;
-            }
-            _asking++;
             _target = AnyNode();
-            Again();
+            ScheduleNext();
             return;
         }
-        _asking++;
         bool writes = result!.Outcome == RegisterOutcome.Done && operation.Kind != RegisterVersionModel.Read;
         long value = result.Value.Length >= 8 ? System.Buffers.Binary.BinaryPrimitives.ReadInt64LittleEndian(result.Value.Span) : 0;
         operation.Output = writes ? 1 : RegisterVersionModel.Saw(value);
@@ -125,7 +119,7 @@ internal sealed class CasClient(CasWorld world, int number, ulong seed)
             if (_finalRead) _finalKey++;
             _finalRead = !_finalRead;
         }
-        Again();
+        ScheduleNext();
     }
 
     private void Unanswered(Operation operation, RegisterChange change)
@@ -140,10 +134,10 @@ internal sealed class CasClient(CasWorld world, int number, ulong seed)
         _asking++;
         world.Record(operation);
         _incarnations++;
-        Again();
+        ScheduleNext();
     }
 
     private int AnyNode() => 1 + (int)_prng.Below(world.Plan.Members + world.Plan.Spares);
 
-    private void Again() => world.Schedule.After(1 + _prng.Below(world.Plan.ThinkMicros), Next);
+    private void ScheduleNext() => world.Schedule.After(1 + _prng.Below(world.Plan.ThinkMicros), Next);
 }

@@ -3,9 +3,7 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Cas;
 
-/// <summary>
-/// Adds two faults to the common ones for CASPaxos: membership changes, and disks that return after their member ran without them.
-/// </summary>
+/// <summary>Adds two faults for CASPaxos: membership changes, and disks that return after their member ran without them.</summary>
 internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNode> nodes, ulong seed)
     : LossyFaults<CasNode>(world.Plan, world.Schedule, world.Trace, network, nodes, seed)
 {
@@ -18,7 +16,7 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
         Every(world.Plan.Unmounted, FaultKind.DiskLost, () => WhenOthersAreHealthy(AnyMachine(), Unmount), "disk not mounted");
     }
 
-    // A vote is taken only from the well among the well; who has none may get one at any time.
+    // A member can be added at any time, but is removed only while all members are healthy.
     private bool ChangeGroup()
     {
         var (asked, member) = (AnyMachine(), AnyMachine());
@@ -27,7 +25,7 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
         return world.ChangeGroup(asked, member);
     }
 
-    // Its disk is whole and comes back, at whatever point the others are in taking the new one in.
+    // The intact disk comes back at a random point while the group is admitting its empty replacement.
     private void Unmount(CasNode node)
     {
         EndFor(node, power: Random.Chance(0.5), 10_000 + Random.Below(100_000));
@@ -50,20 +48,14 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
 
     protected override void Unblock(int from, int to) => Network.Block(from, to, false);
 
-    protected override bool Transfer() => false; // nobody leads
+    protected override bool Transfer() => false; // CASPaxos has no leader
 
     protected override bool ChangesMembership => !world.Global.Newest.Configuration.Members.All(m => m.Voter) || Machines.Exists(m => m.TakesPart && m.Cas.State.Change is not null);
 
-    // One more of them may be lost only when three are left.
+    // Another disk may be lost only while at least three voters remain.
     protected override bool Settled => world.Plan.Membership == 0 || (world.Settled && world.Global.Newest.Configuration.VoterCount >= 3);
 
     protected override bool TakesPart(CasNode node) => node.Alive && node.Knows(world.Global.Newest);
 
     protected override SimDisk NewDisk() => world.Plan.NewDisk(world.NextSeed());
-
-    protected override void Started(CasNode node)
-    {
-        node.Note(1, $"starts: run {node.Run}, log {node.Log.Map.BeginIndex}..{node.Log.Map.Last}");
-        world.NotifyLinks(node);
-    }
 }

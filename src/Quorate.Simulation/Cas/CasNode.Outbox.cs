@@ -7,7 +7,7 @@ namespace Quorate.Simulation.Cas;
 /// <summary>Processes the core's outbox in order, and writes and restores snapshots of its rows.</summary>
 internal sealed partial class CasNode
 {
-    private void Process()
+    protected override void Process()
     {
         foreach (ref readonly var action in _outbox.Actions)
         {
@@ -19,16 +19,13 @@ internal sealed partial class CasNode
                     _log!.Gather(action, _outbox.EntriesOf(action));
                     Shadow.OnPersist(action.Ticket, _outbox.EntriesOf(action));
                     break;
-                case OutboxActionKind.Send when action.Ticket > _reported:
-                    _held.Add((action.To, action.Message!, action.Ticket, _heldOrder++));
-                    break;
                 case OutboxActionKind.Send:
-                    _world.Global.OnSend(Self, Directory, action.Message!);
-                    Send(action.To, action.Message!);
+                    SendWhenDurable(action);
                     break;
                 case OutboxActionKind.Deliver:
                     Busy++;
-                    if (action.First != _deliverTo + 1) throw new BreachException("DeliverInOrder", $"n{Number} delivers {action.First} behind {_deliverTo}");
+                    if (action.First != _deliverTo + 1)
+                        throw new BreachException("DeliverInOrder", $"n{Number} delivered {action.First} after {_deliverTo}");
                     _deliverTo = action.Last;
                     break;
                 case OutboxActionKind.Answer:
@@ -49,8 +46,10 @@ internal sealed partial class CasNode
             if (_world.Trace.Verbose) _world.Log(this, $"answers the operator: {action.Answer} {action.Text}");
             return;
         }
-        if (!_proposals.Remove(action.Proposal, out var asked)) throw new BreachException("AnsweredOnce", $"n{Number} answers {action.Proposal}, which nobody asks any more");
-        var result = action.Answer == AnswerKind.Value ? RegisterResult.Decode(action.Result.Span) ?? throw new BreachException("AnsweredOnce", "an answer is none") : null;
+        if (!_proposals.Remove(action.Proposal, out var asked))
+            throw new BreachException("AnsweredOnce", $"n{Number} answered proposal {action.Proposal}, which is not pending");
+        var result = action.Answer != AnswerKind.Value ? null
+            : RegisterResult.Decode(action.Result.Span) ?? throw new BreachException("AnsweredOnce", "a result cannot be decoded");
         if (_world.Trace.Verbose) _world.Log(this, $"answers {asked.Request.Change.Kind} {asked.Request.Change.Key}: {action.Answer} {result?.Outcome} {result?.Version} {action.Text}");
         if (result is not null) _world.Global.Answered(asked.Request.Change, result, asked.Before);
         asked.Request.Answered(action.Answer, result);
@@ -67,7 +66,7 @@ internal sealed partial class CasNode
         }
     }
 
-    private void Send(ReplicaId to, ProtocolMessage message)
+    protected override void Send(ReplicaId to, ProtocolMessage message)
     {
         var corePacket = new CorePacket { From = Number, Directory = Directory, Link = _link, SentMicros = _world.Schedule.NowMicros };
         _world.Codec.Encode(message, _log!, corePacket.Bytes);

@@ -11,56 +11,51 @@ namespace Quorate.Simulation.Cas;
 /// A CASPaxos member: the real core and storage on a minimal host (DESIGN §3). Each turn reads the inbox, steps the core and polls the
 /// storage; completed writes are always reported as a later input. On startup, the node loads the snapshot's rows and then the log entries.
 /// </summary>
-internal sealed partial class CasNode : PacketNode
+internal sealed partial class CasNode(CasWorld world, int number, SimClock clock, SimDisk disk, ulong seed)
+    : PacketNode(world.Schedule, world.Trace, number, clock, disk, seed)
 {
-    private readonly CasWorld _world;
+    private readonly CasWorld _world = world;
     private readonly Queue<CasRequest> _asked = new();
     private readonly Queue<ClusterConfiguration> _groups = new();
     private readonly SortedDictionary<ulong, CasShadow> _shadows = []; // by directory
     private Dictionary<long, (CasRequest Request, (long Version, bool Live) Before)> _proposals = [];
     private CasPaxosCore? _core;
-    private Recovered? _recovered; // while its records are read back
+    private Recovered? _recovered; // set while the records are being read back
     private List<Payload> _records = [];
     private RegisterRows _rows = new();
     private long _nextProposal, _entered;
-    private SimDisk? _seenOn;        // where its directory was found
+    private SimDisk? _seenOn;        // the disk on which the directory was found
     private (SimDisk? Disk, ulong Directory) _aside;
     private bool _low;
 
-    public CasNode(CasWorld world, int number, SimClock clock, SimDisk disk, ulong seed)
-        : base(world.Schedule, world.Trace, number, clock, disk, seed)
-    {
-        _world = world;
-    }
-
-    /// <summary>Of the directory that it has.</summary>
     public CasShadow Shadow => ShadowOf(Directory);
 
-    /// <summary>Positions are each node's own and are not compared; below everybody's while it reads its records back.</summary>
+    /// <summary>Log positions are local and not comparable, so this is 0, or -1 while the records are being read back.</summary>
     public override long AppliedIndex => Alive && _core is null ? -1 : 0;
     public override bool SnapshotUnderWay => _snapshotPending;
 
     public override IProtocolCore? Core => null;
+    protected override IProtocolCore? RunningCore => _core;
     public CasPaxosCore Cas => _core!;
 
-    /// <summary>Its records are read back, and nothing keeps it aside.</summary>
+    /// <summary>Whether the core has started and is active.</summary>
     public bool TakesPart => _alive && _core is { State.InactiveReason: null };
 
-    /// <summary>It knows this epoch, and has its vote in it when it is in it at all.</summary>
+    /// <summary>Returns whether the node is in this epoch and, if it is a member of the epoch, votes in it.</summary>
     public bool Knows(Epoch epoch) => _core is { State: { } s } && s.Epoch.Number == epoch.Number && (s.Votes || epoch.Configuration.Find(Self) is null);
 
-    /// <summary>A change of the group may come about that nobody has entered yet.</summary>
+    /// <summary>Whether this node holds a membership change that may still take effect.</summary>
     public bool Changes => _groups.Count > 0 || (_core is { State: { } s } && (s.Change is not null || (s.Registers.TryGetValue(Epoch.Key, out var register) && Epoch.Of(RegisterState.Decode(register.Acceptor.Value))?.Number > s.Epoch.Number)));
 
     public override bool IsUnmarked => _core is not null;
 
-    /// <summary>Nobody else has its records: damage in any of them is as if their content were not known (storage.md §2.1).</summary>
+    /// <summary>Records are not replicated, so a damaged entry counts as damage of unknown content (storage.md §2.1).</summary>
     public override Harm DamageLevel { get => base.DamageLevel; set => base.DamageLevel = value == Harm.Entries ? Harm.Headers : value; }
 
-    /// <summary>The disk that it has to do without for now.</summary>
+    /// <summary>Remembers the disk that is temporarily unmounted.</summary>
     public void SetAside(SimDisk? disk) => _aside = (disk, disk is null ? 0 : Directory);
 
-    /// <summary>Its last vote under a directory; null when that directory is gone for good.</summary>
+    /// <summary>Returns the last accepted ballot in a directory, or null if the directory is permanently lost.</summary>
     public Ballot? HeldUnder(ulong directory, string key)
     {
         bool there = directory == Directory ? ReferenceEquals(Disk, _seenOn) || ReferenceEquals(_aside.Disk, _seenOn) : directory == _aside.Directory;
@@ -73,8 +68,7 @@ internal sealed partial class CasNode : PacketNode
         return shadow;
     }
 
-    /// <summary>Opens the storage; <see cref="Begin"/> follows. Between the two a world is formed.</summary>
-    public void Open()
+    public override void Open()
     {
         BeginIncarnation();
         _store = MemberStore.Open(Disk, new StorageOptions
@@ -93,8 +87,7 @@ internal sealed partial class CasNode : PacketNode
         _seenOn = Disk;
     }
 
-    /// <summary>Recovers, and begins to read its records back.</summary>
-    public void Begin()
+    public override void Begin()
     {
         _log = _store!.Journal.Partition(0);
         _applying = new EntryFetch(_log);
@@ -114,12 +107,6 @@ internal sealed partial class CasNode : PacketNode
         _alive = true;
         WakeAfter(0);
         WatchDisk();
-    }
-
-    protected override void Boot()
-    {
-        Open();
-        Begin();
     }
 
     protected override void Forget(bool silent)
@@ -146,7 +133,6 @@ internal sealed partial class CasNode : PacketNode
         WakeAfter(1);
     }
 
-    /// <summary>An operator's word.</summary>
     public void Ask(ClusterConfiguration next)
     {
         if (!Alive) return;
@@ -184,7 +170,7 @@ internal sealed partial class CasNode : PacketNode
         }
         while (ProcessDurable());
         WriteSnapshot();
-        // A turn takes its time, also when there is more to do at once.
+        // A turn takes time even if more work is ready.
         long next = _core is null ? (_applying!.IsReading ? Instant.Never : Now.Micros) : _core.NextWake;
         WakeAt(Math.Max(_world.Schedule.NowMicros + 5, Clock.WorldOf(Math.Min(next, _store.NextWake))));
         WatchDisk();
@@ -207,7 +193,8 @@ internal sealed partial class CasNode : PacketNode
                     _records.Add(record);
                     _rows.Apply(record.Span);
                     break;
-                default: throw new BreachException("DamageIsNamed", $"n{Number} cannot read its own record {Applied + 1} back, and nothing is marked");
+                default:
+                    throw new BreachException("DamageIsNamed", $"n{Number} cannot read record {Applied + 1}, but reported no damage");
             }
             Applied++;
         }
@@ -226,27 +213,9 @@ internal sealed partial class CasNode : PacketNode
         Stepped();
     }
 
-    private bool ProcessDurable()
-    {
-        if (_core is null) return false;
-        var durable = _log!.Durable;
-        if (durable <= _reported) return false;
-        _reported = durable;
-        // Each held message is judged by what was durable when its own ticket became so: later writes of the same batch may have overwritten what it claims.
-        var released = _held.FindAll(h => h.After <= durable);
-        _held.RemoveAll(h => h.After <= durable);
-        released.Sort((a, b) => a.After != b.After ? a.After.CompareTo(b.After) : a.Order.CompareTo(b.Order));
-        foreach (var held in released)
-        {
-            Shadow.OnDurable(held.After);
-            _world.Global.OnSend(Self, Directory, held.Message);
-        }
-        Shadow.OnDurable(durable);
-        foreach (var held in released) Send(held.To, held.Message);
-        _core.Durable(Now, durable, _outbox);
-        Stepped();
-        return true;
-    }
+    protected override void OnDurable(Ticket upTo) => Shadow.OnDurable(upTo);
+
+    protected override void CheckSend(ReplicaId to, ProtocolMessage message) => _world.Global.OnSend(Self, Directory, message);
 
     private void ProcessDiskSpace()
     {
@@ -281,28 +250,11 @@ internal sealed partial class CasNode : PacketNode
         }
     }
 
-    private void Feed()
-    {
-        while (_hostInputs.TryDequeue(out var message))
-        {
-            _core!.Receive(Now, Sender.Host, message, _outbox);
-            Check();
-            Process();
-        }
-    }
-
-    private void Check()
+    protected override void Check()
     {
         _core!.CheckInvariants();
         if (_core.State.Epoch.Number == _entered) return;
         _entered = _core.State.Epoch.Number;
         _world.Global.Entered(_core.State.Epoch);
-    }
-
-    private void Stepped()
-    {
-        Check();
-        Process();
-        Feed();
     }
 }

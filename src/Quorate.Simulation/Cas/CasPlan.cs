@@ -1,13 +1,13 @@
-using Quorate.Simulation.Faults;
+using Quorate.Simulation.Core;
 
 namespace Quorate.Simulation.Cas;
 
 /// <summary>The parameters that a seed selects for a CASPaxos simulation.</summary>
-internal sealed class CasPlan : FaultPlan
+internal sealed class CasPlan : PacketPlan
 {
-    public CasPlan(ref Prng prng) : base(ref prng, pace: 1)
+    public CasPlan(ref Prng prng) : base(ref prng)
     {
-        Transfer = 0; // nobody leads
+        Transfer = 0; // CASPaxos has no leader
         Members = prng.Chance(0.75) ? 3 : prng.Chance(0.7) ? 5 : prng.Chance(0.5) ? 1 : 4;
         Clients = 2 + (int)prng.Below(5);
         Keys = 1 + (int)prng.Below(3);
@@ -20,7 +20,7 @@ internal sealed class CasPlan : FaultPlan
         OneRoundTrip = prng.Chance(0.75);
         Deletes = prng.Chance(0.6) ? Pick(ref prng, 0.05, 0.3) : 0;
         Retries = prng.Chance(0.5);
-        // What a retry needs is forgotten with the deletion (README rule 10), so a client that asks again and a register that is collected at once do not stand in one world.
+        // Collecting a register discards what a retry needs (README rule 10), so retries are never combined with fast collection.
         CollectMicros = Retries ? 120_000_000 : Pick(ref prng, 1_000, 20_000, 150_000);
         MaxClients = Retries ? 64 : Pick(ref prng, 2, 6, 64);
         SnapshotBytes = Pick(ref prng, 2_000, 20_000, 1_000_000);
@@ -34,46 +34,24 @@ internal sealed class CasPlan : FaultPlan
         EpochRounds = prng.Chance(0.15) ? Pick(ref prng, 300, 2_000) : Limits.RegisterEpochRounds;
     }
 
-    /// <summary>That the group is formed with.</summary>
-    public int Members { get; }
-
-    /// <summary>That stand by until somebody adds them.</summary>
-    public int Spares { get; }
-
-    /// <summary>An operator adds or removes a member.</summary>
-    public long Membership { get; }
-
-    /// <summary>A member starts without its disk, which is put back later.</summary>
+    /// <summary>The mean interval at which a member starts without its disk, which is put back later.</summary>
     public long Unmounted { get; }
 
-    /// <summary>A page of a rescan.</summary>
+    /// <summary>The page size of a rescan.</summary>
     public int RescanKeys { get; }
 
-    /// <summary>So few in some worlds that the group comes to their end again and again.</summary>
+    /// <summary>The number of rounds per epoch. Some seeds make it small, so that epochs run out repeatedly.</summary>
     public long EpochRounds { get; }
-    public int Clients { get; }
-    public int Keys { get; }
-    public long ThinkMicros { get; }
-    public double Loss { get; }
-    public double Double { get; }
-    public double Late { get; }
-    public long LateMicros { get; }
 
-    /// <summary>Clients stay with a member, so that its next ballots are used.</summary>
+    /// <summary>Whether clients stay with one member, so that its prepared ballots are used.</summary>
     public bool Steady { get; }
     public bool OneRoundTrip { get; }
 
-    /// <summary>Of all changes.</summary>
+    /// <summary>The fraction of changes that are deletions.</summary>
     public double Deletes { get; }
 
-    /// <summary>Clients have numbers and ask again, at another member, for what they have no answer to.</summary>
+    /// <summary>Whether clients number their requests and retry unanswered ones at another member.</summary>
     public bool Retries { get; }
     public long CollectMicros { get; }
     public int MaxClients { get; }
-    public long SnapshotBytes { get; }
-
-    /// <summary>Bytes that pad a value.</summary>
-    public int ValueBytes { get; }
-    public int SegmentBytes { get; }
-    public long RecentBytes { get; }
 }

@@ -7,7 +7,7 @@ namespace Quorate.Simulation.Cas;
 /// Models the registers that would survive a crash in one node's directory. It follows writes and tickets independently of the storage, and
 /// reports each durable record to the global invariant checker.
 /// </summary>
-internal sealed class CasShadow(CasPaxosGlobalInvariants ghost, ReplicaId id, ulong directory)
+internal sealed class CasShadow(CasPaxosGlobalInvariants invariants, ReplicaId id, ulong directory)
 {
     private readonly SortedDictionary<string, Acceptor> _durable = new(StringComparer.Ordinal);
     private readonly Queue<(Ticket Ticket, Payload Record)> _pending = new();
@@ -26,11 +26,13 @@ internal sealed class CasShadow(CasPaxosGlobalInvariants ghost, ReplicaId id, ul
         {
             _pending.Dequeue();
             string key = RegisterRecord.Read(next.Record, out var acceptor, out var ages);
-            if (ages is null) Is(key, acceptor);
+            if (ages is null) Record(key, acceptor);
         }
     }
 
-    /// <summary>After a start that lost nothing durable: what was durable is there, and of what was not, some first part (storage.md §2). A promise never falls, over a restart neither (P1a).</summary>
+    /// <summary>
+    /// Checks that recovery did not lower a promise or a vote (storage.md §2, P1a), and adopts the pending writes that survived.
+    /// </summary>
     public void OnRecovered(IReadOnlyList<Payload> records)
     {
         _pending.Clear();
@@ -43,21 +45,22 @@ internal sealed class CasShadow(CasPaxosGlobalInvariants ghost, ReplicaId id, ul
             else recovered.Remove(key);
         }
         foreach (string key in _durable.Keys.ToList())
-            if (!recovered.ContainsKey(key)) Is(key, null, seen: false);
+            if (!recovered.ContainsKey(key)) Record(key, null, seen: false);
         foreach (var (key, acceptor) in recovered)
         {
             var before = _durable.GetValueOrDefault(key);
-            Invariant.That(acceptor.Promised >= before.Promised && acceptor.Accepted >= before.Accepted, "PromisedMonotone", $"{id} {key}: durable was {before.Promised}/{before.Accepted}, recovered is {acceptor.Promised}/{acceptor.Accepted}");
-            if (acceptor.Promised != before.Promised || acceptor.Accepted != before.Accepted) Is(key, acceptor);
+            Invariant.That(acceptor.Promised >= before.Promised && acceptor.Accepted >= before.Accepted, "PromisedMonotone",
+                $"{id} stored {before.Promised}/{before.Accepted} for {key}, but recovered {acceptor.Promised}/{acceptor.Accepted}");
+            if (acceptor.Promised != before.Promised || acceptor.Accepted != before.Accepted) Record(key, acceptor);
         }
     }
 
-    // Not seen: what was written and lost to sight with the crash stands between the two.
-    private void Is(string key, Acceptor? acceptor, bool seen = true)
+    // If seen is false, the crash hid the writes between the previous state and this one.
+    private void Record(string key, Acceptor? acceptor, bool seen = true)
     {
         var before = _durable.GetValueOrDefault(key);
         if (!seen) before.Promised = before.Accepted;
-        ghost.Recorded(id, directory, key, acceptor, before);
+        invariants.Recorded(id, directory, key, acceptor, before);
         if (acceptor is { } a) _durable[key] = a;
         else _durable.Remove(key);
     }

@@ -12,7 +12,7 @@ namespace Quorate.Simulation.Cas;
 internal sealed class RegisterVersionModel : ISequentialModel
 {
     public const int Read = 0, Write = 1, Delete = 2;
-    private const long NobodySaw = -1;
+    private const long NeverObserved = -1;
 
     public (long A, long B) Initial => default;
 
@@ -38,13 +38,13 @@ internal sealed class RegisterVersionModel : ISequentialModel
         return true;
     }
 
-    /// <summary>Gives unknown writes the versions with which others saw their values.</summary>
+    /// <summary>Gives each unanswered write the version with which its value was observed.</summary>
     public static void LearnVersions(List<Operation> history)
     {
         var seen = new Dictionary<(long Key, long Value), long>();
         foreach (var o in history)
             if (!o.Unknown && o.Output < 0 && o.Output2 != 0) seen[(o.Key, -o.Output - 1)] = o.Output2;
         foreach (var o in history)
-            if (o is { Unknown: true, Kind: Write }) o.Output2 = seen.GetValueOrDefault((o.Key, o.Input), NobodySaw);
+            if (o is { Unknown: true, Kind: Write }) o.Output2 = seen.GetValueOrDefault((o.Key, o.Input), NeverObserved);
     }
 }

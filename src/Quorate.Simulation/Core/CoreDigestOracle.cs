@@ -8,17 +8,17 @@ namespace Quorate.Simulation.Core;
 /// </summary>
 internal sealed class CoreDigestOracle
 {
-    private readonly List<(ulong Digest, int Node)> _digests = []; // by index; node 0: nobody's yet
+    private readonly List<(ulong Digest, int Node)> _digests = []; // by log index; node 0 means not yet recorded
 
-    /// <summary>The newest position that anybody has reached.</summary>
+    /// <summary>The highest index that any node has applied.</summary>
     public long Last => Math.Max(0, _digests.Count - 1);
 
-    /// <summary>ReplicasEqual: equal positions, equal states.</summary>
     public void OnDigest(int node, long index, ulong digest)
     {
         if (index >= _digests.Count) CollectionsMarshal.SetCount(_digests, (int)index + 1);
         ref var seen = ref CollectionsMarshal.AsSpan(_digests)[(int)index];
         if (seen.Node == 0) seen = (digest, node);
-        else if (seen.Digest != digest) throw new BreachException("ReplicasEqual", $"n{node} and n{seen.Node} differ at {index}");
+        else if (seen.Digest != digest)
+            throw new BreachException("ReplicasEqual", $"the states of n{node} and n{seen.Node} differ at index {index}");
     }
 }

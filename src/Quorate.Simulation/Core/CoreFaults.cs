@@ -2,9 +2,7 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Core;
 
-/// <summary>
-/// Adds faults to the common ones for a core simulation, such as false or late link hints and members that leave and rejoin.
-/// </summary>
+/// <summary>Adds the faults specific to a core simulation, such as false link hints, upgrades and membership changes.</summary>
 internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<CoreNode> nodes, ulong seed)
     : LossyFaults<CoreNode>(world.Plan, world.Schedule, world.Trace, network, nodes, seed)
 {
@@ -18,7 +16,7 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
         Every(world.Plan.Upgrade, FaultKind.Upgrade, Upgrade);
         if (world.Plan.Dwindle > 0) Every(world.Plan.Dwindle, FaultKind.Kill, Dwindle, "one by one");
         Every(world.Plan.Membership, FaultKind.MembershipChange, world.ChangeMembership);
-        // An operator who mends: a wiped member comes back through two changes (storage.md §6.3), a demoted one gets its vote again.
+        // A wiped member rejoins through two changes (storage.md §6.3), and a demoted member is promoted again.
         if (world.Plan.Wipe + world.Plan.Damage + world.Plan.Membership > 0) world.Operate();
     }
 
@@ -49,13 +47,7 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
 
     protected override SimDisk NewDisk() => world.Plan.NewDisk(world.NextSeed());
 
-    protected override void Started(CoreNode node)
-    {
-        node.Note(1, $"starts: run {node.Run}, log {node.Log.Map.BeginIndex}..{node.Log.Map.Last}");
-        world.NotifyLinks(node);
-    }
-
-    // With time between them, so that whoever is left can find out.
+    // Kills all nodes but one, slowly enough for the remaining nodes to notice each failure.
     private bool Dwindle()
     {
         var last = AnyMachine();
@@ -88,8 +80,8 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
         return true;
     }
 
-    // A leader that is cut off gathers a tail of its own first, and so may the next one: what nobody else ever had is what the dialogue ends.
-    // The disks count what struck them.
+    // An isolated leader first appends entries that no other node has, which only the loss dialogue can resolve. Always returns false,
+    // because the disks count the damage themselves.
     private bool Rot()
     {
         if (world.Leader() is { } leader && Random.Chance(0.5))

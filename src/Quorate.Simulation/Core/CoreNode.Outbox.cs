@@ -3,7 +3,7 @@ namespace Quorate.Simulation.Core;
 /// <summary>Processes the core's outbox in order.</summary>
 internal sealed partial class CoreNode
 {
-    private void Process()
+    protected override void Process()
     {
         foreach (ref readonly var action in _outbox.Actions)
         {
@@ -15,15 +15,11 @@ internal sealed partial class CoreNode
                     if (_world.Trace.Verbose) _world.Log(this, $"persists {action.Persist} ticket {action.Ticket.Value} from {action.First} x{action.EntryCount} t{(action.Persist == PersistKind.Promise ? action.Promise.Term : action.Term)}");
                     _log!.Gather(action, _outbox.EntriesOf(action));
                     Shadow.OnPersist(action, _outbox.EntriesOf(action));
-                    _log!.Map.TryTermOf(action.First - 1, out ulong before);
+                    _log.Map.TryTermOf(action.First - 1, out ulong before);
                     _world.Protocol.Persisted(this, action, _outbox.EntriesOf(action), before);
                     break;
-                case OutboxActionKind.Send when action.Ticket > _reported:
-                    _held.Add((action.To, action.Message!, action.Ticket, _heldOrder++));
-                    break;
                 case OutboxActionKind.Send:
-                    _world.Protocol.Leaves(this, action.To, action.Message!);
-                    Send(action.To, action.Message!);
+                    SendWhenDurable(action);
                     break;
                 case OutboxActionKind.Deliver:
                     Busy++;
@@ -49,7 +45,7 @@ internal sealed partial class CoreNode
         _outbox.Clear();
     }
 
-    /// <summary>What was delivered and is here; the rest when its read is done.</summary>
+    /// <summary>Applies the delivered entries that are in memory. The others follow when their disk read completes.</summary>
     private void ApplyDelivered()
     {
         while (TryReadDelivered(out var entry)) Apply(Applied + 1, entry);
@@ -105,7 +101,7 @@ internal sealed partial class CoreNode
         client.Receive(Reply.Done, value, version);
     }
 
-    private void Send(ReplicaId to, ProtocolMessage message)
+    protected override void Send(ReplicaId to, ProtocolMessage message)
     {
         if (_delayed!.HoldsUp(to, message)) _delayed.Add(to, message);
         else Transmit(to, message, _log!);
@@ -114,10 +110,7 @@ internal sealed partial class CoreNode
     private void SendDelayed()
     {
         if (_delayed!.IsIdle) return;
-        while (_delayed!.TryTake(out var to, out var message, out var entries))
-        {
-            Transmit(to, message, entries);
-        }
+        while (_delayed.TryTake(out var to, out var message, out var entries)) Transmit(to, message, entries);
         while (_delayed.NextNotification() is { } news) _hostInputs.Enqueue(news);
     }
 

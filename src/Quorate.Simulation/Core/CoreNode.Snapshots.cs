@@ -8,7 +8,7 @@ internal sealed partial class CoreNode
     private readonly Queue<CorePacket> _bodies = new();
     private readonly List<OutgoingBody> _outgoing = [];
     private CorePacket? _receiving;
-    private long _snapshotSeenAt; // what was applied when it looked last whether one is due
+    private long _snapshotSeenAt; // the applied index at the last check for a due snapshot
 
     public override bool SnapshotUnderWay => _snapshotPending || _receiving is not null;
 
@@ -65,17 +65,17 @@ internal sealed partial class CoreNode
     }
 
     /// <summary>A snapshot body that is being sent.</summary>
-    private sealed record OutgoingBody(ReplicaId To, ProtocolMessage Said, CorePacket Packet, BodyStream Stream, byte[] Bytes)
+    private sealed record OutgoingBody(ReplicaId To, ProtocolMessage Message, CorePacket Packet, BodyStream Stream, byte[] Bytes)
     {
         public int Read { get; set; }
     }
 
-    // The core names what to stream; the store holds it under that identity, or holds a newer one by now.
-    private void BeginBody(ReplicaId to, SnapshotIdentity wanted, CorePacket corePacket, ProtocolMessage said)
+    // The store may already have replaced the snapshot that the core wants to send.
+    private void BeginBody(ReplicaId to, SnapshotIdentity wanted, CorePacket corePacket, ProtocolMessage message)
     {
         var handle = _store!.Snapshots.Newest(0);
         if (handle.Snapshot != wanted) _hostInputs.Enqueue(new Undelivered(to));
-        else _outgoing.Add(new OutgoingBody(to, said, corePacket, _store.Snapshots.OpenBody(handle)!, new byte[handle.Bytes]));
+        else _outgoing.Add(new OutgoingBody(to, message, corePacket, _store.Snapshots.OpenBody(handle)!, new byte[handle.Bytes]));
     }
 
     private void SendBodies()
@@ -92,7 +92,7 @@ internal sealed partial class CoreNode
             else
             {
                 (body.Packet.Body, body.Packet.Snapshot, body.Packet.SentMicros) = (body.Bytes, body.Stream.Body.Snapshot, _world.Schedule.NowMicros);
-                _world.Transmit(this, body.To, body.Packet, body.Said);
+                _world.Transmit(this, body.To, body.Packet, body.Message);
             }
         }
     }

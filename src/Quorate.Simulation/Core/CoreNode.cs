@@ -13,7 +13,6 @@ internal sealed partial class CoreNode : PacketNode
 {
     private readonly CoreWorld _world;
     private readonly Queue<CoreRequest> _asked = new();
-    private readonly List<(ReplicaId To, ProtocolMessage Message, Ticket After, long Order)> _released = [];
     private readonly List<(long Position, ProposalTag Asked)> _reads = [];
     private readonly List<Proposal> _batch = [];
     private IProtocolCore? _core;
@@ -21,9 +20,9 @@ internal sealed partial class CoreNode : PacketNode
     private long _appliedReported;
     private Role _lastRole;
     private long _operated, _lastTurn, _gapEnd;
-    private Instant _now;     // of the turn
-    private long _storeWake;  // when the storage has something to do by its own word; 0 when something was gathered
-    private bool _looksRound; // at its start and at the core's own times a node looks at everything, whoever said what
+    private Instant _now;     // the start of the current turn
+    private long _storeWake;  // the storage's next deadline, or 0 after a new write
+    private bool _isFullTurn; // set at startup and when the core's timer fires: the turn also does work that no input asked for
 
     public CoreNode(CoreWorld world, int number, SimClock clock, SimDisk disk, ulong seed)
         : base(world.Schedule, world.Trace, number, clock, disk, seed)
@@ -37,17 +36,22 @@ internal sealed partial class CoreNode : PacketNode
 
     public CoreShadow Shadow { get; private set; } = new();
 
-    /// <summary>Whose shadow it is: the directory stands, whether its process runs or not.</summary>
+    /// <summary>The directory that <see cref="Shadow"/> models. It stays valid while the process is down.</summary>
     public ulong ShadowOf { get; private set; }
     public override IProtocolCore Core => _core!;
+    protected override IProtocolCore? RunningCore => _core;
 
     public override int Marked => Alive ? Status.Marked : 0;
     public override long AppliedIndex => Alive ? Applied : 0;
 
     public ReplicaStatus Status => _core!.StatusAt(Now);
 
-    /// <summary>Opens the storage; <see cref="Begin"/> follows. Between the two a world is formed.</summary>
-    public void Open()
+    /// <summary>Whether the node uses the message format of v0.1.0. It changes only while the node is down.</summary>
+    public bool UsesV010 { get; set; }
+
+    private IProtocolCodec Codec => _world.Protocol.CodecOf(this);
+
+    public override void Open()
     {
         BeginIncarnation();
         _store = MemberStore.Open(Disk, new StorageOptions
@@ -66,8 +70,7 @@ internal sealed partial class CoreNode : PacketNode
 
     public void Form(ClusterConfiguration list) => _store!.Identity.Save(1, list.Encode(), formed: true);
 
-    /// <summary>Recovers and starts the core.</summary>
-    public void Begin()
+    public override void Begin()
     {
         _log = _store!.Journal.Partition(0);
         _delayed = new DelayedSends(_log);
@@ -91,19 +94,13 @@ internal sealed partial class CoreNode : PacketNode
         _now = Now;
         _lastTurn = _now.Micros;
         _gapEnd = 0;
-        _looksRound = true;
+        _isFullTurn = true;
         _core.Start(_now, recovered, _outbox);
         _world.Protocol.Started(this, recovered);
         Timeline?.Begins("n" + Number, Picture.TimelineSpanKind.Role, _world.Schedule.NowMicros, $"{Status.Role} of term {Status.Term}");
         Stepped();
         WakeAfter(0);
         WatchDisk();
-    }
-
-    protected override void Boot()
-    {
-        Open();
-        Begin();
     }
 
     protected override void Forget(bool silent)
@@ -117,7 +114,7 @@ internal sealed partial class CoreNode : PacketNode
         _core = null;
     }
 
-    /// <summary><see cref="Arrive"/>, made once.</summary>
+    /// <summary>A cached delegate for <see cref="Arrive"/>.</summary>
     public Action<CorePacket> Arriving { get; }
 
     public void Arrive(CorePacket corePacket)
@@ -139,7 +136,7 @@ internal sealed partial class CoreNode : PacketNode
     protected override void Turn()
     {
         _now = Now;
-        // DESIGN §3, Time: what was sent before the gap's end is handed over as old; the world knows what a ping would find out.
+        // Messages sent before the end of a pause are marked as old (DESIGN §3, Time). A real host finds that out with a ping.
         if (_now.Micros - _lastTurn > Limits.MaxCountedGapMicros) _gapEnd = _world.Schedule.NowMicros;
         _lastTurn = _now.Micros;
         Feed();
@@ -149,24 +146,24 @@ internal sealed partial class CoreNode : PacketNode
         {
             _core.Wake(_now, _outbox);
             Stepped();
-            _looksRound = true;
+            _isFullTurn = true;
         }
-        if (_looksRound && Applied != _appliedReported)
+        if (_isFullTurn && Applied != _appliedReported)
         {
             _hostInputs.Enqueue(new Applied(_appliedReported = Applied));
             Feed();
         }
-        if ((_looksRound || HasStorageWork) && !Poll()) return;
-        if (_looksRound || _writing is not null || Applied != _snapshotSeenAt) WriteSnapshot();
-        _looksRound = false;
+        if ((_isFullTurn || HasStorageWork) && !Poll()) return;
+        if (_isFullTurn || _writing is not null || Applied != _snapshotSeenAt) WriteSnapshot();
+        _isFullTurn = false;
         WakeAtOwn(Math.Min(_core!.NextWake, _storeWake), minPause: 5);
         WatchDisk();
     }
 
-    /// <summary>Something was gathered, the disk finished something, the storage named this time, or something waits for what it reads. Most turns bring a message and no more, and a pump would change nothing.</summary>
+    /// <summary>Whether polling the storage could change anything. Most turns only handle a message.</summary>
     private bool HasStorageWork => _storeWake <= _now.Micros || Disk.HasCompleted || _store!.Snapshots.IsBusy || !_delayed!.IsIdle || _outgoing.Count > 0 || _bodies.Count > 0;
 
-    // False: the node stopped.
+    // Returns false if the node stopped.
     private bool Poll()
     {
         do
@@ -189,37 +186,9 @@ internal sealed partial class CoreNode : PacketNode
         return true;
     }
 
-    private bool ProcessDurable()
-    {
-        var durable = _log!.Durable;
-        if (durable <= _reported) return false;
-        _reported = durable;
-        Release(durable);
-        _core!.Durable(_now, durable, _outbox);
-        Stepped();
-        return true;
-    }
+    protected override void OnDurable(Ticket upTo) => Shadow.OnDurable(upTo);
 
-    // Each held message is judged by what was durable when its own ticket became so: later writes of the same batch may have overwritten what it claims.
-    private void Release(Ticket durable)
-    {
-        int kept = 0;
-        for (int i = 0; i < _held.Count; i++)
-        {
-            if (_held[i].After <= durable) _released.Add(_held[i]);
-            else _held[kept++] = _held[i];
-        }
-        _held.RemoveRange(kept, _held.Count - kept);
-        if (_released.Count > 1) _released.Sort(static (a, b) => a.After != b.After ? a.After.CompareTo(b.After) : a.Order.CompareTo(b.Order));
-        foreach (var held in _released)
-        {
-            Shadow.OnDurable(held.After);
-            _world.Protocol.Leaves(this, held.To, held.Message);
-        }
-        Shadow.OnDurable(durable);
-        foreach (var held in _released) Send(held.To, held.Message);
-        _released.Clear();
-    }
+    protected override void CheckSend(ReplicaId to, ProtocolMessage message) => _world.Protocol.Leaves(this, to, message);
 
     private void Receive(CorePacket corePacket)
     {
@@ -280,25 +249,7 @@ internal sealed partial class CoreNode : PacketNode
         Stepped();
     }
 
-    private void Feed()
-    {
-        while (_hostInputs.TryDequeue(out var message))
-        {
-            _core!.Receive(_now, Sender.Host, message, _outbox);
-            Checked();
-            Process();
-        }
-    }
-
-    // After every step: promises, then what the core wants, then what the host has to say to that.
-    private void Stepped()
-    {
-        Checked();
-        Process();
-        Feed();
-    }
-
-    private void Checked()
+    protected override void Check()
     {
         _core!.CheckInvariants();
         _world.Protocol.Stepped(this);
@@ -311,7 +262,7 @@ internal sealed partial class CoreNode : PacketNode
 
     private Recovered WithBootstrap(Recovered recovered)
     {
-        // The formed list, then what the snapshot says, then the log's: as the member's own host does it.
+        // The same order as in the real host: the initial configuration, then the snapshot's, then those in the log.
         var configurations = new List<ConfigurationAt>();
         if (ClusterConfiguration.Decode(_store!.Identity.BootstrapState.Span) is { Members.Length: > 0 } formed) configurations.Add(new ConfigurationAt(0, formed));
         if (Machine.Configuration is { } snapshots) configurations.Add(snapshots);

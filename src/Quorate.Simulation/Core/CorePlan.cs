@@ -1,11 +1,9 @@
-using Quorate.Simulation.Faults;
-
 namespace Quorate.Simulation.Core;
 
 /// <summary>The parameters that a seed selects for a core simulation.</summary>
-internal sealed class CorePlan : FaultPlan
+internal sealed class CorePlan : PacketPlan
 {
-    public CorePlan(ref Prng prng, SimOptions options) : base(ref prng, pace: 1, options.World == WorldKind.Core ? 1 : 100)
+    public CorePlan(ref Prng prng, SimOptions options) : base(ref prng, rarity: options.World == WorldKind.Core ? 1 : 100)
     {
         Members = prng.Chance(0.75) ? 3 : prng.Chance(0.7) ? 5 : prng.Chance(0.5) ? 1 : 4;
         Spares = prng.Chance(0.15) ? 1 : 0;
@@ -18,29 +16,29 @@ internal sealed class CorePlan : FaultPlan
         LateMicros = Pick(ref prng, 5_000, 100_000, 800_000);
         FalseHints = Rate(ref prng, 0.3);
         Membership = Rate(ref prng, 0.35);
-        if (Membership > 0) Wipe = Damage = 0; // an operator who takes a vote from the well while another is ill asks for what nobody promises
+        if (Membership > 0) Wipe = Damage = 0; // demoting a healthy member while another is damaged exceeds the guarantees
         SnapshotBytes = Pick(ref prng, 2_000, 20_000, 1_000_000);
         TrailingBytes = Pick(ref prng, 0, 500, 20_000);
         ValueBytes = Pick(ref prng, 0, 50, 2_000);
         SegmentBytes = Pick(ref prng, 64 * 1024, 128 * 1024, 512 * 1024);
         SmallWindows = prng.Chance(0.4);
         RecentBytes = Pick(ref prng, 8 * 1024, 32L * 1024 * 1024);
-        var aside = prng; // the other worlds stay what they are
+        var aside = prng; // a copy, so that the following draws do not affect the rest of the simulation
         if (Members >= 3 && Membership + Wipe + Damage == 0) Rot = Rate(ref aside, 0.6);
         aside = new Prng(aside.Next() ^ 0x0101);
         Upgrade = Rate(ref aside, 0.2);
         if (Upgrade > 0) UseV010 = 1 + aside.Below(63);
         LastKeys = Keys;
         Wander = 0.1;
-        if (options.World != WorldKind.Core) BeLong(ref aside, options.World == WorldKind.Busy);
+        if (options.World != WorldKind.Core) UseLongRun(ref aside, options.World == WorldKind.Busy);
         if (options.Members > 0) (Members, Spares) = (options.Members, 0);
         if (options.Protocol != "primary-backup") return;
-        Membership = Rot = Upgrade = UseV010 = Spares = 0; // the catalogue seats its replicas, and who lost entries is not in sync
+        Membership = Rot = Upgrade = UseV010 = Spares = 0; // the catalog assigns replicas, and a replica that lost entries is not in sync
         if (Members > 1 && options.World == WorldKind.Core) Dwindle = Rate(ref aside, 0.3);
     }
 
-    /// <summary>Long worlds with few faults: of three or five members, with 100 operations a second in all or as many as go.</summary>
-    private void BeLong(ref Prng prng, bool busy)
+    /// <summary>Selects a long run with few faults, at either 100 operations per second or full load.</summary>
+    private void UseLongRun(ref Prng prng, bool busy)
     {
         Members = prng.Chance(0.6) ? 3 : 5;
         Spares = 0;
@@ -52,9 +50,10 @@ internal sealed class CorePlan : FaultPlan
         Wander = 0.001;
         Keys = 64;
         Clients = busy ? 512 : 10;
-        ThinkMicros = busy ? 600 : 196_000; // 98 ms of thought and 2 of waiting: 10 clients make 100 operations a second
+        ThinkMicros = busy ? 600 : 196_000; // 98 ms of thinking and 2 ms of waiting: 10 clients give 100 operations per second
         ValueBytes = Pick(ref prng, 0, 50);
-        // A batch takes at least 8 KiB of journal. A log that ends well within a segment is one whose segments are all written again in place, and recent bytes that go round in a few chunks stay in the processor's cache.
+        // A batch takes at least 8 KiB of journal. These sizes let segments be rewritten in place and the journal cache fit in the CPU
+        // cache.
         SegmentBytes = busy ? 4 * 1024 * 1024 : 1024 * 1024;
         SnapshotBytes = SegmentBytes / 10 * 6;
         TrailingBytes = busy ? 20_000 : 1_000;
@@ -62,54 +61,34 @@ internal sealed class CorePlan : FaultPlan
         RecentBytes = busy ? 4 * 1024 * 1024 : 64 * 1024;
     }
 
-    /// <summary>A member that speaks v0.1.0's messages is stopped and comes back with today's.</summary>
+    /// <summary>The mean interval at which a member with the v0.1.0 message format restarts with the current one.</summary>
     public long Upgrade { get; private set; }
 
-    /// <summary>All nodes but one die, one after the other.</summary>
+    /// <summary>The mean interval at which all nodes but one are killed in turn.</summary>
     public long Dwindle { get; private set; }
 
-    /// <summary>A bit for each node that begins with v0.1.0's messages.</summary>
+    /// <summary>A bit mask of the nodes that start with the v0.1.0 message format.</summary>
     public long UseV010 { get; private set; }
 
-    public int Members { get; private set; }
-    public int Spares { get; private set; }
-    public int Clients { get; private set; }
-    public int Keys { get; private set; }
-
-    /// <summary>Keys that each client writes and reads at its end.</summary>
+    /// <summary>The number of keys that each client writes and reads at the end.</summary>
     public int LastKeys { get; private set; }
 
-    /// <summary>Chance that a client asks another node than the one that answered it last.</summary>
+    /// <summary>The probability that a client switches to a random node.</summary>
     public double Wander { get; private set; }
-    public long ThinkMicros { get; private set; }
-    public double Loss { get; private set; }
-    public double Double { get; private set; }
-    public double Late { get; private set; }
-    public long LateMicros { get; }
-
-    /// <summary>Chance that a message may overtake others of its link.</summary>
-    public double Overtaking { get; private set; } = 1;
     public long FalseHints { get; private set; }
-    public long Membership { get; private set; }
 
-    /// <summary>Entries rot at any number of members at a time, while their machines have no power: that may stop them, and must not make them forget (storage.md §2.4). Only where nothing else takes a disk or a vote away.</summary>
+    /// <summary>
+    /// The mean interval at which entries are corrupted on any number of powered-off members. That may halt the group, but must not lose
+    /// data (storage.md §2.4). It is used only if no other fault removes a disk or a vote.
+    /// </summary>
     public long Rot { get; private set; }
 
-    /// <summary>Bytes of log that make a snapshot due.</summary>
-    public long SnapshotBytes { get; private set; }
-
-    /// <summary>Bytes of a snapshot that are written a turn.</summary>
+    /// <summary>The number of snapshot bytes written per turn.</summary>
     public int SliceBytes { get; private set; } = 16;
     public long TrailingBytes { get; private set; }
 
-    /// <summary>What a node's turn takes at least. A busy one reads what came meanwhile at once, as a real one does, or its batches would stay small.</summary>
+    /// <summary>The minimum length of a turn. Longer turns let requests accumulate into realistic batches.</summary>
     public long TurnMicros { get; private set; } = 1;
 
-    /// <summary>Bytes that pad a command, so that segments fill.</summary>
-    public int ValueBytes { get; private set; }
-    public int SegmentBytes { get; private set; }
     public bool SmallWindows { get; private set; }
-
-    /// <summary>Bytes of journal that stay in memory: with few, older entries are read from the disk.</summary>
-    public long RecentBytes { get; private set; }
 }

@@ -6,7 +6,7 @@ internal enum RequestKind { Command, Read, Configuration, Transfer }
 /// <summary>A request from a client or an operator to one node.</summary>
 internal readonly record struct CoreRequest(RequestKind Kind)
 {
-    /// <summary>Who waits for the answer; an operator waits for nothing.</summary>
+    /// <summary>The client that waits for the response, or null for an operator's request.</summary>
     public CoreClient? Client { get; init; }
     public RegisterCommand Command { get; init; }
     public ClusterConfiguration? Configuration { get; init; }
@@ -27,12 +27,12 @@ internal readonly record struct ProposalTag(RequestKind Kind, int Client, long A
 /// <summary>The outcome of a client request.</summary>
 internal enum Reply
 {
-    /// <summary>It took effect; the value and the version are its result.</summary>
+    /// <summary>The request took effect.</summary>
     Done,
 
-    /// <summary>A write that did not fit the version that stands there.</summary>
+    /// <summary>The write expected a different version.</summary>
     Unfit,
 
-    /// <summary>It did not and will not take effect.</summary>
+    /// <summary>The request did not and will not take effect.</summary>
     Refused,
 }

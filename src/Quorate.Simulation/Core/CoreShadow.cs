@@ -11,10 +11,10 @@ internal sealed class CoreShadow
 {
     private const int ForgottenAtOnce = 256;
     private readonly List<Written> _pending = [];
-    private readonly List<int> _lengths = []; // of the pending appends' payloads
-    private int _done;                        // of the pending ones are durable
+    private readonly List<int> _lengths = []; // payload lengths of the pending entries
+    private int _done;                        // how many of the pending writes are durable
 
-    /// <summary>A snapshot takes nothing above it away (<see cref="Quorate.Storage.StorageOptions.EntriesAreVotes"/>).</summary>
+    /// <summary>Whether a snapshot keeps the entries after it (<see cref="Quorate.Storage.StorageOptions.EntriesAreVotes"/>).</summary>
     public bool EntriesAreVotes { get; init; }
 
     public LogMap Log { get; private set; } = new();
@@ -34,25 +34,28 @@ internal sealed class CoreShadow
         else if (_done > ForgottenAtOnce) ForgetDone();
     }
 
-    /// <summary>RecoveryIsAPrefix: what was durable, and of what was not the first part.</summary>
+    /// <summary>Checks that recovery returned everything durable plus a prefix of the pending writes.</summary>
     public void OnRecovered(int node, LogMap log, in Promise promise, in SnapshotIdentity snapshot)
     {
         var (mine, held) = (Log.Copy(), Promise);
         int tried = _done;
         while (!(held == promise && (Same(Based(mine, snapshot), log) || (tried < _pending.Count && PartOf(mine, _pending[tried], log, snapshot)))))
         {
-            if (tried == _pending.Count)
-                throw new BreachException("RecoveryIsAPrefix", $"n{node}: durable was log {Log.BeginIndex}..{Log.Last} of term {Log.LastTerm}, {Promise}; recovered {log.BeginIndex}..{log.Last} of term {log.LastTerm}, {promise}, snapshot {snapshot.Index}; under way: {string.Join(", ", _pending.Skip(_done).Select(p => $"{p.Kind} {p.First} x{p.Count} t{p.Term} {(p.Kind == PersistKind.Promise ? p.Promise : null)}"))}");
+            if (tried == _pending.Count) throw NotAPrefix(node, log, promise, snapshot);
             held = After(mine, held, _pending[tried++]);
         }
-        Reset(log, promise);
-    }
-
-    public void Reset(LogMap log, in Promise promise)
-    {
         Clear();
         Log = log.Copy();
         Promise = promise;
+    }
+
+    private BreachException NotAPrefix(int node, LogMap log, in Promise promise, in SnapshotIdentity snapshot)
+    {
+        var pending = _pending.Skip(_done)
+            .Select(p => $"{p.Kind} {p.First} x{p.Count} t{p.Term} {(p.Kind == PersistKind.Promise ? p.Promise : null)}");
+        return new BreachException("RecoveryIsAPrefix",
+            $"n{node} recovered log {log.BeginIndex}..{log.Last} of term {log.LastTerm}, {promise}, snapshot {snapshot.Index}, " +
+            $"but had stored log {Log.BeginIndex}..{Log.Last} of term {Log.LastTerm}, {Promise}; pending: {string.Join(", ", pending)}");
     }
 
     private void ForgetDone()
@@ -71,7 +74,7 @@ internal sealed class CoreShadow
         _done = 0;
     }
 
-    // A long write takes several batches: its first entries may be there, in order.
+    // A long write spans several batches, so a prefix of its entries may survive.
     private bool PartOf(LogMap mine, in Written next, LogMap log, in SnapshotIdentity snapshot)
     {
         int count = next.Kind switch
@@ -86,7 +89,7 @@ internal sealed class CoreShadow
         return Same(Based(part, snapshot), log);
     }
 
-    // An own snapshot may be ahead of the own log: what was committed by others was applied before the own disk held it. Then it is the base.
+    // A snapshot can be ahead of the log, because a node may apply committed entries before it stores them. The log then starts there.
     private LogMap Based(LogMap log, in SnapshotIdentity snapshot)
     {
         if (snapshot.IsNone || snapshot.Index < log.BeginIndex || log.Matches(snapshot.Index, snapshot.Term)) return log;
@@ -111,15 +114,12 @@ internal sealed class CoreShadow
     private static bool Same(LogMap a, LogMap b)
     {
         if (a.Last != b.Last || a.LastTerm != b.LastTerm) return false;
-        for (long i = Math.Max(a.BeginIndex, b.BeginIndex); i <= a.Last;)
-        {
+        for (long i = Math.Max(a.BeginIndex, b.BeginIndex); i <= a.Last; i++)
             if (!a.TryTermOf(i, out ulong x) || !b.TryTermOf(i, out ulong y) || x != y) return false;
-            i++;
-        }
         return true;
     }
 
-    /// <summary>Changes the log; the promise that stands behind it is returned.</summary>
+    /// <summary>Applies a write to the log and returns the resulting promise.</summary>
     private Promise After(LogMap log, Promise promise, in Written v)
     {
         switch (v.Kind)
@@ -155,8 +155,6 @@ internal sealed class CoreShadow
                 if (v.First <= log.Last && log.Matches(v.First, v.Term)) log.BeginAt(v.First);
                 else log.Reset(v.First, v.Term);
                 break;
-            default:
-                break;
         }
         return promise;
     }
@@ -167,7 +165,7 @@ internal sealed class CoreShadow
         else log.Put(index, term, length);
     }
 
-    // Live and not in the log: of a recovery it is seen when it is adopted.
+    // Staged entries join the log only when a switch adopts them.
     private readonly List<(ulong Term, int Length)> _staged = [];
     private long _stagedFirst;
 

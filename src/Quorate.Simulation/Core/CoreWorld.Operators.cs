@@ -5,7 +5,7 @@ namespace Quorate.Simulation.Core;
 /// <summary>Operator actions: removing and adding members, and replacing directories.</summary>
 internal sealed partial class CoreWorld
 {
-    // Somebody loses its vote, or leaves, or a spare comes. The operator of Operate() mends it later.
+    // Adds, promotes, demotes or removes a random node. Operate() repairs the configuration later.
     public bool ChangeMembership()
     {
         if (Leader() is not { } leader) return false;
@@ -22,7 +22,7 @@ internal sealed partial class CoreWorld
         return true;
     }
 
-    /// <summary>An operator who does not wait until the new leader's term is open (Ongaro 2015).</summary>
+    /// <summary>Sometimes requests a change before the new leader has committed an entry of its term (Ongaro 2015).</summary>
     public void OnNewLeader()
     {
         if (Plan.Membership > 0 && !_faults.Healed && _prng.Chance(0.5))
@@ -32,7 +32,7 @@ internal sealed partial class CoreWorld
             });
     }
 
-    // Whoever thinks that it leads is asked, a deposed leader too.
+    // Sends the request to every node that considers itself the leader, including deposed ones.
     private void Change(ClusterConfiguration next)
     {
         foreach (var node in _nodes)

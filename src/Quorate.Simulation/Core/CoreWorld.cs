@@ -1,6 +1,5 @@
 using Quorate.Simulation.Checkers;
 using Quorate.Simulation.Faults;
-using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Core;
 
@@ -8,43 +7,27 @@ namespace Quorate.Simulation.Core;
 /// Simulates real protocol cores on real storage, one message at a time. Safety is checked after every step under faults and load. After a
 /// quorum is healed, outstanding requests must complete and traffic must stop.
 /// </summary>
-internal sealed partial class CoreWorld
+internal sealed partial class CoreWorld : PacketWorld<CoreNode>
 {
     public const int MaxEntryBytes = 6 * 1024;
     private const int SearchedOperations = 300, SearchedSteps = 20_000;
-    private const long StepsASecond = 1_000_000; // the liveliest of a thousand worlds took 14,000
+    private const long StepsASecond = 1_000_000; // the busiest of a thousand seeds took 14,000
     private const long CheckEveryMicros = 1_000_000;
 
-    private readonly SimOptions _options;
-    private readonly List<CoreNode> _nodes = [];
     private readonly List<CoreClient> _clients = [];
-    private readonly VersionedRegister[] _registers; // by key: what came of all operations
-    private readonly List<Operation> _history = [];  // the operations themselves, where they are few
+    private readonly VersionedRegister[] _registers; // one checker per key
+    private readonly List<Operation> _history = [];  // kept for short runs only
     private readonly Stack<CorePacket> _packets = new();
     private readonly LossyNetwork _network;
     private readonly CoreFaults _faults;
-    private Prng _prng, _seeds;
     private readonly long _maxSteps;
-    private long _order, _nextValue;
 
-    public CoreWorld(ulong seed, SimOptions options)
+    public CoreWorld(ulong seed, SimOptions options) : base(seed, 0x5EED, options)
     {
-        _options = options;
-        Trace = new Trace(options.Line) { Timeline = options.Timeline };
-        _prng = new Prng(seed);
-        _seeds = new Prng(seed ^ 0x5EED);
         Plan = new CorePlan(ref _prng, options);
         _registers = new VersionedRegister[Plan.Keys];
         for (int i = 0; i < _registers.Length; i++) _registers[i] = new VersionedRegister();
-        bool calm = options.Script is { CalmNetwork: true };
-        _network = new LossyNetwork(Schedule, NextSeed() ^ (options.Script?.Salt ?? 0), Plan.Members + Plan.Spares + 1)
-        {
-            Loss = calm ? 0 : Plan.Loss,
-            Double = calm ? 0 : Plan.Double,
-            Late = calm ? 0 : Plan.Late,
-            LateMicros = Plan.LateMicros,
-            Overtaking = Plan.Overtaking,
-        };
+        _network = NewNetwork(Plan);
         _faults = new CoreFaults(this, _network, _nodes, NextSeed()) { Script = options.Script, Record = options.Record };
         Protocol = ProtocolUnderTest.Of(options.Protocol, this);
         Seen = new Coverage.MessageCoverage(Protocol.Classifier);
@@ -52,21 +35,16 @@ internal sealed partial class CoreWorld
     }
 
     public CorePlan Plan { get; }
-    public Schedule Schedule { get; } = new();
-    public Trace Trace { get; }
     public CoreDigestOracle DigestOracle { get; } = new();
     public ProtocolUnderTest Protocol { get; }
     public Coverage.MessageCoverage Seen { get; }
     public FaultTally Faults => _faults.Tally;
     public long Operations { get; private set; }
 
-    /// <summary>Nothing goes wrong any more.</summary>
     public bool Healed => _faults.Healed;
 
-    /// <summary>False once the world is to become quiet.</summary>
+    /// <summary>Whether the run is still in its load phase, before the idle check.</summary>
     public bool Loaded { get; private set; } = true;
-
-    public ulong NextSeed() => _seeds.Next();
 
     public void Run()
     {
@@ -75,7 +53,7 @@ internal sealed partial class CoreWorld
         _faults.Forming = false;
         for (int i = 1; i <= Plan.Clients; i++)
         {
-            ulong seed = NextSeed(); // of those that a script leaves out, too: the others stay who they are
+            ulong seed = NextSeed(); // drawn for omitted clients too, so that the others keep their seeds
             if (_options.Script?.Has(i) == false) continue;
             _options.Record?.Client(i);
             _clients.Add(new CoreClient(this, i, _clients.Count, seed));
@@ -86,19 +64,13 @@ internal sealed partial class CoreWorld
         RunUntil(_options.FaultMicros);
         _faults.Heal();
         foreach (var client in _clients) client.Finish();
-        if (RunUntilDone()) AwaitQuiescence();
+        if (RunUntilDone())
+        {
+            Loaded = false;
+            AwaitQuiescence();
+        }
         Check();
     }
-
-    public void Log(CoreNode node, string what) => Trace.Line(Schedule.NowMicros, "n" + node.Number, what);
-
-    /// <summary>Order numbers of calls and returns.</summary>
-    public long NextOrder() => ++_order;
-
-    public long NextValue() => ++_nextValue;
-
-    /// <summary>A client's turn to ask for something: false when a script says that it lets this one pass.</summary>
-    public bool Asks(int client, int turn) => _options.TakeTurn(client, turn);
 
     public void Record(int key, in VersionedOperation operation)
     {
@@ -107,16 +79,13 @@ internal sealed partial class CoreWorld
         if (_options.World == WorldKind.Core) _history.Add(operation.At(key));
     }
 
-    /// <summary>A client by its place among those that there are.</summary>
     public CoreClient ClientAt(int place) => _clients[place];
-
-    public CoreNode? NodeAt(int number) => number >= 1 && number <= _nodes.Count ? _nodes[number - 1] : null;
 
     public int NodeCount => _nodes.Count;
 
     public void OnStopped(CoreNode node) => _faults.OnStopped(node);
 
-    /// <summary>A message's room; <see cref="Recycle"/> takes it back when nobody reads it any more.</summary>
+    /// <summary>Takes a packet from the pool. <see cref="Recycle"/> returns it.</summary>
     public CorePacket NewPacket(int from, ulong directory, long link)
     {
         if (!_packets.TryPop(out var corePacket)) corePacket = new CorePacket();
@@ -136,11 +105,11 @@ internal sealed partial class CoreWorld
         if (NodeAt(to.Value) is not { } target) return;
         Trace.Add(Schedule.NowMicros, 1, from.Number * 16 + to.Value, Crc32C.Of(corePacket.Bytes.Written));
         if (corePacket.Body is null && Trace.Timeline is null) _network.Send(from.Number, to.Value, corePacket, target.Arriving);
-        else TransmitTold(from, target, corePacket, message);
+        else TransmitTracked(from, target, corePacket, message);
     }
 
-    // A body that does not arrive is undelivered, and its link says so; a story hears of every arrival.
-    private void TransmitTold(CoreNode from, CoreNode target, CorePacket corePacket, ProtocolMessage message)
+    // The slow path: records arrivals in the timeline, and reports a lost snapshot body to its sender.
+    private void TransmitTracked(CoreNode from, CoreNode target, CorePacket corePacket, ProtocolMessage message)
     {
         long drawn = Trace.Timeline?.Sent("n" + from.Number, "n" + target.Number, Schedule.NowMicros, Protocol.Describe(message)) ?? 0;
         int life = from.Incarnation;
@@ -173,19 +142,13 @@ internal sealed partial class CoreWorld
             node.Form(node.Number <= Plan.Members ? new ClusterConfiguration(list) : ClusterConfiguration.None);
             node.Begin();
         }
-        foreach (var node in _nodes) NotifyLinks(node);
+        foreach (var node in _nodes) node.NotifyLinks(_nodes);
     }
 
-    private CoreNode NewNode(int number)
-    {
-        var clock = new SimClock(_prng.Below(1L << 40), (int)_prng.Between(-300, 300), 1_700_000_000_000 + _prng.Below(1_000_000));
-        return new CoreNode(this, number, clock, Plan.NewDisk(NextSeed()), NextSeed()) { UsesV010 = (Plan.UseV010 >> number & 1) != 0 };
-    }
+    private CoreNode NewNode(int number) =>
+        new(this, number, NewClock(), Plan.NewDisk(NextSeed()), NextSeed()) { UsesV010 = (Plan.UseV010 >> number & 1) != 0 };
 
-    /// <summary>A node that has just begun hears of everybody, and everybody of it.</summary>
-    public void NotifyLinks(CoreNode node) => node.NotifyLinks(_nodes);
-
-    /// <summary>In full every simulated second: what the steps' own checks know by induction is looked at as it stands.</summary>
+    /// <summary>Checks in full, once per simulated second, what each step checks only incrementally.</summary>
     private void CheckAll()
     {
         Protocol.CheckAll(_nodes);
@@ -195,21 +158,21 @@ internal sealed partial class CoreWorld
         Schedule.After(CheckEveryMicros, CheckAll);
     }
 
-    private void RunUntil(long until)
+    protected override void RunUntil(long until)
     {
         while (Schedule.Step(until))
-            if (Schedule.Steps > _maxSteps) throw new BreachException("Progress", $"{_maxSteps} steps, and it is {Schedule.NowMicros} us: messages beget messages; {DescribeMembers()}");
+            if (Schedule.Steps > _maxSteps)
+                throw new BreachException("Progress", $"livelock: {_maxSteps} steps in {Schedule.NowMicros} us; {DescribeMembers()}");
     }
 
-    // False when so much rotted that nobody may lead, or decide.
+    // Returns false if corruption makes progress impossible.
     private bool RunUntilDone()
     {
         long deadline = Schedule.NowMicros + _options.HealMicros;
         while (!AllDone())
         {
             if (Schedule.NowMicros >= deadline && MarksPreventElection()) return false;
-            if (Schedule.NowMicros >= deadline)
-                throw new BreachException("Progress", $"healed at {deadline - _options.HealMicros} us, and {_clients.Count(c => !c.Done)} clients still wait {_options.HealMicros} us later; {DescribeMembers()}");
+            if (Schedule.NowMicros >= deadline) throw NoProgress(_clients.Count(c => !c.Done));
             RunUntil(Math.Min(deadline, Schedule.NowMicros + 50_000));
         }
         return true;
@@ -227,21 +190,20 @@ internal sealed partial class CoreWorld
         foreach (var client in _clients)
             if (!client.Done) return false;
         _faults.Calm();
-        return Level();
+        return AllCaughtUp();
     }
 
-    // Every replica that lives and is configured has reached the end of what is decided.
-    private bool Level()
+    // Whether every running member of the configuration has applied all decided entries.
+    private bool AllCaughtUp()
     {
         long end = DigestOracle.Last;
         foreach (var node in _nodes)
-            if (node.Alive && Configuration()?.Find(node.Self) is { } me && me.Directory == node.Directory && node.Applied < end) return false;
+            if (node.Alive && Leader()?.Core.Configuration.Find(node.Self) is { } me && me.Directory == node.Directory
+                && node.Applied < end) return false;
         return true;
     }
 
-    /// <summary>What the leader of the highest term believes, if anybody leads; where nobody does, whoever takes proposals in it.</summary>
-    private ClusterConfiguration? Configuration() => Leader()?.Core.Configuration;
-
+    /// <summary>Returns the leader with the highest term or, in a leaderless protocol, a node that accepts proposals.</summary>
     public CoreNode? Leader()
     {
         CoreNode? best = null;
@@ -250,25 +212,17 @@ internal sealed partial class CoreWorld
         return best;
     }
 
-    // DESIGN §3: an idle group costs beats and nothing else.
-    private void AwaitQuiescence()
-    {
-        Loaded = false;
-        RunUntil(Schedule.NowMicros + 1_500_000);
-        var before = _nodes.ConvertAll(n => n.Busy);
-        RunUntil(Schedule.NowMicros + 1_000_000);
-        for (int i = 0; i < _nodes.Count; i++)
-            if (_nodes[i].Busy != before[i]) throw new BreachException("IdleIsQuiet", $"n{i + 1} wrote or delivered {_nodes[i].Busy - before[i]} times in an idle second; {DescribeMembers()}");
-    }
-
     private void Check()
     {
         for (int key = 0; key < _registers.Length; key++)
             if (_registers[key].Check() is { } reason) throw new BreachException("Linearizable", string.Join("\n  ", _history.FindAll(o => o.Key == key).Prepend((object)$"no order explains key {key}: {reason}")));
-        // Short histories are searched as well, for a while: a second opinion of a checker that knows nothing of the first.
+        // For short histories, an independent search with a step limit cross-checks the result.
         if (_history.Count <= SearchedOperations && Linearizability.Check(new VersionedModel(refusalsShowVersion: true), _history, out var broken, SearchedSteps) == LinearizabilityResult.Broken)
             throw new BreachException("Linearizable", string.Join("\n  ", broken.Prepend((object)$"no order explains key {broken[0].Key} (found by the search alone):")));
     }
 
-    private string DescribeMembers() => string.Join("; ", _nodes.Select(n => n.Alive ? $"n{n.Number} {n.Status.Role} t{n.Status.Term} applied {n.Applied} log {n.Log.Map.BeginIndex}..{n.Log.Map.Last} of [{n.Core.Configuration}]" : $"n{n.Number} down"));
+    protected override string DescribeMembers() => string.Join("; ", _nodes.Select(n => n.Alive
+        ? $"n{n.Number} {n.Status.Role} t{n.Status.Term} applied {n.Applied} " +
+            $"log {n.Log.Map.BeginIndex}..{n.Log.Map.Last} of [{n.Core.Configuration}]"
+        : $"n{n.Number} down"));
 }

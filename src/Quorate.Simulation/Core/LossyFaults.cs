@@ -30,6 +30,12 @@ internal abstract class LossyFaults<TNode>(
 
     protected override void Quiesce() => network.Late = 0;
 
+    protected override void Started(TNode node)
+    {
+        node.Note(1, $"starts: run {node.Run}, log {node.Log.Map.BeginIndex}..{node.Log.Map.Last}");
+        node.NotifyLinks(Machines);
+    }
+
     protected override void Ended(TNode node, bool power)
     {
         foreach (var other in Machines)

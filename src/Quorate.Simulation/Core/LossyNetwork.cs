@@ -6,24 +6,14 @@ namespace Quorate.Simulation.Core;
 internal sealed class CorePacket
 {
     public int From { get; set; }
-
-    /// <summary>The sender's directory when it sent.</summary>
     public ulong Directory { get; set; }
-
-    /// <summary>The sender's link number.</summary>
     public long Link { get; set; }
-
-    /// <summary>World time of sending.</summary>
     public long SentMicros { get; set; }
-
-    /// <summary>The codec's bytes.</summary>
     public ByteWriter Bytes { get; } = new(128);
-
-    /// <summary>The snapshot that comes along, or none; and which one that is.</summary>
     public byte[]? Body { get; set; }
     public SnapshotIdentity Snapshot { get; set; }
 
-    /// <summary>Copies that are still on their way, or wait.</summary>
+    /// <summary>The number of copies that are in flight or in an inbox.</summary>
     public int Copies { get; set; }
 }
 
@@ -46,7 +36,7 @@ internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) 
     public double Late { get; set; }
     public long LateMicros { get; set; }
 
-    /// <summary>Chance that a message may overtake those before it on its link; the others come behind them, as over TCP.</summary>
+    /// <summary>The probability that a message may overtake earlier ones on its link. Other messages stay in order, as over TCP.</summary>
     public double Overtaking { get; set; } = 1;
 
     public bool IsBlocked(int from, int to) => _blocked[from * machines + to];
@@ -55,10 +45,9 @@ internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) 
 
     public void Heal() => Array.Clear(_blocked);
 
-    /// <summary>Told of what befalls single messages.</summary>
+    /// <summary>Called for each fault that affects a single message.</summary>
     public Action<Faults.FaultKind>? Struck { get; set; }
 
-    /// <summary>Tells one life of a machine's process from the next.</summary>
     public Func<int, int>? IncarnationOf { get; set; }
 
     private readonly long[] _arrived = new long[machines * machines], _newest = new long[machines * machines];

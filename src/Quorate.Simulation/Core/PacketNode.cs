@@ -9,14 +9,15 @@ internal abstract class PacketNode(Schedule schedule, Trace trace, int number, S
 {
     private protected readonly Queue<CorePacket> _inbox = new();
     private protected readonly Queue<HostMessage> _hostInputs = new();
-    private protected readonly List<(ReplicaId To, ProtocolMessage Message, Ticket After, long Order)> _held = [];
+    private readonly List<(ReplicaId To, ProtocolMessage Message, Ticket After, long Order)> _held = [], _released = [];
     private protected PayloadChunks _chunks = new();
     private protected SnapshotWriter? _writing;
-    private protected long _heldOrder, _link;
+    private protected long _link;
     private protected ulong _appliedTerm;
     private protected bool _snapshotPending;
     private byte[] _slices = [];
     private int _written;
+    private long _heldOrder;
 
     public ReplicaId Self { get; } = new((byte)number);
     public SimSeed Seed { get; } = new(seed);
@@ -53,6 +54,70 @@ internal abstract class PacketNode(Schedule schedule, Trace trace, int number, S
         _snapshotPending = false;
         _log = null;
         _store = null;
+    }
+
+    protected abstract void Check();
+
+    protected abstract void Process();
+
+    protected abstract void OnDurable(Ticket upTo);
+
+    /// <summary>Checks that the claims of an outgoing message would survive a crash.</summary>
+    protected abstract void CheckSend(ReplicaId to, ProtocolMessage message);
+
+    protected abstract void Send(ReplicaId to, ProtocolMessage message);
+
+    protected override void Stepped()
+    {
+        Check();
+        Process();
+        Feed();
+    }
+
+    /// <summary>Passes the queued host messages to the core.</summary>
+    protected void Feed()
+    {
+        while (_hostInputs.TryDequeue(out var message))
+        {
+            RunningCore!.Receive(Now, Sender.Host, message, _outbox);
+            Check();
+            Process();
+        }
+    }
+
+    protected void SendWhenDurable(in OutboxAction action)
+    {
+        if (action.Ticket > _reported)
+        {
+            _held.Add((action.To, action.Message!, action.Ticket, _heldOrder++));
+            return;
+        }
+        CheckSend(action.To, action.Message!);
+        Send(action.To, action.Message!);
+    }
+
+    /// <summary>
+    /// Sends the held messages whose writes are now durable. Each is checked against the state at its own ticket, because later writes of
+    /// the same batch may have overwritten what it claims.
+    /// </summary>
+    protected override void Release(Ticket durable)
+    {
+        int kept = 0;
+        for (int i = 0; i < _held.Count; i++)
+        {
+            if (_held[i].After <= durable) _released.Add(_held[i]);
+            else _held[kept++] = _held[i];
+        }
+        _held.RemoveRange(kept, _held.Count - kept);
+        _released.Sort(static (a, b) => a.After != b.After ? a.After.CompareTo(b.After) : a.Order.CompareTo(b.Order));
+        foreach (var held in _released)
+        {
+            OnDurable(held.After);
+            CheckSend(held.To, held.Message);
+        }
+        OnDurable(durable);
+        foreach (var held in _released) Send(held.To, held.Message);
+        _released.Clear();
     }
 
     protected void BeginSnapshot(byte[] state, ulong digest)

@@ -30,16 +30,16 @@ internal readonly record struct RegisterCommand(int Client, long Asking, int Key
 internal sealed class RegisterMachine(int keys)
 {
     private readonly (long Value, long Version)[] _registers = new (long, long)[keys];
-    private ulong _sum; // of every register's print
+    private ulong _sum; // the sum of the registers' fingerprints
 
-    /// <summary>Commands applied, ever: two that were applied twice give another digest.</summary>
+    /// <summary>The number of commands applied, so that applying one twice changes the digest.</summary>
     public long Count { get; private set; }
 
     public ConfigurationAt? Configuration { get; set; }
 
     public (long Value, long Version) this[int key] => _registers[key];
 
-    /// <summary>Whether it was written, and the version that stands there now.</summary>
+    /// <summary>Returns whether the write succeeded, and the register's version afterwards.</summary>
     public (bool Done, long Version) Apply(in RegisterCommand command)
     {
         Count++;

@@ -27,10 +27,43 @@ internal abstract class StoredNode : SimMachine
 
     protected override Picture.RunTimeline? Timeline => _trace.Timeline;
 
+    /// <summary>The core, or null if it has not started.</summary>
+    protected abstract IProtocolCore? RunningCore { get; }
+
+    /// <summary>Opens the storage. At the first start, the group is formed between this call and <see cref="Begin"/>.</summary>
+    public abstract void Open();
+
+    /// <summary>Recovers the log and starts the core.</summary>
+    public abstract void Begin();
+
+    protected override void Boot()
+    {
+        Open();
+        Begin();
+    }
+
     public override void Note(int level, string text)
     {
         Timeline?.Happens("n" + Number, Picture.TimelineMarkKind.Note, _schedule.NowMicros, text);
         if (_trace.Verbose) _trace.Line(_schedule.NowMicros, "n" + Number, text);
+    }
+
+    /// <summary>Checks the invariants and processes the outbox after each step of the core.</summary>
+    protected abstract void Stepped();
+
+    protected abstract void Release(Ticket durable);
+
+    /// <summary>Reports newly durable writes to the core, and returns whether there were any.</summary>
+    protected bool ProcessDurable()
+    {
+        if (RunningCore is not { } core) return false;
+        var durable = _log!.Durable;
+        if (durable <= _reported) return false;
+        _reported = durable;
+        Release(durable);
+        core.Durable(Now, durable, _outbox);
+        Stepped();
+        return true;
     }
 
     /// <summary>Reads the next delivered entry. Returns false if there is none, or if it must first be read from the disk.</summary>
@@ -44,7 +77,7 @@ internal abstract class StoredNode : SimMachine
             _applying.Begin(Applied + 1, Math.Min(_deliverTo, _log!.Map.LastWithin(Applied + 1, 64 * 1024)));
             read = _applying.Read(Applied + 1, out entry);
         }
-        if (read == EntryRead.Gone) throw new BreachException("DeliveredReadable", $"n{Number} cannot read {Applied + 1}");
+        if (read == EntryRead.Gone) throw new BreachException("DeliveredReadable", $"n{Number} cannot read delivered entry {Applied + 1}");
         return read != EntryRead.Later;
     }
 }

@@ -10,19 +10,19 @@ internal sealed class ByzantineFilter(ByzantineBehavior lies, ulong seed, PbftOp
 {
     private const int Remembered = 400;
     private readonly List<ProtocolMessage> _heard = [];
-    private readonly SortedDictionary<(ulong View, long Slot), Batch> _second = []; // the other batch of a slot
+    private readonly SortedDictionary<(ulong View, long Slot), Batch> _second = []; // the conflicting batch for each slot
     private Prng _random = new(seed);
 
     public bool Does(ByzantineBehavior behavior) => (lies & behavior) != 0;
 
-    /// <summary>Everything that comes to it can be shown to anybody later (B9).</summary>
+    /// <summary>Remembers a received message for later replay (B9).</summary>
     public void Receive(ProtocolMessage message)
     {
         if (_heard.Count < Remembered) _heard.Add(message);
         else _heard[(int)_random.Below(Remembered)] = message;
     }
 
-    /// <summary>What leaves instead, each with the micros that it is held back.</summary>
+    /// <summary>Returns the messages to send in place of the given one, each with its delay in microseconds.</summary>
     public IEnumerable<(ProtocolMessage Message, long Delay)> Tamper(PbftNode self, ReplicaId to, ProtocolMessage message)
     {
         if (Does(ByzantineBehavior.Forgets) && _random.Chance(0.2)) return [];
@@ -61,7 +61,7 @@ internal sealed class ByzantineFilter(ByzantineBehavior lies, ulong seed, PbftOp
         return [(IsFar(to) != _random.Chance(0.15) ? Order(self, m.Order.Statement.View, m.Order.Statement.Slot, second) : m, delay)];
     }
 
-    /// <summary>The half that hears another story.</summary>
+    /// <summary>Returns whether a member is in the half of the group that receives the conflicting batch.</summary>
     private static bool IsFar(ReplicaId to) => to.Value % 2 == 0;
 
     private Batch? Second(SlotStatement m, ReplicaId to) => IsFar(to) ? _second.GetValueOrDefault((m.View.Packed, m.Slot)) : null;
@@ -85,20 +85,20 @@ internal sealed class ByzantineFilter(ByzantineBehavior lies, ulong seed, PbftOp
         var stable = m.Stable;
         switch (_random.Below(6))
         {
-            case 0: prepared = []; break; // legal: it hides what it holds
+            case 0: prepared = []; break; // legal: omits its certificates
             case 1 when prepared.Length > 0: prepared = [.. prepared.Skip(1)]; break;
-            case 2 when prepared.Length > 0: // too few
+            case 2 when prepared.Length > 0: // too few signatures
                 var p = prepared[0];
                 prepared = [new PreparedCertificate(p.View, p.Slot, p.Digest, p.Primary, [.. p.Backups.Skip(1)]), .. prepared.Skip(1)];
                 break;
-            case 3 when prepared.Length > 0: // another slot's
+            case 3 when prepared.Length > 0: // a certificate copied from another slot
                 p = prepared[^1];
                 prepared = [.. prepared, new PreparedCertificate(p.View, p.Slot + 1, p.Digest, p.Primary, p.Backups)];
                 break;
-            case 4 when stable is not null: // a checkpoint that nobody reached
+            case 4 when stable is not null: // an invented checkpoint
                 stable = new StableCheckpoint(stable.State with { Slot = stable.State.Slot + 100 * options.CheckpointEvery }, stable.Seals, stable.Membership);
                 break;
-            default: // certificates of others, from any time
+            default: // other members' certificates from any earlier view
                 prepared = [.. Shown().Where(c => c.View < m.View && c.Slot > m.StableSlot && c.Slot <= m.StableSlot + options.Window).GroupBy(c => c.Slot).OrderBy(g => g.Key).Select(g => g.First())];
                 break;
         }
@@ -113,12 +113,12 @@ internal sealed class ByzantineFilter(ByzantineBehavior lies, ulong seed, PbftOp
         var orders = m.Orders;
         switch (_random.Below(4))
         {
-            case 0: changes = [.. changes.Skip(1)]; break; // maybe too few; maybe another legal quorum
+            case 0: changes = [.. changes.Skip(1)]; break; // either too few or another valid quorum
             case 1: changes = [.. changes.Take(changes.Length - 1)]; break;
-            case 2: // any quorum of what it ever heard for this view
+            case 2: // all view changes ever received for this view
                 changes = [.. _heard.OfType<Signed<ViewChange>>().Where(c => c.Statement.View == m.View).Concat(changes).GroupBy(c => c.By).OrderBy(g => g.Key).Select(g => g.First())];
                 break;
-            default: // a plan that does not follow
+            default: // orders that do not follow from the view changes
                 if (orders.Length > 0)
                 {
                     int at = (int)_random.Below(orders.Length);
@@ -150,7 +150,7 @@ internal sealed class ByzantineFilter(ByzantineBehavior lies, ulong seed, PbftOp
         Slots = [],
     };
 
-    /// <summary>What it says without having been asked; to whom is the world's.</summary>
+    /// <summary>Returns an unsolicited message, or null. The simulation chooses the receiver.</summary>
     public ProtocolMessage? Act(PbftNode self)
     {
         var s = self.Core.State;
@@ -168,7 +168,7 @@ internal sealed class ByzantineFilter(ByzantineBehavior lies, ulong seed, PbftOp
         return null;
     }
 
-    /// <summary>A checkpoint that nobody reached, under its own signature as often as a quorum has members.</summary>
+    /// <summary>Invents a checkpoint whose quorum consists of copies of the member's own signature.</summary>
     private StableCheckpoint Invented(PbftNode self, PbftState s)
     {
         var membership = new Membership([.. s.Electorates.TakeLast(3)]);
@@ -177,7 +177,7 @@ internal sealed class ByzantineFilter(ByzantineBehavior lies, ulong seed, PbftOp
         return new StableCheckpoint(state, [.. Enumerable.Repeat(seal, _random.Chance(0.5) ? s.Electorate.Quorum : 1)], membership);
     }
 
-    /// <summary>A request in another member's name: its signature is missing, and no host lets it through (pbft.md §17 H2).</summary>
+    /// <summary>Forges a request from another member. The signature is invalid, so hosts must reject it (pbft.md §17 H2).</summary>
     private Request Invented(PbftNode self)
     {
         byte[] body = new ClientOperation(_random.Between(1, 40), new byte[] { 66 }).Encode();

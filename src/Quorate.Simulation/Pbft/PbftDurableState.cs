@@ -8,8 +8,7 @@ namespace Quorate.Simulation.Pbft;
 /// </summary>
 internal sealed class PbftDurableState(Action<PreparedCertificate> prepared)
 {
-    private readonly Queue<OutboxAction> _pending = new();
-    private readonly Queue<PbftRecord?> _said = new();
+    private readonly Queue<(OutboxAction Action, PbftRecord? Record)> _pending = new();
     private readonly HashSet<PbftFact> _facts = [];
     private long _records;
 
@@ -20,28 +19,32 @@ internal sealed class PbftDurableState(Action<PreparedCertificate> prepared)
 
     public void Persists(in OutboxAction action, ReadOnlySpan<Entry> entries)
     {
-        _pending.Enqueue(action);
-        _said.Enqueue(action.Persist == PersistKind.Record ? PbftRecord.Read(entries[0].Payload) ?? throw new BreachException("RecordsCanBeRead", $"record {action.First} is none") : null);
+        var record = action.Persist != PersistKind.Record ? null
+            : PbftRecord.Read(entries[0].Payload) ?? throw new BreachException("RecordsCanBeRead", $"cannot decode record {action.First}");
+        _pending.Enqueue((action, record));
     }
 
     public void Advance(Ticket durable)
     {
-        while (_pending.TryPeek(out var action) && action.Ticket <= durable)
+        while (_pending.TryPeek(out var next) && next.Action.Ticket <= durable)
         {
             _pending.Dequeue();
-            Take(action, _said.Dequeue());
+            Take(next.Action, next.Record);
         }
     }
 
-    /// <summary>A start: everything that was durable must be there; what was on its way may be.</summary>
+    /// <summary>Checks that recovery returned everything that was durable. Pending writes may also have survived.</summary>
     public void Recovered(string who, Recovered recovered)
     {
         _pending.Clear();
-        _said.Clear();
-        if (recovered.Promise.Term < Promise.Term) throw new BreachException("DurableForEver", $"{who} was in view {View.Unpack(Promise.Term)}, and comes back in {View.Unpack(recovered.Promise.Term)}");
-        if (recovered.Log.Last < Last) throw new BreachException("DurableForEver", $"{who} had {Last} decisions, and comes back with {recovered.Log.Last}");
+        if (recovered.Promise.Term < Promise.Term)
+            throw new BreachException("DurableForEver",
+                $"{who} was in view {View.Unpack(Promise.Term)}, but recovered view {View.Unpack(recovered.Promise.Term)}");
+        if (recovered.Log.Last < Last)
+            throw new BreachException("DurableForEver", $"{who} had {Last} decisions, but recovered only {recovered.Log.Last}");
         long records = recovered.FirstRecord + recovered.Records.Count - 1;
-        if (records < _records && !recovered.RecordsLost) throw new BreachException("DurableForEver", $"{who} had {_records} records, and comes back with {records}");
+        if (records < _records && !recovered.RecordsLost)
+            throw new BreachException("DurableForEver", $"{who} had {_records} records, but recovered only {records}");
         (Promise, Last, _records) = (recovered.Promise, recovered.Log.Last, Math.Max(records, _records));
         foreach (var record in recovered.Records) AddStatement(PbftRecord.Read(record)!);
     }
@@ -57,7 +60,6 @@ internal sealed class PbftDurableState(Action<PreparedCertificate> prepared)
                 _records = action.First;
                 AddStatement(record!);
                 break;
-            default: break;
         }
     }
 

@@ -6,32 +6,25 @@ namespace Quorate.Simulation.Pbft;
 /// The state machine of the PBFT simulation: each origin's last operation and result, the membership, and a total count. The state is split
 /// into buckets by origin, so that state transfer can skip equal buckets (pbft.md §17 H5).
 /// </summary>
-internal sealed class PbftMachine
+internal sealed class PbftMachine(Membership formed, PbftOptions options, long snapshotBytes)
 {
     private const int Buckets = 4;
     private readonly SortedDictionary<ulong, (long Sequence, long Result)> _origins = [];
-    private readonly long _snapshotBytes;
-    private MembershipTable _table;
+    private MembershipTable _table = new(formed, options.CheckpointEvery, options.Window);
     private long _count, _bytes, _snapshotSlot;
     private ulong _term;
     private Digest _snapshotRoot;
-
-    public PbftMachine(Membership formed, PbftOptions options, long snapshotBytes)
-    {
-        _table = new MembershipTable(formed, options.CheckpointEvery, options.Window);
-        _snapshotBytes = snapshotBytes;
-    }
 
     public long Slot { get; private set; }
     public long TimeMillis { get; private set; }
     public Membership Membership => _table.Membership;
 
-    /// <summary>Something that only a test does to it: a bit that fell over.</summary>
+    /// <summary>Corrupts the state, as a bit flip in memory would.</summary>
     public void Harm() => _count += 1_000_000;
 
     public (long Sequence, long Result) LastOf(ulong origin) => _origins.GetValueOrDefault(origin);
 
-    /// <summary>Applies a slot. Reports each request that took effect: origin, its number, the place that it has among all.</summary>
+    /// <summary>Applies a slot, and reports the origin, sequence number and global position of each request that took effect.</summary>
     public void Apply(in EntryView entry, Action<ulong, long, long> executed)
     {
         var decision = Decision.Read(entry.Payload.ToArray())!;
@@ -45,22 +38,22 @@ internal sealed class PbftMachine
             if (e.Kind == EnvelopeKind.Approval && Approval.Read(e.Body.Span) is { } approval) _table.Apply(Slot, e.Origin, approval);
             if (e.Kind is not (EnvelopeKind.Request or EnvelopeKind.Direct) || ClientOperation.Read(e.Body) is not { } operation) continue;
             long last = LastOf(e.Origin).Sequence;
-            // A member's numbers have no gaps (sessions.md §8); a client's only rise.
+            // A member's sequence numbers have no gaps (sessions.md §8). A client's only need to increase.
             if (IsMember(e.Origin) ? operation.Sequence != last + 1 : operation.Sequence <= last) continue;
             _origins[e.Origin] = (operation.Sequence, ++_count);
             executed(e.Origin, operation.Sequence, _count);
         }
     }
 
-    /// <summary>It votes, or did a while ago.</summary>
+    /// <summary>Returns whether the origin is a current or recent voter.</summary>
     private bool IsMember(ulong origin) => Membership.Electorates.Any(e => e.Voters.Any(v => v.Directory == origin));
 
-    /// <summary>At a checkpoint: what is certified, and, when a snapshot begins here, its parts.</summary>
+    /// <summary>Returns the state to certify at a checkpoint and, if a snapshot is due, its parts.</summary>
     public (StateAt State, byte[][]? Snapshot) Checkpoint()
     {
         byte[][] parts = Parts();
         var root = RootOf(parts);
-        bool begins = _bytes >= _snapshotBytes;
+        bool begins = _bytes >= snapshotBytes;
         if (begins) Begin(Slot, root);
         return (new StateAt(Slot, root, _snapshotSlot, _snapshotRoot, Membership.Digest), begins ? parts : null);
     }

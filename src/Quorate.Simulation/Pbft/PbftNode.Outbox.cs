@@ -37,7 +37,6 @@ internal sealed partial class PbftNode
         foreach (ref readonly var e in entries) _world.GhostOf(this)?.Decided(Self, Decision.Read(e.Payload.Span.ToArray())!);
     }
 
-    /// <summary>What was delivered and is here; the rest when its read is done.</summary>
     private void ApplyDelivered()
     {
         while (TryReadDelivered(out var entry)) Apply(entry);
@@ -57,7 +56,7 @@ internal sealed partial class PbftNode
         Notify(new CheckpointReached(state, Machine.Membership));
     }
 
-    /// <summary>Puts a message into its bytes; false when its entries have to be read first, and it leaves later.</summary>
+    /// <summary>Encodes a message. Returns false if its entries are gone, or must first be read; in that case it is sent later.</summary>
     public bool TryEncode(ReplicaId to, ProtocolMessage message, IEntrySource? entries, ByteWriter into)
     {
         switch (_world.Codec.Encode(message, entries ?? _log!, into))
@@ -67,7 +66,7 @@ internal sealed partial class PbftNode
                 _delayed!.Add(to, message);
                 WakeAfter(1);
                 return false;
-            default: return false; // who asked asks again
+            default: return false; // the requester will retry
         }
     }
 

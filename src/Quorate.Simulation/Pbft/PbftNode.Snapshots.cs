@@ -2,12 +2,10 @@ using Quorate.Protocols.Pbft;
 
 namespace Quorate.Simulation.Pbft;
 
-/// <summary>
-/// Writes local snapshots with one slice per part, and receives remote ones part by part (README.md, What the host must do, 6 and 7).
-/// </summary>
+/// <summary>Writes local snapshots and receives remote ones, part by part (README.md, What the host must do, 6 and 7).</summary>
 internal sealed partial class PbftNode
 {
-    private readonly SortedDictionary<long, byte[][]> _captured = []; // begun at their slots, and not certified yet
+    private readonly SortedDictionary<long, byte[][]> _captured = []; // snapshots that are not yet certified, by slot
     private (SnapshotIdentity Identity, Digest[] Parts)? _writing;
     private Incoming? _incoming;
 
@@ -21,7 +19,7 @@ internal sealed partial class PbftNode
         public Action<BodyHandle>? WhenStored { get; set; }
     }
 
-    /// <summary>Stored is only what is certified: the store lets the one before go then (pbft.md §17 H5).</summary>
+    /// <summary>Stores only certified snapshots, because storing one deletes its predecessor (pbft.md §17 H5).</summary>
     private void StoreSnapshot()
     {
         var certified = _core!.Certified;
@@ -65,12 +63,12 @@ internal sealed partial class PbftNode
     {
         taken.WhenStored!(body);
         if (Applied < taken.Identity.Index || _core!.State.Stored.Index >= taken.Identity.Index) return;
-        // The core came there by itself meanwhile: it is a snapshot of its own now.
+        // The core has meanwhile reached that slot on its own, so the snapshot counts as a local one.
         Notify(new SnapshotParts(taken.Identity.Index, taken.List));
         Notify(new SnapshotStored(taken.Identity));
     }
 
-    /// <summary>The parts that a file is made of; null when it is gone, or not whole any more.</summary>
+    /// <summary>Reads the parts of a snapshot file, or returns null if it is missing or damaged.</summary>
     private List<byte[]>? PartsOf(in BodyHandle body)
     {
         if (_store!.Snapshots.TryOpenForRestore(body) is not { } reader) return null;
@@ -81,8 +79,10 @@ internal sealed partial class PbftNode
 
     private void Restore(in BodyHandle body)
     {
-        byte[][] parts = [.. PartsOf(body) ?? throw new BreachException("SnapshotRestores", $"n{Number}: the snapshot at {body.Snapshot.Index} is not there")];
-        if (PbftMachine.RootOf(parts).A != body.Snapshot.Digest) throw new BreachException("SnapshotRestores", $"n{Number}: the snapshot at {body.Snapshot.Index} is another state");
+        byte[][] parts = [.. PartsOf(body)
+            ?? throw new BreachException("SnapshotRestores", $"n{Number}: the snapshot at {body.Snapshot.Index} is missing or damaged")];
+        if (PbftMachine.RootOf(parts).A != body.Snapshot.Digest)
+            throw new BreachException("SnapshotRestores", $"n{Number}: the snapshot at {body.Snapshot.Index} does not match its digest");
         _machine = PbftMachine.Restore(parts, _world.Options, _world.Plan.SnapshotBytes);
         Applied = _deliverTo = body.Snapshot.Index;
         Notify(new SnapshotParts(Applied, PbftMachine.DigestsOf(parts)));
@@ -96,10 +96,10 @@ internal sealed partial class PbftNode
         Note(1, $"installed the snapshot at {Applied}");
     }
 
-    /// <summary>The bytes behind a part that leaves.</summary>
+    /// <summary>Returns the content of an outgoing part.</summary>
     public byte[]? PartOf(StatePart m) => _store!.Snapshots.Newest(0) is var newest && newest.Snapshot.Index == m.Slot && PartsOf(newest) is { } parts && m.Part < parts.Count ? parts[m.Part] : null;
 
-    /// <summary>The core knows of which parts a snapshot is made: those that stand here already need not come.</summary>
+    /// <summary>Tells the core which parts of a snapshot are available locally and need no transfer.</summary>
     public void LookUp(StateList list)
     {
         var identity = new SnapshotIdentity(list.Slot, 1, StateList.RootOf(list.Parts).A);
@@ -109,7 +109,8 @@ internal sealed partial class PbftNode
             HoldsAll(list, newest);
             return;
         }
-        if (newest.Snapshot.Index >= list.Slot || _writing is not null || _incoming is { IsWritten: true }) return; // the core gives it up, and asks for a newer one
+        // The core abandons this transfer and requests a newer snapshot.
+        if (newest.Snapshot.Index >= list.Slot || _writing is not null || _incoming is { IsWritten: true }) return;
         if (_incoming?.Identity != identity) _incoming = new Incoming(identity, list.Parts, new byte[]?[list.Parts.Length]);
         byte[][] own = Machine.Parts();
         for (int i = 0; i < own.Length && i < list.Parts.Length; i++)
@@ -121,10 +122,10 @@ internal sealed partial class PbftNode
 
     private void HoldsAll(StateList list, BodyHandle body) => Receive(Sender.Host, new PartsHeld(list.Slot, [.. Enumerable.Range(0, list.Parts.Length)], body.Token, body.Bytes));
 
-    /// <summary>A part came: it is kept only if it is what the list says, and the core hears what it is either way.</summary>
+    /// <summary>Keeps a received part if it matches the list, and reports its digest to the core either way.</summary>
     public void TakePart(Sender from, StatePart m, byte[] bytes)
     {
-        if (_incoming is not { } file || file.Identity.Index != m.Slot) return; // a second copy, of what is a file by now (seed 321941)
+        if (_incoming is not { } file || file.Identity.Index != m.Slot) return; // a duplicate after the file was stored (seed 321941)
         var digest = Digest.Of(bytes);
         if (m.Part < file.List.Length && file.List[m.Part] == digest)
         {
@@ -143,7 +144,7 @@ internal sealed partial class PbftNode
     {
         if (_core!.State.Transfer?.Slot != file.Identity.Index || _store!.Snapshots.Newest(0).Snapshot.Index >= file.Identity.Index)
         {
-            _incoming = null; // not wanted any more
+            _incoming = null; // no longer needed
             return;
         }
         (file.IsWritten, file.WhenStored) = (true, whenStored);

@@ -20,16 +20,13 @@ internal sealed partial class PbftNode : Core.StoredNode
     private DelayedSends? _delayed;
     private PbftCore? _core;
     private PbftMachine? _machine;
-    private PbftDurableState _durable = null!; // of the directory that it has
+    private PbftDurableState _durable = null!; // the model of the current directory
     private ulong _durableOf;
     private long _appliedReported, _lastTurn, _gapEnd;
 
-    /// <param name="world">Where it stands.</param>
-    /// <param name="number">Among the machines.</param>
-    /// <param name="id">The member that it is; twins are one.</param>
-    /// <param name="clock">Its clock.</param>
-    /// <param name="disk">Its disk.</param>
-    /// <param name="seed">Draws its directory and key: twins have the same.</param>
+    /// <summary>
+    /// Creates a node. Twins have different numbers but share the id and the seed, and thus the directory id and the key.
+    /// </summary>
     public PbftNode(PbftWorld world, int number, ReplicaId id, SimClock clock, SimDisk disk, ulong seed)
         : base(world.Schedule, world.Trace, number, clock, disk)
     {
@@ -40,30 +37,29 @@ internal sealed partial class PbftNode : Core.StoredNode
     public ReplicaId Id { get; }
     public Signer Self => new(Id, Directory);
     public override PbftCore Core => _core!;
+    protected override IProtocolCore? RunningCore => _core;
     public PbftMachine Machine => _machine!;
     public PbftDurableState Durable => _durable;
     public PayloadChunks Chunks { get; private set; } = new();
     public override long AppliedIndex => Alive ? Applied : 0;
     public override bool SnapshotUnderWay => _writing is not null || _incoming is { IsWritten: true };
 
-    /// <summary>What its directory and its key were drawn from.</summary>
     public ulong Drawn { get; }
 
-    /// <summary>What a world knows of it: it is lost for good; its state is another one than it should be; which twins it hears.</summary>
+    /// <summary>Whether the node is permanently lost, whether its state is corrupted, and which twin it can reach.</summary>
     public bool Gone { get; set; }
     public bool Damaged { get; set; }
     public int Side { get; set; }
 
-    /// <summary>When the newest word of each member left it that came here, in the world's time; and until when it may serve, as far as that was judged.</summary>
+    /// <summary>When each member sent the newest status that arrived here, and the last permission to serve that was checked.</summary>
     public SortedDictionary<ReplicaId, long> Heard { get; } = [];
     public long Permission { get; set; }
     public Electorate? Ruler { get; set; }
 
-    /// <summary>Of one that joins: who votes, as any member's `members` prints it. Its operator hands it over as its first record.</summary>
+    /// <summary>The electorates that the operator gives a joining member as its first record, as `members` prints them.</summary>
     public Electorate[]? Invitation { get; set; }
 
-    /// <summary>Opens the storage; <see cref="Begin"/> follows. Between the two a group is formed.</summary>
-    public void Open()
+    public override void Open()
     {
         BeginIncarnation();
         _store = MemberStore.Open(Disk, new StorageOptions
@@ -74,13 +70,12 @@ internal sealed partial class PbftNode : Core.StoredNode
             MaxEntryBytes = MaxEntryBytes,
             RecentBytes = _world.Plan.RecentBytes,
             Self = Id,
-            MayResetDirectory = static _ => true, // and votes no more: nobody named its new directory (pbft.md §17 H6)
+            MayResetDirectory = static _ => true, // the new directory is in no configuration, so it cannot vote (pbft.md §17 H6)
         }, _seed, this);
         SeeDirectory();
     }
 
-    /// <summary>Recovers and starts the core.</summary>
-    public void Begin()
+    public override void Begin()
     {
         _log = _store!.Journal.Partition(0);
         _log.AppendsMayWait = true;
@@ -96,7 +91,7 @@ internal sealed partial class PbftNode : Core.StoredNode
         if (!recovered.Snapshot.IsNone) Restore(_store.Snapshots.Newest(0));
         _alive = true;
         _core.Start(Now, recovered with { Configurations = [new ConfigurationAt(0, _world.Founders.Latest.Configuration)] }, _outbox);
-        _durable.Recovered($"n{Number}", recovered); // the core knows who votes by now
+        _durable.Recovered($"n{Number}", recovered); // needs the core's electorates
         Stepped();
         WakeAfter(0);
         WatchDisk();
@@ -115,12 +110,6 @@ internal sealed partial class PbftNode : Core.StoredNode
         if (Core.State.Electorates.Find(e => e.Number == certificate.View.Configuration) is { } electorate) _world.GhostOf(this)?.HoldsPrepared(Self, certificate, electorate);
     }
 
-    protected override void Boot()
-    {
-        Open();
-        Begin();
-    }
-
     protected override void Forget(bool silent)
     {
         _alive = false;
@@ -136,9 +125,7 @@ internal sealed partial class PbftNode : Core.StoredNode
         _store = null;
     }
 
-    // ---- What comes
-
-    /// <summary>Something for the core: by an event of its own.</summary>
+    /// <summary>Queues an input for the core.</summary>
     public void Take(Action input)
     {
         if (!Alive) return;
@@ -146,7 +133,7 @@ internal sealed partial class PbftNode : Core.StoredNode
         Hear();
     }
 
-    /// <summary>The host's word, in the next turn.</summary>
+    /// <summary>Queues a host message for the next turn.</summary>
     private void Notify(HostMessage message)
     {
         _inputs.Enqueue(() => Receive(Sender.Host, message));
@@ -165,13 +152,11 @@ internal sealed partial class PbftNode : Core.StoredNode
         Stepped();
     }
 
-    /// <summary>What was sent before a gap's end is handed over as old (DESIGN §3, Time).</summary>
+    /// <summary>Returns whether a message was sent before the end of the last pause (DESIGN §3, Time).</summary>
     public bool IsOld(long sentMicros) => sentMicros <= _gapEnd;
 
     public ProtocolMessage Sign(ProtocolMessage message) =>
         SignatureClaims.Sign(message, SignatureOracle.Domain, _world.Oracle.SignerOf(Directory));
-
-    // ---- A turn
 
     protected override void Turn()
     {
@@ -181,7 +166,7 @@ internal sealed partial class PbftNode : Core.StoredNode
         }
         catch (Exception e) when (_world.IsByzantine(this) && e is InvariantException or BreachException)
         {
-            _world.Crash(this, power: false); // a liar's own core may find out that it lies, and stop, which it is free to do
+            _world.Crash(this, power: false); // a Byzantine member's core may detect its own faults and stop
         }
     }
 
@@ -198,7 +183,8 @@ internal sealed partial class PbftNode : Core.StoredNode
         do
         {
             _store!.Poll(Now);
-            if (_store.Failed is { } failed) throw new BreachException("NoDiskFails", $"n{Number}: {failed.Message}"); // none does in these worlds
+            // disks never fail here
+            if (_store.Failed is { } failed) throw new BreachException("NoDiskFails", $"n{Number}: {failed.Message}");
             ApplyDelivered();
             SendDelayed();
             ProcessSnapshots();
@@ -210,26 +196,15 @@ internal sealed partial class PbftNode : Core.StoredNode
         WatchDisk();
     }
 
-    private void Stepped()
+    protected override void Stepped()
     {
         _core!.CheckInvariants();
         Process();
         _world.Stepped(this);
     }
 
-    private bool ProcessDurable()
-    {
-        var durable = _log!.Durable;
-        if (durable <= _reported) return false;
-        _reported = durable;
-        Release(durable);
-        _core!.Durable(Now, durable, _outbox);
-        Stepped();
-        return true;
-    }
-
-    /// <summary>Each held message is judged by what was durable when its own ticket became so.</summary>
-    private void Release(Ticket durable)
+    /// <summary>Sends the held messages, checking each against the durable state at its own ticket.</summary>
+    protected override void Release(Ticket durable)
     {
         var released = _held.FindAll(h => h.After <= durable);
         _held.RemoveAll(h => h.After <= durable);

@@ -59,10 +59,7 @@ internal sealed record PbftPlan
     /// <summary>The number of Byzantine members, at most f.</summary>
     public int ByzantineMembers { get; init; } = 1;
 
-    /// <summary>
-    /// Whether a Byzantine member is two correct cores with one identity on opposite sides of each partition (TW), instead of a filtered
-    /// core.
-    /// </summary>
+    /// <summary>Whether a Byzantine member is two correct cores with one identity (TW) instead of a filtered core.</summary>
     public bool Twins { get; init; }
     public ByzantineBehavior Behaviors { get; init; } = (ByzantineBehavior)0x3fff;
     public int Clients { get; init; } = 3;
@@ -152,19 +149,19 @@ internal sealed record PbftPlan
             ChaosMicros = faultMicros / 100 * chance.Between(20, 85),
             RecentBytes = chance.Chance(0.5) ? 8 * 1024 : 256 * 1024,
         };
-        // What a restart without records of votes may break shows where a primary tells two stories and machines go down all the time (docs/decisions/0052); and so does what a new view may make forgotten.
         var special = new Prng(~seed);
-        // What rots counts among the f: beside as many liars it could never strike.
+        // Damaged members count toward f, so damage needs fewer than f Byzantine members.
         if (plan.Damage && faults > 0 && new Prng(seed ^ 0xda3a9e).Chance(0.5))
             plan = plan with { ByzantineMembers = faults - 1, Replaced = false };
         if (HasOptions(seed))
         {
             var options = new Prng(seed ^ 0x0b710f5);
             plan = plan with { RotateEvery = options.Chance(0.6) ? (int)options.Between(1, 40) : 0, FastReads = options.Chance(0.7) };
-            // What a read may miss shows where one member is kept in the dark, another one is slow, and the liar says what they say (pbft.md §7.5).
+            // Stale reads appear if one member is kept in the dark, another is slow, and the Byzantine one agrees with them (pbft.md §7.5).
             if (plan.FastReads && options.Chance(0.6))
                 return plan with { Members = 4, ByzantineMembers = 1, Twins = false, Behaviors = ByzantineBehavior.KeepsInTheDark | ByzantineBehavior.LiesToClients, Clients = 6, Straggle = 0.1, Damage = false, Membership = false, Replaced = false, Cuts = false, FaultMicros = 60_000 };
         }
+        // An equivocating primary and frequent crashes expose votes lost in a restart (docs/decisions/0052) or in a view change.
         return special.Chance(0.08)
             ? plan with { Members = 4, ByzantineMembers = 1, Twins = false, Behaviors = special.Chance(0.4) ? ByzantineBehavior.Equivocates | ByzantineBehavior.ForgesNewViews : ByzantineBehavior.Equivocates, Abstaining = true, Crashes = true, Cuts = false, Damage = false, Membership = false, Replaced = false, FaultMicros = 30_000 }
             : plan;

@@ -8,8 +8,8 @@ internal sealed partial class PbftWorld
     private readonly List<WorldClient> _clients = [];
     private readonly Dictionary<ulong, WorldClient> _byOrigin = [];
     private readonly Dictionary<(ulong Origin, long Sequence), long> _executed = [];
-    private readonly Dictionary<long, long> _slots = [];         // of each place
-    private readonly SortedDictionary<(ReplicaId, long), long> _reads = []; // by asker: what had been answered when it asked
+    private readonly Dictionary<long, long> _slots = [];         // the slot of each global position
+    private readonly SortedDictionary<(ReplicaId, long), long> _reads = []; // the highest answered slot when each read began
     private readonly SortedDictionary<ulong, (long Next, long Done, long Since)> _streams = [];
     private readonly Dictionary<PbftNode, List<Envelope>> _gathered = [];
     private const long GatherMicros = 300;
@@ -24,10 +24,10 @@ internal sealed partial class PbftWorld
         public bool IsByzantine { get; } = lies;
         public PbftClient Core { get; } = core;
 
-        /// <summary>The largest place that anybody had been told when it asked: its own must lie behind.</summary>
+        /// <summary>The highest position that any client knew when this request began. Its result must be higher.</summary>
         public long PlaceBefore;
 
-        /// <summary>Whose last place it reads.</summary>
+        /// <summary>The origin whose last position the client reads.</summary>
         public ulong Reads;
         public long AskedAt, WakeAt;
         public readonly SortedDictionary<ReplicaId, bool> InFull = [];
@@ -51,7 +51,7 @@ internal sealed partial class PbftWorld
         if (_quiet || !client.Core.IsIdle) return;
         if (client.IsByzantine)
         {
-            TellDifferentThings(client);
+            SendConflictingRequests(client);
             return;
         }
         client.PlaceBefore = _answeredPlace;
@@ -100,13 +100,13 @@ internal sealed partial class PbftWorld
             {
                 if (!node.Alive || ClientOperation.Read(envelope.Body) is not { } operation) return;
                 var (last, result) = node.Machine.LastOf(client.Origin);
-                if (operation.Sequence == last) Answer(node, client, last, result); // again, and not ordered again (C99 §4.1)
+                if (operation.Sequence == last) Answer(node, client, last, result); // a retry is answered without ordering (C99 §4.1)
                 else if (operation.Sequence > last) Hand(node, envelope);
             });
         }
     }
 
-    /// <summary>A busy member's host hands over what came in a while, as the real one does in a turn.</summary>
+    /// <summary>Passes a request to the core. Under load, requests are batched, as the real host does within a turn.</summary>
     private void Hand(PbftNode node, Envelope envelope)
     {
         if (!Plan.Busy)
@@ -132,7 +132,9 @@ internal sealed partial class PbftWorld
         if (IsByzantine(node) || node.Damaged) return;
         if (Plan.FastReads) PlacesOf(origin).Add(result);
         _slots.TryAdd(result, node.Machine.Slot);
-        if (!_executed.TryAdd((origin, sequence), result)) Invariant.That(_executed[(origin, sequence)] == result, "RepliesAgree", $"{node.Id} gives {result} for {origin}/{sequence}, another gave {_executed[(origin, sequence)]}"); // pbft.md §13
+        if (_executed.TryAdd((origin, sequence), result)) return;
+        Invariant.That(_executed[(origin, sequence)] == result, "RepliesAgree", // pbft.md §13
+            $"{node.Id} computed {result} for {origin}/{sequence}, but another member computed {_executed[(origin, sequence)]}");
     }
 
     private void Answer(PbftNode node, WorldClient client, long sequence, long result)
@@ -157,22 +159,29 @@ internal sealed partial class PbftWorld
     private void OnAccepted(WorldClient client, long result)
     {
         Answers++;
-        Invariant.That(_executed.TryGetValue((client.Origin, client.Core.Sequence), out long was) && was == result, "ClientsAreToldTheTruth", $"client {client.Origin} believes {result} for {client.Core.Sequence}, it was {was}");
-        Invariant.That(result > client.PlaceBefore, "Linearizable", $"client {client.Origin} got place {result}, {client.PlaceBefore} was told before it asked");
+        Invariant.That(_executed.TryGetValue((client.Origin, client.Core.Sequence), out long was) && was == result,
+            "ClientsAreToldTheTruth",
+            $"client {client.Origin} accepted result {result} for request {client.Core.Sequence}, but the true result is {was}");
+        Invariant.That(result > client.PlaceBefore, "Linearizable",
+            $"client {client.Origin} got position {result}, but {client.PlaceBefore} was answered before its request");
         _answeredPlace = Math.Max(_answeredPlace, result);
         _answeredSlot = Math.Max(_answeredSlot, _slots[result]);
     }
 
-    /// <summary>DurableAnswer: whatever a client was told stands in every state, whoever was killed in between.</summary>
+    /// <summary>Checks that every voter's state includes every answered request, despite any crashes.</summary>
     private void CheckAnswersStand()
     {
         foreach (var node in Voters)
             foreach (var c in _clients)
-                if (!c.IsByzantine) Invariant.That(node.Machine.LastOf(c.Origin).Sequence >= c.Core.Sequence, "DurableAnswer", $"{node.Id} knows {node.Machine.LastOf(c.Origin).Sequence} of client {c.Origin}, {c.Core.Sequence} was answered");
+                if (!c.IsByzantine)
+                    Invariant.That(node.Machine.LastOf(c.Origin).Sequence >= c.Core.Sequence, "DurableAnswer",
+                        $"{node.Id} lacks the answered request {c.Core.Sequence} of client {c.Origin}");
     }
 
-    /// <summary>B11: one number, and another operation at each member; a signature that holds at some only; a number beyond all.</summary>
-    private void TellDifferentThings(WorldClient client)
+    /// <summary>
+    /// B11: sends a different operation with the same sequence number to each member. The number is sometimes far too high.
+    /// </summary>
+    private void SendConflictingRequests(WorldClient client)
     {
         long sequence = _random.Chance(0.1) ? _random.Between(1, long.MaxValue) : _random.Between(1, 30);
         foreach (var m in Founders.Latest.Voters)
@@ -183,7 +192,7 @@ internal sealed partial class PbftWorld
         }
     }
 
-    // ---- The members' own
+    // ---- Requests from the members' own hosts
 
     private void ProposeSomething()
     {
@@ -199,7 +208,7 @@ internal sealed partial class PbftWorld
             return;
         }
         if (node.Core.StatusAt(node.Now).MayPropose < Options.MaxEnvelopeBytes) return;
-        // One stream a member, without gaps: what does not move for long is said again from where it stands, in a new envelope.
+        // Each member has one stream without gaps. A stalled stream is resent in new envelopes from its last completed request.
         var (next, done, since) = _streams.GetValueOrDefault(node.Directory, (1, 0, Schedule.NowMicros));
         if (next > done + 1 && Schedule.NowMicros - since > 500_000) (next, since) = (done + 1, Schedule.NowMicros);
         if (next == done + 1) since = Schedule.NowMicros;
@@ -212,6 +221,7 @@ internal sealed partial class PbftWorld
     public void Answered(PbftNode node, in OutboxAction answer)
     {
         if (answer.Answer != AnswerKind.ReadAt || IsByzantine(node) || !_reads.Remove((node.Id, answer.Proposal), out long before)) return;
-        Invariant.That(answer.A >= before, "ReadFresh", $"{node.Id} reads at {answer.A}, {before} was answered before it asked");
+        Invariant.That(answer.A >= before, "ReadFresh",
+            $"{node.Id} read at slot {answer.A}, but slot {before} was answered before the read began");
     }
 }

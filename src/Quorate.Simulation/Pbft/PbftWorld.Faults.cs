@@ -3,9 +3,7 @@ using Quorate.Storage;
 
 namespace Quorate.Simulation.Pbft;
 
-/// <summary>
-/// Faults of correct members. Members that permanently lose data, together with Byzantine ones, never exceed what the group tolerates.
-/// </summary>
+/// <summary>Faults of correct members. Damaged and Byzantine members together never exceed what the group tolerates.</summary>
 internal sealed partial class PbftWorld
 {
     private void Fault()
@@ -58,7 +56,7 @@ internal sealed partial class PbftWorld
         }
     }
 
-    /// <summary>It comes back after a while, at times to a disk on which something rotted.</summary>
+    /// <summary>Stops a node, sometimes corrupts its disk, and restarts it after a delay.</summary>
     public void Crash(PbftNode node, bool power)
     {
         if (!node.Alive) return;
@@ -75,7 +73,7 @@ internal sealed partial class PbftWorld
         });
     }
 
-    /// <summary>What rots counts against what the group bears: one at a time, and none beside f liars.</summary>
+    /// <summary>Damage counts toward f, so only one member is damaged at a time, and none alongside f Byzantine members.</summary>
     private bool MayDamage(PbftNode node) => !Plan.Replaced && _byzantine.Count < (Plan.Members - 1) / 3 && _nodes.TrueForAll(n => n == node || n is { Gone: false, Damaged: false, Alive: true, Core.State: { Mark.Count: 0, StateLost: false, InactiveReason: null } });
 
     private void Restart(PbftNode node)
@@ -102,14 +100,16 @@ internal sealed partial class PbftWorld
         NotifyLinks(node);
     }
 
-    /// <summary>It lost something that it had promised, and speaks no more: one of the f, until it is replaced (pbft.md §17 H6).</summary>
+    /// <summary>
+    /// Marks a member that lost durable state. It stays silent and counts toward f until it is replaced (pbft.md §17 H6).
+    /// </summary>
     private void Lose(PbftNode node)
     {
         if (!IsByzantine(node)) node.Gone = true;
         Faults.Struck(FaultKind.DiskLost, 0);
     }
 
-    /// <summary>The first start: its storage is open already.</summary>
+    /// <summary>Starts a node for the first time. Its storage is already open.</summary>
     private void Begin(PbftNode node)
     {
         node.Begin();

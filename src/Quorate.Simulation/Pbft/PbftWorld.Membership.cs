@@ -2,10 +2,7 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Pbft;
 
-/// <summary>
-/// Membership changes (pbft.md §17 H6, H7): operators submit the same change at every member, or a lost machine is replaced by an empty
-/// one.
-/// </summary>
+/// <summary>Membership changes, which operators submit at every member, and replacement of lost machines (pbft.md §17 H6, H7).</summary>
 internal sealed partial class PbftWorld
 {
     private PbftNode? _joiner;
@@ -27,7 +24,7 @@ internal sealed partial class PbftWorld
 
     private ClusterConfiguration? Wanted(ClusterConfiguration c)
     {
-        // Whoever was lost is replaced before anything else: it counts among the f until then.
+        // A pending replacement comes first, because the lost member counts toward f until then.
         if (_joiner is { } joiner && !c.IsVoter(joiner.Id, joiner.Directory)) return c.With(Configured(joiner));
         var member = c.Members[(int)_random.Below(c.Members.Length)];
         if (_byzantine.Contains(member.Id)) return null;
@@ -53,7 +50,7 @@ internal sealed partial class PbftWorld
         return Configured(joiner);
     }
 
-    /// <summary>Its operator starts it with what `members` prints at any member once the change is executed (README.md).</summary>
+    /// <summary>Starts a joining member with the electorates of a member that has executed the change (README.md).</summary>
     private void Invite(PbftNode joiner)
     {
         var informed = Honest.FirstOrDefault(n => n.Alive && n.Machine.Membership.Latest.Configuration.IsVoter(joiner.Id, joiner.Directory));

@@ -8,7 +8,7 @@ internal sealed partial class PbftWorld
     private readonly HashSet<(ReplicaId From, ReplicaId To)> _cuts = [];
     private readonly ByteWriter _bytes = new(1024);
 
-    /// <summary>A message leaves its node for good: what it says must survive a crash now.</summary>
+    /// <summary>Signs and sends a message, and checks that its claims would survive a crash.</summary>
     public void Leave(PbftNode node, ReplicaId to, ProtocolMessage message)
     {
         var signed = node.Sign(message);
@@ -26,7 +26,7 @@ internal sealed partial class PbftWorld
         foreach (var (bent, delay) in filter.Tamper(node, to, signed)) Post(node, to, bent, delay);
     }
 
-    /// <summary>What a core says to itself comes back signed; the list of a snapshot's parts is for the host.</summary>
+    /// <summary>Returns a core's own message to it, signed. A list of snapshot parts goes to the host instead.</summary>
     private void HandBack(PbftNode node, ProtocolMessage message)
     {
         int life = node.Incarnation;
@@ -38,11 +38,9 @@ internal sealed partial class PbftWorld
         });
     }
 
-    /// <param name="from">Who sends.</param>
-    /// <param name="to">Which member.</param>
-    /// <param name="message">Signed.</param>
-    /// <param name="delay">Micros that a liar holds it back.</param>
-    /// <param name="entries">Where the entries stand that it names; null: in the log.</param>
+    /// <summary>
+    /// Puts a signed message on the network after an extra delay. Entries are read from the log unless a source is given.
+    /// </summary>
     public void Post(PbftNode from, ReplicaId to, ProtocolMessage message, long delay, IEntrySource? entries = null)
     {
         if (_cuts.Contains((from.Id, to))) return;
@@ -67,7 +65,7 @@ internal sealed partial class PbftWorld
         }
     }
 
-    /// <summary>A twin hears its own side only; the sides change (TW).</summary>
+    /// <summary>A twin receives messages only from its own side. The sides change during the run (TW).</summary>
     private bool Reaches(PbftNode from, PbftNode to) => !Plan.Twins || !IsByzantine(to) || from.Side == to.Side;
 
     private void Send(PbftNode from, PbftNode to, byte[] bytes, byte[]? part, long takes, ProtocolMessage message)
@@ -89,7 +87,7 @@ internal sealed partial class PbftWorld
         if (Codec.Decode(bytes, to.Chunks, default) is not { } message) return;
         if (Trace.Verbose) Log(to, $"<- n{from.Number} {PbftMessageFormatter.Of(message)}");
         if (_filters.TryGetValue(to.Id, out var filter)) filter.Receive(message);
-        // A host verifies everything; what those say that do not lie always holds.
+        // Real hosts verify every message, but those of correct members always pass.
         if (IsByzantine(from) && !Oracle.Verifies(message)) return;
         if (message is Status) to.Heard[from.Id] = Math.Max(to.Heard.GetValueOrDefault(from.Id, long.MinValue), sent);
         if (message is Request request) message = Unexecuted(to, request);
@@ -97,7 +95,7 @@ internal sealed partial class PbftWorld
         else to.Receive(sender, message);
     }
 
-    /// <summary>The host hands over no envelope that its state machine knows to be done (README.md, What the host must do).</summary>
+    /// <summary>Removes the envelopes that were already executed (README.md, What the host must do).</summary>
     private static Request Unexecuted(PbftNode node, Request m) =>
         new([.. m.Envelopes.Where(e => e.Kind is not (EnvelopeKind.Request or EnvelopeKind.Direct) || ClientOperation.Read(e.Body) is not { } o || o.Sequence > node.Machine.LastOf(e.Origin).Sequence)]);
 

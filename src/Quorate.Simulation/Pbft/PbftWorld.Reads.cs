@@ -8,9 +8,9 @@ namespace Quorate.Simulation.Pbft;
 /// </summary>
 internal sealed partial class PbftWorld
 {
-    private readonly Dictionary<ulong, SortedSet<long>> _places = []; // by origin: of all that it had executed
+    private readonly Dictionary<ulong, SortedSet<long>> _places = []; // the positions of each origin's executed requests
 
-    /// <summary>Reads that were answered past the order.</summary>
+    /// <summary>The number of reads answered without ordering.</summary>
     public int FastReads { get; private set; }
 
     private SortedSet<long> PlacesOf(ulong origin)
@@ -47,20 +47,22 @@ internal sealed partial class PbftWorld
         Send(node, client, configuration is { } number ? new Reply(read.Number, Digest.Of(bytes), bytes, configuration: number) : new Reply(read.Number, default, null, configuration: machine.Membership.ElectorateAt(machine.Slot)?.Number ?? 0));
     }
 
-    /// <summary>Of everything that had been told before it asked nothing may be missing: not of this register, and not by way of another one.</summary>
+    /// <summary>Checks that a read reflects every write up to the highest position answered before the read began.</summary>
     private void OnRead(WorldClient client, long place)
     {
         FastReads++;
         var places = PlacesOf(client.Reads);
-        Invariant.That(place == 0 || places.Contains(place), "ClientsAreToldTheTruth", $"client {client.Origin} reads {place} of {client.Reads}, which has no such place");
+        Invariant.That(place == 0 || places.Contains(place), "ClientsAreToldTheTruth",
+            $"client {client.Origin} read position {place} of origin {client.Reads}, which has no request there");
         long known = places.GetViewBetween(0, client.PlaceBefore).Max;
-        Invariant.That(place >= known, "Linearizable", $"client {client.Origin} reads {place} of {client.Reads}, which had {known} when {client.PlaceBefore} was told, before it asked");
+        Invariant.That(place >= known, "Linearizable",
+            $"client {client.Origin} read position {place} of origin {client.Reads}, but {known} was decided before the read began");
         if (place == 0) return;
         _answeredPlace = Math.Max(_answeredPlace, place);
         _answeredSlot = Math.Max(_answeredSlot, _slots[place]);
     }
 
-    /// <summary>Its operator gives it the list that the members print by now.</summary>
+    /// <summary>Gives a client the current electorate, as its operator would.</summary>
     private void Follow(WorldClient client)
     {
         var latest = Honest.Where(n => n.Alive).Select(n => n.Machine.Membership.ElectorateAt(n.Machine.Slot)).MaxBy(e => e?.Number ?? 0);

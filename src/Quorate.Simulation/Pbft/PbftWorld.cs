@@ -14,7 +14,7 @@ namespace Quorate.Simulation.Pbft;
 internal sealed partial class PbftWorld : IPbftWitness
 {
     private const int MaxSteps = 5_000_000;
-    private readonly List<PbftNode> _nodes = []; // twins stand twice
+    private readonly List<PbftNode> _nodes = []; // includes both twins
     private readonly SortedDictionary<ReplicaId, ByzantineFilter> _filters = [];
     private readonly SortedSet<ReplicaId> _byzantine = [];
     private Prng _random, _seeds;
@@ -33,7 +33,7 @@ internal sealed partial class PbftWorld : IPbftWitness
         for (int i = 0; i < Plan.Clients; i++) AddClient(i, lies: Plan.ByzantineClient && i == 0);
     }
 
-    /// <summary>Small, so that everything fills up and begins anew often.</summary>
+    /// <summary>Small limits, so that windows and queues fill up often.</summary>
     private PbftOptions DrawnOptions() => new()
     {
         CheckpointEvery = Plan.CheckpointEvery,
@@ -64,10 +64,10 @@ internal sealed partial class PbftWorld : IPbftWitness
     public Trace Trace { get; }
     public FaultTally Faults { get; } = new();
 
-    /// <summary>Who votes at first.</summary>
+    /// <summary>The initial membership.</summary>
     public Membership Founders { get; private set; } = Membership.Initial(ClusterConfiguration.None);
 
-    /// <summary>Operations that clients believe were done.</summary>
+    /// <summary>The number of ordered operations whose result a client accepted.</summary>
     public int Answers { get; private set; }
 
     public ulong NextSeed() => _seeds.Next();
@@ -84,7 +84,7 @@ internal sealed partial class PbftWorld : IPbftWitness
 
     public void Log(PbftNode node, string what) => Trace.Line(Schedule.NowMicros, "n" + node.Number, what);
 
-    // ---- Who there is
+    // ---- Members
 
     private void Found()
     {
@@ -97,7 +97,7 @@ internal sealed partial class PbftWorld : IPbftWitness
         Founders = Membership.Initial(new ClusterConfiguration(members));
         for (int n = 0; n < Plan.ByzantineMembers; n++)
         {
-            var id = new ReplicaId((byte)(1 + (n == 0 ? 0 : _random.Below(Plan.Members)))); // the first primary, more often than not
+            var id = new ReplicaId((byte)(1 + (n == 0 ? 0 : _random.Below(Plan.Members)))); // usually the first primary
             if (n == 0 && _random.Chance(0.3)) id = new ReplicaId((byte)_random.Between(1, Plan.Members + 1));
             if (!_byzantine.Add(id)) continue;
             if (Plan.Twins) Add(id, _nodes[id.Value - 1].Drawn).Side = 1;
@@ -106,7 +106,7 @@ internal sealed partial class PbftWorld : IPbftWitness
         foreach (var node in _nodes) At(_random.Below(20_000), () => Begin(node));
     }
 
-    /// <summary>A machine with an empty disk; its storage draws directory and key.</summary>
+    /// <summary>Adds a machine with an empty disk. Its storage generates the directory id and the key.</summary>
     private PbftNode Add(ReplicaId id, ulong seed)
     {
         var clock = new SimClock(_random.Below(1_000_000_000), (int)_random.Between(-300, 300), 1_000_000 + _random.Between(-100, 100));
@@ -122,19 +122,19 @@ internal sealed partial class PbftWorld : IPbftWitness
 
     private IEnumerable<PbftNode> Honest => _nodes.Where(n => !IsByzantine(n) && !n.Gone);
 
-    /// <summary>Honest ones that the newest configuration names, and that nothing keeps aside.</summary>
+    /// <summary>The active correct members of the newest configuration.</summary>
     private IEnumerable<PbftNode> Voters
     {
         get
         {
-            // By the newest word: who was cut off while it was removed knows nothing of that (seed 511), and hears it from the hosts, which are not here.
+            // A member that was removed while cut off does not know that (seed 511). Real hosts would tell it, but are not simulated.
             var there = Honest.Where(n => n is { Alive: true, Core.State.InactiveReason: null }).ToArray();
             var latest = there.Select(n => n.Core.State.Electorates[^1]).MaxBy(e => e.Number);
             return there.Where(n => latest!.Configuration.IsVoter(n.Id, n.Directory));
         }
     }
 
-    /// <summary>Null for who lies: nothing is promised of it.</summary>
+    /// <summary>Returns the invariant checker, or null for a Byzantine member, to which no guarantee applies.</summary>
     public PbftGlobalInvariants? GhostOf(PbftNode node) => IsByzantine(node) ? null : DigestOracle;
 
     Promise IPbftWitness.DurablePromise(Signer signer) => NodeOf(signer).Durable.Promise;
@@ -154,10 +154,11 @@ internal sealed partial class PbftWorld : IPbftWitness
     private void RunUntil(long until)
     {
         while (Schedule.Step(until))
-            if (Schedule.Steps > MaxSteps && !Plan.Busy) throw new BreachException("Progress", $"{MaxSteps} steps, and it is {Schedule.NowMicros}: they turn in a circle\n{Describe()}");
+            if (Schedule.Steps > MaxSteps && !Plan.Busy)
+                throw new BreachException("Progress", $"livelock: {MaxSteps} steps in {Schedule.NowMicros} us\n{Describe()}");
     }
 
-    /// <summary>Safety was demanded so far; now a healed world owes progress, whatever the liars do.</summary>
+    /// <summary>Checks that the healed group makes progress despite its Byzantine members.</summary>
     private void RunHealed()
     {
         RunUntil(Schedule.NowMicros + 1_500_000);
@@ -166,14 +167,20 @@ internal sealed partial class PbftWorld : IPbftWitness
         _quiet = true;
         RunUntil(Schedule.NowMicros + 1_500_000);
         foreach (var c in _clients)
-            if (!c.IsByzantine && !c.Core.IsIdle) throw new BreachException("EventuallyAnswered", $"client {c.Origin} waits for {c.Core.Sequence} since {c.AskedAt}, now {Schedule.NowMicros}\n{Describe()}");
-        if (Answers + FastReads == answered && _clients.Exists(c => !c.IsByzantine)) throw new BreachException("EventuallyAnswered", $"nothing was answered in a healed world\n{Describe()}");
+            if (!c.IsByzantine && !c.Core.IsIdle)
+                throw new BreachException("EventuallyAnswered",
+                    $"client {c.Origin} got no answer to request {c.Core.Sequence}, sent at {c.AskedAt} us\n{Describe()}");
+        if (Answers + FastReads == answered && _clients.Exists(c => !c.IsByzantine))
+            throw new BreachException("EventuallyAnswered", $"no request was answered after the faults ended\n{Describe()}");
         long max = Voters.Max(n => n.Applied);
         RunUntil(Schedule.NowMicros + 500_000);
         foreach (var node in Voters)
         {
-            if (node.Applied < max || node.Core.State.StateLost) throw new BreachException("EveryCorrectReplicaCatchesUp", $"n{node.Number} has {node.Applied} of {max}\n{Describe()}");
-            if (node.Core.State.MayServeUntil <= node.Now.Micros && Plan.Members > 1) throw new BreachException("EveryCorrectReplicaServes", $"n{node.Number}\n{Describe()}");
+            if (node.Applied < max || node.Core.State.StateLost)
+                throw new BreachException("EveryCorrectReplicaCatchesUp",
+                    $"n{node.Number} applied {node.Applied} of {max} slots\n{Describe()}");
+            if (node.Core.State.MayServeUntil <= node.Now.Micros && Plan.Members > 1)
+                throw new BreachException("EveryCorrectReplicaServes", $"n{node.Number} is not serving\n{Describe()}");
         }
         CheckAnswersStand();
     }
@@ -184,17 +191,18 @@ internal sealed partial class PbftWorld : IPbftWitness
         return $"  n{n.Number} {n.Self}{(IsByzantine(n) ? " liar" : "")}{(n.Gone ? " gone" : "")} view {s.View}{(s.Active ? "" : " pending")}{(s.Complains ? " complains" : "")} stable {s.Low} decided {s.Log.Last} executed {s.Executed} applied {n.Applied} next {s.Next} waits {s.Queues.Count}/{s.Queues.Unassigned} timeout {s.Timeout} place {s.VoterIndex} {(s.StateLost ? "state lost " : "")}{(s.Transfer is null ? "" : $"transfer {s.Transfer.Slot} ")}log from {s.Log.First} snapshot {s.Snapshot.Index} offered {s.Offered?.State.SnapshotSlot} mark {s.Mark.Count} {s.InactiveReason}";
     }));
 
-    // ---- What follows from a step
-
     public void Stepped(PbftNode node)
     {
         if (IsByzantine(node)) return;
         var s = node.Core.State;
         if (s.MayServeUntil > node.Permission) CheckPermission(node, node.Ruler ?? s.Electorate);
-        node.Ruler = s.Electorate; // a step may prove something and then go over to the next electorate
+        node.Ruler = s.Electorate; // one step may extend the permission and then switch electorates
     }
 
-    /// <summary>H3: whoever would call its clients silent is a quorum, and one of any quorum that does not lie has heard from it since it sent what the proof echoes. Two clocks round: a few microseconds say nothing.</summary>
+    /// <summary>
+    /// H3: any quorum that could declare the node's clients silent must include a correct member that has heard from the node since the
+    /// proven timestamp. A few microseconds are allowed for clock rounding.
+    /// </summary>
     private void CheckPermission(PbftNode node, Electorate ruler)
     {
         node.Permission = node.Core.State.MayServeUntil;
@@ -204,8 +212,12 @@ internal sealed partial class PbftWorld : IPbftWitness
         foreach (var voter in ruler.Voters)
         {
             if (_byzantine.Contains(voter.Id)) liars++;
-            else if (voter == node.Self || _nodes.Find(n => n.Self == voter) is not { } other || other.Heard.GetValueOrDefault(node.Id, long.MinValue) >= sentAt) heard++; // who lost its disk lost its word on others' silence, too (seed 320795)
+            // A member that lost its disk can no longer report others as silent (seed 320795).
+            else if (voter == node.Self || _nodes.Find(n => n.Self == voter) is not { } other
+                || other.Heard.GetValueOrDefault(node.Id, long.MinValue) >= sentAt) heard++;
         }
-        if (heard + liars < Byzantine.Quorum(ruler.Voters.Length)) throw new BreachException("ServeProven", $"n{node.Number} serves for what it sent at {sentAt}, which {heard} heard that do not lie, now {Schedule.NowMicros}\n{Describe()}");
+        if (heard + liars < Byzantine.Quorum(ruler.Voters.Length))
+            throw new BreachException("ServeProven",
+                $"n{node.Number} is serving, but only {heard} correct members received its status of {sentAt} us\n{Describe()}");
     }
 }

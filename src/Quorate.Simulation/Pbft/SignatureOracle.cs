@@ -10,10 +10,10 @@ internal sealed class SignatureOracle(ulong secret)
 {
     private readonly SortedDictionary<ulong, ReplicaId> _owners = [];
 
-    /// <summary>Protocol, incarnation, partition.</summary>
+    /// <summary>The signature domain. In production it names the protocol, the incarnation and the partition.</summary>
     public static Digest Domain { get; } = Digest.Of("quorate-pbft-v1"u8);
 
-    /// <summary>A member's key goes with its directory; a client's with its number.</summary>
+    /// <summary>Registers a key: a member's directory id, or a client's number.</summary>
     public void Register(ulong key, ReplicaId owner = default) => _owners[key] = owner;
 
     public Func<Digest, ReadOnlyMemory<byte>> SignerOf(ulong key) => digest => BitConverter.GetBytes(Make(key, digest));
@@ -22,14 +22,11 @@ internal sealed class SignatureOracle(ulong secret)
         _owners.TryGetValue(claim.By.Directory, out var owner) && (claim.By.Id.IsNone || claim.By.Id == owner)
         && claim.Signature.Length == 8 && BitConverter.ToUInt64(claim.Signature.Span) == Make(claim.By.Directory, claim.Signed);
 
-    /// <summary>What a host does with a message before its core sees it.</summary>
+    /// <summary>Verifies all signatures in a message, as a host does before its core sees it.</summary>
     public bool Verifies(ProtocolMessage message)
     {
         var claims = new List<SignatureClaim>();
-        if (!SignatureClaims.Collect(message, Domain, claims)) return false;
-        foreach (var c in claims)
-            if (!Holds(c)) return false;
-        return true;
+        return SignatureClaims.Collect(message, Domain, claims) && claims.TrueForAll(claim => Holds(claim));
     }
 
     private ulong Make(ulong key, Digest digest)

@@ -5,17 +5,13 @@ using Ballot = Quorate.Protocols.Paxos.Ballot;
 namespace Quorate.Simulation.Core;
 
 /// <summary>Classifies Multi-Paxos messages for the coverage report.</summary>
-internal sealed class MultiPaxosMessageClassifier : MessageClassifier
+internal sealed class MultiPaxosMessageClassifier() : MessageClassifier(Enum.GetNames<Category>())
 {
     /// <summary>The message categories, named as in the coverage report.</summary>
     private enum Category
     {
         None, PrePrepare, PrePrepareGranted, PrePrepareRefused, Prepare, PrepareOfAHandOver, PrepareForMore, Promised, PromisedInPart, Rejected, Fetch, Values, ASnapshotComes,
         AcceptEntries, AcceptRestamped, AcceptKnown, Beat, BeatWithoutAQuorum, Accepted, Missed, Install, Installed, NotInstalled, HandOver, ReadIndex, ReadPosition, ReadRefused,
-    }
-
-    private MultiPaxosMessageClassifier() : base(Enum.GetNames<Category>())
-    {
     }
 
     public static MultiPaxosMessageClassifier Instance { get; } = new();
@@ -42,7 +38,6 @@ internal sealed class MultiPaxosMessageClassifier : MessageClassifier
         _ => Category.None,
     });
 
-    /// <summary>A message in a line of a log or a trace.</summary>
     public static string Format(ProtocolMessage message) => message switch
     {
         PrePrepare m => $"PrePrepare {m.Ballot}",

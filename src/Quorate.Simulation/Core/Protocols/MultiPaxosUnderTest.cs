@@ -12,11 +12,10 @@ namespace Quorate.Simulation.Core;
 internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitness
 {
     private readonly MultiPaxosOptions _options;
-    private readonly MultiPaxosCodec _codec = new();
     private readonly MultiPaxosGlobalInvariants _all;
     private readonly Seen[] _seen;
 
-    /// <summary>Slots written under a ballot, and the ticket whose completion makes them votes.</summary>
+    /// <summary>Slots written under a ballot, and the ticket whose completion turns them into votes.</summary>
     private readonly record struct Written(Ticket Ticket, long First, long Last, ulong Ballot);
 
     /// <summary>The node state at the previous check, so that only the changes of each step are checked.</summary>
@@ -24,7 +23,7 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
     {
         public DamagedEntry[] Marked = [];
         public long Permitted;
-        public ulong[] Stamps = new ulong[64]; // by slot: what it was written under last
+        public ulong[] Stamps = new ulong[64]; // the ballot under which each slot was last written
         public Queue<Written> Writes { get; } = new();
 
         public void Stamp(long slot, ulong ballot)
@@ -34,7 +33,7 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
         }
     }
 
-    public MultiPaxosUnderTest(CoreWorld world) : base(world)
+    public MultiPaxosUnderTest(CoreWorld world) : base(world, new MultiPaxosCodec(), MultiPaxosMessageClassifier.Instance)
     {
         var plan = world.Plan;
         var chance = new Prng(world.NextSeed());
@@ -48,17 +47,11 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
         });
     }
 
-    public override MessageClassifier Classifier => MultiPaxosMessageClassifier.Instance;
-
     public override bool EntriesAreVotes => true;
 
     public override IProtocolCore CreateCore() => new MultiPaxosCore(_options);
 
-    public override IProtocolCodec CodecOf(CoreNode node) => _codec;
-
     private static MultiPaxosState Of(CoreNode node) => ((MultiPaxosCore)node.Core).State;
-
-    // ---- Lives and steps
 
     public override void Starting(CoreNode node)
     {
@@ -66,11 +59,12 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
         _seen[node.Number] = new Seen();
     }
 
-    /// <summary>What was under way when it went down, and survived, are votes as well.</summary>
+    /// <summary>Reports the recovered entries as votes, because writes that were pending at the crash may have survived.</summary>
     public override void Started(CoreNode node, Recovered recovered)
     {
         _seen[node.Number].Marked = [.. recovered.Mark];
-        Invariant.That(Of(node).Promised.Term >= recovered.Promise.Term, "PromisedMonotone", $"{Ballot.Of(recovered.Promise.Term)} before the restart, {Of(node).Promised} behind it"); // PMS §2.2, P1a
+        Invariant.That(Of(node).Promised.Term >= recovered.Promise.Term, "PromisedMonotone", // PMS §2.2, P1a
+            $"promised {Ballot.Of(recovered.Promise.Term)} before the restart, but {Of(node).Promised} after it");
         for (long slot = recovered.Log.First; slot <= recovered.Log.Last; slot++)
         {
             recovered.Log.TryTermOf(slot, out ulong ballot);
@@ -100,7 +94,6 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
                 }
                 seen.Writes.Enqueue(new Written(action.Ticket, action.First, action.Last, action.Term));
                 break;
-            default: break;
         }
     }
 
@@ -133,8 +126,6 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
     protected override void CheckPermission(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherSince) =>
         MultiPaxosGlobalInvariants.OnServePermitted(id, Ballot.Of(term), sentAt, Ballot.Of(higherTerm), higherSince);
 
-    // ---- What all of them did
-
     public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) => _all.OnSend(node.Self, node.Directory, message);
 
     public override void Delivered(CoreNode node, in EntryView entry, uint checksum) => _all.Delivered(node.Self, entry.Index, entry.Kind, checksum);
@@ -147,7 +138,7 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
             if (node.Alive) _all.Holds(Of(node));
     }
 
-    /// <summary>Those without a mark are no quorum of the election phase, and what the others lost may have been decided.</summary>
+    /// <summary>The undamaged members are not an election quorum, and the lost entries may have been chosen.</summary>
     public override bool MarksForbidProgress(IReadOnlyList<CoreNode> nodes)
     {
         foreach (var node in nodes)

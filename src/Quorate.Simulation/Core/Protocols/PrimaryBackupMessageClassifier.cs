@@ -4,17 +4,13 @@ using Quorate.Simulation.Coverage;
 namespace Quorate.Simulation.Core;
 
 /// <summary>Classifies primary-backup messages for the coverage report.</summary>
-internal sealed class PrimaryBackupMessageClassifier : MessageClassifier
+internal sealed class PrimaryBackupMessageClassifier() : MessageClassifier(Enum.GetNames<Category>())
 {
     /// <summary>The message categories, named as in the coverage report.</summary>
     private enum Category
     {
         None, ViewNews, AppendEntries, Beacon, AppendHeld, AppendDiffers, StateWanted, OtherTerm, NotStored, InstallSnapshot, ReadIndex,
-            ReadPosition, ReadRefused,
-    }
-
-    private PrimaryBackupMessageClassifier() : base(Enum.GetNames<Category>())
-    {
+        ReadPosition, ReadRefused,
     }
 
     public static PrimaryBackupMessageClassifier Instance { get; } = new();

@@ -10,11 +10,10 @@ namespace Quorate.Simulation.Core;
 internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackupWitness
 {
     private readonly PrimaryBackupOptions _options;
-    private readonly PrimaryBackupCodec _codec = new();
     private readonly Seen[] _seen;
     private readonly ulong _seed;
     private readonly byte _minInSync;
-    private PrimaryBackupGlobalInvariants _all = null!; // once the nodes have their directories
+    private PrimaryBackupGlobalInvariants _all = null!; // created once the nodes have their directories
     private SimCatalog _catalog = null!;
 
     /// <summary>The node state at the previous check, so that only the changes of each step are checked.</summary>
@@ -24,7 +23,7 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
         public long Commit, Permitted;
     }
 
-    public PrimaryBackupUnderTest(CoreWorld world) : base(world)
+    public PrimaryBackupUnderTest(CoreWorld world) : base(world, new PrimaryBackupCodec(), PrimaryBackupMessageClassifier.Instance)
     {
         var plan = world.Plan;
         _seed = world.NextSeed();
@@ -34,31 +33,27 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
         _options = WithPlannedLimits(new PrimaryBackupOptions
         {
             JoinLagBytes = chance.Chance(0.5) ? 0 : 10_000,
-            LeaseMicros = chance.Chance(0.7) ? 300_000 : 0, // without one each read takes a round
+            LeaseMicros = chance.Chance(0.7) ? 300_000 : 0, // without a lease, each read needs a round of messages
         });
     }
 
-    public override MessageClassifier Classifier => PrimaryBackupMessageClassifier.Instance;
-
     public override IProtocolCore CreateCore() => new PrimaryBackupCore(_options);
-
-    public override IProtocolCodec CodecOf(CoreNode node) => _codec;
 
     public override void Asked(CoreNode node, in Payload query) => _catalog.Ask(node, query);
 
-    /// <summary>Somebody else holds all that is committed, and nothing on its way changes that.</summary>
+    /// <summary>Another replica holds all committed entries, and no pending request can change that.</summary>
     public override bool MayDoWithoutOne => _catalog is { IsIdle: true } && _catalog.Row.InSync.Length > Math.Max(1, (int)_minInSync);
 
     private static PrimaryBackupCore Of(CoreNode node) => (PrimaryBackupCore)node.Core;
 
     public override void Starting(CoreNode node)
     {
-        if (_catalog is null) Found();
+        if (_catalog is null) CreateCatalog();
         _all.Started(node.Self, node.Applied);
         _seen[node.Number] = default;
     }
 
-    private void Found()
+    private void CreateCatalog()
     {
         var replicas = Enumerable.Range(1,
             World.Plan.Members).Select(i => new ReplicaIncarnation(World.NodeAt(i)!.Self, World.NodeAt(i)!.Directory, 0));

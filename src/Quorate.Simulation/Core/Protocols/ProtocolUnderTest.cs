@@ -7,12 +7,13 @@ namespace Quorate.Simulation.Core;
 /// Adapts a protocol to the core simulation by supplying its options, codec, trace text and global invariants. Each simulation has one
 /// instance and calls it in event order. A violation throws <see cref="InvariantException"/> or <see cref="BreachException"/>.
 /// </summary>
-internal abstract class ProtocolUnderTest(CoreWorld world)
+internal abstract class ProtocolUnderTest(CoreWorld world, IProtocolCodec codec, MessageClassifier classifier)
 {
     private readonly List<(ulong Term, long At)> _led = []; // ascending by term
 
-    /// <summary>The protocols that the core simulation supports.</summary>
     public static IReadOnlyList<string> Names { get; } = ["raft", "multi-paxos", "zab", "totem", "primary-backup"];
+
+    public MessageClassifier Classifier => classifier;
 
     protected CoreWorld World { get; } = world;
 
@@ -23,7 +24,7 @@ internal abstract class ProtocolUnderTest(CoreWorld world)
         "zab" => new ZabUnderTest(world),
         "totem" => new TotemUnderTest(world),
         "primary-backup" => new PrimaryBackupUnderTest(world),
-        _ => throw new ArgumentException($"no core world of '{name}' is there", nameof(name)),
+        _ => throw new ArgumentException($"the core simulation does not support the protocol '{name}'", nameof(name)),
     };
 
     /// <summary>The value of <see cref="Quorate.Storage.StorageOptions.EntriesAreVotes"/> for this protocol.</summary>
@@ -44,16 +45,10 @@ internal abstract class ProtocolUnderTest(CoreWorld world)
     /// <summary>Handles a node's query to the management group.</summary>
     public virtual void Asked(CoreNode node, in Payload query) { }
 
-    /// <summary>Creates the core for a starting node.</summary>
     public abstract IProtocolCore CreateCore();
 
-    /// <summary>Returns the codec that a node uses.</summary>
-    public abstract IProtocolCodec CodecOf(CoreNode node);
+    public virtual IProtocolCodec CodecOf(CoreNode node) => codec;
 
-    /// <summary>The message classifier for the coverage report.</summary>
-    public abstract MessageClassifier Classifier { get; }
-
-    /// <summary>Formats a message for the trace.</summary>
     public abstract string Describe(ProtocolMessage message);
 
     /// <summary>Called after a node has recovered and created its core, before the core receives any input.</summary>
@@ -80,10 +75,8 @@ internal abstract class ProtocolUnderTest(CoreWorld world)
     /// <summary>Called when a message is sent. Checks that its claims would survive a crash at this moment.</summary>
     public abstract void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message);
 
-    /// <summary>Called when a node applies a decided entry.</summary>
     public abstract void Delivered(CoreNode node, in EntryView entry, uint checksum);
 
-    /// <summary>Called when a node has installed a snapshot.</summary>
     public abstract void Installed(CoreNode node, in SnapshotIdentity snapshot);
 
     /// <summary>Checks all invariants in full. It is called once per simulated second.</summary>
@@ -94,14 +87,10 @@ internal abstract class ProtocolUnderTest(CoreWorld world)
     /// </summary>
     public virtual bool MarksForbidProgress(IReadOnlyList<CoreNode> nodes) => false;
 
-    // ---- For the protocols' witness interfaces
-
     public LogMap? DurableLog(ReplicaId id, ulong directory) =>
         World.NodeAt(id.Value) is { } node && node.ShadowOf == directory ? node.Shadow.Log : null;
 
     public Promise DurablePromise(ReplicaId id) => World.NodeAt(id.Value)!.Shadow.Promise;
-
-    // ---- For derived classes
 
     /// <summary>Returns the options with the sizes and windows that the seed selected.</summary>
     protected T WithPlannedLimits<T>(T options) where T : ReplicationOptions => options with

@@ -4,17 +4,13 @@ using Quorate.Simulation.Coverage;
 namespace Quorate.Simulation.Core;
 
 /// <summary>Classifies Raft messages for the coverage report.</summary>
-internal sealed class RaftMessageClassifier : MessageClassifier
+internal sealed class RaftMessageClassifier() : MessageClassifier(Enum.GetNames<Category>())
 {
     /// <summary>The message categories, named as in the coverage report.</summary>
     private enum Category
     {
         None, PreVote, PreVoteGranted, PreVoteRefused, RequestVote, RequestVoteOfATransfer, VoteGranted, VoteRefused, AppendEntries, Beat, AppendAccepted, AppendRefused, AppendOfAnOldTerm,
         InstallSnapshot, Installed, NotInstalled, TimeoutNow, ReadIndex, ReadPosition, ReadRefused, LossQuestion, LossAnswer,
-    }
-
-    private RaftMessageClassifier() : base(Enum.GetNames<Category>())
-    {
     }
 
     public static RaftMessageClassifier Instance { get; } = new();

@@ -8,7 +8,6 @@ namespace Quorate.Simulation.Core;
 internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
 {
     private readonly RaftOptions _options;
-    private readonly RaftCodec _codec = new();
     private readonly FrozenRaftCodec[] _frozen;
     private readonly RaftGlobalInvariants _all;
     private readonly Seen[] _seen;
@@ -21,7 +20,7 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
         public long Commit, Permitted, Ruling;
     }
 
-    public RaftUnderTest(CoreWorld world) : base(world)
+    public RaftUnderTest(CoreWorld world) : base(world, new RaftCodec(), RaftMessageClassifier.Instance)
     {
         var plan = world.Plan;
         _all = new RaftGlobalInvariants(this);
@@ -31,11 +30,9 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
         _options = WithPlannedLimits(new RaftOptions());
     }
 
-    public override MessageClassifier Classifier => RaftMessageClassifier.Instance;
-
     public override IProtocolCore CreateCore() => new RaftCore(_options);
 
-    public override IProtocolCodec CodecOf(CoreNode node) => node.UsesV010 ? _frozen[node.Number] : _codec;
+    public override IProtocolCodec CodecOf(CoreNode node) => node.UsesV010 ? _frozen[node.Number] : base.CodecOf(node);
 
     private static RaftState Of(CoreNode node) => ((RaftCore)node.Core).State;
 
@@ -49,8 +46,10 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
     {
         var state = Of(node);
         _seen[node.Number].Marked = [.. recovered.Mark];
-        Invariant.That(state.Term >= recovered.Promise.Term, "TermMonotone", $"{recovered.Promise.Term} before the restart, {state.Term} behind it"); // P Figure 2: it survives the replica
-        Invariant.That(state.Term > recovered.Promise.Term || recovered.Promise.Vote == 0 || state.VotedFor.Value == recovered.Promise.Vote, "VoteOncePerTerm", $"{recovered.Promise} is forgotten");
+        Invariant.That(state.Term >= recovered.Promise.Term, "TermMonotone", // P Figure 2: the term survives a restart
+            $"term {recovered.Promise.Term} before the restart, but {state.Term} after it");
+        Invariant.That(state.Term > recovered.Promise.Term || recovered.Promise.Vote == 0 || state.VotedFor.Value == recovered.Promise.Vote,
+            "VoteOncePerTerm", $"the restart lost the vote of {recovered.Promise}");
     }
 
     public override void Stepped(CoreNode node)
@@ -103,13 +102,14 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
                 if (other.Number > node.Number && node.Alive && other.Alive) RaftGlobalInvariants.Match(Of(node), Of(other));
     }
 
-    /// <summary>Those without a mark are no majority, and each of them lacks something that a marked one would have to vote against.</summary>
+    /// <summary>The undamaged members are not a majority, and none of them has a log recent enough to win an election.</summary>
     public override bool MarksForbidProgress(IReadOnlyList<CoreNode> nodes)
     {
         int members = World.Plan.Members;
         var here = nodes.Where(n => n.Number <= members && n.Alive).ToList();
         var whole = here.FindAll(n => Of(n).Damaged.Count == 0);
-        // Who lost what its log begins on claims nothing until a snapshot at that begin or above comes; without a majority that claims, nobody can make one (core world, seed 5059).
+        // A member that lost its base snapshot acknowledges nothing until it receives one at or after its log's start. Without a majority
+        // that acknowledges, no member can create one (core simulation, seed 5059).
         var baseless = here.FindAll(n => Of(n).BaseLost);
         if (here.Count - baseless.Count <= members / 2 && !here.Exists(n => !Of(n).BaseLost && Of(n).Snapshot.Index >= baseless.Min(b => Of(b).Log.BeginIndex))) return true;
         if (whole.Count > members / 2) return false;
@@ -134,7 +134,6 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
 
     public override string Describe(ProtocolMessage message) => Format(message);
 
-    /// <summary>For whoever finds one on a cable, too.</summary>
     internal static string Format(ProtocolMessage message) => message switch
     {
         Append a => $"Append t{a.Term} prev {a.PrevIndex}/{a.PrevTerm} last {a.Last} commit {a.Commit}",

@@ -13,12 +13,12 @@ internal sealed class SimCatalog
     private readonly CoreWorld _world;
     private readonly Action<View> _ruled;
     private readonly double _loss, _double;
-    private readonly bool _hasty; // nothing that is promised rests on its patience
+    private readonly bool _hasty; // a short failure timeout, on which no guarantee may depend
     private readonly long _lateMicros, _awayEvery;
-    private readonly long[] _awayUntil; // by node; 0: for all
+    private readonly long[] _awayUntil; // by node; index 0 applies to all nodes
     private Prng _prng;
     private ViewWatch _watch;
-    private int _onTheWay;
+    private int _inFlight;
     private bool _calm;
 
     public SimCatalog(CoreWorld world, View founded, Action<View> ruled, ulong seed)
@@ -32,29 +32,29 @@ internal sealed class SimCatalog
         _awayUntil = new long[world.Plan.Members + 1];
         _hasty = _prng.Chance(0.5);
         _watch = NewWatch(world.Schedule.NowMicros);
-        Look();
-        if (_awayEvery > 0) GoAway();
+        WatchReplicas();
+        if (_awayEvery > 0) ScheduleOutage();
     }
 
     public View Row { get; private set; }
 
-    /// <summary>No question is on its way that could still change the row.</summary>
-    public bool IsIdle => _onTheWay == 0;
+    /// <summary>Whether no request that could change the row is in flight.</summary>
+    public bool IsIdle => _inFlight == 0;
 
     public void Ask(CoreNode node, in Payload query)
     {
         if (ViewRequest.Decode(query.Span) is not { } request)
-            throw new BreachException("CodecWhole", $"n{node.Number} asks the catalogue what it cannot read");
+            throw new BreachException("CodecWhole", $"n{node.Number} sent a request that the catalog cannot decode");
         if (!request.Encode().Span.SequenceEqual(query.Span))
-            throw new BreachException("CodecWhole", $"{request} reads as something else");
-        if (IsAway(node.Number)) return;
+            throw new BreachException("CodecWhole", $"{request} changes when it is encoded again");
+        if (IsUnreachable(node.Number)) return;
         int copies = _world.Healed ? 1 : _prng.Chance(_loss) ? 0 : _prng.Chance(_double) ? 2 : 1;
         for (int i = 0; i < copies; i++)
         {
-            if (request.Kind != ViewRequestKind.Report) _onTheWay++;
+            if (request.Kind != ViewRequestKind.Report) _inFlight++;
             _world.Schedule.After(Delay(), () =>
             {
-                if (request.Kind != ViewRequestKind.Report) _onTheWay--;
+                if (request.Kind != ViewRequestKind.Report) _inFlight--;
                 Receive(node, request);
             });
         }
@@ -62,7 +62,7 @@ internal sealed class SimCatalog
 
     private void Receive(CoreNode node, ViewRequest request)
     {
-        if (IsAway(node.Number)) return;
+        if (IsUnreachable(node.Number)) return;
         if (request.Kind == ViewRequestKind.Report) _watch.Receive(_world.Schedule.NowMicros, request);
         Decide(request);
         if (request.Kind != ViewRequestKind.Report || request.Version < Row.Version) Notify(node);
@@ -81,43 +81,43 @@ internal sealed class SimCatalog
 
     private void Notify(CoreNode node)
     {
-        if (IsAway(node.Number) || (!_world.Healed && _prng.Chance(_loss))) return;
-        var word = Row.Encode();
+        if (IsUnreachable(node.Number) || (!_world.Healed && _prng.Chance(_loss))) return;
+        var encoded = Row.Encode();
         int life = node.Incarnation;
         _world.Schedule.After(Delay(), () =>
         {
-            if (node.Incarnation == life) node.Notify(new Told(word));
+            if (node.Incarnation == life) node.Notify(new Told(encoded));
         });
     }
 
     private ViewWatch NewWatch(long began) => new(began, _hasty && !_world.Healed ? HastyMicros : TimeoutMicros);
 
-    // What its leader proposes is decided a little later, when another row may stand.
-    private void Look()
+    // A proposal of the management leader is decided after a delay, by which time the row may have changed.
+    private void WatchReplicas()
     {
         if (_world.Healed && !_calm)
         {
             _calm = true;
             _watch = NewWatch(_world.Schedule.NowMicros);
         }
-        if (!IsAway(0) && _watch.Next(_world.Schedule.NowMicros, Row) is { } proposed)
+        if (!IsUnreachable(0) && _watch.Next(_world.Schedule.NowMicros, Row) is { } proposed)
             _world.Schedule.After(Delay(), () => Decide(proposed));
-        _world.Schedule.After(LookEveryMicros, Look);
+        _world.Schedule.After(LookEveryMicros, WatchReplicas);
     }
 
-    private void GoAway()
+    private void ScheduleOutage()
     {
         _world.Schedule.After(_awayEvery / 4 + _prng.Below(_awayEvery), () =>
         {
             if (_world.Healed) return;
-            int whom = (int)_prng.Below(_awayUntil.Length);
-            _awayUntil[whom] = _world.Schedule.NowMicros + _prng.Below(600_000);
-            if (whom == 0) _watch = NewWatch(_awayUntil[0]);
-            GoAway();
+            int target = (int)_prng.Below(_awayUntil.Length);
+            _awayUntil[target] = _world.Schedule.NowMicros + _prng.Below(600_000);
+            if (target == 0) _watch = NewWatch(_awayUntil[0]);
+            ScheduleOutage();
         });
     }
 
-    private bool IsAway(int node) => !_world.Healed && _world.Schedule.NowMicros < Math.Max(_awayUntil[0], _awayUntil[node]);
+    private bool IsUnreachable(int node) => !_world.Healed && _world.Schedule.NowMicros < Math.Max(_awayUntil[0], _awayUntil[node]);
 
     private long Delay() => 100 + _prng.Below(_world.Healed || _prng.Chance(0.8) ? 2_000 : _lateMicros);
 }

@@ -4,7 +4,7 @@ using Quorate.Simulation.Coverage;
 namespace Quorate.Simulation.Core;
 
 /// <summary>Classifies Totem messages for the coverage report.</summary>
-internal sealed class TotemMessageClassifier : MessageClassifier
+internal sealed class TotemMessageClassifier() : MessageClassifier(Enum.GetNames<Category>())
 {
     /// <summary>The message categories, named as in the coverage report.</summary>
     private enum Category
@@ -12,16 +12,12 @@ internal sealed class TotemMessageClassifier : MessageClassifier
         None, Entries, LogWord, OldMessage, Token, TokenWithRequests, TokenOfARecovery, Join, JoinWithFailed, JoinAside, Probe, ProbeThatFeeds, CommitToken, Wanted, Held, Fetch, FetchOutside, Supply, SupplyDiffers, SnapshotComes, Snapshot,
     }
 
-    private TotemMessageClassifier() : base(Enum.GetNames<Category>())
-    {
-    }
-
     public static TotemMessageClassifier Instance { get; } = new();
 
     public override int Of(ProtocolMessage message) => (int)(message switch
     {
-        Regular m => m.Content switch { RingContent.Entries => Category.Entries, RingContent.LogWord => Category.LogWord, _ =>
-            Category.OldMessage },
+        Regular { Content: RingContent.Entries } => Category.Entries,
+        Regular m => m.Content == RingContent.LogWord ? Category.LogWord : Category.OldMessage,
         Token m => m.Fields.Exchanging ? Category.TokenOfARecovery : m.Requests.Length > 0 ? Category.TokenWithRequests : Category.Token,
         Held => Category.Held,
         Wanted => Category.Wanted,

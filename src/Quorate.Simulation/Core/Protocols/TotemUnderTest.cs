@@ -7,7 +7,6 @@ namespace Quorate.Simulation.Core;
 internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
 {
     private readonly TotemOptions _options;
-    private readonly TotemCodec _codec = new();
     private readonly TotemGlobalInvariants _all;
     private readonly Seen[] _seen;
 
@@ -16,17 +15,17 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
     {
         public long Commit, Permitted;
         public ulong Planned;
-        public SortedDictionary<long, ulong> Staged { get; } = []; // by index: its term
+        public SortedDictionary<long, ulong> Staged { get; } = []; // the term of each staged index
     }
 
-    public TotemUnderTest(CoreWorld world) : base(world)
+    public TotemUnderTest(CoreWorld world) : base(world, new TotemCodec(), TotemMessageClassifier.Instance)
     {
         var plan = world.Plan;
         ulong own = world.NextSeed();
         var chance = new Prng(own);
         _all = new TotemGlobalInvariants(this);
         _seen = new Seen[plan.Members + plan.Spares + 1];
-        bool narrow = plan.SmallWindows && new Prng(own ^ 0x3AB).Chance(0.25); // each entry is a message, and what two members say at once fills the window
+        bool narrow = plan.SmallWindows && new Prng(own ^ 0x3AB).Chance(0.25); // one message per entry, so that two senders fill the window
         _options = new TotemOptions
         {
             TrailingBytes = plan.TrailingBytes,
@@ -42,11 +41,7 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
         };
     }
 
-    public override MessageClassifier Classifier => TotemMessageClassifier.Instance;
-
     public override IProtocolCore CreateCore() => new TotemCore(_options);
-
-    public override IProtocolCodec CodecOf(CoreNode node) => _codec;
 
     private static TotemCore Of(CoreNode node) => (TotemCore)node.Core;
 
@@ -57,7 +52,8 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
     }
 
     public override void Started(CoreNode node, Recovered recovered) =>
-        Invariant.That(Of(node).Ring.State.Promise.Term >= recovered.Promise.Term, "RingSeqGrowsAndIsDurable", $"ring {recovered.Promise.Term} before the restart, {Of(node).Ring.State.Promise.Term} behind it");
+        Invariant.That(Of(node).Ring.State.Promise.Term >= recovered.Promise.Term, "RingSeqGrowsAndIsDurable",
+            $"ring {recovered.Promise.Term} before the restart, but {Of(node).Ring.State.Promise.Term} after it");
 
     public override void Stepped(CoreNode node)
     {
@@ -83,7 +79,7 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
     protected override void CheckPermission(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherSince) =>
         TotemGlobalInvariants.Permitted(id, term, sentAt, higherTerm, higherSince);
 
-    /// <summary>What is staged follows what was staged before it, and not the log.</summary>
+    /// <summary>A staged entry follows the previously staged entry rather than the log.</summary>
     public override void Persisted(CoreNode node, in OutboxAction action, ReadOnlySpan<Entry> entries, ulong termBefore)
     {
         if (action.Persist is not (PersistKind.Append or PersistKind.Stage)) return;
@@ -111,7 +107,7 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
             if (node.Alive) _all.Holds(Of(node).State);
     }
 
-    /// <summary>What all that live say of their logs is not enough to begin an epoch with.</summary>
+    /// <summary>The log reports of the running members are not enough to start an epoch.</summary>
     public override bool MarksForbidProgress(IReadOnlyList<CoreNode> nodes) => EpochPlan.Of([.. nodes.Where(n => n.Alive).Select(n => Of(n).LogReport)]) is null;
 
     bool ITotemWitness.IsDamaged(ReplicaId id, long index) => World.NodeAt(id.Value) is { Alive: true } node && Of(node).State.Mark.Exists(d => d.Index == index);

@@ -4,17 +4,13 @@ using Quorate.Simulation.Coverage;
 namespace Quorate.Simulation.Core;
 
 /// <summary>Classifies ZAB messages for the coverage report.</summary>
-internal sealed class ZabMessageClassifier : MessageClassifier
+internal sealed class ZabMessageClassifier() : MessageClassifier(Enum.GetNames<Category>())
 {
     /// <summary>The message categories, named as in the coverage report.</summary>
     private enum Category
     {
         None, Vote, Call, TurnsToIt, DoesNotTurn, NewEpoch, NewEpochOfALeader, Promised, PromisedToAnother, Marked, Propose, StreamOpened, Ping, Acknowledged, NothingMatches, Snapshot, HandOver, ReadPositionWanted, ReadPosition, ReadRefused,
         LossQuestion, LossAnswer,
-    }
-
-    private ZabMessageClassifier() : base(Enum.GetNames<Category>())
-    {
     }
 
     public static ZabMessageClassifier Instance { get; } = new();

@@ -7,7 +7,6 @@ namespace Quorate.Simulation.Core;
 internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
 {
     private readonly ZabOptions _options;
-    private readonly ZabCodec _codec = new();
     private readonly ZabGlobalInvariants _all;
     private readonly Seen[] _seen;
 
@@ -18,7 +17,7 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         public long Commit, Permitted, Ruling;
     }
 
-    public ZabUnderTest(CoreWorld world) : base(world)
+    public ZabUnderTest(CoreWorld world) : base(world, new ZabCodec(), ZabMessageClassifier.Instance)
     {
         var plan = world.Plan;
         _all = new ZabGlobalInvariants(this);
@@ -29,11 +28,7 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         });
     }
 
-    public override MessageClassifier Classifier => ZabMessageClassifier.Instance;
-
     public override IProtocolCore CreateCore() => new ZabCore(_options);
-
-    public override IProtocolCodec CodecOf(CoreNode node) => _codec;
 
     public override bool RulesAlone(CoreNode leader) => Of(leader).Outgoing is null;
 
@@ -49,8 +44,10 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
     {
         var state = Of(node);
         _seen[node.Number].Marked = [.. recovered.Mark];
-        Invariant.That(state.Accepted >= recovered.Promise.Term, "Z-EPOCH-ORDER", $"accepted {recovered.Promise.Term} before the restart, {state.Accepted} behind it"); // DSN'11, Alg. 1
-        Invariant.That(state.Accepted > recovered.Promise.Term || state.PromisedTo.Value == recovered.Promise.Vote, "Z-EPOCH-ONE", $"{recovered.Promise} is forgotten");
+        Invariant.That(state.Accepted >= recovered.Promise.Term, "Z-EPOCH-ORDER", // DSN'11, Alg. 1
+            $"accepted epoch {recovered.Promise.Term} before the restart, but {state.Accepted} after it");
+        Invariant.That(state.Accepted > recovered.Promise.Term || state.PromisedTo.Value == recovered.Promise.Vote, "Z-EPOCH-ONE",
+            $"the restart lost the promise {recovered.Promise}");
     }
 
     public override void Stepped(CoreNode node)
@@ -81,7 +78,7 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         seen.Commit = state.Commit;
     }
 
-    /// <summary>A leader decided everything from here to its commit; a configuration in it needs a quorum of the one before it as well.</summary>
+    /// <summary>Checks newly committed entries. A configuration among them also needs a quorum of the previous configuration.</summary>
     private void Committed(ReplicaId id, ZabState leader, long from)
     {
         _all.Committed(leader);
@@ -97,7 +94,7 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
 
     public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) => _all.OnSend(node.Self, node.Directory, to, message);
 
-    /// <summary>Nothing takes a zxid here: registers know none.</summary>
+    /// <summary>Skips the zxid check, because register commands do not consume zxids.</summary>
     public override void Delivered(CoreNode node, in EntryView entry, uint checksum) => _all.Delivered(node.Self, Of(node).Accepted, entry.Index, entry.Term, entry.Kind, checksum, counts: false);
 
     public override void Installed(CoreNode node, in SnapshotIdentity snapshot) => _all.Installed(node.Self, snapshot);
@@ -116,7 +113,9 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         return baseless.Count > 0 && here.Count - baseless.Count <= members / 2 && !here.Exists(n => !Of(n).BaseLost && Of(n).Snapshot.Index >= baseless.Min(b => Of(b).Log.BeginIndex));
     }
 
-    /// <summary>Those without a mark are no majority, and each of them lacks something that a marked one lost: its promise is not to be had.</summary>
+    /// <summary>
+    /// The undamaged members are not a majority, and each lacks entries that a damaged member lost, so it cannot be elected.
+    /// </summary>
     public override bool MarksForbidProgress(IReadOnlyList<CoreNode> nodes)
     {
         int members = World.Plan.Members;
@@ -142,7 +141,6 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
 
     public override string Describe(ProtocolMessage message) => Format(message);
 
-    /// <summary>For the explorer's traces, too.</summary>
     internal static string Format(ProtocolMessage message) => message switch
     {
         Propose m => $"Propose e{m.Epoch} behind {m.PrevIndex}/{m.PrevEpoch} to {m.Last}, commit {m.Commit}",
