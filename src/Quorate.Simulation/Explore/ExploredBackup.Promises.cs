@@ -20,16 +20,7 @@ internal sealed partial class ExploredBackup
         if (write.Kind == PersistKind.Record) events.Add(new Event(EventKind.Recorded, Entry: write.Entries[0].Entry));
     }
 
-    /// <summary>No read is older than what was delivered anywhere before it was asked for.</summary>
-    public override void See(ExploredNode node, in OutboxAction action, List<Event> events)
-    {
-        if (action is not { Kind: OutboxActionKind.Answer, Answer: AnswerKind.ReadAt }) return;
-        foreach (var r in node.Reads)
-        {
-            if (r.Proposal != action.Proposal) continue;
-            Invariant.That(action.A >= r.Fresh, "ReadsAreFresh", $"{node.Id} reads at {action.A}; {r.Fresh} was delivered before it asked");
-        }
-    }
+    public override void See(ExploredNode node, in OutboxAction action, List<Event> events) => CheckRead(node, action, "ReadsAreFresh");
 
     public override void Stepped(ExploredNode? before, ExploredNode node, List<Event> events)
     {
@@ -74,8 +65,6 @@ internal sealed partial class ExploredBackup
         return null;
     }
 
-    // ---- Print
-
     public override void AddCore(ref Fingerprint print, ExploredNode node, ReadOnlySpan<byte> names)
     {
         node.Core.AddTo(ref print, new Instant(node.Now, 0), node.Durable);
@@ -86,11 +75,7 @@ internal sealed partial class ExploredBackup
         print.Add(s.Reads.LastToken);
         print.Add(s.Round);
         print.Add(s.IsPrimary ? Math.Max(0, s.HeartbeatDeadline - s.CountedNow) : 0);
-        foreach (var r in s.Reads.Forwarded)
-        {
-            print.Add(r.Proposal);
-            print.Add(r.Token);
-        }
+        AddForwardedReads(ref print, s);
         foreach (var p in s.Peers)
         {
             print.Add(Math.Min(s.CountedNow - p.Contact, _options.SilenceMicros));

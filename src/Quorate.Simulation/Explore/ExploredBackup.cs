@@ -3,9 +3,10 @@ using Quorate.Protocols.PrimaryBackup;
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
-/// Adapts primary-backup to the explorer. Member 1 is the management group (<see cref="ExploredBackupMember"/>) and the others are replicas. A
-/// timeout at member 1 appoints another primary, even if the current one is alive; a timeout at the primary requests the removal of a
-/// backup. Clocks are independent, so reads use message rounds instead of leases.
+/// Adapts primary-backup to the explorer. Member 1 is the management group (<see cref="ExploredBackupMember"/>) and the others are
+/// replicas. A timeout at member 1 appoints another primary, even if the current one is alive; a timeout at the primary requests the
+/// removal of a backup. Clocks are independent, so reads use message rounds instead of leases. The catalog row is hashed as bytes, so
+/// members are not interchangeable.
 /// </summary>
 internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupWitness
 {
@@ -29,9 +30,6 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
     public override int Members => _replicas + 1;
     public override long FirstNow => 1_000;
 
-    /// <summary>The row names its members in bytes that are printed as they are.</summary>
-    public override bool Interchangeable => false;
-
     public override IProtocolCore CreateCore() => new ExploredBackupMember(_options, _founded);
 
     public override ulong TermOf(ExploredNode node) => StateOf(node)?.Term ?? 0;
@@ -46,15 +44,13 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
     {
         if (node.Id == s_catalog) return;
         host.Receive(node, Sender.Host, new Answered(0));
-        // What is said before the begin is lost: first lives are registered.
+        // Messages sent during setup are dropped, so the first run is registered directly.
         if (node.Run == 1) host.Receive(node, Sender.Host, new Told(_founded.Encode()));
     }
 
     public override OutboxAction? Query(in Payload query) =>
         ViewRequest.Decode(query.Span) is { Kind: not ViewRequestKind.Report }
             ? new OutboxAction { Kind = OutboxActionKind.Send, To = s_catalog, Message = new CatalogQuery(query) } : null;
-
-    // ---- What can happen
 
     public override void AddActions(ExploredNode node, ExploredState state, List<ExplorerAction> acts)
     {
@@ -101,17 +97,13 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
                 break;
             case StepKind.Read: host.Ask(node, action.Of, id => new Proposal(id, ProposalKind.Read)); break;
             case StepKind.Transfer: host.Propose(node, new Proposal(1, ProposalKind.Transfer, Target: of)); break;
-            default: throw new InvalidOperationException($"primary-backup has no {action.Kind}");
+            default: throw new InvalidOperationException($"primary-backup does not support the step {action.Kind}");
         }
     }
 
-    /// <summary>
-    /// A term only grows, and of an older one an acknowledgement says nothing; that somebody is behind is worth an answer.
-    /// </summary>
+    /// <summary>An acknowledgment from an older term has no effect, unless it reports a term mismatch.</summary>
     public override bool IsDead(ProtocolMessage message, in Promise durable) =>
         message is AppendReply { Result: not AppendResult.OtherTerm } m && m.Term < durable.Term;
-
-    // ---- For a reader
 
     public override string Describe(ProtocolMessage message) =>
         message is CatalogQuery m ? $"asks {ViewRequest.Decode(m.Query.Span)}" : Core.PrimaryBackupMessageClassifier.Format(message);

@@ -14,11 +14,9 @@ internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
     private const long Forever = 1_000_000_000_000;
 
     private readonly CasPaxosOptions _options = new() { RequestTimeoutMicros = Forever, CollectAfterMicros = Forever };
-    private readonly CasPaxosCodec _codec = new();
     private readonly ConfigurationAt _formed;
     private readonly int _proposals;
     private readonly bool _changes;
-    private readonly Dictionary<ulong, RegisterHistory> _histories = []; // one object for what is one history
     private ExploredNode[] _members = [];
 
     /// <summary>The history that the protocol's global invariants depend on.</summary>
@@ -43,24 +41,18 @@ internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
 
     private static ConfiguredMember Member(byte id, bool votes) => new(new ReplicaId(id), id, votes, "", !votes);
 
-    public override IProtocolCodec Codec => _codec;
-    public override int Members => _formed.Configuration.Members.Length + (_changes ? 1 : 0); // one more stands by
-    public override long FirstNow => 0;
-    public override bool Interchangeable => false;
+    public override IProtocolCodec Codec { get; } = new CasPaxosCodec();
+    public override int Members => _formed.Configuration.Members.Length + (_changes ? 1 : 0); // one standby member
     public override IProtocolCore CreateCore() => new CasPaxosCore(_options);
-    public override ulong TermOf(ExploredNode node) => 0;
     public override IEnumerable<ConfigurationAt> FormedOf(ReplicaId id) => [_formed];
     public override IReadOnlyList<Payload> RecordsOf(ExploredNode node) => [.. node.Disk.Slots.Where(s => s.Entry.Kind == EntryKind.Command).Select(s => s.Entry.Payload)];
-    public override bool IsDead(ProtocolMessage message, in Promise durable) => false;
 
-    /// <summary>Whoever changes the group must know who is there.</summary>
+    /// <summary>Reports all links as up, because a membership change needs to know which members are reachable.</summary>
     public override void Begun(ExploredNode node, ExploredStep host)
     {
         for (byte other = 1; _changes && other <= Members; other++)
             if (other != node.Id.Value) host.Receive(node, Sender.Host, new LinkUp(new ReplicaId(other), other, 1));
     }
-
-    // ---- What can happen
 
     public override void AddActions(ExploredNode node, ExploredState state, List<ExplorerAction> acts)
     {
@@ -73,7 +65,7 @@ internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
         if (state.Left[StepKind.Propose] == 0) return;
         int number = _proposals - state.Left[StepKind.Propose] + 1;
         acts.Add(new ExplorerAction(StepKind.Propose, id, (short)number));
-        if (number > 1) acts.Add(new ExplorerAction(StepKind.Propose, id, (short)(number - 1))); // whoever asked last asks again
+        if (number > 1) acts.Add(new ExplorerAction(StepKind.Propose, id, (short)(number - 1))); // a retry of the previous write
     }
 
     public override void Do(ExploredNode node, ExplorerAction action, ExploredStep host)
@@ -95,13 +87,11 @@ internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
                 var of = new ReplicaId((byte)action.Of);
                 host.Propose(node, new Proposal(++node.LastProposal, ProposalKind.Configuration, Configuration: present.Find(of) is null ? present.With(Member(of.Value, false)) : present.Without(of)));
                 break;
-            default: throw new InvalidOperationException($"CASPaxos has no {action.Kind}");
+            default: throw new InvalidOperationException($"CASPaxos does not support the step {action.Kind}");
         }
     }
 
-    // ---- Prints
-
-    /// <summary>The core's own print, and the tokens of its questions: an answer on its way names one, and none comes twice.</summary>
+    /// <summary>Adds the core's fingerprint and its query tokens, which responses in flight refer to.</summary>
     public override void AddCore(ref Fingerprint print, ExploredNode node, ReadOnlySpan<byte> names)
     {
         var core = (CasPaxosCore)node.Core;
@@ -109,8 +99,6 @@ internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
         print.Add(core.State.LastToken);
         foreach (var (_, proposer) in core.State.Proposers) print.Add(proposer.Round?.Token ?? 0);
     }
-
-    // ---- Promises
 
     public override History Begin() => new RegisterHistory(new CasPaxosGlobalInvariants(this, _formed.Configuration), 0);
 
@@ -125,7 +113,9 @@ internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
         if (action is { Kind: OutboxActionKind.Send, Message: RegisterPromise or RegisterVote or RegisterAccept } && action.Ticket <= node.Durable) events.Add(new Event(EventKind.Claimed));
         if (action is not { Kind: OutboxActionKind.Answer, Answer: AnswerKind.Value } || RegisterResult.Decode(action.Result.Span) is not { } result) return;
         foreach (var r in node.Reads)
-            if (r.Proposal == action.Proposal) Invariant.That(result.Version >= r.Fresh, "ReadFresh", $"{node.Id} reads version {result.Version}; {r.Fresh} was answered before it asked");
+            if (r.Proposal == action.Proposal)
+                Invariant.That(result.Version >= r.Fresh, "ReadFresh",
+                    $"{node.Id} read version {result.Version}, but {r.Fresh} was answered before the read began");
         events.Add(new Event(EventKind.Told, result.Version));
     }
 
@@ -163,12 +153,7 @@ internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
                     break;
             }
         }
-        var after = new RegisterHistory(all, told);
-        var print = new Fingerprint();
-        after.AddTo(ref print, []);
-        if (!_histories.TryAdd(print.Value, after)) after = _histories[print.Value];
-        step.Histories.Add(history, after);
-        return after;
+        return Intern(history, step, new RegisterHistory(all, told));
     }
 
     public Acceptor? DurableAcceptor(ReplicaId id, string key)
@@ -180,8 +165,6 @@ internal sealed class ExploredCasPaxos : ExploredProtocol, ICasPaxosWitness
     }
 
     public Ballot? HeldBy(ReplicaId id, ulong directory, string key) => DurableAcceptor(id, key)?.Accepted ?? Ballot.None;
-
-    // ---- For a reader
 
     public override string Describe(ExploredNode node, ExplorerAction action) => action.Kind switch
     {

@@ -35,7 +35,7 @@ internal sealed class ExploredBackupMember(PrimaryBackupOptions options, View fo
     private long _records;
     private Ticket _written;
 
-    /// <summary>Null for the management group.</summary>
+    /// <summary>The replica's core, or null for the management group.</summary>
     public PrimaryBackupCore? Core { get; private set; }
 
     public View Row { get; private set; } = founded;
@@ -59,7 +59,7 @@ internal sealed class ExploredBackupMember(PrimaryBackupOptions options, View fo
             outbox.Send(from.Id, new ViewNews(Row.Encode()), _written);
     }
 
-    /// <summary>True when there is another row, which everybody is told then.</summary>
+    /// <summary>Decides a request. If that changes the row, publishes the new row and returns true.</summary>
     public bool Judge(ViewRequest request, Outbox outbox)
     {
         var row = ViewRules.Decide(Row, request).View;
@@ -71,9 +71,7 @@ internal sealed class ExploredBackupMember(PrimaryBackupOptions options, View fo
         return true;
     }
 
-    /// <summary>
-    /// The management group finds everybody else silent, and the named replica takes over: a proposal that carries who it is.
-    /// </summary>
+    /// <summary>At the management group, elects the proposal's target as if all other replicas had gone silent.</summary>
     public void Propose(Instant now, ReadOnlySpan<Proposal> proposals, Outbox outbox)
     {
         if (Core is { } replica) replica.Propose(now, proposals, outbox);

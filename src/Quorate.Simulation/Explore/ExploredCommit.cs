@@ -10,8 +10,6 @@ namespace Quorate.Simulation.Explore;
 /// </summary>
 internal sealed class ExploredCommit(ExploreBounds bounds) : ExploredProtocol
 {
-    private readonly CommitCodec _codec = new();
-    private readonly Dictionary<ulong, CommitHistory> _pasts = []; // one object for what is one history
     private readonly ConfigurationAt _formed =
         new(0, new ClusterConfiguration(Enumerable.Range(1, bounds.Members).Select(i =>
             new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "n" + i))));
@@ -26,17 +24,11 @@ internal sealed class ExploredCommit(ExploreBounds bounds) : ExploredProtocol
 
     private bool IsTwoPhase => bounds.Protocol == "2pc";
 
-    public override IProtocolCodec Codec => _codec;
+    public override IProtocolCodec Codec { get; } = new CommitCodec();
     public override int Members => bounds.Members;
-    public override long FirstNow => 0;
-    public override bool Interchangeable => false;
     public override IProtocolCore CreateCore() => new ExploredParticipant(IsTwoPhase, bounds.Members);
-    public override ulong TermOf(ExploredNode node) => 0;
     public override IEnumerable<ConfigurationAt> FormedOf(ReplicaId id) => [_formed];
     public override IReadOnlyList<Payload> RecordsOf(ExploredNode node) => node.DiskRecords;
-    public override bool IsDead(ProtocolMessage message, in Promise durable) => false;
-
-    // ---- What can happen
 
     public override void AddActions(ExploredNode node, ExploredState state, List<ExplorerAction> acts)
     {
@@ -66,8 +58,6 @@ internal sealed class ExploredCommit(ExploreBounds bounds) : ExploredProtocol
         foreach (var record in node.DiskRecords) print.Add((ulong)record.Checksum);
     }
 
-    // ---- Promises
-
     public override History Begin() =>
         new CommitHistory(IsTwoPhase ? new TwoPhaseGlobalInvariants() : new ThreePhaseGlobalInvariants(null));
 
@@ -76,7 +66,7 @@ internal sealed class ExploredCommit(ExploreBounds bounds) : ExploredProtocol
         foreach (var slot in write.Entries) events.Add(new Event(EventKind.Recorded, Entry: slot.Entry));
     }
 
-    /// <summary>Votes, what resources did, what clients heard, and that something leaves at once.</summary>
+    /// <summary>Records ungated sends, votes, the outcomes at resources and the responses to clients.</summary>
     public override void See(ExploredNode node, in OutboxAction action, List<Event> events)
     {
         if (action.Kind == OutboxActionKind.Send && action.Ticket <= node.Durable) events.Add(new Event(EventKind.Claimed));
@@ -111,22 +101,20 @@ internal sealed class ExploredCommit(ExploreBounds bounds) : ExploredProtocol
                 case EventKind.Told: all.Answered(id, e.Index == 3); break;
             }
         }
-        var print = new Fingerprint();
-        all.AddTo(ref print);
-        if (!_pasts.TryGetValue(print.Value, out var past)) _pasts.Add(print.Value, past = new CommitHistory(all));
-        step.Histories.Add(history, past);
-        return past;
+        return Intern(history, step, new CommitHistory(all));
     }
-
-    // ---- For a reader
 
     public override string Describe(ProtocolMessage message) => CommitProtocol.Describe(message);
 
     public override string Describe(ExploredNode node, ExplorerAction action)
     {
         if (action.Kind == StepKind.Timeout) return $"timeout {node.Id}";
-        string way = (action.Of % ExploredParticipant.Ways) switch { 0 => "all can", 1 => "the last one only read", _ =>
-            "the last one cannot" };
+        string way = (action.Of % ExploredParticipant.Ways) switch
+        {
+            0 => "all can",
+            1 => "the last one only read",
+            _ => "the last one cannot",
+        };
         return $"commit {node.Id}: transaction {action.Of}, {way}";
     }
 }

@@ -1,12 +1,10 @@
-using Quorate.Protocols.Leading;
-
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
 /// The state that the explorer reads from a leader-based core. Deadlines use the core's own measure of elapsed time;
 /// <see cref="Instant.Never"/> means no deadline.
 /// </summary>
-/// <param name="Silence">When it will have heard no leader for so long that others may ask for its vote.</param>
+/// <param name="Silence">The time after which the member has not heard from a leader for so long that it may grant votes.</param>
 internal readonly record struct LeaderView(bool Leads, ClusterConfiguration Configuration, long LastNow, long Judged, long Heartbeat, long Quorum, long Transfer, long Election, long Silence);
 
 /// <summary>
@@ -30,7 +28,7 @@ internal abstract class ExploredLeader : ExploredProtocol
 
     protected bool Changes { get; }
 
-    /// <summary>The members as the step that is judged leaves them.</summary>
+    /// <summary>The members after the step that is being checked.</summary>
     protected ExploredNode[] Everybody { get; set; } = [];
 
     public override int Members => _voters + (Changes ? 1 : 0);
@@ -39,15 +37,12 @@ internal abstract class ExploredLeader : ExploredProtocol
 
     protected abstract LeaderView ViewOf(ExploredNode node);
 
-    /// <summary>The next command of this leader: no two leaders' are equal at an index.</summary>
+    /// <summary>Returns the leader's next command. Different leaders never produce the same command at an index.</summary>
     protected abstract byte[] CommandOf(ExploredNode node);
 
-    /// <summary>Its term, epoch or ballot in words.</summary>
     protected abstract string DescribeTerm(ExploredNode node);
 
     private static ConfiguredMember Member(byte id, bool voter) => new(new ReplicaId(id), id, voter, "");
-
-    // ---- What can happen
 
     public override void AddActions(ExploredNode node, ExploredState state, List<ExplorerAction> acts)
     {
@@ -69,7 +64,7 @@ internal abstract class ExploredLeader : ExploredProtocol
             for (byte other = 1; other <= Members; other++) AddChanges(v.Configuration, id, other, acts);
     }
 
-    /// <summary>1: of a transfer; 0: every other.</summary>
+    /// <summary>Adds the possible timeouts. The argument is 1 for a transfer timeout and 0 for any other.</summary>
     protected virtual void AddTimeouts(ExploredNode node, in LeaderView v, List<ExplorerAction> acts)
     {
         if ((v.Leads ? v.Quorum : v.Election) != Instant.Never) acts.Add(new ExplorerAction(StepKind.Timeout, node.Id.Value, 0));
@@ -88,6 +83,12 @@ internal abstract class ExploredLeader : ExploredProtocol
 
     protected static long Judged(ExploredNode node, in LeaderView v) => v.Judged + (node.Now - v.LastNow);
 
+    /// <summary>Adds deadlines relative to the member's current time. All expired deadlines are equivalent.</summary>
+    protected static void AddDeadlines(ref Fingerprint print, long now, params ReadOnlySpan<long> deadlines)
+    {
+        foreach (long deadline in deadlines) print.Add(deadline == Instant.Never ? -1 : Math.Max(0, deadline - now));
+    }
+
     protected static void Reach(ExploredNode node, in LeaderView v, long deadline) => node.Now = Math.Max(node.Now, v.LastNow + (deadline - v.Judged));
 
     public override void Do(ExploredNode node, ExplorerAction action, ExploredStep host)
@@ -98,7 +99,7 @@ internal abstract class ExploredLeader : ExploredProtocol
         {
             case StepKind.Timeout: TimeOut(node, v, action, host); break;
             case StepKind.Quiet:
-                Reach(node, v, v.Silence); // the next input finds that the time has passed; the timer itself did not fire yet
+                Reach(node, v, v.Silence); // time passes, but the timer has not fired yet
                 break;
             case StepKind.Beat:
                 Reach(node, v, v.Heartbeat);
@@ -109,7 +110,7 @@ internal abstract class ExploredLeader : ExploredProtocol
             case StepKind.Transfer: host.Propose(node, new Proposal(1, ProposalKind.Transfer, Target: of)); break;
             case StepKind.Reset: host.Receive(node, Sender.Host, new LinkDown(of)); break;
             case StepKind.Change: host.Propose(node, new Proposal(1, ProposalKind.Configuration, Configuration: Changed(v.Configuration, (Change)(action.Of >> 8), of))); break;
-            default: throw new InvalidOperationException($"a protocol with a leader has no {action.Kind}");
+            default: throw new InvalidOperationException($"leader-based protocols do not support the step {action.Kind}");
         }
     }
 
@@ -120,25 +121,6 @@ internal abstract class ExploredLeader : ExploredProtocol
     }
 
     private static ClusterConfiguration Changed(ClusterConfiguration now, Change change, ReplicaId of) => change == Change.Remove ? now.Without(of) : now.With(Member(of.Value, change == Change.Promote));
-
-    /// <summary>No read is older than what was delivered anywhere before it was asked for.</summary>
-    protected static void CheckRead(ExploredNode node, in OutboxAction action, string promise)
-    {
-        if (action is not { Kind: OutboxActionKind.Answer, Answer: AnswerKind.ReadAt }) return;
-        foreach (var r in node.Reads)
-            if (r.Proposal == action.Proposal) Invariant.That(action.A >= r.Fresh, promise, $"{node.Id} reads at {action.A}; {r.Fresh} was delivered before it asked");
-    }
-
-    protected static void AddForwardedReads(ref Fingerprint print, ReplicaState s)
-    {
-        foreach (var r in s.Reads.Forwarded)
-        {
-            print.Add(r.Proposal);
-            print.Add(r.Token);
-        }
-    }
-
-    // ---- For a reader
 
     public override string Describe(ExploredNode node, ExplorerAction action)
     {
@@ -159,7 +141,7 @@ internal abstract class ExploredLeader : ExploredProtocol
     protected virtual string DescribeTimeout(ExploredNode node, ExplorerAction action) =>
         action.Of == 1 ? $"timeout {node.Id}: the transfer took too long" : $"timeout {node.Id} ({node.Core.StatusAt(new Instant(node.Now, 0)).Role}, {DescribeTerm(node)})";
 
-    // ---- What promises about all members ask
+    // ---- For the protocols' witness interfaces
 
     public LogMap? DurableLog(ReplicaId id, ulong directory) => id.Value <= Everybody.Length ? Everybody[id.Value - 1].Disk.Under(Everybody[id.Value - 1].DiskSnap, EntriesAreVotes).Map : null;
 

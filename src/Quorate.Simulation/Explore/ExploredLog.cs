@@ -9,7 +9,7 @@ internal sealed record ExploredSnapshot(SnapshotIdentity Identity, Configuration
 /// <summary>A write that is not yet durable.</summary>
 internal sealed record ExploredWrite(Ticket Ticket, PersistKind Kind, Promise Promise, long First, long Last, ulong Term, Slot[] Entries, ExploredSnapshot? Snap, bool KeepTail)
 {
-    /// <summary>What stands beside the log as this write leaves it. A switch without a snapshot takes what is staged, and its promise with it.</summary>
+    /// <summary>Returns the promise after this write. A switch without a snapshot adopts the staged entries and stores a promise.</summary>
     public Promise After(in Promise before) => Kind == PersistKind.Promise || (Kind == PersistKind.Switch && Snap is null) ? Promise : before;
 
     public Payload[] After(Payload[] before) => Kind == PersistKind.Record ? [.. before, Entries[0].Entry.Payload] : before;
@@ -24,7 +24,7 @@ internal sealed class ExploredLog(long begin, ulong beginTerm, Slot[] slots)
 
     private LogMap? _map;
 
-    /// <summary>Kept aside, and nothing until a switch takes it (storage.md §1.4).</summary>
+    /// <summary>Staged entries, which have no effect until a switch adopts them (storage.md §1.4).</summary>
     public ExploredLog? Staged { get; private init; }
 
     public long Begin { get; } = begin;
@@ -35,7 +35,7 @@ internal sealed class ExploredLog(long begin, ulong beginTerm, Slot[] slots)
 
     public ulong TermOf(long index) => index == Begin ? beginTerm : this[index].Term;
 
-    /// <summary>Shared by all who only read it.</summary>
+    /// <summary>The log's term map. It is shared and must not be modified.</summary>
     public LogMap Map => _map ??= MakeMap();
 
     public ExploredLog Write(ExploredWrite w) => w.Kind switch
@@ -58,10 +58,10 @@ internal sealed class ExploredLog(long begin, ulong beginTerm, Slot[] slots)
         PersistKind.LogBegin => From(w.First, w.Term),
         PersistKind.Switch when w.KeepTail => From(w.Snap!.Identity.Index, w.Snap.Identity.Term),
         PersistKind.Switch => new ExploredLog(w.Snap!.Identity.Index, w.Snap.Identity.Term, []),
-        _ => throw new InvalidOperationException($"the explorer's worlds have no {w.Kind}"),
+        _ => throw new InvalidOperationException($"the explorer does not support writes of kind {w.Kind}"),
     };
 
-    /// <summary>What recovery makes of it beside this snapshot: a log that does not reach the snapshot, or contradicts it, begins anew behind it (storage.md §4.5).</summary>
+    /// <summary>Returns the recovered log. One that ends before the snapshot or contradicts it restarts there (storage.md §4.5).</summary>
     public ExploredLog Under(ExploredSnapshot? snapshot, bool keepTail)
     {
         if (snapshot is null || Map.Matches(snapshot.Identity.Index, snapshot.Identity.Term) || snapshot.Identity.Index < Begin)

@@ -15,7 +15,7 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
 
     public override History Begin() => new VoteHistory(new MultiPaxosGlobalInvariants(this));
 
-    /// <summary>Each entry that survives under a ballot is a vote.</summary>
+    /// <summary>Records each durable entry as a vote.</summary>
     public override void Survived(ExploredWrite write, List<Event> events)
     {
         long last = write.Kind == PersistKind.Stamp ? write.Last : write.First + write.Entries.Length - 1;
@@ -26,14 +26,16 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
     // paxos.md §4.6.1
     public override void See(ExploredNode node, in OutboxAction action, List<Event> events) => CheckRead(node, action, "ReadFresh");
 
-    /// <summary>It stands or leads in a ballot that it has durably promised: the quorums that the ballot is counted by are known from here on.</summary>
+    /// <summary>Records a campaign once its ballot is durably promised. From then on, the ballot's quorums are known.</summary>
     public override void Stepped(ExploredNode? before, ExploredNode node, List<Event> events)
     {
-        if (!Stands(node)) return;
-        if (before is null || !Stands(before) || StateOf(before).Promised != StateOf(node).Promised || StateOf(before).Role != StateOf(node).Role) events.Add(new Event(EventKind.Leads));
+        if (!IsCampaigning(node)) return;
+        if (before is null || !IsCampaigning(before) || StateOf(before).Promised != StateOf(node).Promised
+            || StateOf(before).Role != StateOf(node).Role) events.Add(new Event(EventKind.Leads));
     }
 
-    private static bool Stands(ExploredNode node) => StateOf(node) is { Role: Role.Candidate or Role.Leader } s && node.DiskPromise.Term >= s.Promised.Term;
+    private static bool IsCampaigning(ExploredNode node) =>
+        StateOf(node) is { Role: Role.Candidate or Role.Leader } s && node.DiskPromise.Term >= s.Promised.Term;
 
     public override History Verify(History history, NodeStep step, ExploredNode[] members)
     {
@@ -54,22 +56,19 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
                 case EventKind.Delivered: all.Delivered(node.Id, e.Index, e.Entry.Kind, e.Entry.Payload.Checksum); break;
                 case EventKind.Installed: all.Installed(node.Id, new SnapshotIdentity(e.Index, e.Term, 0)); break;
                 case EventKind.Left: all.OnSend(node.Id, node.Id.Value, step.Left[left++].Message); break;
-                default: break;
             }
         }
         return changes ? new VoteHistory(all) : history;
     }
 
-    // ---- Prints
-
-    /// <summary>The core's own print, and what of it messages on their way name: rounds, tokens, positions that wait for a ticket.</summary>
+    /// <summary>Adds the core's fingerprint, and the rounds, tokens and positions that messages in flight refer to.</summary>
     public override void AddCore(ref Fingerprint print, ExploredNode node, ReadOnlySpan<byte> names)
     {
         var s = StateOf(node);
         node.Core.AddTo(ref print, ExploredStep.Time(node), node.Durable);
         long judged = Judged(node, ViewOf(node));
         print.Add(Math.Min(judged - s.LeaderContactAt, _options.ElectionTimeoutMicros));
-        foreach (long deadline in (ReadOnlySpan<long>)[s.ElectionDeadline, s.HeartbeatDeadline, s.QuorumDeadline, s.TransferDeadline]) print.Add(deadline == Instant.Never ? -1 : Math.Max(0, deadline - judged));
+        AddDeadlines(ref print, judged, s.ElectionDeadline, s.HeartbeatDeadline, s.QuorumDeadline, s.TransferDeadline);
         print.Add(s.EchoedRound);
         print.Add(s.AckedUpTo);
         print.Add(Math.Max(0, s.AckedGate.Value - node.Durable.Value));

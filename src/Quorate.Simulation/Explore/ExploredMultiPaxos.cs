@@ -9,16 +9,14 @@ namespace Quorate.Simulation.Explore;
 internal sealed partial class ExploredMultiPaxos(ExploreBounds bounds) : ExploredLeader(bounds)
 {
     private readonly MultiPaxosOptions _options = new() { ElectionSpreadMicros = 0, HintStaggerMicros = 0, BackoffMinMicros = 0, MaxCountedGapMicros = 1_000_000_000_000, TrailingBytes = 0 };
-    private readonly MultiPaxosCodec _codec = new();
 
-    public override IProtocolCodec Codec => _codec;
+    public override IProtocolCodec Codec { get; } = new MultiPaxosCodec();
     public override long FirstNow => _options.ElectionTimeoutMicros;
-    public override bool Interchangeable => false;
     public override bool EntriesAreVotes => true;
     public override IProtocolCore CreateCore() => new MultiPaxosCore(_options);
     public override ulong TermOf(ExploredNode node) => StateOf(node).Promised.Term;
 
-    /// <summary>Promises only grow, and such an answer counts for its own ballot alone.</summary>
+    /// <summary>Promises only increase, and these messages count only for their own ballot.</summary>
     public override bool IsDead(ProtocolMessage message, in Promise durable) => message switch
     {
         Promised m => m.Ballot.Term < durable.Term,

@@ -19,22 +19,24 @@ internal sealed class ExploredNode : IEntrySource
     public Ticket LastTicket;
     public Ticket Durable;
 
-    /// <summary>This member's clock, monotone micros: it moves by time-outs only.</summary>
+    /// <summary>The member's monotonic clock in microseconds. Only timeouts advance it.</summary>
     public long Now;
     public ExploredLog Memory = ExploredLog.Empty;
     public ExploredLog Disk = ExploredLog.Empty;
     public Promise DiskPromise;
 
-    /// <summary>What stands beside the log (<see cref="Outbox.PersistRecord"/>).</summary>
+    /// <summary>The durable records (<see cref="Outbox.PersistRecord"/>).</summary>
     public Payload[] DiskRecords = [];
     public ExploredWrite[] Pending = [];
     public GatedMessage[] Held = [];
 
-    /// <summary>What the state machine has seen.</summary>
     public long Applied;
     public ConfigurationAt AppliedConfiguration = new(0, ClusterConfiguration.None);
 
-    /// <summary>The newest stored snapshot; what a crash would leave of it (an installed one counts when a durable switch names it); one that is being written.</summary>
+    /// <summary>
+    /// The newest stored snapshot, the one that would survive a crash (an installed snapshot needs a durable switch), and the one being
+    /// written.
+    /// </summary>
     public ExploredSnapshot? Snap;
     public ExploredSnapshot? DiskSnap;
     public ExploredSnapshot? Making;
@@ -42,10 +44,10 @@ internal sealed class ExploredNode : IEntrySource
     public long LastProposal;
 
     private ulong _signature;
-    private readonly ulong[] _printedNames = new ulong[6], _fingerprints = new ulong[6]; // as many as three members have orders
+    private readonly ulong[] _printedNames = new ulong[6], _fingerprints = new ulong[6]; // a cache for the six orders of three members
     private int _printed;
 
-    /// <summary>What each step of this member leads to: a pure function of it and of the step, whatever the others do, so it is made once.</summary>
+    /// <summary>Caches the result of each step, which depends only on this member and the step.</summary>
     public Dictionary<ulong, NodeStep> Steps { get; } = [];
 
     public ExploredNode Fork() => new()
@@ -63,7 +65,7 @@ internal sealed class ExploredNode : IEntrySource
         return EntryRead.Here;
     }
 
-    /// <summary>The oldest write survives from now on.</summary>
+    /// <summary>Makes the oldest pending write durable.</summary>
     public void CompleteOldest()
     {
         var w = Pending[0];
@@ -75,9 +77,7 @@ internal sealed class ExploredNode : IEntrySource
         Pending = Pending[1..];
     }
 
-    // ---- Prints
-
-    /// <summary>What it is without any name in it: equal for members that could stand for each other. Computed once.</summary>
+    /// <summary>The fingerprint without member names, which is equal for interchangeable members.</summary>
     public ulong Signature
     {
         get
@@ -89,7 +89,7 @@ internal sealed class ExploredNode : IEntrySource
         }
     }
 
-    /// <summary>Its whole state, each member called by its place in <paramref name="names"/>.</summary>
+    /// <summary>Returns the fingerprint of the whole state, with members renamed by <paramref name="names"/>.</summary>
     public ulong Fingerprint(ReadOnlySpan<byte> names, ulong key)
     {
         for (int i = 0; i < _fingerprints.Length; i++)

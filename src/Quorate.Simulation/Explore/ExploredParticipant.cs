@@ -8,25 +8,25 @@ namespace Quorate.Simulation.Explore;
 /// </summary>
 internal sealed class ExploredParticipant(bool twoPhase, int members) : IProtocolCore
 {
-    /// <summary>All can; the last member only read; it cannot.</summary>
+    /// <summary>The number of cases: the last member votes yes, read-only or no.</summary>
     public const int Ways = 3;
 
-    /// <summary>Notes for whoever judges: what, the transaction's run, its number.</summary>
+    /// <summary>Notes for the invariant checker. Their arguments are the value, the transaction's run and its number.</summary>
     public const string Votes = "votes", Ends = "ends";
 
     private readonly IProtocolCore _core = twoPhase
         ? new TwoPhaseCore(new TwoPhaseOptions { VoteMicros = 1_000, RepeatMicros = 1_000, CoordinatorOnlyInquiries = 0 })
         : new ThreePhaseCore(new ThreePhaseOptions { AnswerMicros = 1_000, RepeatMicros = 1_000 });
-    private readonly SortedSet<TransactionId> _prepared = [], _gone = [];
+    private readonly SortedSet<TransactionId> _prepared = [], _finished = [];
     private ReplicaId _self;
-    private bool _first;
+    private bool _isFirstRun;
 
     private ExploredParticipant(ExploredParticipant other, bool twoPhase, int members) : this(twoPhase, members)
     {
         _core = other._core.Fork();
         _prepared = new(other._prepared);
-        _gone = new(other._gone);
-        (_self, _first) = (other._self, other._first);
+        _finished = new(other._finished);
+        (_self, _isFirstRun) = (other._self, other._isFirstRun);
     }
 
     public IProtocolCore Fork() => new ExploredParticipant(this, twoPhase, members);
@@ -38,7 +38,7 @@ internal sealed class ExploredParticipant(bool twoPhase, int members) : IProtoco
 
     public void Start(Instant now, Recovered recovered, Outbox outbox)
     {
-        (_self, _first) = (recovered.Self, recovered.Run == 1);
+        (_self, _isFirstRun) = (recovered.Self, recovered.Run == 1);
         foreach (var record in recovered.Records) Recall(record);
         _core.Start(now, recovered, outbox);
         Answer(now, outbox);
@@ -72,8 +72,8 @@ internal sealed class ExploredParticipant(bool twoPhase, int members) : IProtoco
     {
         _core.AddTo(ref print, now, durable);
         foreach (var id in _prepared) id.AddTo(ref print);
-        print.Add(_first ? 1UL : 2UL);
-        foreach (var id in _gone) id.AddTo(ref print);
+        print.Add(_isFirstRun ? 1UL : 2UL);
+        foreach (var id in _finished) id.AddTo(ref print);
     }
 
     private void Recall(in Payload record)
@@ -100,16 +100,16 @@ internal sealed class ExploredParticipant(bool twoPhase, int members) : IProtoco
         for (int i = 0; i < outbox.Actions.Length; i++)
         {
             if (outbox.Actions[i] is not { Kind: OutboxActionKind.Ask } action) continue;
-            var word = ResourceMessage.Decode(action.Result.Span);
-            _core.Receive(now, Sender.Host, ResourceMessage.Of(Do(word, outbox), word.Id), outbox);
+            var message = ResourceMessage.Decode(action.Result.Span);
+            _core.Receive(now, Sender.Host, ResourceMessage.Of(Do(message, outbox), message.Id), outbox);
         }
     }
 
-    private ResourceReply Do(ResourceMessage word, Outbox outbox)
+    private ResourceReply Do(ResourceMessage message, Outbox outbox)
     {
-        var id = word.Id;
-        bool held = _prepared.Contains(id) || (_first && !_gone.Contains(id));
-        if (word.Command == ResourceCommand.Prepare)
+        var id = message.Id;
+        bool held = _prepared.Contains(id) || (_isFirstRun && !_finished.Contains(id));
+        if (message.Command == ResourceCommand.Prepare)
         {
             if (!held) return ResourceReply.NothingHere;
             bool last = _self.Value == members;
@@ -117,15 +117,15 @@ internal sealed class ExploredParticipant(bool twoPhase, int members) : IProtoco
                 : ResourceReply.No;
             outbox.Log(Votes, (long)vote, (long)id.Run, (long)id.Number);
             if (vote == ResourceReply.Yes) _prepared.Add(id);
-            else _gone.Add(id);
+            else _finished.Add(id);
             if (vote == ResourceReply.No) outbox.Log(Ends, 0, (long)id.Run, (long)id.Number);
             return vote;
         }
-        bool commits = word.Command == ResourceCommand.Commit;
+        bool commits = message.Command == ResourceCommand.Commit;
         if (held)
         {
             _prepared.Remove(id);
-            _gone.Add(id);
+            _finished.Add(id);
             outbox.Log(Ends, commits ? 1 : 0, (long)id.Run, (long)id.Number);
         }
         return commits ? ResourceReply.Done : held ? ResourceReply.Undone : ResourceReply.NothingHere;

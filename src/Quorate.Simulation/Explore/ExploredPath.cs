@@ -10,9 +10,7 @@ internal static class ExploredPath
 {
     private const string First = "explore";
 
-    /// <param name="protocol">By which the acts were taken: a lie is known by its place there.</param>
-    /// <param name="bounds">The world.</param>
-    /// <param name="acts">The way.</param>
+    /// <summary>Formats a path. It needs the protocol instance that found the path, because that numbers the Byzantine messages.</summary>
     internal static List<string> Describe(ExploredProtocol protocol, ExploreBounds bounds, List<ExplorerAction> acts)
     {
         var (step, state) = Begin(protocol, bounds);
@@ -29,12 +27,13 @@ internal static class ExploredPath
         return lines;
     }
 
-    /// <summary>The text of a file that <see cref="Replay"/> plays.</summary>
+    /// <summary>Returns the file content that <see cref="Replay"/> accepts.</summary>
     public static string Write(ExploreBounds b, IReadOnlyList<string> trace) => string.Join('\n', [string.Create(CultureInfo.InvariantCulture,
         $"{First} protocol={b.Protocol} members={b.Members} proposals={b.Proposals} crashes={b.Crashes} timeouts={b.Timeouts} beats={b.Beats} doubles={b.Doubles} snapshots={b.Snapshots} reads={b.Reads} changes={b.Changes} transfers={b.Transfers} resets={b.Resets} led={(b.Led ? 1 : 0)}"),
         .. trace, ""]);
 
-    /// <summary>Plays such a text against the core: whole when every step was possible and no promise broke. Throws <see cref="FormatException"/> with the line that is none.</summary>
+    /// <summary>Replays a path. The result is complete if no invariant is violated.</summary>
+    /// <exception cref="FormatException">A line is invalid or describes an impossible step.</exception>
     public static Exploration Replay(string text, Action<string>? onStep = null)
     {
         string[] lines = text.Split('\n', StringSplitOptions.TrimEntries);
@@ -48,7 +47,7 @@ internal static class ExploredPath
             var possible = new List<ExplorerAction>();
             state.AddActs(protocol, possible);
             int at = Enumerable.Range(0, possible.Count).FirstOrDefault(a => Line(protocol, state, possible, a) == lines[i], -1);
-            if (at < 0) throw new FormatException(string.Create(CultureInfo.InvariantCulture, $"line {i + 1}: no such step is possible here: {lines[i]}"));
+            if (at < 0) throw new FormatException($"line {i + 1}: this step is not possible at this point: {lines[i]}");
             trace.Add(lines[i]);
             onStep?.Invoke(lines[i]);
             try
@@ -79,10 +78,12 @@ internal static class ExploredPath
         {
             var parts = word.Split('=');
             if (parts is ["protocol", var name] && ExploredProtocol.Names.Contains(name)) bounds = bounds with { Protocol = name };
-            else if (parts.Length == 2 && int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out int n) && n <= ExploreBounds.Most) bounds = With(bounds, parts[0], n) ?? throw new FormatException($"line 1: '{word}' is not known");
-            else throw new FormatException($"line 1: '{word}' is not known");
+            else if (parts is [var bound, var value] && int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int n)
+                && n <= ExploreBounds.Most && With(bounds, bound, n) is { } changed) bounds = changed;
+            else throw new FormatException($"line 1: '{word}' is an unknown setting or has an invalid value");
         }
-        return bounds.Meaningless is not { } nothing ? bounds : throw new FormatException($"line 1: '{nothing}' means nothing to {bounds.Protocol}");
+        return bounds.Meaningless is not { } unsupported ? bounds
+            : throw new FormatException($"line 1: '{unsupported}' does not apply to {bounds.Protocol}");
     }
 
     private static ExploreBounds? With(ExploreBounds b, string name, int n) => name switch
@@ -102,9 +103,7 @@ internal static class ExploredPath
         _ => null,
     };
 
-    // ---- Words
-
-    /// <summary>Two that read alike and are not are told apart by their place.</summary>
+    /// <summary>Formats a step. Different steps with the same text get a number.</summary>
     private static string Line(ExploredProtocol protocol, ExploredState state, List<ExplorerAction> possible, int at)
     {
         string line = Line(protocol, state, possible[at]);

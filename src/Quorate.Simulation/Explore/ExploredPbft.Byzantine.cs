@@ -11,7 +11,7 @@ internal sealed partial class ExploredPbft
 {
     private static readonly Batch[] s_batches = [new(0, [EnvelopeOf(100, 1)]), new(0, [EnvelopeOf(100, 2)])];
 
-    /// <summary>Everything that it ever found to say: a step names it by its place.</summary>
+    /// <summary>All Byzantine messages generated so far. A step refers to one by its index.</summary>
     private readonly List<PbftMessage> _words = [];
     private readonly Dictionary<ulong, short> _places = [];
 
@@ -34,17 +34,19 @@ internal sealed partial class ExploredPbft
             if (_voters.PrimaryOf(view) == _byzantine && !(view == s.View && s.Active)) AddNewViews(node, view, history, acts);
     }
 
-    /// <summary>Neither batch is worth more than the other: the first that anybody votes for is the first.</summary>
+    /// <summary>The batches are symmetric, so the second is sent only after some member has voted for the first.</summary>
     private static bool MayBeTold(Batch batch, PbftHistory history) => batch == s_batches[0] || history.Prepares.Keys.Any(p => p.Digest == s_batches[0].Digest);
 
-    /// <summary>What it can say only because others said something, and what it says to the second of two.</summary>
-    private static bool RestsOnOthers(PbftMessage words) => words is Signed<NewView> or Signed<ViewChange> { Statement.Prepared.Length: > 0 } || (words is Assignment m && m.Batch == s_batches[1]);
+    /// <summary>Returns whether the message is possible only after other members' steps.</summary>
+    private static bool RestsOnOthers(PbftMessage message) =>
+        message is Signed<NewView> or Signed<ViewChange> { Statement.Prepared.Length: > 0 }
+        || (message is Assignment m && m.Batch == s_batches[1]);
 
     private static bool Wants(PbftState s, PbftSlot? slot, Digest digest) =>
         s.Log.Last == 0 && slot?.BatchOf(digest) is null && (slot is { Order: { } order, Batch: null } ? order.Statement.Digest == digest
             : !s.Active && s.IsPrimary && Array.Exists(s.ViewChanges, m => m is not null && Array.Exists(m.Statement.Prepared, p => p.Digest == digest)));
 
-    /// <summary>Its VIEW-CHANGE, with each certificate that could be put together, and with none.</summary>
+    /// <summary>Returns a VIEW-CHANGE without a certificate, and one for each certificate that can be assembled.</summary>
     private IEnumerable<Signed<ViewChange>> ChangesOf(View view, PbftHistory history)
     {
         yield return Sealed(new ViewChange(view, null, []));
@@ -57,7 +59,7 @@ internal sealed partial class ExploredPbft
         }
     }
 
-    /// <summary>A NEW-VIEW from each quorum of view changes for it, and one that says another batch than follows.</summary>
+    /// <summary>Adds a NEW-VIEW for each quorum of view changes, and one with the wrong batch.</summary>
     private void AddNewViews(ExploredNode node, View view, PbftHistory history, List<ExplorerAction> acts)
     {
         Signed<ViewChange>[] others = [.. history.Changes.Where(c => c.Key.View == view.Packed).Select(c => c.Value)];
@@ -81,21 +83,21 @@ internal sealed partial class ExploredPbft
 
     private Signed<T> Sealed<T>(T statement) where T : Statement => new(statement, new Seal(_byzantine!.Value, s_signed));
 
-    private void CreateByzantineMessage(ExploredNode node, PbftMessage words, List<ExplorerAction> acts)
+    private void CreateByzantineMessage(ExploredNode node, PbftMessage message, List<ExplorerAction> acts)
     {
         _bytes.Clear();
-        _codec.Encode(words, node, _bytes);
+        _codec.Encode(message, node, _bytes);
         var print = new Fingerprint();
         print.Add(_bytes.Written);
         if (!_places.TryGetValue(print.Value, out short place))
         {
             _places.Add(print.Value, place = (short)_words.Count);
-            _words.Add(words);
+            _words.Add(message);
         }
         acts.Add(new ExplorerAction(StepKind.Lie, node.Id.Value, place));
     }
 
-    /// <summary>It votes along: whoever is handed the votes of others for something is handed the liar's, too.</summary>
+    /// <summary>Accompanies each delivered group of votes with the Byzantine member's matching vote.</summary>
     public override void Came(ExploredNode node, ProtocolMessage message, ExploredStep host)
     {
         if (_byzantine is not { } liar) return;

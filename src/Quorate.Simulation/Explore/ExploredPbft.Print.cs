@@ -35,7 +35,7 @@ internal sealed partial class ExploredPbft
         foreach (var record in node.DiskRecords) print.Add((ulong)record.Checksum);
     }
 
-    /// <summary>Of a certificate it matters what it certifies, not whose votes are in it; of a view's opening what it orders.</summary>
+    /// <summary>Ignores whose signatures a certificate contains, and everything in a NEW-VIEW except its view and orders.</summary>
     public override ulong FingerprintOf(ExploredNode sender, ProtocolMessage message, ReadOnlySpan<byte> bytes)
     {
         var print = new Fingerprint();
@@ -87,7 +87,7 @@ internal sealed partial class ExploredPbft
         }
     }
 
-    /// <summary>Of a decision its certificate may differ from member to member.</summary>
+    /// <summary>Ignores the certificates of decisions, which may differ between members.</summary>
     public override void AddLog(ref Fingerprint print, ExploredLog log)
     {
         print.Add(log.Last);

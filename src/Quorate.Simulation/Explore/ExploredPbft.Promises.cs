@@ -5,10 +5,9 @@ namespace Quorate.Simulation.Explore;
 /// <summary>The global invariants for correct PBFT members, and the messages that the Byzantine member has seen.</summary>
 internal sealed partial class ExploredPbft
 {
-    /// <summary>The history that the protocol's global invariants depend on.</summary>
-    /// <param name="all">The promises, with their record.</param>
-    /// <param name="prepares">Who has signed a PREPARE, by view and digest, a bit a member.</param>
-    /// <param name="changes">The view changes of those that do not lie.</param>
+    /// <summary>
+    /// The history for the global invariants, the signers of each PREPARE as a bit mask, and the correct members' view changes.
+    /// </summary>
     private sealed class PbftHistory(PbftGlobalInvariants all, SortedDictionary<(ulong View, Digest Digest), int> prepares, SortedDictionary<(ulong View, ReplicaId By), Signed<ViewChange>> changes) : History
     {
         public PbftGlobalInvariants All { get; } = all;
@@ -36,7 +35,6 @@ internal sealed partial class ExploredPbft
         }
     }
 
-    private readonly Dictionary<ulong, PbftHistory> _histories = []; // one object for what is one history
     private readonly Dictionary<uint, PbftFact[]> _facts = [];
     private ExploredNode _judged = null!;
 
@@ -47,7 +45,7 @@ internal sealed partial class ExploredPbft
         if (write.Kind == PersistKind.Record) events.Add(new Event(EventKind.Claimed, Entry: write.Entries[0].Entry));
     }
 
-    /// <summary>Everything that is judged is the acting member's own, and it does not matter in which order what is of two members is judged.</summary>
+    /// <summary>All checks concern only the acting member, so the order of two members' steps does not matter.</summary>
     public override History Verify(History history, NodeStep step, ExploredNode[] members)
     {
         if (!step.Remembers && step.Left.Length == 0) return history;
@@ -63,14 +61,9 @@ internal sealed partial class ExploredPbft
                 case EventKind.Claimed when PbftRecord.Read(e.Entry.Payload) is PreparedRecord prepared: after.All.HoldsPrepared(self, prepared.Certificate, _voters); break;
                 case EventKind.Appended: after.All.Decided(self, Decision.Read(e.Entry.Payload.Span.ToArray())!); break;
                 case EventKind.Left: Leaves(after, self, step.Left[left++].Message); break;
-                default: break;
             }
         }
-        var print = new Fingerprint();
-        after.AddTo(ref print, []);
-        if (!_histories.TryAdd(print.Value, after)) after = _histories[print.Value];
-        step.Histories.Add(history, after);
-        return after;
+        return Intern(history, step, after);
     }
 
     private static void Leaves(PbftHistory history, Signer self, ProtocolMessage message)
@@ -88,7 +81,7 @@ internal sealed partial class ExploredPbft
 
     public long DurableLast(Signer signer) => _judged.Disk.Last;
 
-    /// <summary>Where disks take no time everything is, and records are no part of a member's state.</summary>
+    /// <summary>If writes complete immediately, every fact is durable and records are not part of the state.</summary>
     public bool HasDurable(Signer signer, PbftFact fact)
     {
         if (IsAtOnce) return true;

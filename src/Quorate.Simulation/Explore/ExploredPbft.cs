@@ -7,10 +7,11 @@ namespace Quorate.Simulation.Explore;
 /// time it may send anything that it can sign and replay what others have signed (ExploredPbft.Byzantine.cs). Signatures cannot be forged,
 /// and a core's messages are signed when they are sent. A timeout gives up on the primary or on a view that does not start. Messages that
 /// heartbeats would repeat stay in flight until delivered, and status messages convey only the sender's desired view.
+/// Views determine their primaries, so members are not interchangeable.
 /// </summary>
 internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
 {
-    private const long Long = 1_000_000_000_000; // more than a time-out that doubled all along
+    private const long Long = 1_000_000_000_000; // longer than any timeout after backoff
 
     private readonly PbftOptions _options;
     private readonly PbftCodec _codec = new();
@@ -35,27 +36,21 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
     public override int Members => _voters.Voters.Length - (_byzantine is null ? 0 : 1);
     public override Promise FirstPromise => new(_first.Packed, 0, 0);
     public override bool IsAtOnce => !_crashes;
-    public override long FirstNow => 0;
-
     public override bool SendsByReceiver => true;
 
-    /// <summary>Views name their primaries.</summary>
-    public override bool Interchangeable => false;
-
     public override IProtocolCore CreateCore() => new PbftCore(_options);
-    public override ulong TermOf(ExploredNode node) => 0;
     public override IEnumerable<ConfigurationAt> FormedOf(ReplicaId id) => [_formed];
     public override IReadOnlyList<Payload> RecordsOf(ExploredNode node) => node.DiskRecords;
 
     private static PbftState StateOf(ExploredNode node) => ((PbftCore)node.Core).State;
 
-    // ---- Messages
-
     public override ProtocolMessage? Sent(ExploredNode node, ProtocolMessage message) => message is Status m ? Wish(m) : SignatureClaims.Sign(message, default, static _ => s_signed);
 
     private static readonly byte[] s_signed = [1];
 
-    /// <summary>The view that its sender is in, or wants, and whether that was opened to it. Rounds rise with it, so that no older wish counts after a newer one.</summary>
+    /// <summary>
+    /// Reduces a status to the desired view and whether it has started. The round grows with both, so stale ones are ignored.
+    /// </summary>
     private Status? Wish(Status m)
     {
         var view = m.Complains ? m.View.Next : m.View;
@@ -81,7 +76,7 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
         _ => null,
     };
 
-    /// <summary>Nothing is taken twice, and of slots nothing once they are decided.</summary>
+    /// <summary>Duplicates have no effect, and neither do messages about decided slots.</summary>
     public override bool IsPast(ProtocolMessage message, ReplicaId from, ExploredNode receiver)
     {
         var s = StateOf(receiver);
@@ -123,9 +118,9 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
         m.Digest.AddTo(ref print);
     }
 
-    // ---- What can happen
-
-    /// <summary>Whoever wants to leave has the liar with it, so that one is enough: a liar that does not join is a message that comes late.</summary>
+    /// <summary>
+    /// The Byzantine member always complains, so one correct complaint suffices. A missing complaint would equal a late one.
+    /// </summary>
     public override void Begun(ExploredNode node, ExploredStep host)
     {
         if (_byzantine is { } liar) host.Receive(node, SenderOf(liar), WishFor(_first with { Number = _first.Number + (ulong)ExploreBounds.Most }, true, 0, long.MaxValue / 2, complains: true));
@@ -139,7 +134,10 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
         if (_byzantine is not null) AddByzantineActions(node, s, (PbftHistory)state.History, acts);
     }
 
-    /// <summary>Who has come to the view that a member waits for, a bit each: its time begins when they are a quorum. 0: it is in an open view. -1: they are too few.</summary>
+    /// <summary>
+    /// Returns a bit mask of the members that have reached the pending view, whose timer starts at a quorum. Returns 0 in an active view,
+    /// and -1 if there is no quorum.
+    /// </summary>
     private int CompanyOf(PbftState s, ExploredState state)
     {
         if (s.Active) return 0;
@@ -162,7 +160,7 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
             case StepKind.Timeout: TimeOut(node, action.Of, host); break;
             case StepKind.Propose: host.Propose(node, new Proposal(1, ProposalKind.Command, EnvelopeOf(node.Id.Value, (byte)action.Of).ToPayload())); break;
             case StepKind.Lie: host.Receive(node, SenderOf(_byzantine!.Value), _words[action.Of]); break;
-            default: throw new InvalidOperationException($"PBFT has no {action.Kind} here");
+            default: throw new InvalidOperationException($"PBFT does not support the step {action.Kind}");
         }
     }
 
@@ -173,7 +171,7 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
         {
             for (byte id = 1; id < 16; id++)
                 if ((company & 1 << id) != 0) host.Receive(node, new Sender(new ReplicaId(id), id, 1), WishFor(s.View, false, 0, 2 * (long)s.View.Number));
-            Wait(node, host); // a beat sees them, and the view's time begins
+            Wait(node, host); // the next heartbeat sees the quorum and starts the view's timer
         }
         Wait(node, host);
     }
@@ -187,8 +185,6 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
     private static Sender SenderOf(Signer who) => new(who.Id, who.Directory, 1);
 
     private static Envelope EnvelopeOf(ulong origin, byte what) => new(EnvelopeKind.Request, origin, Digest.Of([what]), new[] { what }, s_signed);
-
-    // ---- For a reader
 
     public override string Describe(ProtocolMessage message) => Pbft.PbftMessageFormatter.Of(message);
 

@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
@@ -6,7 +8,8 @@ namespace Quorate.Simulation.Explore;
 /// </summary>
 internal abstract class ExploredProtocol
 {
-    /// <summary>The protocols that can be explored.</summary>
+    private readonly Dictionary<ulong, History> _histories = [];
+
     public static IReadOnlyList<string> Names { get; } =
         ["raft", "multi-paxos", "zab", "totem", "pbft", "caspaxos", "primary-backup", "2pc", "3pc"];
 
@@ -20,7 +23,7 @@ internal abstract class ExploredProtocol
         "pbft" => new ExploredPbft(bounds),
         "primary-backup" => new ExploredBackup(bounds),
         "2pc" or "3pc" => new ExploredCommit(bounds),
-        _ => throw new ArgumentException($"no core of '{bounds.Protocol}' can be explored", nameof(bounds)),
+        _ => throw new ArgumentException($"the explorer does not support the protocol '{bounds.Protocol}'", nameof(bounds)),
     };
 
     public abstract IProtocolCodec Codec { get; }
@@ -41,12 +44,12 @@ internal abstract class ExploredProtocol
     public virtual int Callers => 1;
 
     /// <summary>The clock value after the first start, at which no member has had recent contact with another.</summary>
-    public abstract long FirstNow { get; }
+    public virtual long FirstNow => 0;
 
     /// <summary>
     /// Whether states that differ only in member names are merged. This is impossible if names occur in bytes that are hashed unchanged.
     /// </summary>
-    public abstract bool Interchangeable { get; }
+    public virtual bool Interchangeable => false;
 
     /// <summary>Whether installing a snapshot keeps the log entries after it.</summary>
     public virtual bool EntriesAreVotes => false;
@@ -54,7 +57,7 @@ internal abstract class ExploredProtocol
     public abstract IProtocolCore CreateCore();
 
     /// <summary>Returns the member's term, ballot or epoch.</summary>
-    public abstract ulong TermOf(ExploredNode node);
+    public virtual ulong TermOf(ExploredNode node) => 0;
 
     /// <summary>Returns the member's initial configuration, which a standby member does not have.</summary>
     public abstract IEnumerable<ConfigurationAt> FormedOf(ReplicaId id);
@@ -65,9 +68,7 @@ internal abstract class ExploredProtocol
     /// <summary>Gives a newly started core its first inputs from the host.</summary>
     public virtual void Begun(ExploredNode node, ExploredStep host) { }
 
-    /// <summary>
-    /// Adds the member's protocol-specific steps. Deliveries, disk completions, crashes and snapshots are common to all protocols.
-    /// </summary>
+    /// <summary>Adds the member's protocol-specific steps. Deliveries, disk completions, crashes and snapshots are common to all.</summary>
     public abstract void AddActions(ExploredNode node, ExploredState state, List<ExplorerAction> acts);
 
     /// <summary>Executes a protocol-specific step.</summary>
@@ -107,17 +108,13 @@ internal abstract class ExploredProtocol
     /// <summary>Adds the part of the log that affects future behavior to the fingerprint.</summary>
     public virtual void AddLog(ref Fingerprint print, ExploredLog log) => log.AddTo(ref print);
 
-    /// <summary>
-    /// Adds the core state that affects future behavior to the fingerprint, renaming members by <paramref name="names"/>.
-    /// </summary>
+    /// <summary>Adds the core state that affects future behavior, renaming members by <paramref name="names"/>.</summary>
     public abstract void AddCore(ref Fingerprint print, ExploredNode node, ReadOnlySpan<byte> names);
 
     /// <summary>Returns whether the message can never affect a member with the given durable promise.</summary>
-    public abstract bool IsDead(ProtocolMessage message, in Promise durable);
+    public virtual bool IsDead(ProtocolMessage message, in Promise durable) => false;
 
-    /// <summary>
-    /// Returns whether the message cannot affect its receiver before a restart. It is called only when no crashes remain.
-    /// </summary>
+    /// <summary>Returns whether the message cannot affect its receiver before a restart. Called only when no crashes remain.</summary>
     public virtual bool IsPast(ProtocolMessage message, ReplicaId from, ExploredNode receiver) => false;
 
     /// <summary>Returns whether the receiver ignores duplicates of the message until it restarts.</summary>
@@ -125,9 +122,7 @@ internal abstract class ExploredProtocol
 
     public abstract History Begin();
 
-    /// <summary>
-    /// Records events for the global invariants. The following hooks cover durable writes, outbox items and completed steps.
-    /// </summary>
+    // Hooks that record events for the global invariants: for durable writes, outbox actions and completed steps.
     public virtual void Survived(ExploredWrite write, List<Event> events) { }
 
     public virtual void See(ExploredNode node, in OutboxAction action, List<Event> events) { }
@@ -135,7 +130,7 @@ internal abstract class ExploredProtocol
     public virtual void Stepped(ExploredNode? before, ExploredNode node, List<Event> events) { }
 
     /// <summary>
-    /// Checks the global invariants after a step and returns the new history. Throws <see cref="InvariantException"/> on a violation.
+    /// Checks the global invariants after a step and returns the new history, or throws <see cref="InvariantException"/>.
     /// </summary>
     public abstract History Verify(History history, NodeStep step, ExploredNode[] members);
 
@@ -143,4 +138,32 @@ internal abstract class ExploredProtocol
 
     /// <summary>Formats a protocol-specific step for the trace.</summary>
     public abstract string Describe(ExploredNode node, ExplorerAction action);
+
+    /// <summary>Returns the one shared instance of a history, and caches it as the result of the step.</summary>
+    protected History Intern(History before, NodeStep step, History after)
+    {
+        var print = new Fingerprint();
+        after.AddTo(ref print, []);
+        if (!_histories.TryAdd(print.Value, after)) after = _histories[print.Value];
+        step.Histories.Add(before, after);
+        return after;
+    }
+
+    /// <summary>Checks that a read sees everything that any member had delivered before the read began.</summary>
+    protected static void CheckRead(ExploredNode node, in OutboxAction action, string promise)
+    {
+        if (action is not { Kind: OutboxActionKind.Answer, Answer: AnswerKind.ReadAt }) return;
+        foreach (var r in node.Reads)
+            if (r.Proposal == action.Proposal)
+                Invariant.That(action.A >= r.Fresh, promise, $"{node.Id} read at {action.A}, but {r.Fresh} was delivered before the read");
+    }
+
+    protected static void AddForwardedReads(ref Fingerprint print, ReplicaState s)
+    {
+        foreach (var r in s.Reads.Forwarded)
+        {
+            print.Add(r.Proposal);
+            print.Add(r.Token);
+        }
+    }
 }

@@ -3,10 +3,7 @@ using Quorate.Protocols.Raft;
 
 namespace Quorate.Simulation.Explore;
 
-/// <summary>
-/// The canonical state of a Raft core under a renaming of members (DESIGN §3, Copies and prints). It includes only what affects future
-/// behavior.
-/// </summary>
+/// <summary>The state of a Raft core that affects future behavior, under a renaming of members (DESIGN §3, Copies and prints).</summary>
 internal sealed partial class ExploredRaft
 {
     public override void AddCore(ref Fingerprint print, ExploredNode node, ReadOnlySpan<byte> names)
@@ -20,7 +17,9 @@ internal sealed partial class ExploredRaft
         print.Add(s.Snapshot.Index);
         if (Changes)
             foreach (var c in s.Configurations) print.Add(c.Index);
-        AddTimes(ref print, node, s);
+        long judged = Judged(node, ViewOf(node));
+        print.Add(Math.Min(judged - s.LeaderContactAt, _options.ElectionTimeoutMicros));
+        AddDeadlines(ref print, judged, s.ElectionDeadline, s.HeartbeatDeadline, s.QuorumDeadline, s.TransferDeadline);
         ulong ballots = 0;
         foreach (var b in s.Ballots) ballots += Mix(names[b.Id.Value], b.Granted ? 1UL : 2UL);
         print.Add(ballots);
@@ -36,19 +35,6 @@ internal sealed partial class ExploredRaft
         AddForwardedReads(ref print, s);
         if (s.Role == Role.Leader) AddLeader(ref print, names, s);
     }
-
-    /// <summary>Times as they stand to the member's own now; what is past the time-out is past.</summary>
-    private void AddTimes(ref Fingerprint print, ExploredNode node, RaftState s)
-    {
-        long judged = Judged(node, ViewOf(node));
-        print.Add(Math.Min(judged - s.LeaderContactAt, _options.ElectionTimeoutMicros));
-        print.Add(Until(s.ElectionDeadline, judged));
-        print.Add(Until(s.HeartbeatDeadline, judged));
-        print.Add(Until(s.QuorumDeadline, judged));
-        print.Add(Until(s.TransferDeadline, judged));
-    }
-
-    private static long Until(long deadline, long judged) => deadline == Instant.Never ? -1 : Math.Max(0, deadline - judged);
 
     private void AddLeader(ref Fingerprint print, ReadOnlySpan<byte> names, RaftState s)
     {

@@ -70,8 +70,6 @@ internal sealed partial class ExploredRaft
         }
     }
 
-    // ---- IRaftWitness
-
     public LogMap? LogOfLeader(ulong term)
     {
         foreach (var n in Everybody)

@@ -9,19 +9,18 @@ namespace Quorate.Simulation.Explore;
 internal sealed partial class ExploredRaft(ExploreBounds bounds) : ExploredLeader(bounds), IRaftWitness
 {
     private readonly RaftOptions _options = new() { ElectionSpreadMicros = 0, MaxCountedGapMicros = 1_000_000_000_000, TrailingBytes = 0 };
-    private readonly RaftCodec _codec = new();
 
-    public override IProtocolCodec Codec => _codec;
+    public override IProtocolCodec Codec { get; } = new RaftCodec();
     public override long FirstNow => _options.ElectionTimeoutMicros;
 
-    /// <summary>A configuration names its members in an entry's bytes, which are printed as they are.</summary>
+    /// <summary>Configuration entries contain member names and are hashed as bytes.</summary>
     public override bool Interchangeable => !Changes;
 
     public override IProtocolCore CreateCore() => new RaftCore(_options);
 
     public override ulong TermOf(ExploredNode node) => StateOf(node).Term;
 
-    /// <summary>Terms only grow, and the receiver of such an answer looks at nothing else first.</summary>
+    /// <summary>Terms only increase, and the receiver of these messages checks the term first.</summary>
     public override bool IsDead(ProtocolMessage message, in Promise durable) => message switch
     {
         PreVoteReply { Granted: true } m => m.Term <= durable.Term,
@@ -44,8 +43,6 @@ internal sealed partial class ExploredRaft(ExploreBounds bounds) : ExploredLeade
     protected override byte[] CommandOf(ExploredNode node) => [(byte)StateOf(node).Term, (byte)node.Memory.Last];
 
     protected override string DescribeTerm(ExploredNode node) => $"term {StateOf(node).Term}";
-
-    // ---- For a reader
 
     public override string Describe(ProtocolMessage message) => message switch
     {

@@ -8,21 +8,24 @@ internal sealed class ExploredState
     public required History History { get; init; }
     public required StepBudget Left { get; init; }
 
-    /// <summary>The member whose step was the last one; 0 where the next step may be anybody's. What of the net was on its way before that step, and the step's place among those that commute with it.</summary>
+    /// <summary>
+    /// The previous step: its member (0 if any step may follow), its kind, the number of older messages in flight, and its key for ordering
+    /// commuting steps.
+    /// </summary>
     public byte Last { get; init; }
     public StepKind LastKind { get; init; }
     public int Before { get; init; }
     public ulong LastKey { get; init; }
 
-    /// <summary>What left its member in the last step.</summary>
+    /// <summary>The messages sent in the previous step.</summary>
     public InFlightMessage[] LastLeft { get; init; } = [];
 
-    /// <summary>Every step that is possible here.</summary>
+    /// <summary>Adds every step that is possible in this state.</summary>
     public void AddActs(ExploredProtocol protocol, List<ExplorerAction> acts)
     {
         for (int i = 0; i < Net.Length; i++)
         {
-            if (StandsBefore(i)) continue;
+            if (HasEarlierEquivalent(i)) continue;
             acts.Add(new ExplorerAction(StepKind.Deliver, Net[i].To.Value, (short)i));
             if (Left[StepKind.Double] > 0) acts.Add(new ExplorerAction(StepKind.Double, Net[i].To.Value, (short)i));
         }
@@ -41,17 +44,21 @@ internal sealed class ExploredState
     }
 
     /// <summary>
-    /// The step was possible before the last one, which was another member's, so both orders lead to one state: the one whose keys descend is left out. Either key is of the acting member alone, so neither step changes the other's.
-    /// (Every state is reached all the same, in as few steps: where a step is left out, a path of the same length leads to the same state by a last step of a higher key, and there are only so many.)
-    /// What is judged with an eye on the others keeps its place, and so do two of one bounded kind: what the second is may depend on how many there were.
+    /// Returns whether the step commutes with another member's previous step and has the lower key, so that the opposite order covers it.
+    /// Keys depend only on the acting member, so neither step changes the other's. Every state is still reached at the same depth, by a
+    /// path whose last step has a higher key. Steps that are checked against other members keep their order. So do two steps of the same
+    /// limited kind, because the second may depend on the remaining budget.
     /// </summary>
     public bool ComesFirstElsewhere(ExplorerAction action, int newest, ulong key, NodeStep step) =>
         Last != 0 && action.Member != Last && key < LastKey && !step.Visible && (action.Kind < StepKind.Propose || action.Kind != LastKind) && newest < Before;
 
-    /// <summary>The step sends something to the last one's member, or takes what that one has just said again: what is on its way afterwards may hang on their order (<see cref="ExploredProtocol.SendsByReceiver"/>).</summary>
+    /// <summary>
+    /// Returns whether the step sends to the previous step's member, or consumes a message that this member just resent. The resulting
+    /// network may then depend on their order (<see cref="ExploredProtocol.SendsByReceiver"/>).
+    /// </summary>
     public bool Meets(InFlightMessage? taken, NodeStep step) => Array.Exists(step.Left, f => f.To.Value == Last) || (taken is not null && Array.Exists(LastLeft, f => f.Same(taken)));
 
-    private bool StandsBefore(int at)
+    private bool HasEarlierEquivalent(int at)
     {
         for (int i = 0; i < at; i++)
             if (Net[i].Same(Net[at]) || Net[i].ComesWith(Net[at])) return true;

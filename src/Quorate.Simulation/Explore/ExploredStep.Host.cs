@@ -53,7 +53,7 @@ internal sealed partial class ExploredStep
         Process(node);
     }
 
-    /// <summary>What takes no time (<see cref="ExploredProtocol.IsAtOnce"/>).</summary>
+    /// <summary>Completes pending writes and messages to self, if the protocol <see cref="ExploredProtocol.IsAtOnce"/>.</summary>
     private void Settle(ExploredNode node)
     {
         while (protocol.IsAtOnce && (node.Pending.Length > 0 || _own.Count > 0))
@@ -121,7 +121,7 @@ internal sealed partial class ExploredStep
     private static ConfigurationAt? ConfigurationOf(in Slot slot, long index) =>
         slot.Entry.Kind == EntryKind.Configuration && ClusterConfiguration.Decode(slot.Entry.Payload.Span) is { } c ? new ConfigurationAt(index, c) : null;
 
-    // ---- What a step asked for
+    // ---- Outbox processing
 
     private void Process(ExploredNode node)
     {
@@ -179,7 +179,7 @@ internal sealed partial class ExploredStep
         for (long index = v.First; index <= v.Last; index++) _events.Add(new Event(EventKind.Appended, index, v.Term, node.Memory.TermOf(index - 1), node.Memory[index].Entry));
     }
 
-    /// <summary>False: it does not leave.</summary>
+    /// <summary>Returns false if the message cannot be encoded, which the core must be told.</summary>
     private bool Send(ExploredNode node, in OutboxAction v)
     {
         if (protocol.Sent(node, v.Message!) is not { } message) return true;
@@ -196,7 +196,7 @@ internal sealed partial class ExploredStep
         node.Held = Array.FindAll(node.Held, h => h.After > node.Durable);
     }
 
-    /// <summary>Its bytes, by the codec that serves; null when the log does not hold its range any more, or another snapshot stands where its body was: then it does not leave, and the core hears so.</summary>
+    /// <summary>Encodes a message with the real codec. Returns null if its entries were compacted or its snapshot was replaced.</summary>
     private InFlightMessage? Encoded(ExploredNode node, ReplicaId to, ProtocolMessage message)
     {
         ExploredSnapshot? body = null;
@@ -241,9 +241,7 @@ internal sealed partial class ExploredStep
         _events.Add(new Event(EventKind.Installed, snapshot.Identity.Index, snapshot.Identity.Term));
     }
 
-    // ---- Reads
-
-    /// <summary>A read that must see everything up to <paramref name="fresh"/>: somebody was told of it before the read was asked, so its client may know of it.</summary>
+    /// <summary>Starts a read that must see everything up to <paramref name="fresh"/>, which its client may already know.</summary>
     public void Ask(ExploredNode node, long fresh, Func<long, Proposal> read)
     {
         long id = ++node.LastProposal;

@@ -45,7 +45,9 @@ internal sealed partial class ExploredStep(ExploredProtocol protocol, Reductions
         return Taken();
     }
 
-    /// <summary>Member 1 comes to lead (where nobody does, all look for each other), and what is on its way arrives in the order of its leaving until nothing is; a beat tells everybody that its term is open.</summary>
+    /// <summary>
+    /// Lets member 1 become the leader, or a ring form, and delivers all messages in order. A heartbeat then announces the term.
+    /// </summary>
     private void Lead()
     {
         var allowed = _allowed;
@@ -66,7 +68,10 @@ internal sealed partial class ExploredStep(ExploredProtocol protocol, Reductions
     public ulong Fingerprint() =>
         new StateFingerprint(_nodes, CollectionsMarshal.AsSpan(_net), _history, _allowed, protocol.Interchangeable).Min();
 
-    /// <summary>Takes the step and says the print of what it leads to, which <see cref="Taken"/> makes a state: most steps lead to one that is known. False: it is left out. Throws <see cref="InvariantException"/> when a promise breaks.</summary>
+    /// <summary>
+    /// Takes a step and returns the fingerprint of the result, or false if a reduction skips the step. Most results are already known, so
+    /// only <see cref="Taken"/> builds the state. Throws <see cref="InvariantException"/> on a violation.
+    /// </summary>
     public bool Take(ExploredState state, ExplorerAction action, out ulong print)
     {
         print = 0;
@@ -107,11 +112,10 @@ internal sealed partial class ExploredStep(ExploredProtocol protocol, Reductions
         return true;
     }
 
-    /// <summary>The state behind the step that was taken last.</summary>
+    /// <summary>Returns the state after the last step.</summary>
     public ExploredState Taken() => new() { Nodes = [.. _nodes], Net = [.. _net], History = _history, Left = _allowed, Last = _last, LastKind = _lastKind, Before = _before, LastKey = _lastKey, LastLeft = _lastLeft };
 
-    // ---- One member's part, made once
-
+    /// <summary>Returns the member's part of a step, which is computed only once.</summary>
     private NodeStep StepOf(ExploredNode node, ExplorerAction action, InFlightMessage? message)
     {
         var key = new Fingerprint();
@@ -135,7 +139,7 @@ internal sealed partial class ExploredStep(ExploredProtocol protocol, Reductions
         return step;
     }
 
-    /// <summary>Of a step and of who takes it, without a name in it: the same for members that could stand for each other.</summary>
+    /// <summary>Returns a key for the step and its member that is equal for interchangeable members.</summary>
     private ulong KeyOf(ExploredNode node, ExplorerAction action, InFlightMessage? message)
     {
         var key = new Fingerprint();

@@ -48,12 +48,11 @@ internal sealed partial class ExploredTotem
         if (ring.Forming is { } forming) AddRing(ref print, forming, node);
     }
 
-    /// <summary>Times as they stand to the member's own now.</summary>
     private void AddTimes(ref Fingerprint print, ExploredNode node, TotemState s, RingState ring)
     {
         long judged = Judged(node, ViewOf(node));
-        foreach (long deadline in (ReadOnlySpan<long>)[ring.LossDeadline, ring.RetransmitDeadline, ring.RestDeadline, ring.JoinDeadline, ring.ConsensusDeadline, s.FetchDeadline, s.FeedDeadline])
-            print.Add(deadline == Instant.Never ? -1 : Math.Max(0, deadline - judged));
+        AddDeadlines(ref print, judged, ring.LossDeadline, ring.RetransmitDeadline, ring.RestDeadline, ring.JoinDeadline,
+            ring.ConsensusDeadline, s.FetchDeadline, s.FeedDeadline);
         print.Add(ring.Phase == RingPhase.Gather ? Math.Min(judged - ring.GatherSince, _options.SilenceMicros) : 0);
     }
 

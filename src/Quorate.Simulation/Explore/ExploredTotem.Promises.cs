@@ -15,7 +15,7 @@ internal sealed partial class ExploredTotem
 
     public override History Begin() => new EpochHistory(new TotemGlobalInvariants(this));
 
-    /// <summary>A delivery is judged before what it delivers.</summary>
+    /// <summary>Checks a commit before the entries that it delivers.</summary>
     public override void See(ExploredNode node, in OutboxAction action, List<Event> events)
     {
         if (action.Kind == OutboxActionKind.Deliver) events.Add(new Event(EventKind.Committed, action.First - 1));

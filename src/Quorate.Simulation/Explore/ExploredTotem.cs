@@ -5,11 +5,12 @@ namespace Quorate.Simulation.Explore;
 /// <summary>
 /// Adapts Totem's durable log to the explorer. There is no leader: any member of a ring that can decide accepts commands. A timeout is a
 /// token loss, or the end of a round for a member that is forming a ring. A heartbeat triggers whatever a core resends or releases on its
-/// own. Clocks are removed: pauses count in full, and contact with a peer never expires.
+/// own. Clocks are removed: pauses count in full, and contact with a peer never expires. The member with the lowest id forms the ring, so
+/// members are not interchangeable.
 /// </summary>
 internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLeader(bounds), ITotemWitness
 {
-    private const long Long = 100_000_000; // more than all time-outs of a search together
+    private const long Long = 100_000_000; // longer than all timeouts of a search together
 
     private readonly TotemOptions _options = new()
     {
@@ -18,17 +19,13 @@ internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLead
     private readonly TotemCodec _codec = new();
 
     public override IProtocolCodec Codec => _codec;
-    public override int Callers => Members - (Changes ? 1 : 0); // who stands by does not vote
-    public override long FirstNow => 0;
-
-    /// <summary>The lowest makes the ring.</summary>
-    public override bool Interchangeable => false;
+    public override int Callers => Members - (Changes ? 1 : 0); // the standby member does not vote
 
     public override IProtocolCore CreateCore() => new TotemCore(_options);
 
     public override ulong TermOf(ExploredNode node) => StateOf(node).Epoch;
 
-    /// <summary>Who durably entered a newer ring is on no older one any more, and enters none.</summary>
+    /// <summary>A member that has durably entered a ring never returns to an older one.</summary>
     public override bool IsDead(ProtocolMessage message, in Promise durable) => message switch
     {
         Token m => m.Ring.Number < durable.Term,
@@ -38,7 +35,7 @@ internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLead
         _ => false,
     };
 
-    /// <summary>Greetings, tokens and marks count when they are newer than the last one; a ring that was left is not entered again.</summary>
+    /// <summary>Greetings, tokens and marks count only if newer than the last one, and a ring is never reentered.</summary>
     public override bool IsPast(ProtocolMessage message, ReplicaId from, ExploredNode receiver)
     {
         var s = RingOf(receiver);
@@ -60,7 +57,7 @@ internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLead
     private static TotemState StateOf(ExploredNode node) => ((TotemCore)node.Core).State;
     private static RingState RingOf(ExploredNode node) => ((TotemCore)node.Core).Ring.State;
 
-    /// <summary>Whoever decides is asked what elsewhere only a leader is.</summary>
+    /// <summary>Every member of a ring that can decide accepts the requests that a leader would.</summary>
     protected override LeaderView ViewOf(ExploredNode node)
     {
         var (s, ring) = (StateOf(node), RingOf(node));
@@ -81,7 +78,6 @@ internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLead
         host.Wake(node);
     }
 
-    /// <summary>No two members' are equal at an index of an epoch.</summary>
     protected override byte[] CommandOf(ExploredNode node) => [(byte)StateOf(node).Epoch, node.Id.Value, (byte)node.Memory.Last, (byte)RingOf(node).Settled.High];
 
     protected override string DescribeTerm(ExploredNode node) => $"epoch {StateOf(node).Epoch}";

@@ -3,10 +3,7 @@ using Quorate.Protocols.Zab;
 
 namespace Quorate.Simulation.Explore;
 
-/// <summary>
-/// The canonical state of a ZAB core (DESIGN §3, Copies and prints). It includes only what affects future behavior. Members are not
-/// renamed.
-/// </summary>
+/// <summary>The state of a ZAB core that affects future behavior (DESIGN §3, Copies and prints).</summary>
 internal sealed partial class ExploredZab
 {
     public override void AddCore(ref Fingerprint print, ExploredNode node, ReadOnlySpan<byte> names)
@@ -24,7 +21,8 @@ internal sealed partial class ExploredZab
         if (Changes)
             foreach (var c in s.Configurations) print.Add(c.Index);
         AddTickets(ref print, node, s);
-        AddTimes(ref print, node, s);
+        AddDeadlines(ref print, Judged(node, ViewOf(node)), s.SilenceDeadline, s.InitDeadline, s.HeartbeatDeadline, s.QuorumDeadline,
+            s.TransferDeadline, s.SuspectedLeader.IsNone ? Instant.Never : s.SuspectedUntil);
         foreach (var e in s.EarlyCEpochs)
         {
             print.Add((ulong)e.Id.Value | (e.Message.Stands ? 256UL : 0) | (s.CountedNow - e.At < _options.SilenceMicros ? 512UL : 0));
@@ -54,14 +52,6 @@ internal sealed partial class ExploredZab
         print.Add(Math.Max(0, s.PromiseTicket.Value - node.Durable.Value));
         print.Add(Math.Max(0, s.ActivatedTicket.Value - node.Durable.Value));
         print.Add(Math.Max(0, s.AckedGate.Value - node.Durable.Value));
-    }
-
-    /// <summary>Times as they stand to the member's own now.</summary>
-    private void AddTimes(ref Fingerprint print, ExploredNode node, ZabState s)
-    {
-        long judged = Judged(node, ViewOf(node));
-        foreach (long deadline in (ReadOnlySpan<long>)[s.SilenceDeadline, s.InitDeadline, s.HeartbeatDeadline, s.QuorumDeadline, s.TransferDeadline, s.SuspectedLeader.IsNone ? Instant.Never : s.SuspectedUntil])
-            print.Add(deadline == Instant.Never ? -1 : Math.Max(0, deadline - judged));
     }
 
     private void AddLeader(ref Fingerprint print, ZabState s)

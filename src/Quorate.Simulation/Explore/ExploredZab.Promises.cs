@@ -59,7 +59,7 @@ internal sealed partial class ExploredZab
         return after;
     }
 
-    /// <summary>Who decided something may lead no more behind the same step: it handed over.</summary>
+    /// <summary>Skips the check if the leader handed over in the same step in which it committed.</summary>
     private static void CheckCommit(ZabGlobalInvariants all, ZabState s)
     {
         if (s.Role != Role.Leader) return;
@@ -79,8 +79,6 @@ internal sealed partial class ExploredZab
             case EventKind.Installed: all.Installed(node.Id, new SnapshotIdentity(e.Index, e.Term, 0)); break;
         }
     }
-
-    // ---- IZabWitness
 
     public LogMap? LogOfLeader(ulong epoch)
     {

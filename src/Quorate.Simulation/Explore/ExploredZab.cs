@@ -5,26 +5,23 @@ namespace Quorate.Simulation.Explore;
 
 /// <summary>
 /// Adapts ZAB to the explorer. To cover every election algorithm, a timeout lets a leaderless member choose any member, including itself.
-/// Clocks are removed: pauses count in full, and every member reports time 0.
+/// Clocks are removed: pauses count in full, and every member reports time 0. Ties are broken by id, so members are not interchangeable.
 /// </summary>
 internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader(bounds), IZabWitness
 {
     private const short TimeoutWithATransfer = 255;
 
     private readonly ZabOptions _options = new() { MaxCountedGapMicros = 1_000_000_000_000, TrailingBytes = 0 };
-    private readonly ZabCodec _codec = new();
 
-    public override IProtocolCodec Codec => _codec;
-    public override long FirstNow => 0;
-
-    /// <summary>Equal histories are ranked by their members' numbers.</summary>
-    public override bool Interchangeable => false;
+    public override IProtocolCodec Codec { get; } = new ZabCodec();
 
     public override IProtocolCore CreateCore() => new ZabCore(_options, new AnyElection());
 
     public override ulong TermOf(ExploredNode node) => StateOf(node).Accepted;
 
-    /// <summary>Accepted epochs only grow, and the receiver of such a word looks at nothing else first. An old PING and an old NEWEPOCH are answered.</summary>
+    /// <summary>
+    /// Accepted epochs only increase, and the receiver checks the epoch first. An old PING or NEWEPOCH still gets a response.
+    /// </summary>
     public override bool IsDead(ProtocolMessage message, in Promise durable) => message switch
     {
         AckEpoch m => m.Epoch < durable.Term,
@@ -45,8 +42,6 @@ internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader
     protected override byte[] CommandOf(ExploredNode node) => [(byte)StateOf(node).Accepted, (byte)node.Memory.Last];
 
     protected override string DescribeTerm(ExploredNode node) => $"epoch {StateOf(node).Accepted}";
-
-    // ---- Time-outs: an election among them
 
     protected override void AddTimeouts(ExploredNode node, in LeaderView v, List<ExplorerAction> acts)
     {
@@ -83,11 +78,7 @@ internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader
         return s.Phase >= ZabPhase.Synchronisation ? $"timeout {node.Id}: its leader {s.Leader} is silent" : $"elect {node.Id}: its election names {(action.Of == 0 ? "itself" : new ReplicaId((byte)action.Of))}";
     }
 
-    // ---- For a reader
-
     public override string Describe(ProtocolMessage message) => ZabUnderTest.Format(message);
-
-    // ---- Any election
 
     /// <summary>The result of an election.</summary>
     private sealed class Named(Vote vote) : ElectionMessage
@@ -95,9 +86,7 @@ internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader
         public Vote Vote { get; } = vote;
     }
 
-    /// <summary>
-    /// An election that sends no messages and returns the result it is given. ZAB is safe with any leader oracle (DSN'11 §IV).
-    /// </summary>
+    /// <summary>An election that sends no messages and returns a given result. ZAB is safe with any leader oracle (DSN'11 §IV).</summary>
     private sealed class AnyElection : IElection
     {
         public Vote StartLooking(long now, in Vote own, Electorate electorate, Outbox outbox) => Vote.None;

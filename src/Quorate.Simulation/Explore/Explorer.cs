@@ -1,11 +1,9 @@
 namespace Quorate.Simulation.Explore;
 
-/// <summary>The progress of a search.</summary>
-/// <param name="Depth">Steps from the begin.</param>
-/// <param name="States">Different states that were seen.</param>
-/// <param name="Steps">Steps that were taken, also those that led to a state that was known.</param>
-/// <param name="LeftOut">Steps that were left out, because something else shows the same (<see cref="Reductions"/>).</param>
-/// <param name="Frontier">States of this depth.</param>
+/// <summary>
+/// The progress of a search: its depth, the distinct states seen, the steps taken, the steps skipped by <see cref="Reductions"/>, and the
+/// states at the current depth.
+/// </summary>
 internal readonly record struct ExplorationProgress(int Depth, long States, long Steps, long LeftOut, long Frontier);
 
 /// <summary>
@@ -24,7 +22,7 @@ internal sealed class Explorer
     private readonly ExploredProtocol _protocol;
     private readonly ExploredStep _step;
     private readonly StateSet _seen = new();
-    private readonly List<(int Parent, ExplorerAction Act)> _ways = []; // how each seen state was reached first
+    private readonly List<(int Parent, ExplorerAction Act)> _ways = []; // how each state was first reached
     private long _steps, _leftOut;
 
     public Explorer(ExploreBounds bounds)
@@ -51,7 +49,7 @@ internal sealed class Explorer
         }
         catch (InvariantException broken)
         {
-            return new Exploration(Reached(0, 0), false, broken.Name, broken.Message, []); // on the way to where it should have begun
+            return new Exploration(Reached(0, 0), false, broken.Name, broken.Message, []); // violated during setup
         }
         _seen.Add(_step.Fingerprint());
         for (int depth = 0; ; depth++)
@@ -66,7 +64,7 @@ internal sealed class Explorer
 
     private ExplorationProgress Reached(int depth, int frontier) => new(depth, _seen.Count, _steps, _leftOut, frontier);
 
-    /// <summary>Every step of every state of a depth; what it says when the search ends here.</summary>
+    /// <summary>Takes every step from every state of one depth. Returns the result if the search ends here.</summary>
     private Exploration? Expand(List<(ExploredState State, int Way)> level, List<(ExploredState State, int Way)> next, int depth, Func<bool>? stop)
     {
         var acts = new List<ExplorerAction>();

@@ -1,24 +1,14 @@
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
-/// A message in flight: its encoded bytes, its body, and their fingerprint. The fingerprint omits the sender and receiver, because members
-/// are interchangeable.
+/// A message in flight. <paramref name="Message"/> is the sender's object, whose entries exist only in <paramref name="Bytes"/>. The
+/// fingerprint omits the sender and receiver, because members may be interchangeable.
 /// </summary>
-internal sealed class InFlightMessage
+internal sealed record InFlightMessage(
+    ReplicaId From, ReplicaId To, ProtocolMessage Message, byte[] Bytes, ExploredSnapshot? Body, ulong Fingerprint)
 {
-    public ReplicaId From { get; }
-    public ReplicaId To { get; }
-
-    /// <summary>As its sender has it: its entries stand in the bytes alone.</summary>
-    public ProtocolMessage Message { get; }
-    public byte[] Bytes { get; }
-    public ExploredSnapshot? Body { get; }
-    public ulong Fingerprint { get; }
-
-    /// <summary>Its receiver is handed all of one kind at once (<see cref="ExploredProtocol.KindOf"/>); 0: it comes alone.</summary>
+    /// <summary>The group with which the message is delivered (<see cref="ExploredProtocol.KindOf"/>), or 0 for none.</summary>
     public ulong Kind { get; init; }
-
-    public InFlightMessage(ReplicaId from, ReplicaId to, ProtocolMessage message, byte[] bytes, ExploredSnapshot? body, ulong print) => (From, To, Message, Bytes, Body, Fingerprint) = (from, to, message, bytes, body, print);
 
     public ulong Named(ReadOnlySpan<byte> names)
     {

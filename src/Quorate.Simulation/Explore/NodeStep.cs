@@ -19,22 +19,22 @@ internal sealed class NodeStep(ExploredNode after, InFlightMessage[] left, Event
     public InFlightMessage[] Left { get; } = left;
     public Event[] Events { get; } = events;
 
-    /// <summary>It adds to what was ever appended and decided.</summary>
+    /// <summary>Whether the step changes the history.</summary>
     public bool Remembers { get; } = events.Any(e => e.Kind is EventKind.Started or EventKind.Appended or EventKind.Delivered or EventKind.Installed or EventKind.Recorded or EventKind.Claimed or EventKind.Told or EventKind.Entered);
 
-    /// <summary>What is judged of it depends on what the others hold at that moment, or changes what is judged of theirs: it has its place among their steps.</summary>
+    /// <summary>Whether the step's checks interact with other members' states, so that it must not be reordered.</summary>
     public bool Visible { get; } = events.Any(e => e.Kind is EventKind.Delivered or EventKind.Installed or EventKind.Committed or EventKind.Leads or EventKind.Recorded or EventKind.Told or EventKind.Entered);
 
-    /// <summary>The history behind this step, by the one before it: a pure function, too.</summary>
+    /// <summary>Caches the history after this step for each history before it.</summary>
     public Dictionary<History, History> Histories { get; } = new(ReferenceEqualityComparer.Instance);
 }
 
 /// <summary>The past decisions that a protocol's global invariants depend on. It is immutable after its step has been checked.</summary>
 internal abstract class History
 {
-    /// <summary>What of it can still break a promise. Members are called as <paramref name="names"/> says.</summary>
+    /// <summary>Adds the part that can still cause a violation, renaming members by <paramref name="names"/>.</summary>
     public abstract void AddTo(ref Fingerprint print, ReadOnlySpan<byte> names);
 
-    /// <summary>The highest position that a client may know of: what a read that is asked now must not fall behind.</summary>
+    /// <summary>The highest position that a client may know. A read that starts now must see it.</summary>
     public abstract long Known { get; }
 }

@@ -6,7 +6,9 @@ internal readonly ref struct StateFingerprint(ReadOnlySpan<ExploredNode> nodes, 
     private readonly ReadOnlySpan<ExploredNode> _nodes = nodes;
     private readonly ReadOnlySpan<InFlightMessage> _net = net;
 
-    /// <summary>Where members are not interchangeable each has its own name. Elsewhere members are ordered by their signatures; those of one signature are tried in every order, and the least print is the state's.</summary>
+    /// <summary>
+    /// Sorts interchangeable members by signature, tries every order of equal ones, and returns the smallest fingerprint.
+    /// </summary>
     public ulong Min()
     {
         Span<int> order = stackalloc int[_nodes.Length];

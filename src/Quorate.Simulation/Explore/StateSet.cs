@@ -1,15 +1,13 @@
 namespace Quorate.Simulation.Explore;
 
-/// <summary>
-/// An open-addressing set of visited fingerprints. It uses eight bytes per slot, because memory limits the size of a search.
-/// </summary>
+/// <summary>An open-addressing set of fingerprints. It uses eight bytes per slot, because memory limits the size of a search.</summary>
 internal sealed class StateSet
 {
     private ulong[] _slots = new ulong[1 << 16];
 
     public long Count { get; private set; }
 
-    /// <summary>True when it is new.</summary>
+    /// <summary>Returns whether the fingerprint is new.</summary>
     public bool Add(ulong print)
     {
         if (print == 0) print = 1;
