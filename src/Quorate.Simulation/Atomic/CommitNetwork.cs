@@ -3,15 +3,13 @@ using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Atomic;
 
-/// <summary>
-/// A message network that loses, delays, duplicates and reorders messages according to the plan. A duplicate may always be delayed.
-/// </summary>
+/// <summary>A network that loses, delays, duplicates and reorders messages according to the plan. Duplicates are always delayed.</summary>
 internal sealed class CommitNetwork(Schedule schedule, CommitPlan plan, FaultTally tally, ulong seed)
 {
     private readonly bool[] _cut = new bool[(plan.Members + 1) * (plan.Members + 1)];
     private Prng _prng = new(seed);
 
-    /// <summary>From now on everything arrives once and in time.</summary>
+    /// <summary>Whether messages now arrive exactly once and promptly.</summary>
     public bool Healed { get; private set; }
 
     public long Sent { get; private set; }
@@ -20,13 +18,13 @@ internal sealed class CommitNetwork(Schedule schedule, CommitPlan plan, FaultTal
     {
         Sent++;
         if (!Healed && _prng.Chance(plan.Loss)) tally.Struck(FaultKind.MessageLost, 0);
-        else Fly(from, to, bytes, arrive, !Healed && _prng.Chance(plan.Late));
+        else ScheduleArrival(from, to, bytes, arrive, !Healed && _prng.Chance(plan.Late));
         if (Healed || !_prng.Chance(plan.Double)) return;
         tally.Struck(FaultKind.MessageDoubled, 0);
-        Fly(from, to, bytes, arrive, true);
+        ScheduleArrival(from, to, bytes, arrive, true);
     }
 
-    private void Fly(int from, int to, byte[] bytes, Action<int, byte[]> arrive, bool late)
+    private void ScheduleArrival(int from, int to, byte[] bytes, Action<int, byte[]> arrive, bool late)
     {
         long delay = 40 + _prng.Below(80);
         if (late)
@@ -40,7 +38,7 @@ internal sealed class CommitNetwork(Schedule schedule, CommitPlan plan, FaultTal
         });
     }
 
-    /// <summary>Those whose bit is set and the others do not hear each other.</summary>
+    /// <summary>Partitions the members whose bit is set from the others.</summary>
     public void Cut(int side)
     {
         for (int a = 1; a <= plan.Members; a++)

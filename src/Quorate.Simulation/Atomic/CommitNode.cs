@@ -39,10 +39,10 @@ internal sealed class CommitNode
     public ReplicaId Self => new((byte)Number);
     public CommitResource Resource { get; }
 
-    /// <summary>Null while its process is down.</summary>
+    /// <summary>The core, or null while the process is down.</summary>
     public IProtocolCore? Core { get; private set; }
 
-    /// <summary>This start's number; a life ends with its process.</summary>
+    /// <summary>Increases at every start and every crash.</summary>
     public int Incarnation { get; private set; }
 
     public bool IsStill => Core is { } core && _writing.Count == 0 && _world.Protocol.IsIdle(core) && Resource.Held == 0;
@@ -54,8 +54,6 @@ internal sealed class CommitNode
         _world.Trace.Line(_world.Schedule.NowMicros, "n" + Number, what);
         _world.Trace.Timeline?.Happens("n" + Number, Picture.TimelineMarkKind.Note, _world.Schedule.NowMicros, what);
     }
-
-    // ---- Its process
 
     public void Start()
     {
@@ -71,10 +69,10 @@ internal sealed class CommitNode
             Self = Self, Directory = (ulong)Number, Run = (ulong)Incarnation, Seed = _prng.Next(),
             Configurations = [new ConfigurationAt(0, _world.Formed)], Records = [.. _disk.Values], FirstRecord = _firstRecord,
         }, _outbox));
-        Resource.Ask(null); // others are heard meanwhile
+        Resource.Ask(null); // lists the prepared transactions; other inputs may arrive first
     }
 
-    /// <summary>Of the writes under way any first part survives.</summary>
+    /// <summary>Kills the process. A random prefix of the pending writes survives.</summary>
     public void Crash()
     {
         if (Core is null) return;
@@ -91,14 +89,12 @@ internal sealed class CommitNode
         Resource.Disconnect();
     }
 
-    /// <summary>Nothing happens in it for so long, and it does not notice.</summary>
+    /// <summary>Suspends the process without its knowledge.</summary>
     public void Pause(long micros)
     {
         Log($"pauses for {micros / 1000} ms");
         _pausedUntil = _world.Schedule.NowMicros + micros;
     }
-
-    // ---- Inputs
 
     public void Notify(HostMessage message) => InTurn(Incarnation, () => Step(core => core.Receive(Now, Sender.Host, message, _outbox)));
 
@@ -111,7 +107,7 @@ internal sealed class CommitNode
         InTurn(Incarnation, () =>
         {
             var message = _world.Protocol.Codec.Decode(bytes, _chunks, default)
-                ?? throw new BreachException("CodecReadsItself", $"n{from} sent what nobody reads");
+                ?? throw new BreachException("CodecReadsItself", $"n{from} sent a message that cannot be decoded");
             if (_world.Trace.Verbose) Log($"<- n{from}: {CommitProtocol.Describe(message)}");
             Step(core => core.Receive(Now, new Sender(new ReplicaId((byte)from), (ulong)from), message, _outbox));
         });
@@ -123,8 +119,6 @@ internal sealed class CommitNode
         if (_world.Schedule.NowMicros < _pausedUntil) _world.Schedule.At(_pausedUntil, () => InTurn(life, what));
         else what();
     }
-
-    // ---- A step, and what it asked for
 
     private void Step(Action<IProtocolCore> input)
     {
@@ -142,7 +136,7 @@ internal sealed class CommitNode
                 case OutboxActionKind.Ask: Resource.Ask(ResourceMessage.Decode(v.Result.Span)); break;
                 case OutboxActionKind.Answer: _world.Answer(this, v.Proposal, v.Answer, v.Text); break;
                 case OutboxActionKind.Note: Log($"{v.Text}: {v.A}, {v.B}"); break;
-                default: throw new BreachException("OnlyWhatIsKnown", $"a core of atomic commit asked for {v.Kind}");
+                default: throw new BreachException("OnlyWhatIsKnown", $"the commit core requested the unsupported action {v.Kind}");
             }
         }
         _outbox.Clear();

@@ -3,11 +3,9 @@ namespace Quorate.Simulation.Atomic;
 /// <summary>The parameters that a seed selects for an atomic commit simulation.</summary>
 internal sealed class CommitPlan
 {
-    /// <param name="prng">The seed's chance.</param>
-    /// <param name="failStop">
-    /// Processes die and come back, and nothing else goes wrong: every message arrives in time (a second copy may come late), and nobody
-    /// pauses. Three-phase commit is right there, and nowhere else.
-    /// </param>
+    /// <summary>
+    /// With <paramref name="failStop"/>, crashes and late duplicates are the only faults. Three-phase commit is correct only in that model.
+    /// </summary>
     public CommitPlan(ref Prng prng, bool failStop)
     {
         Members = 2 + (int)prng.Below(4);
@@ -30,14 +28,14 @@ internal sealed class CommitPlan
 
     public int Members { get; }
 
-    /// <summary>Between two transactions.</summary>
+    /// <summary>The mean interval between transactions.</summary>
     public long ThinkMicros { get; }
 
-    /// <summary>A sync, and a word of a resource, take up to so long.</summary>
+    /// <summary>The maximum duration of a disk sync and of a resource request.</summary>
     public long DiskMicros { get; }
     public long ResourceMicros { get; }
 
-    /// <summary>Chances of a part that only read, and of one that cannot commit.</summary>
+    /// <summary>The probabilities that a participant is read-only, and that it cannot commit.</summary>
     public double ReadOnly { get; }
     public double Refuses { get; }
 
@@ -46,13 +44,13 @@ internal sealed class CommitPlan
     public double Late { get; }
     public long LateMicros { get; }
 
-    /// <summary>Micros from one such fault to the next, on average; 0: never.</summary>
+    /// <summary>The mean interval between faults of each kind in microseconds, or 0 for none.</summary>
     public long Kill { get; }
     public long PowerCutOfAll { get; }
     public long Partition { get; }
     public long Pause { get; }
 
-    /// <summary>A process is down, and a cut lasts, up to so long.</summary>
+    /// <summary>The maximum length of an outage, a partition or a pause.</summary>
     public long DownMicros { get; }
 
     private static T Pick<T>(ref Prng prng, params ReadOnlySpan<T> of) => of[(int)prng.Below(of.Length)];

@@ -2,11 +2,7 @@ using Quorate.Protocols.AtomicCommit;
 
 namespace Quorate.Simulation.Atomic;
 
-/// <summary>The commit protocol under test and the faults that it must tolerate.</summary>
-/// <param name="Name">As <c>--protocol</c> has it.</param>
-/// <param name="FailStop">Silence means death (<see cref="CommitPlan"/>).</param>
-/// <param name="Make">A core.</param>
-/// <param name="IsIdle">It has nothing to end any more.</param>
+/// <summary>A commit protocol under test, by its <c>--protocol</c> name, and its fault model (<see cref="CommitPlan"/>).</summary>
 internal sealed record CommitProtocol(string Name, bool FailStop, Func<IProtocolCore> Make, Func<IProtocolCore, bool> IsIdle)
 {
     private static readonly TwoPhaseOptions s_two = new() { VoteMicros = 100_000, RepeatMicros = 20_000, Outcomes = 16, DeadRecords = 8 };
@@ -14,7 +10,9 @@ internal sealed record CommitProtocol(string Name, bool FailStop, Func<IProtocol
 
     public IProtocolCodec Codec { get; } = new CommitCodec();
 
-    /// <summary>Two-phase commit; three-phase commit in its own model; and the same core in a network as it is, where it breaks.</summary>
+    /// <summary>
+    /// Two-phase commit, three-phase commit in the fail-stop model, and three-phase commit with partitions, where it fails.
+    /// </summary>
     public static IReadOnlyList<CommitProtocol> All { get; } =
     [
         new("2pc", false, () => new TwoPhaseCore(s_two), core => ((TwoPhaseCore)core).State is { Coordinated.Count: 0, Joined.Count: 0 }),
@@ -24,7 +22,7 @@ internal sealed record CommitProtocol(string Name, bool FailStop, Func<IProtocol
 
     public static CommitProtocol Of(string name) =>
         All.FirstOrDefault(p => p.Name == name)
-        ?? throw new ArgumentException($"no protocol of atomic commit is called '{name}'", nameof(name));
+        ?? throw new ArgumentException($"unknown atomic commit protocol '{name}'", nameof(name));
 
     public static string Describe(ProtocolMessage message) => message switch
     {

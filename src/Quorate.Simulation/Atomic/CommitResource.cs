@@ -19,31 +19,31 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
     private readonly record struct Part(bool Prepared, ResourceReply Vote, long Since);
 
     /// <summary>A queued request and the member incarnation that sent it.</summary>
-    private sealed record QueuedRequest(int Incarnation, ResourceMessage? Word);
+    private sealed record QueuedRequest(int Incarnation, ResourceMessage? Message);
 
     public int Held => _held.Count;
 
-    /// <summary>A client has done its work here, and it will vote so.</summary>
+    /// <summary>Adds a client's unprepared work, and the vote that it will receive.</summary>
     public void Work(TransactionId id, ResourceReply vote) => _held.Add(id, new Part(false, vote, world.Schedule.NowMicros));
 
-    /// <summary>A word of the member; null: it wants to hear what is prepared.</summary>
-    public void Ask(ResourceMessage? word)
+    /// <summary>Queues a request from the member. Null requests the list of prepared transactions.</summary>
+    public void Ask(ResourceMessage? message)
     {
-        var request = new QueuedRequest(node.Incarnation, word);
+        var request = new QueuedRequest(node.Incarnation, message);
         _asked.Add(request);
         _busyUntil = Math.Max(_busyUntil, world.Schedule.NowMicros) + 1 + _prng.Below(world.Plan.ResourceMicros);
         world.Schedule.At(_busyUntil, () => Do(request));
     }
 
-    /// <summary>The member is gone. Of what it asked any first part is still done, at its own time, and nobody hears so.</summary>
+    /// <summary>Handles the member's crash. A random prefix of its requests still executes, without responses.</summary>
     public void Disconnect()
     {
         int done = (int)_prng.Below(_asked.Count + 1);
         _asked.RemoveRange(done, _asked.Count - done);
-        Undo(p => !_asked.Exists(a => a.Word is { Command: ResourceCommand.Prepare } w && w.Id == p.Key));
+        Undo(p => !_asked.Exists(a => a.Message is { Command: ResourceCommand.Prepare } w && w.Id == p.Key));
     }
 
-    /// <summary>It waits for no vote for ever: until then it may abort alone (§2.3).</summary>
+    /// <summary>Aborts work that was not prepared in time, which a participant may do on its own (atomic-commit.md §2.3).</summary>
     public void Scan() => Undo(p => p.Value.Since + WorkMicros < world.Schedule.NowMicros);
 
     private void Undo(Func<KeyValuePair<TransactionId, Part>, bool> which)
@@ -54,19 +54,20 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
     private void Do(QueuedRequest request)
     {
         if (!_asked.Remove(request)) return;
-        if (request.Word is not { } word)
+        if (request.Message is not { } message)
         {
             foreach (var (id, _) in _held.Where(p => p.Value.Prepared).ToArray()) Respond(request, ResourceReply.Holds, id);
             return;
         }
-        bool held = _held.TryGetValue(word.Id, out var part);
-        var says = word.Command switch
+        bool held = _held.TryGetValue(message.Id, out var part);
+        if (held && message.Command != ResourceCommand.Prepare) End(message.Id, commits: message.Command == ResourceCommand.Commit);
+        var reply = message.Command switch
         {
-            ResourceCommand.Prepare => Vote(word.Id, held, part),
-            ResourceCommand.Commit => !held || End(word.Id, true) ? ResourceReply.Done : default,
-            _ => held && End(word.Id, false) ? ResourceReply.Undone : ResourceReply.NothingHere,
+            ResourceCommand.Prepare => Vote(message.Id, held, part),
+            ResourceCommand.Commit => ResourceReply.Done,
+            _ => held ? ResourceReply.Undone : ResourceReply.NothingHere,
         };
-        Respond(request, says, word.Id);
+        Respond(request, reply, message.Id);
     }
 
     private ResourceReply Vote(TransactionId id, bool held, in Part part)
@@ -79,17 +80,16 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
         return part.Vote;
     }
 
-    private bool End(TransactionId id, bool commits)
+    private void End(TransactionId id, bool commits)
     {
         _held.Remove(id, out var part);
         double held = (world.Schedule.NowMicros - part.Since) / 1000.0;
         if (part.Prepared) node.Log($"{id} {(commits ? "committed" : "undone")}, {held:0.0} ms after it was prepared");
         world.Global.Ended(node.Self, id, commits);
-        return true;
     }
 
-    private void Respond(QueuedRequest request, ResourceReply says, TransactionId id)
+    private void Respond(QueuedRequest request, ResourceReply reply, TransactionId id)
     {
-        if (request.Incarnation == node.Incarnation) node.Notify(ResourceMessage.Of(says, id));
+        if (request.Incarnation == node.Incarnation) node.Notify(ResourceMessage.Of(reply, id));
     }
 }

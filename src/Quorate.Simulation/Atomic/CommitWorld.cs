@@ -42,7 +42,7 @@ internal sealed class CommitWorld : IThreePhaseWitness
     public AtomicCommitInvariants Global { get; }
     public ClusterConfiguration Formed { get; }
 
-    /// <summary>Transactions whose client heard an outcome.</summary>
+    /// <summary>The number of transactions whose client learned the outcome.</summary>
     public long Operations => _answers.Count;
 
     public void Run()
@@ -72,15 +72,10 @@ internal sealed class CommitWorld : IThreePhaseWitness
     {
         Trace.Add(Schedule.NowMicros, 1, from.Number * 16 + to.Value, Crc32C.Of(bytes));
         var target = _nodes[to.Value - 1];
-        if (Trace.Timeline is not { } timeline)
-        {
-            _network.Send(from.Number, to.Value, bytes, target.Arrive);
-            return;
-        }
-        long drawn = timeline.Sent("n" + from.Number, "n" + to.Value, Schedule.NowMicros, CommitProtocol.Describe(message));
+        long drawn = Trace.Timeline?.Sent("n" + from.Number, "n" + to.Value, Schedule.NowMicros, CommitProtocol.Describe(message)) ?? 0;
         _network.Send(from.Number, to.Value, bytes, (sender, copy) =>
         {
-            timeline.Arrived(drawn, Schedule.NowMicros);
+            Trace.Timeline?.Arrived(drawn, Schedule.NowMicros);
             target.Arrive(sender, copy);
         });
     }
@@ -133,7 +128,7 @@ internal sealed class CommitWorld : IThreePhaseWitness
         return id;
     }
 
-    /// <summary>Resources let go what nobody votes on, and hosts look for what is prepared and unknown.</summary>
+    /// <summary>Periodically aborts abandoned work and reports prepared transactions to the cores.</summary>
     private void Scan() => Schedule.After(500_000, () =>
     {
         foreach (var node in _nodes)
@@ -193,7 +188,7 @@ internal sealed class CommitWorld : IThreePhaseWitness
         node.Pause(1_000 + _random.Below(Plan.DownMicros));
     }
 
-    // ---- The end
+    // ---- Final checks
 
     private void Heal()
     {
@@ -203,7 +198,7 @@ internal sealed class CommitWorld : IThreePhaseWitness
             if (node.Core is null) node.Start();
     }
 
-    /// <summary>AC5, TX7: everybody decides, and nothing stays prepared, locked or open.</summary>
+    /// <summary>AC5, TX7: every member decides, and nothing stays prepared, locked or open.</summary>
     private void EndAll(string when)
     {
         long deadline = Schedule.NowMicros + _options.HealMicros;
@@ -212,13 +207,13 @@ internal sealed class CommitWorld : IThreePhaseWitness
             if (Schedule.NowMicros >= deadline)
             {
                 string busy = string.Join(", ", _nodes.Where(n => !n.IsStill).Select(n => $"{n.Self} with {n.Resource.Held} held"));
-                throw new BreachException("Progress", $"{_options.HealMicros} us {when} transactions are open at {busy}");
+                throw new BreachException("Progress", $"transactions are still open {_options.HealMicros} us {when}: {busy}");
             }
             Schedule.RunUntil(Math.Min(deadline, Schedule.NowMicros + 10_000));
         }
     }
 
-    /// <summary>AC4: without faults what all can commit is committed.</summary>
+    /// <summary>AC4: without faults, a transaction that all participants accept must commit.</summary>
     private void MustCommit()
     {
         foreach (var coordinator in _nodes)
@@ -226,7 +221,7 @@ internal sealed class CommitWorld : IThreePhaseWitness
             var id = Ask(coordinator, [.. _nodes], willing: true);
             EndAll("after its client asked");
             if (_answers.GetValueOrDefault(id)) continue;
-            throw new BreachException("NonTriviality", $"nothing was wrong, all could commit {id}, and its client heard no such thing");
+            throw new BreachException("NonTriviality", $"{id} was not reported as committed, although all voted yes and no fault occurred");
         }
     }
 
@@ -234,6 +229,6 @@ internal sealed class CommitWorld : IThreePhaseWitness
     {
         long sent = _network.Sent;
         Schedule.RunUntil(Schedule.NowMicros + 1_000_000);
-        if (_network.Sent != sent) throw new BreachException("IdleIsQuiet", $"{_network.Sent - sent} messages in an idle second");
+        if (_network.Sent != sent) throw new BreachException("IdleIsQuiet", $"{_network.Sent - sent} messages were sent in an idle second");
     }
 }

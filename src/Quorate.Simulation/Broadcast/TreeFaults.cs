@@ -16,7 +16,7 @@ internal sealed class TreeFaults(TreeWorld world, ulong seed)
     {
         Every(5, FaultKind.PartialPartition, () => Cut(bothWays: true));
         Every(5, FaultKind.OneWay, () => Cut(bothWays: false));
-        Every(15, FaultKind.Partition, Part);
+        Every(15, FaultKind.Partition, Split);
         Every(10, FaultKind.FlappingLink, Flap);
         Every(8, FaultKind.Kill, Restart);
         Every(10, FaultKind.Pause, Sleep);
@@ -35,7 +35,7 @@ internal sealed class TreeFaults(TreeWorld world, ulong seed)
         }
     }
 
-    /// <summary>Two worlds in three have it.</summary>
+    /// <summary>Schedules a recurring fault. Each kind is enabled for two seeds in three.</summary>
     private void Every(int seconds, FaultKind kind, Func<bool> strike)
     {
         if (!_prng.Chance(0.67)) return;
@@ -68,7 +68,7 @@ internal sealed class TreeFaults(TreeWorld world, ulong seed)
         return true;
     }
 
-    private bool Part()
+    private bool Split()
     {
         ulong side = _prng.Next();
         var cut = world.Links.Where(l => (side >> l.From.Id.Value & 1) != (side >> l.To.Id.Value & 1)).ToArray();
@@ -92,7 +92,9 @@ internal sealed class TreeFaults(TreeWorld world, ulong seed)
         return true;
     }
 
-    /// <summary>One clock in four stands in the past then, once a member: nobody would believe it a second time.</summary>
+    /// <summary>
+    /// Restarts a node. A quarter of restarts set the clock back, but only once per member: peers would reject a second one.
+    /// </summary>
     private bool Restart()
     {
         var node = Any();

@@ -9,14 +9,14 @@ namespace Quorate.Simulation.Broadcast;
 /// </summary>
 internal sealed class TreeLink
 {
-    /// <summary>What a frame costs beside the message: its own header, TLS, TCP and IP.</summary>
+    /// <summary>The overhead per message: the frame header, TLS, TCP and IP.</summary>
     public const int FrameBytes = 66;
 
     private readonly TreeWorld _world;
-    private readonly Queue<(long At, byte[] Bytes)> _way = [];
+    private readonly Queue<(long At, byte[] Bytes)> _queue = [];
     private readonly Alarm _arrival;
     private Prng _prng;
-    private int _changes; // a decision to open or close it holds until the next one
+    private int _changes; // a newer change cancels a scheduled opening or closing
     private bool _isCut;
 
     public TreeLink(TreeWorld world, TreeNode from, TreeNode to, ulong seed)
@@ -28,13 +28,13 @@ internal sealed class TreeLink
     public TreeNode From { get; }
     public TreeNode To { get; }
 
-    /// <summary>Its sender believes in it.</summary>
+    /// <summary>Whether the sender considers the link up.</summary>
     public bool IsUp { get; private set; }
 
-    /// <summary>Since when nothing was wrong with it; Never: something is.</summary>
+    /// <summary>The time since which the link has been healthy, or <see cref="Instant.Never"/>.</summary>
     public long SoundSince { get; private set; } = Instant.Never;
 
-    /// <summary>Nothing gets through. The sender finds out later, if it stays so.</summary>
+    /// <summary>Blocks all traffic. The sender notices after a delay, unless the link is repaired first.</summary>
     public void Cut()
     {
         _isCut = true;
@@ -48,17 +48,17 @@ internal sealed class TreeLink
         Drain();
     }
 
-    /// <summary>The process at one of its ends has ended: the other one hears of that soon.</summary>
+    /// <summary>Closes the connection and discards unread messages, as when one of its processes exits.</summary>
     public void Break()
     {
-        _way.Clear();
+        _queue.Clear();
         bool told = IsUp;
         (IsUp, SoundSince) = (false, Instant.Never);
         if (told) From.Hears(() => From.Core.Down(From.Now, To.Id, From.Out));
         Settle(_prng.Between(5_000, 300_000));
     }
 
-    /// <summary>Comes to what the ends and the way between them allow, after a while.</summary>
+    /// <summary>Opens or closes the link after a delay, to match the state of its ends and of the network.</summary>
     public void Settle(long after)
     {
         int change = ++_changes;
@@ -70,17 +70,17 @@ internal sealed class TreeLink
         {
             if (change != _changes) return;
             (IsUp, SoundSince) = (works, works ? _world.Schedule.NowMicros : Instant.Never);
-            _way.Clear();
+            _queue.Clear();
             if (_world.IsVerbose) _world.Log(From, $"{(works ? "is linked to" : "lost its link to")} {To.Id}");
             if (works) From.Hears(() => From.Core.Up(From.Now, To.Id, From.Out));
             else From.Hears(() => From.Core.Down(From.Now, To.Id, From.Out));
         });
     }
 
-    /// <summary>False: there is no room, or no link.</summary>
+    /// <summary>Queues a message. Returns false if the link is down or full.</summary>
     public bool Send(TreeMessage message)
     {
-        if (!IsUp || _way.Count >= _world.Plan.Capacity)
+        if (!IsUp || _queue.Count >= _world.Plan.Capacity)
         {
             if (IsUp) _world.Refused++;
             return false;
@@ -89,22 +89,22 @@ internal sealed class TreeLink
         TreeCodec.Encode(message, bytes);
         _world.Count(message, bytes.Length + FrameBytes);
         long at = _world.Schedule.NowMicros + _prng.Between(50, 50 + _world.Plan.DelayMicros);
-        _way.Enqueue((at, bytes.Written.ToArray()));
-        if (_way.Count == 1) _arrival.Set(at);
+        _queue.Enqueue((at, bytes.Written.ToArray()));
+        if (_queue.Count == 1) _arrival.Set(at);
         return true;
     }
 
-    /// <summary>Whoever sleeps or is slow reads later.</summary>
+    /// <summary>Delivers the messages that have arrived, as far as a paused or slow receiver reads them.</summary>
     public void Drain()
     {
-        while (_way.Count > 0 && !_isCut && To.Reads)
+        while (_queue.Count > 0 && !_isCut && To.Reads)
         {
-            if (_way.Peek().At > _world.Schedule.NowMicros)
+            if (_queue.Peek().At > _world.Schedule.NowMicros)
             {
-                _arrival.Set(_way.Peek().At);
+                _arrival.Set(_queue.Peek().At);
                 return;
             }
-            byte[] bytes = _way.Dequeue().Bytes;
+            byte[] bytes = _queue.Dequeue().Bytes;
             To.Take(From, bytes);
             if (To.SlowMicros == 0) continue;
             _arrival.Set(_world.Schedule.NowMicros + To.SlowMicros);

@@ -22,29 +22,31 @@ internal sealed class TreeNode
     }
 
     public ReplicaId Id { get; }
-    public TreeCore Core { get; private set; } = null!; // once it began
+    public TreeCore Core { get; private set; } = null!; // set by Begin
     public TreeOutbox Out { get; } = new();
     public bool IsUp { get; private set; }
 
-    /// <summary>Counts its processes.</summary>
+    /// <summary>The number of starts so far.</summary>
     public int Run { get; private set; }
 
-    /// <summary>Since when it does its work without delay; Never: it does not.</summary>
+    /// <summary>The time since which the node has run without delays, or <see cref="Instant.Never"/>.</summary>
     public long SoundSince { get; private set; } = Instant.Never;
 
-    /// <summary>Between two messages that it reads from one link.</summary>
+    /// <summary>The delay between two messages that the node reads from one link.</summary>
     public long SlowMicros { get; private set; }
 
     public bool Reads => IsUp && !_sleeps;
 
     public Instant Now => _clock.At(_world.Schedule.NowMicros);
 
-    /// <param name="late">Its clock stands in the past, and so does the name of its life.</param>
+    /// <summary>
+    /// Starts the process. With <paramref name="late"/>, its clock is set back, which gives it an old incarnation number.
+    /// </summary>
     public void Begin(bool late = false)
     {
         (IsUp, _sleeps, SlowMicros) = (true, false, 0);
         Run++;
-        Check();
+        UpdateSoundSince();
         _clock.Restart(_prng.Below(1L << 40));
         Core = new TreeCore(_world.Plan.Options);
         ulong life = (ulong)(late ? 1 + Run : 1_000_000 + _world.Schedule.NowMicros);
@@ -58,7 +60,7 @@ internal sealed class TreeNode
     {
         if (!IsUp) return;
         IsUp = false;
-        Check();
+        UpdateSoundSince();
         _alarm.Clear();
         _waiting.Clear();
         if (_world.IsVerbose) _world.Log(this, "is killed");
@@ -68,7 +70,7 @@ internal sealed class TreeNode
     public void Sleep()
     {
         _sleeps = true;
-        Check();
+        UpdateSoundSince();
         if (_world.IsVerbose) _world.Log(this, "sleeps");
     }
 
@@ -76,7 +78,7 @@ internal sealed class TreeNode
     {
         if (!_sleeps) return;
         _sleeps = false;
-        Check();
+        UpdateSoundSince();
         if (_world.IsVerbose) _world.Log(this, "wakes");
         foreach (var what in _waiting.ToArray()) Hears(what);
         _waiting.Clear();
@@ -87,7 +89,7 @@ internal sealed class TreeNode
     {
         if (!IsUp) return;
         SlowMicros = micros;
-        Check();
+        UpdateSoundSince();
         if (micros == 0) _world.LinksOf(this, static link => link.Drain());
     }
 
@@ -104,7 +106,7 @@ internal sealed class TreeNode
         Settle();
     }
 
-    /// <summary>Something happens in the process, as soon as it is awake.</summary>
+    /// <summary>Runs an input now or, if the process is paused, when it resumes.</summary>
     public void Hears(Action what)
     {
         if (!IsUp) return;
@@ -119,12 +121,13 @@ internal sealed class TreeNode
 
     public void Take(TreeNode from, byte[] bytes)
     {
-        var message = TreeCodec.Decode(bytes) ?? throw new BreachException("CodecIsWhole", "a message could not be read");
+        var message = TreeCodec.Decode(bytes) ?? throw new BreachException("CodecIsWhole", "a message cannot be decoded");
         Core.Receive(Now, from.Id, message, Out);
         Settle();
     }
 
-    private void Check() => SoundSince = !Reads || SlowMicros > 0 ? Instant.Never : Math.Min(SoundSince, _world.Schedule.NowMicros);
+    private void UpdateSoundSince() =>
+        SoundSince = !Reads || SlowMicros > 0 ? Instant.Never : Math.Min(SoundSince, _world.Schedule.NowMicros);
 
     private long Delay() => _prng.Between(1_000, 300_000);
 

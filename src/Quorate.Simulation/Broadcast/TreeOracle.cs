@@ -11,10 +11,10 @@ internal sealed class TreeOracle(TreeWorld world)
 
     public long Deliveries { get; private set; }
 
-    /// <summary>Messages that somebody was told to have missed.</summary>
+    /// <summary>The number of messages that were reported to receivers as missed.</summary>
     public long Missed { get; private set; }
 
-    /// <summary>The longest way of a message, in milliseconds, since this was set.</summary>
+    /// <summary>The highest delivery latency since this property was last reset.</summary>
     public double LongestMillis { get; set; }
 
     public void Published(TreeNode by, ulong life, long number, byte[] payload)
@@ -35,27 +35,28 @@ internal sealed class TreeOracle(TreeWorld world)
         if (world.IsVerbose) world.Log(to, $"has {d.Source} {d.Incarnation}.{d.Number}{(d.Missed > 0 ? $", {d.Missed} missed" : "")}");
         if (!_published.TryGetValue((d.Source, d.Incarnation, d.Number), out var said) || !d.Payload.Span.SequenceEqual(said.Payload))
             throw new BreachException("AsPublished",
-                $"{to.Id} was given {d.Source} {d.Incarnation}.{d.Number}, which was not published so");
+                $"{to.Id} received {d.Source} {d.Incarnation}.{d.Number}, which was never published with that payload");
         LongestMillis = Math.Max(LongestMillis, (world.Schedule.NowMicros - said.At) / 1_000.0);
-        if (d.Source == to.Id) throw new BreachException("ToOthersOnly", $"{to.Id} was given its own {d.Number}");
+        if (d.Source == to.Id) throw new BreachException("ToOthersOnly", $"{to.Id} received its own message {d.Number}");
         if (!_delivered.Add((to.Id, to.Run, d.Source, d.Incarnation, d.Number)))
-            throw new BreachException("AtMostOnce", $"{to.Id} was given {d.Source} {d.Incarnation}.{d.Number} twice");
+            throw new BreachException("AtMostOnce", $"{to.Id} received {d.Source} {d.Incarnation}.{d.Number} twice");
         var key = (to.Id, to.Run, d.Source);
         if (_last.TryGetValue(key, out var last))
         {
             if (d.Incarnation < last.Life || (d.Incarnation == last.Life && d.Number < last.Number))
                 throw new BreachException("InOrder",
-                    $"{to.Id} was given {d.Source} {d.Incarnation}.{d.Number} after {last.Life}.{last.Number}");
+                    $"{to.Id} received {d.Source} {d.Incarnation}.{d.Number} after {last.Life}.{last.Number}");
             if (d.Incarnation == last.Life && d.Missed != d.Number - last.Number - 1)
-                throw new BreachException("GapsAreSaid", $"{to.Id} was told of {d.Missed} between {d.Source} {last.Number} and {d.Number}");
+                throw new BreachException("GapsAreSaid",
+                    $"{to.Id} reported {d.Missed} missed messages between {d.Source} {last.Number} and {d.Number}");
         }
         _last[key] = (d.Incarnation, d.Number);
     }
 
-    /// <summary>Whoever was linked with the source all the time, also over others, has it by now.</summary>
+    /// <summary>Checks that the message reached every node that stayed connected to its source, directly or indirectly.</summary>
     private void CheckArrival(TreeNode source, int run, ulong life, long number, long at)
     {
-        if (source.Run != run || source.Core.Incarnation != life) return; // what it said last may be lost with it
+        if (source.Run != run || source.Core.Incarnation != life) return; // a source's last messages may be lost when it restarts
         long since = at - TreeWorld.SettledMicros;
         if (source.SoundSince > since) return;
         var reached = new HashSet<ReplicaId> { source.Id };
@@ -70,7 +71,7 @@ internal sealed class TreeOracle(TreeWorld world)
                 next.Enqueue(other);
                 if (!_delivered.Contains((other.Id, other.Run, source.Id, life, number)))
                     throw new BreachException("EverythingArrives",
-                        $"{other.Id} was linked all the time, and lacks {source.Id} {life}.{number}");
+                        $"{other.Id} stayed connected but did not receive {source.Id} {life}.{number}");
             }
         }
     }

@@ -23,16 +23,16 @@ internal sealed class TreePlan
 
     public int Members { get; init; }
 
-    /// <summary>The longest way of a message; each takes its own time, and none overtakes another one on its link.</summary>
+    /// <summary>The maximum message delay. Messages on one link stay in order.</summary>
     public long DelayMicros { get; init; }
 
-    /// <summary>Messages that a link takes before the first of them is read.</summary>
+    /// <summary>The number of unread messages that a link can hold.</summary>
     public int Capacity { get; init; }
 
-    /// <summary>Between two publications of one member, about.</summary>
+    /// <summary>The mean interval between two publications of one member.</summary>
     public long PauseMicros { get; init; }
 
-    /// <summary>0: most are short, and some are long.</summary>
+    /// <summary>The payload size, or 0 for mostly short and some long payloads.</summary>
     public int PayloadBytes { get; init; }
 
     public TreeOptions Options { get; init; }

@@ -12,13 +12,13 @@ internal sealed class TreeWorld
 {
     private const long Second = 1_000_000;
 
-    /// <summary>Whoever is linked so long takes part.</summary>
+    /// <summary>The time after which a connected member must receive all new messages.</summary>
     public const long SettledMicros = Second;
 
-    /// <summary>Somebody may first have to give up what nobody has, twice over.</summary>
+    /// <summary>The delivery deadline. It allows a member to give up twice on a message that no peer has.</summary>
     public const long ArrivesWithinMicros = 5 * Second;
 
-    /// <summary>A second of faults in other worlds is ten here.</summary>
+    /// <summary>The factor by which the fault phase is longer than in other simulations.</summary>
     private const int Slower = 10;
 
     private readonly SimOptions _options;
@@ -49,14 +49,14 @@ internal sealed class TreeWorld
     public List<TreeLink> Links { get; } = [];
     public FaultTally Faults => _faults.Tally;
 
-    // ---- What went over the links
+    // ---- Traffic counters
     public long Frames { get; private set; }
     public long Payloads { get; private set; }
     public long Grafts { get; private set; }
     public long Prunes { get; private set; }
     public long Bytes { get; private set; }
 
-    /// <summary>Messages that found a full queue.</summary>
+    /// <summary>The number of messages rejected by a full link.</summary>
     public long Refused { get; set; }
 
     public bool IsVerbose => Trace.Verbose || Trace.Timeline is not null;
@@ -69,7 +69,7 @@ internal sealed class TreeWorld
 
     public TreeLink LinkOf(TreeNode from, ReplicaId to) => _links[from.Id.Value, to.Value]!;
 
-    /// <summary>Those from and to that member.</summary>
+    /// <summary>Visits the links from and to a member.</summary>
     public void LinksOf(TreeNode node, Action<TreeLink> each)
     {
         foreach (var link in Links)
@@ -104,7 +104,7 @@ internal sealed class TreeWorld
                 $"{Oracle.Missed} missed, {Nodes.Sum(static n => n.Core.Late)} late");
     }
 
-    /// <summary>All start, and are linked with each other.</summary>
+    /// <summary>Starts all members and waits until they are connected.</summary>
     public void Form()
     {
         foreach (var node in Nodes) Schedule.After(_prng.Below(Second), () => node.Begin());
@@ -113,7 +113,7 @@ internal sealed class TreeWorld
 
     public void RunFor(long micros) => Schedule.RunFor(micros);
 
-    /// <summary>Each publishes so often, one after the other.</summary>
+    /// <summary>Lets the members publish in turn, the given number of times each.</summary>
     public void PublishAll(int times)
     {
         for (int i = 0; i < times; i++)
@@ -124,7 +124,6 @@ internal sealed class TreeWorld
             }
     }
 
-    /// <summary>These two do not reach each other any more.</summary>
     public void CutPair(int one, int other)
     {
         LinkOf(Nodes[one], Nodes[other].Id).Cut();
@@ -139,7 +138,7 @@ internal sealed class TreeWorld
         Load(node);
     });
 
-    /// <summary>Where nothing is wrong each member gets each message once. The first ones find the way.</summary>
+    /// <summary>Checks that without faults each payload is sent to each member once. The first rounds build the tree.</summary>
     private void CheckTraffic()
     {
         PublishAll(3);
@@ -149,17 +148,18 @@ internal sealed class TreeWorld
         PublishAll(Times);
         RunFor(Second);
         long sent = Payloads - before, needed = (long)Times * Nodes.Count * (Nodes.Count - 1);
-        if (sent > needed) throw new BreachException("OnceToEach", $"{sent} payloads were sent, and {needed} were needed");
+        if (sent > needed) throw new BreachException("OnceToEach", $"{sent} payloads were sent, but only {needed} were needed");
     }
 
-    /// <summary>An idle member sends nothing, and has no deadline.</summary>
+    /// <summary>Checks that idle members send nothing and have no timers.</summary>
     private void CheckRest()
     {
         RunFor(Math.Max(ArrivesWithinMicros, Plan.Options.KeepMicros * 3 / 2));
         long frames = Frames;
         foreach (var node in Nodes)
-            if (node.Core.NextWake != Instant.Never) throw new BreachException("IdleIsQuiet", $"{node.Id} still has a deadline");
+            if (node.Core.NextWake != Instant.Never) throw new BreachException("IdleIsQuiet", $"{node.Id} is idle but still has a timer");
         RunFor(60 * Second);
-        if (Frames != frames) throw new BreachException("IdleIsQuiet", $"{Frames - frames} messages were sent, and nobody published");
+        if (Frames != frames)
+            throw new BreachException("IdleIsQuiet", $"{Frames - frames} messages were sent although nothing was published");
     }
 }

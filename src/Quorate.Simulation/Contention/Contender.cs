@@ -18,13 +18,13 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
 
     public int Commits { get; private set; }
 
-    /// <summary>Gets the number of times that it was queued behind another transaction.</summary>
+    /// <summary>The number of times that this client was queued behind another transaction.</summary>
     public int Waits { get; private set; }
 
-    /// <summary>Gets or sets the chance that it forgets a transaction after reserving. Its sessions stay open.</summary>
+    /// <summary>The probability that the client abandons a transaction after reserving. Its sessions stay open.</summary>
     public double Forgets { get; set; }
 
-    /// <summary>Gets or sets a value indicating whether it ends after the present transaction.</summary>
+    /// <summary>Whether the client stops after the current transaction.</summary>
     public bool IsStopping { get; set; }
 
     public IEnumerable<Step> Transact()
@@ -63,7 +63,7 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
             var results = waiting.ConvertAll(partition => Send(partition, TransactionOperation.Reserve));
             yield return ScriptedCaller.All(results);
             if (results.Find(static r => r.Code == AnswerCode.Invalid) is { } refused)
-                throw new BreachException("AnswersFit", $"a reservation is answered {refused}");
+                throw new BreachException("AnswersFit", $"a reservation was rejected with {refused}");
             waiting = [.. waiting.Where((_, i) => results[i].Code == AnswerCode.No)];
             if (waiting.Count > 0) Waits++;
         }
@@ -137,7 +137,7 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
 
     private void Record(CallResult commit)
     {
-        if (commit.Code == AnswerCode.Invalid) throw new BreachException("AnswersFit", $"a commit is answered {commit}");
+        if (commit.Code == AnswerCode.Invalid) throw new BreachException("AnswersFit", $"a commit was rejected with {commit}");
         if (commit.Code is null) ledger.RecordUnknown();
         if (!commit.IsDone) return;
         ledger.RecordCommit(_seen);

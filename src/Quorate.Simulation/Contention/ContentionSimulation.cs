@@ -34,10 +34,8 @@ internal sealed class ContentionSimulation
             _contenders.Add(new Contender(_cluster.NewCaller("contender" + i), _ledger, i == 1 ? SlowMicros : 0, _prng.Next()));
     }
 
-    /// <summary>Gets the number of times that a transaction was queued behind another one.</summary>
     public int Waits => _contenders.Sum(static contender => contender.Waits);
 
-    /// <exception cref="BreachException">A promise was broken.</exception>
     public void Run()
     {
         foreach (var contender in _contenders)
@@ -61,7 +59,7 @@ internal sealed class ContentionSimulation
         _ledger.Check();
     }
 
-    /// <returns>The action that ends the fault.</returns>
+    /// <summary>Injects a random fault and returns the action that ends it.</summary>
     private Action InjectFault()
     {
         var (fabric, now) = (_cluster.Fabric, _cluster.Schedule.NowMicros);
@@ -106,6 +104,7 @@ internal sealed class ContentionSimulation
         int before = next.Commits;
         next.Caller.Run(next.Attempt());
         _cluster.Until(() => next.Caller.IsDone, "a transaction without a ticket is answered");
-        if (next.Commits == before) throw new BreachException("ReservationsExpire", "a transaction fails although no other one runs");
+        if (next.Commits == before)
+            throw new BreachException("ReservationsExpire", "a transaction failed after the only reservation should have expired");
     }
 }

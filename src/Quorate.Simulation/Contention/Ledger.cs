@@ -51,7 +51,8 @@ internal sealed class Ledger(IReadOnlyList<int> partitions, int accounts)
     public void RecordCommit(Account[] seen)
     {
         if (seen.Sum(static a => a.Balance) != 0 || Array.Exists(seen, a => a.Transfers != seen[0].Transfers))
-            throw new BreachException("Serializable", $"a transfer was committed over {string.Join(", ", seen)}");
+            throw new BreachException("Serializable",
+                $"a transfer was committed after reading inconsistent accounts: {string.Join(", ", seen)}");
         if (!_counts.Add(seen[0].Transfers)) throw new BreachException("ExactlyOnce", $"two transfers have number {seen[0].Transfers}");
     }
 
@@ -59,6 +60,7 @@ internal sealed class Ledger(IReadOnlyList<int> partitions, int accounts)
     public void Check()
     {
         if (_counts.Max + 1 > _counts.Count + _unknown)
-            throw new BreachException("ExactlyOnce", $"{_counts.Max + 1} transfers happened: {_counts.Count} known and {_unknown} unknown");
+            throw new BreachException("ExactlyOnce",
+                $"{_counts.Max + 1} transfers took effect, but only {_counts.Count} succeeded and {_unknown} have an unknown outcome");
     }
 }

@@ -5,19 +5,19 @@ namespace Quorate.Simulation.Picture;
 /// <summary>The kinds of interval in a timeline.</summary>
 internal enum TimelineSpanKind
 {
-    /// <summary>A member in a role of a term.</summary>
+    /// <summary>A member's role in a term.</summary>
     Role,
 
-    /// <summary>A process that is not there.</summary>
+    /// <summary>A process that is down.</summary>
     Down,
 
-    /// <summary>A work of a disk.</summary>
+    /// <summary>A disk operation.</summary>
     Disk,
 
     /// <summary>A client's operation from its call to its reply.</summary>
     Operation,
 
-    /// <summary>A fault that lasts.</summary>
+    /// <summary>A fault with a duration.</summary>
     Fault,
 }
 
@@ -35,7 +35,7 @@ internal enum TimelineMarkKind
 /// </summary>
 internal sealed class RunTimeline
 {
-    /// <summary>More arrows are no picture.</summary>
+    /// <summary>The limits beyond which a picture becomes unreadable.</summary>
     public const int MaxMessages = 20_000, MaxStretches = 20_000, MaxMoments = 4_000;
 
     private const long Open = -1;
@@ -51,12 +51,12 @@ internal sealed class RunTimeline
     public IReadOnlyList<Span> Spans => _spans;
     public IReadOnlyList<Mark> Marks => _marks;
 
-    /// <summary>Left out at the front.</summary>
+    /// <summary>The number of old messages and intervals that were dropped.</summary>
     public long LeftOut { get; private set; }
 
     private long _dropped, _droppedSpans;
 
-    /// <summary>A message leaves; the number is <see cref="Arrived"/>'s.</summary>
+    /// <summary>Records a sent message and returns its number for <see cref="Arrived"/>.</summary>
     public long Sent(string from, string to, long micros, string text)
     {
         _messages.Add(new Message(LaneOf(from), LaneOf(to), micros, Open, text));
@@ -75,11 +75,11 @@ internal sealed class RunTimeline
         if (at >= 0 && _messages[at].Arrived == Open) CollectionsMarshal.AsSpan(_messages)[at].Arrived = micros;
     }
 
-    /// <summary>One that is known from its begin to its end.</summary>
+    /// <summary>Records an interval whose end is already known.</summary>
     public void Lasts(string lane, TimelineSpanKind kind, long from, long to, string text) =>
         Add(new Span(LaneOf(lane), kind, from, to, text));
 
-    /// <summary>The lane's present one of this kind ends, and another begins.</summary>
+    /// <summary>Starts an interval, and ends the lane's open interval of the same kind.</summary>
     public void Begins(string lane, TimelineSpanKind kind, long micros, string text)
     {
         Ends(lane, kind, micros);

@@ -9,17 +9,15 @@ namespace Quorate.Simulation.Picture;
 /// </summary>
 internal static class TimelinePage
 {
-    /// <param name="timeline">What was taken down.</param>
-    /// <param name="outcome">What came of the world.</param>
-    /// <param name="title">Which world it is, in a sentence.</param>
-    /// <param name="command">What shows it again.</param>
+    /// <summary>Returns the page. <paramref name="command"/> is the command line that reproduces the run.</summary>
     public static string Of(RunTimeline timeline, SimOutcome outcome, string title, string command)
     {
-        using var frame = new StreamReader(typeof(TimelinePage).Assembly.GetManifestResourceStream("picture.html") ?? throw new InvalidOperationException("the frame of pictures is missing in the assembly"));
+        using var frame = new StreamReader(typeof(TimelinePage).Assembly.GetManifestResourceStream("picture.html")
+            ?? throw new InvalidOperationException("the embedded resource picture.html is missing"));
         return frame.ReadToEnd().Replace("/*DATA*/", DataOf(timeline, outcome, title, command), StringComparison.Ordinal);
     }
 
-    // The writer escapes '<', so that no text of a world can end the element that it stands in.
+    // The writer escapes '<', so that no text can close the enclosing script element.
     private static string DataOf(RunTimeline timeline, SimOutcome outcome, string title, string command)
     {
         using var bytes = new MemoryStream();

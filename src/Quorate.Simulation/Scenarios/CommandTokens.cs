@@ -5,10 +5,7 @@ namespace Quorate.Simulation.Scenarios;
 /// <summary>Ends a scenario because a command is invalid or an expectation failed.</summary>
 internal sealed class ScenarioException(string message) : Exception(message);
 
-/// <summary>
-/// Splits a command into tokens. Quotes group text that contains spaces, and <c>key=value</c> settings may appear anywhere and are not
-/// tokens.
-/// </summary>
+/// <summary>Splits a command into tokens. Quotes group text with spaces. <c>key=value</c> settings may appear anywhere.</summary>
 internal sealed class CommandTokens
 {
     private readonly List<string> _tokens = [];
@@ -34,7 +31,7 @@ internal sealed class CommandTokens
 
     public string Next(string what = "a word") => AtEnd ? throw new ScenarioException($"{what} is missing: {Line}") : _tokens[_at++];
 
-    /// <summary>Takes the next word when it is this one.</summary>
+    /// <summary>Consumes the next token if it equals the given word.</summary>
     public bool Take(string word)
     {
         if (Peek != word) return false;
@@ -51,25 +48,25 @@ internal sealed class CommandTokens
 
     public void End()
     {
-        if (!AtEnd) throw new ScenarioException($"'{Peek}' is one word too many: {Line}");
+        if (!AtEnd) throw new ScenarioException($"unexpected argument '{Peek}': {Line}");
     }
 
     public string? Setting(string key) => _settings.GetValueOrDefault(key);
 
     public long Micros(string what = "a time") => MicrosOf(Next(what));
 
-    /// <summary>500ms, 10s, 40us.</summary>
-    public static long MicrosOf(string text) => Measured(text, ("ms", 1_000), ("us", 1), ("s", 1_000_000));
+    /// <summary>Parses a duration such as 500ms, 10s or 40us.</summary>
+    public static long MicrosOf(string text) => Measured(text, "a duration such as 500ms", ("ms", 1_000), ("us", 1), ("s", 1_000_000));
 
-    /// <summary>20KiB, 1MiB, 512.</summary>
-    public static long BytesOf(string text) => Measured(text, ("KiB", 1024), ("MiB", 1024 * 1024), ("", 1));
+    /// <summary>Parses a size such as 20KiB, 1MiB or 512.</summary>
+    public static long BytesOf(string text) => Measured(text, "a size such as 20KiB", ("KiB", 1024), ("MiB", 1024 * 1024), ("", 1));
 
-    private static long Measured(string text, params ReadOnlySpan<(string Unit, long Factor)> units)
+    private static long Measured(string text, string expected, params ReadOnlySpan<(string Unit, long Factor)> units)
     {
         foreach (var (unit, factor) in units)
             if (text.EndsWith(unit, StringComparison.Ordinal) && long.TryParse(text.AsSpan(0, text.Length - unit.Length), NumberStyles.None, CultureInfo.InvariantCulture, out long number))
                 return number * factor;
-        throw new ScenarioException($"'{text}' is no measure");
+        throw new ScenarioException($"'{text}' is not {expected}");
     }
 
     private static IEnumerable<string> Split(string line)

@@ -5,25 +5,25 @@ internal interface IScriptedClient
 {
     string Name { get; }
 
-    /// <summary>Its number on the network.</summary>
+    /// <summary>The machine's number on the network.</summary>
     int Machine { get; }
 
-    /// <summary>Something that it asked for is not answered.</summary>
+    /// <summary>Whether a request is still unanswered.</summary>
     bool Waits { get; }
 
     bool IsConnected { get; }
 
-    /// <summary>Sessions that it had; the last one is the present one.</summary>
+    /// <summary>All sessions so far. The last is the current one.</summary>
     List<long> Sessions { get; }
 
     void Do(CommandTokens tokens);
 
-    /// <summary>What can be expected of it: tells what is missing, or null when it is so.</summary>
+    /// <summary>Parses a condition. The function returns the reason why it does not hold, or null if it holds.</summary>
     Func<string?> Condition(CommandTokens tokens);
 
-    /// <summary>SIGSTOP.</summary>
+    /// <summary>Pauses the process, as SIGSTOP does.</summary>
     void PauseFor(long micros);
 
-    /// <summary>Its machine is suspended.</summary>
+    /// <summary>Suspends the machine, including its monotonic clock, so that the client does not notice.</summary>
     void SleepFor(long micros);
 }

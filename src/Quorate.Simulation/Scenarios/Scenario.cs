@@ -11,7 +11,7 @@ namespace Quorate.Simulation.Scenarios;
 /// </summary>
 internal static class Scenario
 {
-    /// <summary>The text with its transcript, and why the play ended before its end, or null.</summary>
+    /// <summary>Returns the script with its transcript, and the reason why the run failed, or null.</summary>
     public static (string Text, string? Broken) Run(string script, Action<string>? trace = null)
     {
         if (SeededScenario.Is(script)) return RunSeeded(script, trace);
@@ -20,7 +20,7 @@ internal static class Scenario
         string? broken = null;
         foreach (string line in script.Split('\n'))
         {
-            if (line.StartsWith(' ')) continue; // what came of it the last time
+            if (line.StartsWith(' ')) continue; // output of the previous run
             string command = line.TrimEnd();
             text.Append(command).Append('\n');
             if (broken is not null || command.Length == 0 || command[0] == '#') continue;
@@ -34,7 +34,7 @@ internal static class Scenario
         return (text.ToString().TrimEnd('\n') + "\n", broken);
     }
 
-    // A seeded world tells nothing but what is wrong: which events lead there moves with every byte of the code.
+    // A seeded scenario prints only its violation, because the events that lead there change with every change of the code.
     private static (string Text, string? Broken) RunSeeded(string script, Action<string>? trace)
     {
         string? broken;
@@ -53,7 +53,7 @@ internal static class Scenario
         return (text.ToString().TrimEnd('\n') + "\n  BROKEN: " + broken.ReplaceLineEndings("\n  ") + "\n", broken);
     }
 
-    /// <summary>Of many lines that begin with the same two words, but for their numbers, the first two and the last.</summary>
+    /// <summary>Prints a command's output. A long run of lines with the same first two words, ignoring digits, is abbreviated.</summary>
     private static void Print(List<string> said, StringBuilder text)
     {
         for (int i = 0; i < said.Count;)
@@ -76,19 +76,11 @@ internal static class Scenario
             world.Do(command);
             return null;
         }
-        catch (ScenarioException e)
+        catch (Exception e) when (e is ScenarioException or BreachException or InvariantException)
         {
             return e.Message;
         }
-        catch (BreachException e)
-        {
-            return e.Message;
-        }
-        catch (InvariantException e)
-        {
-            return e.Message;
-        }
-#pragma warning disable CA1031 // Whatever the code under test throws ends this play and is its outcome: a member would have stopped.
+#pragma warning disable CA1031 // Any exception from the code under test is the run's outcome, because it would have stopped a member.
         catch (Exception e)
 #pragma warning restore CA1031
         {

@@ -6,25 +6,25 @@ namespace Quorate.Simulation.Scenarios;
 /// <summary>The client conditions that a script can test.</summary>
 internal sealed partial class ScriptedClient
 {
+    private string Status => $"{Name} is {Client.State} at {_world.NameAt(Client.Server)}";
+
     public Func<string?> Condition(CommandTokens tokens)
     {
-        string what = tokens.Next("what it is");
+        string what = tokens.Next("a condition");
         switch (what)
         {
             case "connected":
                 string? to = tokens.Take("to") ? tokens.Next("a member") : null;
-                return () => Client.State == ClientState.Connected && (to is null || _world.NameAt(Client.Server) == to)
-            ? null : $"{Name} is {Client.State} at {_world.NameAt(Client.Server)}";
+                return () => IsConnected && (to is null || _world.NameAt(Client.Server) == to) ? null : Status;
             case "disconnected":
-                return () => Client.State == ClientState.Disconnected
-            ? null : $"{Name} is {Client.State} at {_world.NameAt(Client.Server)}";
+                return () => Client.State == ClientState.Disconnected ? null : Status;
             case "expired":
-                return () => Expired || Sessions.Count > 1 ? null : $"{Name}'s session lives";
+                return () => _expired || Sessions.Count > 1 ? null : $"{Name}'s session has not expired";
             case "answered":
                 return () => Waits ? $"{Name} waits for an answer" : null;
             case "told":
                 string text = tokens.Next("an answer");
-                return () => LastReply == text ? null : $"{Name} was told: {LastReply}";
+                return () => LastReply == text ? null : $"{Name}'s last reply was: {LastReply}";
             case "sessions":
                 int count = int.Parse(tokens.Next("a number"), CultureInfo.InvariantCulture);
                 return () => Sessions.Count == count ? null : $"{Name} had {Sessions.Count} sessions";
@@ -41,12 +41,12 @@ internal sealed partial class ScriptedClient
                     return null;
                 };
             case "silent":
-                return () => Waits ? null : $"{Name} was told: {LastReply}";
+                return () => Waits ? null : $"{Name} is not waiting; its last reply was: {LastReply}";
             case "holds":
                 string path = tokens.Next("a path");
-                return () => _world.Locks.HolderOf(path) == Name ? null : $"{Name} does not believe that it holds {path}";
+                return () => _world.Locks.HolderOf(path) == Name ? null : $"{Name} does not consider itself the owner of {path}";
             default:
-                throw new ScenarioException($"a client cannot be expected to be: {what}");
+                throw new ScenarioException($"unknown client condition '{what}'");
         }
     }
 }

@@ -6,7 +6,7 @@ namespace Quorate.Simulation.Scenarios;
 /// <summary>The client commands that a script can issue.</summary>
 internal sealed partial class ScriptedClient
 {
-    /// <summary><c>X create /a</c> waits for its answer; <c>X asks create /a</c> does not.</summary>
+    /// <summary>Runs a command. <c>X create /a</c> waits for the response, and <c>X asks create /a</c> does not.</summary>
     public void Do(CommandTokens tokens)
     {
         switch (tokens.Peek)
@@ -20,7 +20,7 @@ internal sealed partial class ScriptedClient
                 return;
             case "vanish":
                 tokens.Next();
-                ForgetsItsLocks();
+                ForgetLocks();
                 Client.Abandon();
                 _turns.Network.Collect();
                 return;
@@ -62,10 +62,13 @@ internal sealed partial class ScriptedClient
             "delete" => () => Client.Delete(name, -1, tag),
             "sync" => () => Client.Sync(name, tag),
             "watch" => Watch(tokens, name, tag, asked),
-            _ => throw new ScenarioException($"a client cannot {verb}: {tokens.Line}"),
+            _ => throw new ScenarioException($"unknown client command '{verb}': {tokens.Line}"),
         };
-        if (verb == "delete") _world.Locks.StopAssumingHeld(path, Name);
-        if (verb == "delete") _owned.Remove(path);
+        if (verb == "delete")
+        {
+            _world.Locks.StopAssumingHeld(path, Name);
+            _owned.Remove(path);
+        }
         _asked.Add(tag, string.Join(' ', asked));
         send();
         _turns.WakeAt(Now + 1);
@@ -110,7 +113,7 @@ internal sealed partial class ScriptedClient
         return () => send(watch);
     }
 
-    /// <summary>A word is itself; <c>*20KiB</c> is so many bytes of it.</summary>
+    /// <summary>Returns the bytes of a word. <c>*20KiB</c> generates that much data instead.</summary>
     private static byte[] DataOf(string word)
     {
         if (word[0] != '*') return Encoding.UTF8.GetBytes(word);

@@ -14,7 +14,8 @@ internal sealed partial class ScriptedClient : IClientListener, IScriptedClient
     private readonly ScriptedWorld _world;
     private readonly ZooKeeperTurns _turns;
     private readonly SortedDictionary<long, string> _asked = [];
-    private readonly SortedDictionary<string, long> _owned = new(StringComparer.Ordinal); // ephemeral nodes and the sessions that made them
+    // ephemeral nodes, with the sessions that created them
+    private readonly SortedDictionary<string, long> _owned = new(StringComparer.Ordinal);
     private readonly SimClock _clock;
     private long _clockBegins, _tag, _session;
     private bool _expired;
@@ -36,36 +37,29 @@ internal sealed partial class ScriptedClient : IClientListener, IScriptedClient
     public bool Waits => _asked.Count > 0;
     public bool IsConnected => Client.State == ClientState.Connected;
 
-    /// <summary>Sessions that it had; the last one is the present one.</summary>
     public List<long> Sessions { get; } = [];
 
-    /// <summary>Events since they were last expected.</summary>
+    /// <summary>The events since the last successful <c>events</c> condition.</summary>
     public List<string> Events { get; } = [];
 
-    /// <summary>The last answer.</summary>
     public string LastReply { get; private set; } = "nothing";
-
-    /// <summary>The session that was over was the last one, and nothing has begun anew.</summary>
-    public bool Expired => _expired;
 
     private long Now => _world.Schedule.NowMicros;
 
-    /// <summary>Begins, with another's session when one is given.</summary>
-    public void Begin(ScriptedClient? heir)
+    /// <summary>Starts the client, with the session of another client if one is given.</summary>
+    public void Begin(ScriptedClient? donor)
     {
-        if (heir is null) Client.Start(_turns.Now);
-        else Client.Start(_turns.Now, heir.Client.Session, heir.Client.Password);
+        if (donor is null) Client.Start(_turns.Now);
+        else Client.Start(_turns.Now, donor.Client.Session, donor.Client.Password);
         _turns.WakeAt(Now + 1);
     }
 
-    /// <summary>SIGSTOP. Who does not run believes nothing, until it is connected anew.</summary>
     public void PauseFor(long micros)
     {
-        foreach (string path in _owned.Keys) _world.Locks.StopAssumingHeld(path, Name);
+        SuspendLocks();
         _turns.PausedUntil = Now + micros;
     }
 
-    /// <summary>The machine is suspended, its monotone clock with it: the client does not know that it slept.</summary>
     public void SleepFor(long micros)
     {
         PauseFor(micros);
@@ -83,20 +77,20 @@ internal sealed partial class ScriptedClient : IClientListener, IScriptedClient
                 if (!same) Sessions.Add(client.Session);
                 _session = client.Session;
                 _expired = false;
-                RemembersItsLocks();
+                RestoreLocks();
                 break;
             case ClientState.Expired:
                 _world.Print($"{Name}'s session is over");
                 _expired = true;
-                ForgetsItsLocks();
+                ForgetLocks();
                 break;
             case ClientState.Closed:
                 _world.Print($"{Name} closed");
-                ForgetsItsLocks();
+                ForgetLocks();
                 break;
             default:
                 if (_session != 0 && !_expired) _world.Print($"{Name} lost its connection to {_world.NameAt(client.Server)}");
-                foreach (string path in _owned.Keys) _world.Locks.StopAssumingHeld(path, Name);
+                SuspendLocks();
                 break;
         }
     }
@@ -127,16 +121,22 @@ internal sealed partial class ScriptedClient : IClientListener, IScriptedClient
         }
     }
 
-    /// <summary>Connected with the session that made a node, it believes that the node is there.</summary>
-    private void RemembersItsLocks()
+    /// <summary>After reconnecting with the same session, the client considers itself the owner of its nodes again.</summary>
+    private void RestoreLocks()
     {
         foreach (var (path, session) in _owned)
             if (session == Client.Session) _world.Locks.AssumeHeld(path, Name);
     }
 
-    private void ForgetsItsLocks()
+    /// <summary>A paused or disconnected client claims no ownership.</summary>
+    private void SuspendLocks()
     {
         foreach (string path in _owned.Keys) _world.Locks.StopAssumingHeld(path, Name);
+    }
+
+    private void ForgetLocks()
+    {
+        SuspendLocks();
         _owned.Clear();
     }
 

@@ -1,8 +1,6 @@
 namespace Quorate.Simulation.Scenarios;
 
-/// <summary>
-/// Checks LockExclusion for every ephemeral node that a script creates: two clients never consider themselves its owner at the same time.
-/// </summary>
+/// <summary>Checks LockExclusion: two clients never consider themselves the owner of an ephemeral node at the same time.</summary>
 internal sealed class ScriptedLockChecker
 {
     private readonly SortedDictionary<string, string> _holders = new(StringComparer.Ordinal);
@@ -11,7 +9,8 @@ internal sealed class ScriptedLockChecker
 
     public void AssumeHeld(string path, string client)
     {
-        if (_holders.TryGetValue(path, out string? other) && other != client) throw new BreachException("LockExclusion", $"{client} owns {path}, and {other} believes the same of itself");
+        if (_holders.TryGetValue(path, out string? other) && other != client)
+            throw new BreachException("LockExclusion", $"{client} and {other} both consider themselves the owner of {path}");
         _holders[path] = client;
     }
 

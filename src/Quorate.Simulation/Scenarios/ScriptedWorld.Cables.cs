@@ -13,19 +13,20 @@ internal sealed partial class ScriptedWorld
                 Fabric.Cut(MachineOf(tokens.Next()), MachineOf(tokens.Next()));
                 return true;
             case "block" or "unblock":
-                foreach (var (from, to) in Ways(tokens.Next("a way")))
+                foreach (var (from, to) in LinksOf(tokens.Next("a link")))
                 {
                     if (verb == "block") Fabric.Block(from, to);
                     else Fabric.Unblock(from, to);
                 }
                 return true;
             case "slow":
-                var ways = Ways(tokens.Next("a way"));
+                var links = LinksOf(tokens.Next("a link"));
                 long micros = tokens.Micros();
-                foreach (var (from, to) in ways) Fabric.Slow(from, to, new Delay(micros, 1));
+                foreach (var (from, to) in links) Fabric.Slow(from, to, new Delay(micros, 1));
                 return true;
             case "partition":
-                Partition([.. tokens.Next("sides").Trim('{', '}').Split('|').Select(s => s.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(MachineOf).ToArray())]);
+                Partition([.. tokens.Next("a list of sides").Trim('{', '}').Split('|')
+                    .Select(s => s.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(MachineOf).ToArray())]);
                 return true;
             case "isolate":
                 var inside = tokens.Rest().ConvertAll(MachineOf).ToArray();
@@ -39,17 +40,17 @@ internal sealed partial class ScriptedWorld
         }
     }
 
-    /// <summary><c>n1-&gt;n2</c> is one way, <c>n1-n2</c> both.</summary>
-    private (int From, int To)[] Ways(string way)
+    /// <summary>Parses a link: <c>n1-&gt;n2</c> is one direction, and <c>n1-n2</c> is both.</summary>
+    private (int From, int To)[] LinksOf(string link)
     {
-        bool one = way.Contains("->", StringComparison.Ordinal);
-        string[] ends = way.Split(one ? "->" : "-");
-        if (ends.Length != 2) throw new ScenarioException($"'{way}' is no way");
+        bool one = link.Contains("->", StringComparison.Ordinal);
+        string[] ends = link.Split(one ? "->" : "-");
+        if (ends.Length != 2) throw new ScenarioException($"'{link}' is not a link; write n1-n2 or n1->n2");
         int a = MachineOf(ends[0]), b = MachineOf(ends[1]);
         return one ? [(a, b)] : [(a, b), (b, a)];
     }
 
-    /// <summary>Nothing passes between two sides; who stands on none of them hears everybody.</summary>
+    /// <summary>Blocks all traffic between different sides. Machines on no side are unaffected.</summary>
     private void Partition(int[][] sides)
     {
         foreach (int[] side in sides)

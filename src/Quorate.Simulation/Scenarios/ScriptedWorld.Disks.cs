@@ -4,18 +4,17 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Scenarios;
 
-/// <summary>Disk commands: slow, full, failing and corrupted disks.</summary>
+/// <summary>Disk commands: slow, full, failing and corrupted disks. This folder's README gives their syntax.</summary>
 internal sealed partial class ScriptedWorld
 {
     private (string Path, long Offset, int Bit) _flipped;
 
-    /// <summary><c>disk n1 stall 2s · takes 5ms · full [64KiB] · room · eio write|sync|read [PART OF A PATH] · flip|unreadable log|snapshot TEXT · flip any log|snapshot NUMBER · flip back · loses-write|misdirects [PART OF A PATH] · ruin log TEXT · ruin identity first [second]</c>.</summary>
     private bool RunDiskCommand(string verb, CommandTokens tokens)
     {
         if (verb != "disk") return false;
         var member = MemberOf(tokens.Next("a member"));
         var disk = member.Disk;
-        switch (tokens.Next("what happens to the disk"))
+        switch (tokens.Next("a disk fault"))
         {
             case "stall":
                 disk.Stall(DiskQueue.Journal, Schedule.NowMicros + tokens.Micros());
@@ -31,7 +30,14 @@ internal sealed partial class ScriptedWorld
                 disk.Capacity = long.MaxValue;
                 break;
             case "eio":
-                disk.FailOnce(tokens.Next("an operation") switch { "write" => SimDiskOp.Write, "sync" => SimDiskOp.Sync, "read" => SimDiskOp.Read, var other => throw new ScenarioException($"a disk does not {other}") }, 0, DiskFailure.Broken, tokens.AtEnd ? "" : tokens.Next());
+                var operation = tokens.Next("an operation") switch
+                {
+                    "write" => SimDiskOp.Write,
+                    "sync" => SimDiskOp.Sync,
+                    "read" => SimDiskOp.Read,
+                    var other => throw new ScenarioException($"unknown disk operation '{other}'; use write, sync or read"),
+                };
+                disk.FailOnce(operation, 0, DiskFailure.Broken, tokens.AtEnd ? "" : tokens.Next());
                 break;
             case "loses-write":
                 disk.LoseWriteOnce(0, tokens.AtEnd ? "" : tokens.Next());
@@ -50,7 +56,8 @@ internal sealed partial class ScriptedWorld
                 disk.FlipBit(_flipped.Path, _flipped.Offset, _flipped.Bit);
                 break;
             case "flip":
-                Flip(disk, tokens.Next("log or snapshot"), tokens.Next("a text"));
+                var (file, offset) = Find(disk, tokens.Next("log or snapshot"), tokens.Next("a text"));
+                disk.FlipBit(file, offset);
                 break;
             case "ruin" when tokens.Take("identity"):
                 string path = disk.Paths.First(p => p.EndsWith("/identity", StringComparison.Ordinal));
@@ -60,16 +67,9 @@ internal sealed partial class ScriptedWorld
                 Ruin(disk, tokens.Next("a text"));
                 break;
             default:
-                throw new ScenarioException($"no such fault of a disk: {tokens.Line}");
+                throw new ScenarioException($"unknown disk fault: {tokens.Line}");
         }
         return true;
-    }
-
-    /// <summary>Flips one bit of the last place in which the text stands.</summary>
-    private static void Flip(SimDisk disk, string where, string text)
-    {
-        var (path, offset) = Find(disk, where, text);
-        disk.FlipBit(path, offset);
     }
 
     /// <summary>Flips bits in every block near the text, so that neither header of its batch survives.</summary>
@@ -81,6 +81,7 @@ internal sealed partial class ScriptedWorld
             for (int sector = 0; sector < 8; sector++) disk.FlipBit(path, b * Limits.BlockBytes + sector * 512 + 20, 3);
     }
 
+    /// <summary>Finds the last occurrence of a text in the log or snapshot files.</summary>
     private static (string Path, int Offset) Find(SimDisk disk, string where, string text)
     {
         string suffix = where == "log" ? ".segment" : where == "snapshot" ? ".snapshot" : throw new ScenarioException($"'{where}' is neither log nor snapshot");
@@ -91,6 +92,6 @@ internal sealed partial class ScriptedWorld
             int at = disk.Peek(path).AsSpan().LastIndexOf(wanted);
             if (at >= 0) return (path, at);
         }
-        throw new ScenarioException($"no {where} holds '{text}'");
+        throw new ScenarioException($"no {where} file contains '{text}'");
     }
 }

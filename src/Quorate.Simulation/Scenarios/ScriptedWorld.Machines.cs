@@ -26,19 +26,19 @@ internal sealed partial class ScriptedWorld
                 Join(tokens.Next("a member"));
                 return true;
             case "client":
-                Welcome(tokens);
+                AddClient(tokens);
                 return true;
             case "typed":
-                WelcomeTyped(tokens);
+                AddTypedClient(tokens);
                 return true;
             case "longest":
                 _longest[MemberOf(tokens.Next("a member")).Number] = (int)(tokens.Micros() / 1_000);
                 return true;
             case "start":
-                Starts(MemberOf(tokens.Next("a member")), tokens);
+                Start(MemberOf(tokens.Next("a member")), tokens);
                 return true;
             case "kill" or "power" or "stop":
-                foreach (string name in tokens.Rest()) Ends(verb, MemberOf(name));
+                foreach (string name in tokens.Rest()) End(verb, MemberOf(name));
                 Settles();
                 return true;
             case "copy":
@@ -64,7 +64,7 @@ internal sealed partial class ScriptedWorld
         }
     }
 
-    /// <summary><c>cluster 3 leader=n1 protocol=pbft seed=7 snapshot=20KiB trailing=4KiB level=mapped</c>: listed, started, and waited for when all are.</summary>
+    /// <summary><c>cluster 3 leader=n1 protocol=pbft seed=7</c> starts the members and waits until all of them serve.</summary>
     private void Cluster(CommandTokens tokens)
     {
         if (tokens.Setting("seed") is { } seed) _seeds = new Prng(ulong.Parse(seed, CultureInfo.InvariantCulture));
@@ -74,13 +74,13 @@ internal sealed partial class ScriptedWorld
         if (tokens.Setting("protocol") is { } protocol) Protocol = Fabric.Protocol = protocol;
         if (Protocol == "pbft") Keys = new ServedKeys(_seeds.Next(), Schedule);
         int members = int.Parse(tokens.Next("a number"), CultureInfo.InvariantCulture);
-        for (int i = 1; i <= members; i++) Make(i);
+        for (int i = 1; i <= members; i++) AddMember(i);
         IReadOnlyList<(ReplicaId Id, string Address)> listed = [.. _members.Values.Select(m => (new ReplicaId((byte)m.Number), m.PeerAddress))];
         for (int i = 1; i <= members; i++) _listed[i] = listed;
         Keys?.Give([.. _members.Values]);
         if (tokens.Take("down")) return;
         int before = Said.Count;
-        foreach (var member in _members.Values) Starts(member);
+        foreach (var member in _members.Values) Start(member);
         Until(tokens, () => Unsettled([]));
         if (tokens.Setting("leader") is { } leader) Transfer(leader);
         Until(tokens, () => Unsettled([]));
@@ -88,7 +88,7 @@ internal sealed partial class ScriptedWorld
         Print(_members.Values.Any(Leads) ? $"{NameOf(Leader())} leads" : $"{members} members serve");
     }
 
-    private SimMember Make(int number)
+    private SimMember AddMember(int number)
     {
         var clock = new SimClock(_seeds.Below(1L << 40), 0, 1_700_000_000_000);
         var member = new SimMember(this, number, clock, NewDisk(), _seeds.Next());
@@ -99,17 +99,19 @@ internal sealed partial class ScriptedWorld
 
     private SimDisk NewDisk() => new(_seeds.Next()) { JournalMicros = (100, 100), BackgroundMicros = (1_000, 1_000) };
 
-    /// <summary>A machine with an empty directory that lists the cluster and itself.</summary>
+    /// <summary>Starts an empty member whose member list contains the cluster and itself.</summary>
     private void Join(string name)
     {
-        var member = Make(NumberOf(name));
+        var member = AddMember(NumberOf(name));
         _listed[member.Number] = [.. _listed[1], (new ReplicaId((byte)member.Number), member.PeerAddress)];
-        Starts(member);
+        Start(member);
         Settles();
     }
 
-    /// <summary><c>client X n1 n2 timeout=4s session=Y</c>: tries the members in this order; waits until it is connected unless it says <c>later</c>.</summary>
-    private void Welcome(CommandTokens tokens)
+    /// <summary>
+    /// <c>client X n1 n2 timeout=4s session=Y</c> connects a ZooKeeper client, and waits for that unless <c>later</c> is given.
+    /// </summary>
+    private void AddClient(CommandTokens tokens)
     {
         string name = NewName(tokens);
         var servers = tokens.Rest();
@@ -119,11 +121,11 @@ internal sealed partial class ScriptedWorld
         var client = new ScriptedClient(this, name, begin, servers.ConvertAll(s => MemberOf(s).ClientAddress), timeout);
         _clients.Add(name, client);
         client.Begin(tokens.Setting("session") is { } other ? ClientOf(other) as ScriptedClient : null);
-        if (!later) Until(tokens, () => client.Client.State == ZooKeeperClients.ClientState.Connected ? null : $"{name} is {client.Client.State}");
+        if (!later) Until(tokens, () => client.IsConnected ? null : $"{name} is {client.Client.State}");
     }
 
-    /// <summary><c>typed X n1 n2 timeout=4s</c>: the same with the core of Quorate.Client.</summary>
-    private void WelcomeTyped(CommandTokens tokens)
+    /// <summary><c>typed X n1 n2 timeout=4s</c> does the same for the core of Quorate.Client.</summary>
+    private void AddTypedClient(CommandTokens tokens)
     {
         string name = NewName(tokens);
         var servers = tokens.Rest();
@@ -139,13 +141,14 @@ internal sealed partial class ScriptedWorld
     {
         string name = tokens.Next("a name");
         bool free = !_clients.ContainsKey(name) && name.Length <= 3 && char.IsAsciiLetterUpper(name[0]);
-        return free ? name : throw new ScenarioException($"'{name}' cannot be a new client's name");
+        return free ? name
+            : throw new ScenarioException($"invalid client name '{name}'; use an unused, capitalized name of 1 to 3 characters");
     }
 
-    /// <summary>Starts the process. <c>cut=40</c>: the power goes at the 40th disk operation from now, in the middle of its recovery.</summary>
-    private void Starts(SimMember member, CommandTokens? tokens = null)
+    /// <summary>Starts a member. With <c>cut=40</c>, the power fails at the 40th disk operation of its recovery.</summary>
+    private void Start(SimMember member, CommandTokens? tokens = null)
     {
-        if (member.Alive) throw new ScenarioException($"{NameOf(member)} is up");
+        RequireDown(member);
         if (tokens?.Take("unlisted") == true) _listed[member.Number] = [(new ReplicaId((byte)member.Number), "")];
         member.Clock.Restart(_seeds.Below(1L << 40));
         if (tokens?.Setting("cut") is { } cut) member.Disk.CrashAfter(long.Parse(cut, CultureInfo.InvariantCulture));
@@ -168,15 +171,15 @@ internal sealed partial class ScriptedWorld
         }
     }
 
-    private void Ends(string verb, SimMember member)
+    private void End(string verb, SimMember member)
     {
-        // The power may also go after the process did.
+        // A machine can lose power even after its process has ended.
         if (verb == "stop") Stop(member);
         else if (verb == "power") member.LosePower();
         else member.Kill();
     }
 
-    /// <summary>SIGTERM: hand over, hang up, the empty batch behind what was gathered (storage.md §1.6).</summary>
+    /// <summary>Stops a member as SIGTERM does: it hands over, disconnects and writes a final empty batch (storage.md §1.6).</summary>
     private void Stop(SimMember member)
     {
         long deadline = Schedule.NowMicros + 4_000_000;
@@ -193,8 +196,13 @@ internal sealed partial class ScriptedWorld
 
     private void Wipe(SimMember member)
     {
-        if (member.Alive) throw new ScenarioException($"{NameOf(member)} is up");
+        RequireDown(member);
         member.Disk = NewDisk();
+    }
+
+    private static void RequireDown(SimMember member)
+    {
+        if (member.Alive) throw new ScenarioException($"{NameOf(member)} is running; stop it first");
     }
 
     private void Pause(CommandTokens tokens)
@@ -208,22 +216,25 @@ internal sealed partial class ScriptedWorld
         }
     }
 
-    public void Settles() => Run(Dust);
+    public void Settles() => Run(SettleMicros);
 
     // ---- Names
 
     public static string NameOf(SimMember member) => string.Create(CultureInfo.InvariantCulture, $"n{member.Number}");
 
-    /// <summary>The member or client at this address.</summary>
+    /// <summary>Returns the name of the member with this client address.</summary>
     public string NameAt(string address) => _members.Values.Where(m => m.ClientAddress == address).Select(NameOf).FirstOrDefault() ?? address;
 
-    /// <summary>Whose session this is.</summary>
+    /// <summary>Returns the name of the client that owns a session.</summary>
     public string OwnerOf(long session) => _clients.Values.Where(c => c.Sessions.Contains(session)).Select(c => c.Name).LastOrDefault() ?? "nobody";
 
     public static int NumberOf(string name) =>
-        name.Length > 1 && name[0] == 'n' && int.TryParse(name.AsSpan(1), NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : throw new ScenarioException($"'{name}' is no member's name");
+        name.Length > 1 && name[0] == 'n' && int.TryParse(name.AsSpan(1), NumberStyles.None, CultureInfo.InvariantCulture, out int number)
+            ? number
+            : throw new ScenarioException($"'{name}' is not a member name such as n1");
 
-    private SimMember MemberOf(string name) => _members.TryGetValue(NumberOf(name), out var member) ? member : throw new ScenarioException($"there is no {name}");
+    private SimMember MemberOf(string name) => _members.TryGetValue(NumberOf(name), out var member) ? member
+        : throw new ScenarioException($"there is no member {name}");
 
     private IScriptedClient ClientOf(string name) => _clients.TryGetValue(name, out var client) ? client : throw new ScenarioException($"there is no client {name}");
 

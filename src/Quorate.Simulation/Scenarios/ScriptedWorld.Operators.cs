@@ -21,7 +21,7 @@ internal sealed partial class ScriptedWorld
                 MemberOf(at).Member.Host!.AskSnapshot(answer => stored = answer);
                 MemberOf(at).WakeAt(Schedule.NowMicros + 1);
                 if (tokens.Take("later")) return true;
-                Until(tokens, () => stored is null ? "no snapshot was made" : null);
+                Until(tokens, () => stored is null ? "no snapshot was stored" : null);
                 Print($"{at}: {TranscriptFormatter.Plain(stored!)}");
                 return true;
             case "members":
@@ -38,7 +38,7 @@ internal sealed partial class ScriptedWorld
         long deadline = Schedule.NowMicros + Timeout;
         while (!Leads(target))
         {
-            if (Schedule.NowMicros > deadline) throw new ScenarioException($"{name} does not come to lead");
+            if (Schedule.NowMicros > deadline) throw new ScenarioException($"{name} did not become the leader in time");
             AskTransfer(target);
             for (int i = 0; i < 50 && !Leads(target); i++) Run(10_000);
         }
@@ -52,11 +52,19 @@ internal sealed partial class ScriptedWorld
         leader.WakeAt(Schedule.NowMicros + 1);
     }
 
-    /// <summary><c>members add|promote|remove n4 [at n2]</c>: asked of the leader, or of the member named; the answer is told.</summary>
+    /// <summary>
+    /// <c>members add|promote|remove n4 [at n2]</c> sends a change to the leader or the named member, and prints the result.
+    /// </summary>
     private void Change(CommandTokens tokens)
     {
         string verb = tokens.Next("a change"), name = tokens.Next("a member");
-        var change = verb switch { "add" => MembershipChange.Add, "promote" => MembershipChange.Promote, "remove" => MembershipChange.Remove, _ => throw new ScenarioException($"members cannot be told to {verb}") };
+        var change = verb switch
+        {
+            "add" => MembershipChange.Add,
+            "promote" => MembershipChange.Promote,
+            "remove" => MembershipChange.Remove,
+            _ => throw new ScenarioException($"unknown membership change '{verb}'; use add, promote or remove"),
+        };
         var asked = tokens.Take("at") ? MemberOf(tokens.Next("a member")) : Leader();
         bool answered = false;
         var member = MemberOf(name);
@@ -73,8 +81,9 @@ internal sealed partial class ScriptedWorld
 
     public bool Leads(SimMember member) => member is { Alive: true, Member.Host: not null } && member.Member.Sessions.Leading && Schedule.NowMicros >= member.PausedUntil;
 
-    private SimMember Leader() => _members.Values.Where(Leads).OrderByDescending(m => m.Member.Status.Term).FirstOrDefault() ?? throw new ScenarioException("nobody leads");
+    private SimMember Leader() => _members.Values.Where(Leads).OrderByDescending(m => m.Member.Status.Term).FirstOrDefault()
+        ?? throw new ScenarioException("there is no leader");
 
-    /// <summary>n1 n2 n3? : with a question mark, a learner.</summary>
+    /// <summary>Formats a configuration, such as <c>n1 n2 n3?</c>. A question mark denotes a learner.</summary>
     public string ConfigurationOf(SimMember member) => string.Join(' ', member.Member.Sessions.Configuration.Members.Select(m => m.Voter ? $"n{m.Id.Value}" : $"n{m.Id.Value}?"));
 }

@@ -12,7 +12,7 @@ internal sealed partial class ScriptedWorld
 {
     private readonly SortedDictionary<string, SimDisk> _copies = new(StringComparer.Ordinal);
 
-    /// <summary>Puts back what was copied last.</summary>
+    /// <summary>Restores the members' disks from their latest copies.</summary>
     private void Restore(List<string> names)
     {
         foreach (string name in names) Restore(name);
@@ -22,14 +22,14 @@ internal sealed partial class ScriptedWorld
     private void Restore(string name)
     {
         var member = MemberOf(name);
-        if (member.Alive) throw new ScenarioException($"{name} is up");
+        RequireDown(member);
         member.Disk = _copies.GetValueOrDefault(name)?.Copy(_seeds.Next()) ?? throw new ScenarioException($"{name} was never copied");
     }
 
-    /// <summary>As `quorate recover` does: a new cluster begins with what this member holds.</summary>
+    /// <summary>Starts a new cluster from this member's data, as <c>quorate recover</c> does.</summary>
     private void Recover(SimMember member)
     {
-        if (member.Alive) throw new ScenarioException($"{NameOf(member)} is up");
+        RequireDown(member);
         try
         {
             var options = Survivor.Find(member.Disk, member.Storage.DataDirectory,

@@ -15,8 +15,8 @@ internal sealed partial class ScriptedWorld : IMemberWorld
 {
     private const long Timeout = 30_000_000;
 
-    /// <summary>After a command that waits for its answer: followers hear of it, events arrive.</summary>
-    private const long Dust = 3_000;
+    /// <summary>The time allowed after a command for followers to catch up and for events to arrive.</summary>
+    private const long SettleMicros = 3_000;
 
     private readonly Trace _trace;
     private readonly MemberChecker _checker;
@@ -44,10 +44,10 @@ internal sealed partial class ScriptedWorld : IMemberWorld
     public ServedKeys? Keys { get; private set; }
     public Storage.StorageLevel Level { get; private set; } = Storage.StorageLevel.Disk;
 
-    /// <summary>What came of the present command.</summary>
+    /// <summary>The output of the current command.</summary>
     public List<string> Said { get; } = [];
 
-    /// <summary>Something was expected.</summary>
+    /// <summary>Whether the script has run an <c>expect</c> command.</summary>
     public bool Judged { get; private set; }
 
     public void Do(string line)
@@ -55,7 +55,9 @@ internal sealed partial class ScriptedWorld : IMemberWorld
         var tokens = new CommandTokens(line);
         string verb = tokens.Next();
         if (_clients.TryGetValue(verb, out var client)) client.Do(tokens);
-        else if (!RunTimeCommand(verb, tokens) && !RunMachineCommand(verb, tokens) && !RunDiskCommand(verb, tokens) && !RunNetworkCommand(verb, tokens) && !RunOperatorCommand(verb, tokens)) throw new ScenarioException($"no such command: {line}");
+        else if (!RunTimeCommand(verb, tokens) && !RunMachineCommand(verb, tokens) && !RunDiskCommand(verb, tokens)
+            && !RunNetworkCommand(verb, tokens) && !RunOperatorCommand(verb, tokens))
+            throw new ScenarioException($"no such command: {line}");
         tokens.End();
     }
 
@@ -71,7 +73,7 @@ internal sealed partial class ScriptedWorld : IMemberWorld
                 return true;
             case "expect":
                 Judged = true;
-                Expect(tokens);
+                if (Condition(tokens)() is { } reason) throw new ScenarioException(reason);
                 return true;
             case "settle":
                 Settle(tokens);
@@ -92,23 +94,18 @@ internal sealed partial class ScriptedWorld : IMemberWorld
 
     public void Run(long micros) => Schedule.RunFor(micros);
 
-    /// <summary>Runs until it is so; the play ends when it does not become so in time.</summary>
-    private void Until(CommandTokens tokens, Func<string?> wanting)
+    /// <summary>Runs until the condition holds, and fails the scenario on a timeout.</summary>
+    private void Until(CommandTokens tokens, Func<string?> condition)
     {
         long deadline = Schedule.NowMicros + (tokens.Setting("within") is { } within ? CommandTokens.MicrosOf(within) : Timeout);
-        while (wanting() is { } missing)
+        while (condition() is { } reason)
         {
-            if (Schedule.NowMicros >= deadline) throw new ScenarioException($"it never came to that: {missing}");
+            if (Schedule.NowMicros >= deadline) throw new ScenarioException($"timed out waiting for a condition: {reason}");
             Run(1_000);
         }
     }
 
-    private void Expect(CommandTokens tokens)
-    {
-        if (Condition(tokens)() is { } missing) throw new ScenarioException(missing);
-    }
-
-    /// <summary>Until every member that is up serves and has applied the same, and no client waits for anything.</summary>
+    /// <summary>Runs until all running members serve at the same applied index and no client is waiting.</summary>
     private void Settle(CommandTokens tokens)
     {
         var only = tokens.Rest();
@@ -122,8 +119,9 @@ internal sealed partial class ScriptedWorld : IMemberWorld
         foreach (var member in _members.Values)
         {
             if (!member.Alive || (only.Count > 0 && !only.Contains(NameOf(member)))) continue;
-            if (member.Member.Host is null || !member.Member.Sessions.Serving) return $"{NameOf(member)} does not serve";
-            if (applied >= 0 && applied != member.Member.Sessions.AppliedIndex) return $"{NameOf(member)} has applied another index";
+            if (member.Member.Host is null || !member.Member.Sessions.Serving) return $"{NameOf(member)} is not serving";
+            if (applied >= 0 && applied != member.Member.Sessions.AppliedIndex)
+                return $"{NameOf(member)} has applied a different index than the others";
             applied = member.Member.Sessions.AppliedIndex;
         }
         foreach (var client in _clients.Values)
@@ -131,7 +129,7 @@ internal sealed partial class ScriptedWorld : IMemberWorld
         return null;
     }
 
-    /// <summary>Lines of locks are known by their place among the names that the script said.</summary>
+    /// <summary>Returns the number of a lock's wait queue, in order of first use in the script.</summary>
     public int WaitQueueNumber(string name)
     {
         if (!_waitQueueNames.Contains(name)) _waitQueueNames.Add(name);
@@ -145,7 +143,7 @@ internal sealed partial class ScriptedWorld : IMemberWorld
         if (_trace.Verbose) _trace.Line(Schedule.NowMicros, "", line);
     }
 
-    // ---- What members tell their world
+    // ---- IMemberWorld
 
     public IReadOnlyList<(ReplicaId Id, string Address)> ListedFor(SimMember member) => _listed[member.Number];
 

@@ -4,9 +4,7 @@ using Quorate.Simulation.Served;
 
 namespace Quorate.Simulation.Scenarios;
 
-/// <summary>
-/// Selects and formats the log events that appear in a transcript. It omits numbers that would change with any change of encoding.
-/// </summary>
+/// <summary>Selects and formats the log events of a transcript. It omits numbers that depend on the encoding.</summary>
 internal static class TranscriptFormatter
 {
     public static string? Of(ScriptedWorld world, SimMember member, int level, string text)
@@ -23,7 +21,7 @@ internal static class TranscriptFormatter
         return level >= 2 ? Plain(text) : null;
     }
 
-    /// <summary>Without ids, offsets and indexes.</summary>
+    /// <summary>Removes ids, offsets and indexes.</summary>
     public static string Plain(string text)
     {
         text = Regex.Replace(text, "(0x)?[0-9a-f]{12,}", "…");

@@ -8,7 +8,7 @@ namespace Quorate.Simulation.Signatures;
 /// </summary>
 internal sealed class SimKeyIssuer(ulong seed)
 {
-    /// <summary>As long as real ones, so that messages have their true sizes.</summary>
+    /// <summary>The length of a real signature, so that messages have their true sizes.</summary>
     private const int SignatureBytes = 64;
 
     private readonly SortedDictionary<ulong, ulong> _secrets = [];

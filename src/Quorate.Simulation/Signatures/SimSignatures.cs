@@ -19,15 +19,9 @@ internal sealed class SimSignatures : ISignatures, IKeys
     private Prng _random;
     private long _lastDue;
 
-    /// <param name="mint">The world's.</param>
-    /// <param name="own">The member's key, of the same mint.</param>
-    /// <param name="self">As the group names it.</param>
-    /// <param name="schedule">The world's.</param>
-    /// <param name="wakeup">Wakes the member's process, if it still lives.</param>
-    /// <param name="seed">Of how long works take.</param>
-    public SimSignatures(SimKeyIssuer mint, PublicKey own, Signer self, Schedule schedule, Action wakeup, ulong seed)
+    public SimSignatures(SimKeyIssuer issuer, PublicKey own, Signer self, Schedule schedule, Action wakeup, ulong seed)
     {
-        (_issuer, _own, Own, _schedule) = (mint, own, self, schedule);
+        (_issuer, _own, Own, _schedule) = (issuer, own, self, schedule);
         _wakeup = new Alarm(schedule, wakeup);
         _random = new Prng(seed);
         AddKey(self, own);
@@ -35,15 +29,10 @@ internal sealed class SimSignatures : ISignatures, IKeys
 
     public Signer Own { get; }
 
-    /// <summary>Microseconds that a work takes, at least and at most.</summary>
+    /// <summary>The minimum and maximum duration of an operation.</summary>
     public (long Least, long Most) WorkMicros { get; set; } = (20, 300);
 
     public void AddKey(Signer signer, PublicKey key) => _known.TryAdd(signer.Directory, (signer.Id, key));
-
-    public void Forget(Signer signer)
-    {
-        if (_known.TryGetValue(signer.Directory, out var known) && known.Id == signer.Id) _known.Remove(signer.Directory);
-    }
 
     public void Submit(SignatureWork work)
     {

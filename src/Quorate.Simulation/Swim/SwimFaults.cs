@@ -45,11 +45,11 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
             node.Awake();
         }
         if (world.Nodes.Take(world.SeedCount).Any(static n => n is { IsUp: true, IsLeaving: false })) return;
-        world.Nodes[0].End(); // whoever comes asks the seeds: without any, nobody could find the others
+        world.Nodes[0].End(); // peers find each other only through a seed
         world.Nodes[0].Begin();
     }
 
-    /// <summary>Two worlds in three have it.</summary>
+    /// <summary>Schedules a recurring fault. Each kind is enabled for two seeds in three.</summary>
     private void Every(int seconds, FaultKind kind, Func<bool> strike)
     {
         if (!_prng.Chance(0.67)) return;
@@ -66,7 +66,7 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
 
     private void Later(long micros, Action what) => world.Schedule.After(micros, what);
 
-    /// <summary>Half of them come back, and not at once.</summary>
+    /// <summary>Crashes a peer. Half of the crashed peers restart later.</summary>
     private bool Crash()
     {
         var node = Any();
@@ -97,7 +97,7 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
         if (!node.IsUp) return false;
         var now = node.Core.State.Own.Properties!;
         node.Change(_prng.Chance(0.3) ? now with { Labels = "zone=" + _prng.Below(1000) } : now with { Load = (byte)_prng.Below(256) });
-        return false; // nothing is wrong with that
+        return false; // not counted as a fault
     }
 
     private bool Pause()
@@ -127,7 +127,7 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
         return from != to;
     }
 
-    /// <summary>Its timers run, and every message reaches it late: a machine without enough processor time.</summary>
+    /// <summary>Simulates CPU starvation: the peer's timers fire, but it receives every message late.</summary>
     private bool Hinder(SwimNode node)
     {
         if (!node.IsUp || node.LateMicros > 0) return false;
@@ -136,7 +136,7 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
         return true;
     }
 
-    /// <summary>One in six starves for 5 of each 20 seconds.</summary>
+    /// <summary>Starves one peer in six for 5 of every 20 seconds.</summary>
     private void Starve()
     {
         foreach (var node in world.Nodes)
@@ -177,7 +177,7 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
         return true;
     }
 
-    /// <summary>The address of one that is down belongs to somebody else for a while.</summary>
+    /// <summary>Reassigns the address of a stopped peer to another peer.</summary>
     private bool GiveAddressAway()
     {
         var (gone, heir) = (Any(), Any());
@@ -186,16 +186,16 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
         return true;
     }
 
-    /// <summary>A damaged accusation, which nobody could ever refute.</summary>
+    /// <summary>Injects a corrupted suspicion whose incarnation is too high to refute.</summary>
     private bool Forge()
     {
-        var (accused, hears) = (Any(), Any());
-        if (!accused.IsUp || !hears.IsUp || hears == accused) return false;
+        var (accused, receiver) = (Any(), Any());
+        if (!accused.IsUp || !receiver.IsUp || receiver == accused) return false;
         var incarnation = new Incarnation(accused.Core.Incarnation.Start, uint.MaxValue);
         var bytes = new ByteWriter();
-        var rumor = new Rumor(accused.Id, PeerState.Suspect, incarnation, hears.Id);
-        SwimCodec.Encode(new GossipMessage(accused.Id, hears.Id) { Rumors = [rumor] }, bytes);
-        hears.Arrive(bytes.Written.ToArray());
+        var rumor = new Rumor(accused.Id, PeerState.Suspect, incarnation, receiver.Id);
+        SwimCodec.Encode(new GossipMessage(accused.Id, receiver.Id) { Rumors = [rumor] }, bytes);
+        receiver.Arrive(bytes.Written.ToArray());
         return true;
     }
 }

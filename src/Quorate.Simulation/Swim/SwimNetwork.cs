@@ -6,7 +6,7 @@ namespace Quorate.Simulation.Swim;
 /// <summary>The network between SWIM peers. Every message is encoded and decoded, and may be lost, delayed or misdelivered.</summary>
 internal sealed class SwimNetwork(Schedule schedule, ulong seed, long delayMicros, Picture.RunTimeline? timeline)
 {
-    /// <summary>What a message costs beside its own bytes: IP, TCP, TLS and the frame.</summary>
+    /// <summary>The overhead per message: the frame header, TLS, TCP and IP.</summary>
     public const int FrameBytes = 66;
 
     private readonly ByteWriter _bytes = new(1024);
@@ -17,12 +17,12 @@ internal sealed class SwimNetwork(Schedule schedule, ulong seed, long delayMicro
 
     public double Loss { get; set; }
 
-    /// <summary>A message over a closed way is refused at once, instead of vanishing.</summary>
+    /// <summary>Whether a message on a blocked link fails immediately instead of being lost silently.</summary>
     public bool Refuses { get; set; }
 
     public long Bytes { get; private set; }
 
-    /// <summary>These hear each other, and nobody else does.</summary>
+    /// <summary>Partitions these peers from the others.</summary>
     public void SetApart(IEnumerable<int> side)
     {
         _apart.Clear();
@@ -35,7 +35,7 @@ internal sealed class SwimNetwork(Schedule schedule, ulong seed, long delayMicro
         else _silent.Remove((from, to));
     }
 
-    /// <summary>An address was given to somebody else while others still know it as the old one's.</summary>
+    /// <summary>Delivers messages for one peer to another, as if its address had been reassigned.</summary>
     public void Misdirect(int to, int instead) => _misdirected[to] = instead;
 
     public void Redirect(int to) => _misdirected.Remove(to);
@@ -49,7 +49,7 @@ internal sealed class SwimNetwork(Schedule schedule, ulong seed, long delayMicro
 
     private bool IsOpen(int from, int to) => _apart.Contains(from) == _apart.Contains(to) && !_silent.Contains((from, to));
 
-    /// <summary>False: it was refused.</summary>
+    /// <summary>Sends a message. Returns false if it was refused.</summary>
     public bool Send(SwimNode from, SwimMessage message, Func<int, SwimNode> nodeAt, int to)
     {
         _bytes.Clear();
@@ -60,7 +60,7 @@ internal sealed class SwimNetwork(Schedule schedule, ulong seed, long delayMicro
         if (_prng.Chance(Loss)) return true;
         byte[] copy = _bytes.Written.ToArray();
         var target = nodeAt(_misdirected.GetValueOrDefault(to, to));
-        if (Refuses && !target.IsUp) return false; // nobody listens there
+        if (Refuses && !target.IsUp) return false;
         schedule.After(_prng.Between(100, 100 + delayMicros), () =>
         {
             timeline?.Arrived(drawn, schedule.NowMicros);

@@ -12,7 +12,7 @@ internal sealed class SwimNode
     private readonly List<byte[]> _waiting = [];
     private readonly Alarm _alarm;
     private Prng _prng;
-    private uint _starts; // on its disk
+    private uint _starts; // persistent across restarts
     private int _incarnation;
     private bool _ended = true;
 
@@ -24,18 +24,18 @@ internal sealed class SwimNode
 
     public int Number { get; }
     public PeerId Id { get; }
-    public SwimCore Core { get; private set; } = null!; // once it began
+    public SwimCore Core { get; private set; } = null!; // set by Begin
     public bool IsUp => !_ended;
     public bool IsLeaving => IsUp && Core.State.Leaving;
     public bool IsAsleep { get; private set; }
 
-    /// <summary>World time of its last end.</summary>
+    /// <summary>The simulated time of the last stop.</summary>
     public long EndedAt { get; private set; }
 
-    /// <summary>It began its present life with a counter of the past.</summary>
+    /// <summary>Whether the peer's start counter has been rolled back.</summary>
     public bool IsRestored { get; private set; }
 
-    /// <summary>How much later than others it hears.</summary>
+    /// <summary>The maximum extra delay with which the peer receives messages.</summary>
     public long LateMicros { get; set; }
 
     public void Begin()
@@ -52,7 +52,7 @@ internal sealed class SwimNode
         Settle();
     }
 
-    /// <summary>Its disk comes from a backup.</summary>
+    /// <summary>Rolls the start counter back, as if the disk were restored from a backup.</summary>
     public void Restore(uint lives)
     {
         _starts -= Math.Min(lives, _starts);
@@ -78,7 +78,7 @@ internal sealed class SwimNode
         IsAsleep = false;
         if (_ended) return;
 
-        // Whether timers or messages come first is the machine's choice.
+        // After a pause, either timers or messages may come first.
         if (_prng.Chance(0.5)) Ring();
         foreach (byte[] bytes in _waiting.ToArray()) Take(bytes);
         _waiting.Clear();
@@ -115,7 +115,7 @@ internal sealed class SwimNode
             _waiting.Add(bytes);
             return;
         }
-        var message = SwimCodec.Decode(bytes) ?? throw new BreachException("CodecIsWhole", "a message could not be read");
+        var message = SwimCodec.Decode(bytes) ?? throw new BreachException("CodecIsWhole", "a message cannot be decoded");
         Core.Receive(Now, message, _out);
         _world.Oracle.CheckIndirectReport(this, message, _out);
         Settle();

@@ -5,13 +5,13 @@ namespace Quorate.Simulation.Swim;
 /// <summary>The fault profile of a SWIM simulation.</summary>
 internal enum SwimFaultProfile
 {
-    /// <summary>Peers come, leave and crash; nothing else is wrong. No one that lives may be declared dead.</summary>
+    /// <summary>Peers join, leave and crash, without other faults. No live peer may be declared dead.</summary>
     Calm,
 
-    /// <summary>Some hear everything late, for seconds at a time. They must not take the others for dead.</summary>
+    /// <summary>Some peers receive all messages late for seconds at a time. They must not declare the others dead.</summary>
     Starved,
 
-    /// <summary>Everything, until healing.</summary>
+    /// <summary>All faults occur until the healing phase.</summary>
     Storm,
 }
 
@@ -36,10 +36,10 @@ internal sealed class SwimPlan
     public SwimFaultProfile FaultProfile { get; init; }
     public int Peers { get; init; }
 
-    /// <summary>Of single messages, while there are faults.</summary>
+    /// <summary>The probability of message loss during the fault phase.</summary>
     public double Loss { get; init; }
 
-    /// <summary>The longest way of a message; each takes its own time.</summary>
+    /// <summary>The maximum message delay.</summary>
     public long DelayMicros { get; init; }
 
     public SwimOptions Options { get; init; } = new();

@@ -12,7 +12,7 @@ internal sealed class SwimWorld
 {
     private const long Second = 1_000_000;
 
-    /// <summary>The detector thinks in seconds: a second of faults in other worlds is ten here.</summary>
+    /// <summary>The factor by which the fault phase is longer than in other simulations, because failure detection takes seconds.</summary>
     private const int Slower = 10;
 
     private readonly SimOptions _options;
@@ -58,7 +58,6 @@ internal sealed class SwimWorld
 
     public int CountUp() => Nodes.Count(n => n.IsUp);
 
-    /// <summary>Somebody reads the lines.</summary>
     public bool IsVerbose => Trace.Verbose || Trace.Timeline is not null;
 
     public void Log(SwimNode node, string what)
@@ -67,7 +66,7 @@ internal sealed class SwimWorld
         Trace.Timeline?.Happens(node.Id.ToString(), Picture.TimelineMarkKind.Note, Schedule.NowMicros, what);
     }
 
-    /// <summary>Whoever starts is reached at its address again.</summary>
+    /// <summary>Gives a starting peer its address back.</summary>
     public void TakeAddress(SwimNode node) => _network.Redirect(node.Number);
 
     public bool Transmit(SwimNode from, SwimMessage message) =>
@@ -83,7 +82,7 @@ internal sealed class SwimWorld
         Agree("AllKnowWhoIsThere", 45 * Second);
     }
 
-    /// <summary>All start within a second, and find each other.</summary>
+    /// <summary>Starts all peers within a second and waits until they have found each other.</summary>
     public void Form()
     {
         foreach (var node in Nodes) Schedule.At(_starts.Below(Second), node.Begin);
@@ -93,7 +92,7 @@ internal sealed class SwimWorld
 
     public void RunFor(long micros) => Schedule.RunFor(micros);
 
-    /// <summary>Says how long it took.</summary>
+    /// <summary>Runs until all views are correct, and returns the time that took.</summary>
     public long Agree(string promise, long within)
     {
         long began = Schedule.NowMicros;
@@ -105,30 +104,29 @@ internal sealed class SwimWorld
         return Schedule.NowMicros - began;
     }
 
-    /// <summary>M3 with its bound: all that live know of a death, unless it came back by then.</summary>
+    /// <summary>M3: checks that all live peers detect a crash within the bound, unless the peer restarts first.</summary>
     public void ExpectEndKnown(SwimNode gone)
     {
         long ended = gone.EndedAt;
         Schedule.After(DetectionBound(Plan.Peers, Plan.Options), () =>
         {
             if (!gone.IsUp && gone.EndedAt == ended && !Oracle.AllKnowEndOf(gone))
-                throw new BreachException("DeathsAreKnown", $"somebody still takes {gone.Id} for alive");
+                throw new BreachException("DeathsAreKnown", $"a peer still considers the stopped peer {gone.Id} alive");
         });
     }
 
-    /// <summary>
-    /// Everybody's next probe of it (in a large cluster somebody's), the shortest suspicion, and two seconds for what else goes on.
-    /// </summary>
+    /// <summary>The time until the next probe, plus the shortest suspicion and a margin of two seconds.</summary>
     private static long DetectionBound(int peers, SwimOptions options)
     {
         long probes = (Math.Min(2 * (peers - 1), 20) + 1) * options.ProbeMicros;
         return probes + options.ShortestSuspicionMicros(peers) + 2 * Second;
     }
 
-    /// <summary>Whoever starves may be taken for dead; it must not take the others with it.</summary>
+    /// <summary>A starved peer may be declared dead, but must not cause healthy peers to be.</summary>
     private void CheckStarved()
     {
         if (Oracle.FalseDeaths > Plan.Peers)
-            throw new BreachException("HealthyStayAlive", $"{Oracle.FalseDeaths} deaths of healthy ones believed by {Plan.Peers} peers");
+            throw new BreachException("HealthyStayAlive",
+                $"healthy peers were declared dead {Oracle.FalseDeaths} times among {Plan.Peers} peers");
     }
 }

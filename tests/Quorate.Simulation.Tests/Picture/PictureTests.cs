@@ -83,7 +83,7 @@ public partial class PictureTests
             Assert.Contains("Sake</span> was violated", dom, StringComparison.Ordinal);
             Assert.Matches("<tr class=\"on\">", dom);
             Assert.Matches("id=\"said\"[^>]*><b>[0-9]+\\.[0-9]{6}", dom);
-            Assert.Contains("work of the disk", dom, StringComparison.Ordinal);
+            Assert.Contains("disk operation", dom, StringComparison.Ordinal);
             foreach (string did in (string[])["zoomed", "moved", "told", "stepped"]) Assert.Contains($"data-{did}=\"true\"", dom, StringComparison.Ordinal);
         }
         finally
