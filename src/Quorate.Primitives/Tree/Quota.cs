@@ -33,8 +33,8 @@ internal sealed class Quota(byte[] path)
 
     public long PendingBytes { get; set; }
 
-    /// <summary>Gets or sets the log time of the last warning about this quota.</summary>
-    public long LoggedAt { get; set; } = long.MinValue;
+    /// <summary>Gets or sets the log time of the last warning about this quota, if there was one.</summary>
+    public long? LoggedAt { get; set; }
 
     public void Begin(long nodes, long bytes)
     {

@@ -19,9 +19,9 @@ internal sealed class Driven
 
     private readonly ByteWriter _transaction = new(), _result = new();
 
-    public Driven(TreeOptions? options = null)
+    public Driven(TreeOptions? options = null, IEventLog? eventLog = null)
     {
-        Tree = new DataTree(options);
+        Tree = new DataTree(options, eventLog);
         Log.Tree = Tree;
     }
 

@@ -113,6 +113,29 @@ public sealed class QuotaTests
         }
     }
 
+    private sealed class Warnings : List<string>, IEventLog
+    {
+        public void Log(LogEvent kind, int level, string text) => Add(text);
+    }
+
+    [Theory]
+    [InlineData("count=1", "quota of /q: 2 nodes exceed the soft limit of 1")]
+    [InlineData("countHardLimit=1", "quota of /q: a write was refused, because 2 nodes would exceed the hard limit of 1")]
+    public void An_exceeded_limit_is_logged_at_once_and_then_once_per_minute(string limits, string warning)
+    {
+        var warnings = new Warnings();
+        var t = new Driven(new TreeOptions { EnforceQuota = true }, warnings);
+        t.Create("/q");
+        SetQuota(t, "/q", limits);
+        t.Create("/q/a");
+        t.Time += 59_999;
+        t.Create("/q/b");
+        Assert.Equal(warning, Assert.Single(warnings));
+        t.Time++;
+        t.Create("/q/c");
+        Assert.Equal(2, warnings.Count);
+    }
+
     /// <summary>PrepRequestProcessor: permission, quota, version; and a set that shrinks but is still too large is refused.</summary>
     [Fact]
     public void A_set_is_judged_by_what_it_leaves()
