@@ -44,14 +44,12 @@ internal abstract class AtomicCommitInvariants
     /// <summary>Records a resource's vote. Only its first vote counts.</summary>
     public void Voted(ReplicaId by, TransactionId id, ResourceReply vote) => Of(id).Votes.TryAdd(by, vote);
 
-    /// <summary>
-    /// Checks an outcome that a resource applied: AC1 (all agree), AC2 (never reversed) and AC3 (a commit needs all votes).
-    /// </summary>
+    /// <summary>Checks the outcome that a resource applied: AC1 (all agree), AC2 (never reversed), AC3 (commit needs all votes).</summary>
     public void Ended(ReplicaId by, TransactionId id, bool commits)
     {
         var t = Of(id);
         bool same = !t.Outcomes.TryGetValue(by, out bool before) || before == commits;
-        Invariant.That(same, "Stability", $"{by} ended {id} twice, and differently");
+        Invariant.That(same, "Stability", $"{by} applied two different outcomes to {id}");
         t.Outcomes[by] = commits;
         foreach (var (other, outcome) in t.Outcomes)
             Invariant.That(outcome == commits, "Agreement", $"{id} {Describe(commits)} at {by} and {Describe(outcome)} at {other}");
@@ -66,7 +64,7 @@ internal abstract class AtomicCommitInvariants
     {
         var t = Of(id);
         bool durable = !commits || t.IsDecided || !t.Votes.ContainsValue(ResourceReply.Yes);
-        Invariant.That(durable, "AnswerDurable", $"a client hears that {id} commits, and a crash would take it back");
+        Invariant.That(durable, "AnswerDurable", $"a client was told that {id} committed before that was durable");
         foreach (var (by, outcome) in t.Outcomes)
             Invariant.That(outcome == commits, "AnswerMatchesOutcome",
                 $"{id} {Describe(outcome)} at {by}; its client is told that it {Describe(commits)}");
@@ -94,7 +92,7 @@ internal abstract class AtomicCommitInvariants
         foreach (var p in t.Participants)
         {
             bool willing = t.Votes.TryGetValue(p, out var vote) && vote is ResourceReply.Yes or ResourceReply.ReadOnly;
-            Invariant.That(willing, "CommitNeedsAll", $"{id} commits, and {p} never said that it can"); // AC3
+            Invariant.That(willing, "CommitNeedsAll", $"{id} commits although {p} did not vote for it"); // AC3
         }
     }
 
@@ -104,9 +102,10 @@ internal abstract class AtomicCommitInvariants
         return t;
     }
 
-    protected void CopyFrom(AtomicCommitInvariants other)
+    protected AtomicCommitInvariants CopyTo(AtomicCommitInvariants copy)
     {
-        foreach (var (id, t) in other._known) _known.Add(id, t.Copy());
+        foreach (var (id, t) in _known) copy._known.Add(id, t.Copy());
+        return copy;
     }
 
     private static string Describe(bool commits) => commits ? "committed" : "aborted";

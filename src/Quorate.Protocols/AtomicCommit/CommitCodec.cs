@@ -1,8 +1,6 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>
-/// Encodes the messages of two-phase and three-phase commit. Format 1 is a format byte, a kind byte, the transaction ID and the fields.
-/// </summary>
+/// <summary>Encodes atomic commit messages. Format 1 is a format byte, a kind byte, the transaction ID and the fields.</summary>
 internal sealed class CommitCodec : IProtocolCodec
 {
     public const byte Format = 1;
@@ -59,7 +57,7 @@ internal sealed class CommitCodec : IProtocolCodec
                 into.Int32(m.Attempt);
                 into.Byte((byte)m.State);
                 break;
-            default: throw new ArgumentException($"{message.GetType().Name} is not a message of atomic commit", nameof(message));
+            default: throw new ArgumentException($"{message.GetType().Name} is not an atomic commit message", nameof(message));
         }
         return EntryRead.Here;
     }

@@ -91,7 +91,7 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
 
     private protected abstract void BeginVote(long proposal, CommitRequest request);
 
-    private protected abstract void OnResource(ResourceMessage word);
+    private protected abstract void OnResource(ResourceMessage message);
 
     private protected abstract void OnMessage(ReplicaId from, CommitMessage message);
 
@@ -111,6 +111,8 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
         else _out.Send(to, message, after);
     }
 
+    private protected void SendToResource(ResourceCommand command, TransactionId id) => _out.Ask(ResourceMessage.Of(command, id));
+
     private void ReceiveLoopback()
     {
         for (int i = 0; i < S.Loopback.Count;)
@@ -127,9 +129,7 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
         }
     }
 
-    /// <summary>Moves a deadline in the ordered timer set. The caller stores the result in the transaction.</summary>
-    /// <param name="former">The previous deadline.</param>
-    /// <param name="at">The new deadline, which is returned.</param>
+    /// <summary>Moves a deadline in the timer set and returns the new one, which the caller stores in the transaction.</summary>
     private protected long Arm(Due former, long at)
     {
         S.Timers.Remove(former);

@@ -25,9 +25,7 @@ internal sealed class RecordTracker
         return Next++;
     }
 
-    /// <summary>
-    /// Returns the number of a closing record, which makes its owner's previous record obsolete and is not itself needed.
-    /// </summary>
+    /// <summary>Returns the number of a closing record. Neither it nor its owner's previous record is needed afterward.</summary>
     public long Close(long former)
     {
         _needed.Remove(former);
@@ -44,12 +42,7 @@ internal sealed class RecordTracker
     /// <summary>Returns the first needed record if at least <paramref name="dead"/> obsolete ones precede it, and otherwise 0.</summary>
     public long Truncate(int dead)
     {
-        long needed = Next;
-        foreach (var (number, _) in _needed)
-        {
-            needed = number;
-            break;
-        }
+        long needed = _needed.Count == 0 ? Next : _needed.Keys.First();
         if (needed - First < dead) return 0;
         return First = needed;
     }

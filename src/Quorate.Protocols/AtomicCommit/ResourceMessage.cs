@@ -3,9 +3,7 @@ namespace Quorate.Protocols.AtomicCommit;
 /// <summary>A command from a core to the local resource, which holds this member's part of a transaction.</summary>
 internal enum ResourceCommand : byte
 {
-    /// <summary>
-    /// Prepare, so that the work can be committed or aborted even after a crash. The reply is Yes, ReadOnly, No or NothingHere.
-    /// </summary>
+    /// <summary>Prepare, so that either outcome is possible even after a crash. The reply is Yes, ReadOnly, No or NothingHere.</summary>
     Prepare = 1,
 
     /// <summary>Commit the work. The reply is Done, even if it was already committed.</summary>
@@ -42,24 +40,24 @@ internal readonly record struct ResourceMessage(TransactionId Id, byte Code)
     public ResourceCommand Command => (ResourceCommand)Code;
     public ResourceReply Reply => (ResourceReply)Code;
 
-    public static Payload Of(ResourceCommand ask, TransactionId id) => Encode((byte)ask, id);
+    public static Payload Of(ResourceCommand command, TransactionId id) => Encode((byte)command, id);
 
-    public static Told Of(ResourceReply says, TransactionId id) => new(Encode((byte)says, id));
+    public static Told Of(ResourceReply reply, TransactionId id) => new(Encode((byte)reply, id));
 
     /// <summary>Decodes a message. Both ends are local, so malformed bytes throw <see cref="InvariantException"/>.</summary>
     public static ResourceMessage Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
-        var word = new ResourceMessage(TransactionId.Read(ref r), r.Byte());
-        Invariant.That(r.Ok && r.AtEnd, "ResourceWordReadable", "the host handed over a word that no resource says");
-        return word;
+        var message = new ResourceMessage(TransactionId.Read(ref r), r.Byte());
+        Invariant.That(r.Ok && r.AtEnd, "ResourceWordReadable", "the host passed a malformed resource message");
+        return message;
     }
 
-    private static Payload Encode(byte word, TransactionId id)
+    private static Payload Encode(byte code, TransactionId id)
     {
         var w = new ByteWriter(TransactionId.Bytes + 1);
         id.Write(w);
-        w.Byte(word);
+        w.Byte(code);
         return Payload.Of(w.Written.ToArray());
     }
 }

@@ -10,32 +10,30 @@ internal sealed partial class ThreePhaseCore
         SendToResource(ResourceCommand.Prepare, m.Id);
     }
 
-    private void SendToResource(ResourceCommand ask, TransactionId id) => _out.Ask(ResourceMessage.Of(ask, id));
-
-    private protected override void OnResource(ResourceMessage word)
+    private protected override void OnResource(ResourceMessage message)
     {
-        if (!S.Sites.TryGetValue(word.Id, out var t))
+        if (!S.Sites.TryGetValue(message.Id, out var t))
         {
-            if (word.Reply == ResourceReply.Holds) SendToResource(ResourceCommand.Abort, word.Id); // this member never sent a Yes vote
+            if (message.Reply == ResourceReply.Holds) SendToResource(ResourceCommand.Abort, message.Id); // no Yes vote was sent
             return;
         }
         if (t.IsDecided)
         {
-            bool ends = word.Reply is ResourceReply.Done or ResourceReply.Undone
-                || (word.Reply == ResourceReply.NothingHere && t.Ticket <= S.Durable);
+            bool ends = message.Reply is ResourceReply.Done or ResourceReply.Undone
+                || (message.Reply == ResourceReply.NothingHere && t.Ticket <= S.Durable);
             if (!ends) return;
             t.Done = true;
             ForgetIfKnown(t);
         }
-        else if (t.State == SiteState.Asked) OnVote(t, word.Reply);
+        else if (t.State == SiteState.Asked) OnVote(t, message.Reply);
     }
 
-    private void OnVote(Site t, ResourceReply says)
+    private void OnVote(Site t, ResourceReply reply)
     {
-        switch (says)
+        switch (reply)
         {
             case ResourceReply.Yes or ResourceReply.ReadOnly:
-                t.IsReadOnly = says == ResourceReply.ReadOnly;
+                t.IsReadOnly = reply == ResourceReply.ReadOnly;
                 t.State = SiteState.Waiting;
                 t.Ticket = Write(t);
                 ArmTakeover(t);
@@ -58,14 +56,12 @@ internal sealed partial class ThreePhaseCore
         }
     }
 
-    /// <summary>
-    /// Handles a PreCommit. Earlier attempts are ignored, because their leader may have crashed and its messages may be late.
-    /// </summary>
+    /// <summary>Ignores a PreCommit of an earlier attempt, which may be a late message from a crashed leader.</summary>
     private void OnPreCommit(ReplicaId from, Site t, PreCommit m)
     {
-        bool hears = m.Attempt >= t.Attempt && !t.Restarted;
-        Mutants.Swap(Mutant.ThreePhaseHearsTheDead, ref hears, !t.Restarted);
-        if (!hears || t.State is not (SiteState.Waiting or SiteState.Committable)) return;
+        bool accepts = m.Attempt >= t.Attempt && !t.Restarted;
+        Mutants.Swap(Mutant.ThreePhaseHearsTheDead, ref accepts, !t.Restarted);
+        if (!accepts || t.State is not (SiteState.Waiting or SiteState.Committable)) return;
         if (t.State == SiteState.Waiting)
         {
             t.State = SiteState.Committable;
@@ -132,9 +128,7 @@ internal sealed partial class ThreePhaseCore
         OnAcknowledged(t, from);
     }
 
-    /// <summary>
-    /// Records an outcome. Even an abort is applied and announced only once it is durable, because all members may fail at once.
-    /// </summary>
+    /// <summary>Records an outcome. Even an abort takes effect only once it is durable, because all members may fail at once.</summary>
     private void Decide(Site t, bool commits, ReplicaId by)
     {
         if (t.IsDecided) return;
@@ -189,9 +183,7 @@ internal sealed partial class ThreePhaseCore
         TakeOverWithAll(t);
     }
 
-    /// <summary>
-    /// Answers an inquiry. A participant that does not know the transaction has not voted, so it rolls back and reports an abort.
-    /// </summary>
+    /// <summary>Answers an inquiry. An unknown transaction was never voted on here, so it is rolled back and reported as aborted.</summary>
     private void OnInquiry(ReplicaId from, Site? t, Inquiry m)
     {
         var id = m.Id;
@@ -210,9 +202,7 @@ internal sealed partial class ThreePhaseCore
         TakeOverWithAll(t);
     }
 
-    /// <summary>
-    /// Handles a total failure: if all participants have restarted in doubt, none had decided, and the first one takes over.
-    /// </summary>
+    /// <summary>Handles a total failure: if all participants restarted in doubt, none had decided, and the first takes over.</summary>
     private void TakeOverWithAll(Site t)
     {
         if (t.AlsoRestarted.Length == t.Participants.Length - 1 && t.Participants[0] == S.Self && t.Lead is null) TakeOver(t, ofAll: true);
@@ -244,8 +234,7 @@ internal sealed partial class ThreePhaseCore
         var t = new Site
         {
             Id = record.Id, Participants = record.Participants, State = record.State, Attempt = record.Attempt,
-                IsReadOnly = record.OnlyRead,
-            Record = S.Records.Put(new RecordOwner(false, record.Id), former),
+            IsReadOnly = record.OnlyRead, Record = S.Records.Put(new RecordOwner(false, record.Id), former),
         };
         t.Restarted = !t.IsDecided;
         if (t.IsDecided) t.Unacknowledged = [.. t.Participants.Where(p => p != S.Self)];

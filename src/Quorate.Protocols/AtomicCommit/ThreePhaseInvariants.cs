@@ -10,7 +10,7 @@ internal static class ThreePhaseInvariants
         {
             Invariant.That(t.State == SiteState.Asked == (t.Record == 0), "VoteRecorded", $"{t.Id} is {t.State}, its record is {t.Record}");
             bool waits = t.State is SiteState.Waiting or SiteState.Committable;
-            Invariant.That(!waits || t.Deadline != Instant.Never, "NobodyWaitsForever", $"{t.Id} is {t.State}, and nothing wakes it");
+            Invariant.That(!waits || t.Deadline != Instant.Never, "NobodyWaitsForever", $"{t.Id} is {t.State} without a deadline");
             if (t.Deadline != Instant.Never) armed++;
             if (t.Record != 0) recorded++;
         }
@@ -44,19 +44,14 @@ internal sealed class ThreePhaseGlobalInvariants(IThreePhaseWitness? witness) : 
             $"{by} commits {r.Id}, and {uncertain} does not know how the others voted"); // 3P1
     }
 
-    public override AtomicCommitInvariants Copy()
-    {
-        var copy = new ThreePhaseGlobalInvariants(witness);
-        copy.CopyFrom(this);
-        return copy;
-    }
+    public override AtomicCommitInvariants Copy() => CopyTo(new ThreePhaseGlobalInvariants(witness));
 
     public override void OnSend(ReplicaId from, ProtocolMessage message)
     {
         if (message is Voted { Vote: Vote.Yes } v)
-            Invariant.That(Of(v.Id).Prepared.Contains(from), "VoteDurable", $"{from} says Yes to {v.Id}, and a crash would take it back");
+            Invariant.That(Of(v.Id).Prepared.Contains(from), "VoteDurable", $"{from} sent Yes for {v.Id} before the vote was durable");
         if (message is Decision { Commits: true } d)
             Invariant.That(Of(d.Id).Committed.Contains(from), "DecisionDurable",
-                $"{from} says that {d.Id} commits, and a crash would take it back");
+                $"{from} announced the commit of {d.Id} before it was durable");
     }
 }

@@ -1,8 +1,6 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>
-/// The durable state of one transaction. Each record is complete and supersedes earlier ones. A closed record marks a finished transaction.
-/// </summary>
+/// <summary>The complete durable state of a transaction, which supersedes earlier records. Closed marks a finished transaction.</summary>
 internal sealed record ThreePhaseRecord(TransactionId Id, SiteState State, int Attempt, bool OnlyRead, bool Closed,
     ReplicaId[] Participants)
 {
@@ -25,7 +23,7 @@ internal sealed record ThreePhaseRecord(TransactionId Id, SiteState State, int A
         var record = new ThreePhaseRecord(TransactionId.Read(ref r), (SiteState)r.Byte(), r.Int32(), r.Bool(), r.Bool(),
             MemberList.Read(ref r));
         bool known = record.State is >= SiteState.Waiting and <= SiteState.Aborted;
-        Invariant.That(known && r.Ok && r.AtEnd, "RecordsReadable", "an own record is none of three-phase commit's");
+        Invariant.That(known && r.Ok && r.AtEnd, "RecordsReadable", "a stored record is not a three-phase commit record");
         return record;
     }
 }

@@ -53,9 +53,7 @@ internal sealed class Site
     /// <summary>Whether the resource is read-only. The participant still votes Yes, because it takes part in the later phases.</summary>
     public bool IsReadOnly { get; set; }
 
-    /// <summary>
-    /// Whether the participant restarted in doubt. It stays passive until it learns the outcome or all others have restarted too.
-    /// </summary>
+    /// <summary>Whether the participant restarted in doubt. It is passive until it learns the outcome or all others restart.</summary>
     public bool Restarted { get; set; }
 
     /// <summary>The other participants that reported restarting in doubt.</summary>

@@ -1,8 +1,6 @@
 namespace Quorate.Protocols.AtomicCommit;
 
-/// <summary>
-/// The coordinator role: collects votes, decides once, and resends a commit until all participants acknowledge it (§2.1).
-/// </summary>
+/// <summary>The coordinator role: collects votes, decides once, and resends a commit until it is fully acknowledged (§2.1).</summary>
 internal sealed partial class TwoPhaseCore
 {
     /// <summary>Rule 1: validates a commit request and asks the participants to vote.</summary>
@@ -87,9 +85,7 @@ internal sealed partial class TwoPhaseCore
         Arm(t, _now + _options.RepeatMicros);
     }
 
-    /// <summary>
-    /// Rule 6: aborts without a record or acknowledgments. A participant that misses the message learns the outcome by rule 8.
-    /// </summary>
+    /// <summary>Rule 6: aborts without a record or acknowledgments. A participant that misses the abort learns it by rule 8.</summary>
     private void Abort(CoordinatorTransaction t, string reason)
     {
         _out.Answer(t.Proposal, AnswerKind.Refused, reason: reason);

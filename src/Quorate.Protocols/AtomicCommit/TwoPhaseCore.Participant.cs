@@ -30,12 +30,10 @@ internal sealed partial class TwoPhaseCore
 
     // ---- The resource
 
-    private void SendToResource(ResourceCommand ask, TransactionId id) => _out.Ask(ResourceMessage.Of(ask, id));
-
-    private protected override void OnResource(ResourceMessage word)
+    private protected override void OnResource(ResourceMessage message)
     {
-        S.Joined.TryGetValue(word.Id, out var t);
-        switch (word.Reply)
+        S.Joined.TryGetValue(message.Id, out var t);
+        switch (message.Reply)
         {
             case ResourceReply.Yes when t is { Phase: ParticipantPhase.Asked }:
                 RecordPrepared(t);
@@ -57,7 +55,7 @@ internal sealed partial class TwoPhaseCore
                 End(t, Outcome.Committed);
                 break;
             case ResourceReply.Done when t is null:
-                Send(word.Id.Coordinator, new Acknowledged(word.Id));
+                Send(message.Id.Coordinator, new Acknowledged(message.Id));
                 break;
             case ResourceReply.Undone when t is { Phase: ParticipantPhase.Undoing }:
                 End(t, Outcome.Aborted);
@@ -66,13 +64,13 @@ internal sealed partial class TwoPhaseCore
                 End(t, t.Record == 0 ? Outcome.Unknown : Outcome.Aborted); // rolled back before a crash, or never voted on
                 break;
             case ResourceReply.Undone when t is null:
-                Remember(word.Id, Outcome.Aborted);
+                Remember(message.Id, Outcome.Aborted);
                 break;
             case ResourceReply.Holds when t is null: // rule 13: the resource's vote never arrived, or this member lost its records
 #if MUTANTS
                 if (Mutants.On(Mutant.CommitOrphanIgnored)) break;
 #endif
-                S.Joined.Add(word.Id, t = new ParticipantTransaction { Id = word.Id });
+                S.Joined.Add(message.Id, t = new ParticipantTransaction { Id = message.Id });
                 RecordPrepared(t);
                 Inquire(t);
                 break;
@@ -88,27 +86,19 @@ internal sealed partial class TwoPhaseCore
 
     // ---- The outcome
 
-    private void OnDecision(Decision m)
-    {
-        S.Joined.TryGetValue(m.Id, out var t);
-        if (m.Commits) OnCommit(m.Id, t);
-        else OnAbort(m.Id, t);
-    }
-
     /// <summary>Rule 9: records the commit, commits the resource, and acknowledges once the record is durable.</summary>
     private void OnCommit(TransactionId id, ParticipantTransaction? t)
     {
         if (t is null)
         {
             bool known = S.Outcomes.TryGetValue(id, out var outcome);
-            Invariant.That(outcome != Outcome.Aborted, "Agreement", $"{id} is to commit, and was undone here"); // AC1
+            Invariant.That(outcome != Outcome.Aborted, "Agreement", $"{id} commits but was rolled back here"); // AC1
             if (known) Send(id.Coordinator, new Acknowledged(id), S.LastCommitted);
             else SendToResource(ResourceCommand.Commit, id); // finished and forgotten; the resource's reply triggers the acknowledgment
             return;
         }
         if (t.Phase == ParticipantPhase.Asked) return; // a late Prepare arrived first; the coordinator resends the commit if needed
-        // AC1
-        Invariant.That(t.Phase != ParticipantPhase.Undoing || t.Record == 0, "Agreement", $"{id} is to commit, and is being undone here");
+        Invariant.That(t.Phase != ParticipantPhase.Undoing || t.Record == 0, "Agreement", $"{id} commits but is rolling back here"); // AC1
         if (t.Phase == ParticipantPhase.Undoing) return;
         if (t.Phase == ParticipantPhase.Prepared)
         {
@@ -176,9 +166,7 @@ internal sealed partial class TwoPhaseCore
         Inquire(t);
     }
 
-    /// <summary>
-    /// Rule 11: requests the outcome. The participant waits until a member that knows it replies, so two-phase commit can block here.
-    /// </summary>
+    /// <summary>Rule 11: requests the outcome. Two-phase commit blocks here until a member that knows the outcome replies.</summary>
     private void Inquire(ParticipantTransaction t)
     {
         Send(t.Id.Coordinator, new Inquiry(t.Id, S.Run));

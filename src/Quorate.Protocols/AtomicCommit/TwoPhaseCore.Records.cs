@@ -3,8 +3,6 @@ namespace Quorate.Protocols.AtomicCommit;
 /// <summary>Writes durable records and recovers from them at startup (§2.5).</summary>
 internal sealed partial class TwoPhaseCore
 {
-    private static readonly ReplicaId[] s_noMembers = [];
-
     private Ticket Write(CoordinatorTransaction t)
     {
         t.Record = S.Records.Put(new RecordOwner(true, t.Id), t.Record);
@@ -22,7 +20,7 @@ internal sealed partial class TwoPhaseCore
     private void Close(RecordKind kind, TransactionId id, long former)
     {
         if (former == 0) return;
-        _out.PersistRecord(S.Records.Close(former), new TwoPhaseRecord(kind, id, s_noMembers).Encode());
+        _out.PersistRecord(S.Records.Close(former), new TwoPhaseRecord(kind, id, []).Encode());
         if (S.Records.FindStale(_options.DeadRecords) is { } owner)
         {
             // The new record repeats the old one, so a message that waits for the old one need not wait for it.
@@ -39,8 +37,8 @@ internal sealed partial class TwoPhaseCore
         var id = record.Id;
         bool coordinates = record.Kind is RecordKind.Decided or RecordKind.Ended;
         long former = 0;
-        if (coordinates && S.Coordinated.Remove(id, out var told)) former = told.Record;
-        if (!coordinates && S.Joined.Remove(id, out var transaction)) former = transaction.Record;
+        if (coordinates && S.Coordinated.Remove(id, out var coordinated)) former = coordinated.Record;
+        if (!coordinates && S.Joined.Remove(id, out var joined)) former = joined.Record;
         if (record.Kind is RecordKind.Ended or RecordKind.Closed)
         {
             S.Records.Close(former);
@@ -49,8 +47,8 @@ internal sealed partial class TwoPhaseCore
         long number = S.Records.Put(new RecordOwner(coordinates, id), former);
         if (coordinates)
         {
-            const CoordinatorPhase Told = CoordinatorPhase.Committed;
-            S.Coordinated.Add(id, new CoordinatorTransaction { Id = id, Participants = record.Members, Phase = Told, Record = number });
+            var phase = CoordinatorPhase.Committed;
+            S.Coordinated.Add(id, new CoordinatorTransaction { Id = id, Participants = record.Members, Phase = phase, Record = number });
         }
         else
         {

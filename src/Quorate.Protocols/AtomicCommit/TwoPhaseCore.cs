@@ -37,7 +37,8 @@ internal sealed partial class TwoPhaseCore : CommitCore<TwoPhaseState>
         {
             case Prepare m: OnPrepare(m); break;
             case Voted m: OnVoted(from, m); break;
-            case Decision m: OnDecision(m); break;
+            case Decision { Commits: true } m: OnCommit(m.Id, S.Joined.GetValueOrDefault(m.Id)); break;
+            case Decision m: OnAbort(m.Id, S.Joined.GetValueOrDefault(m.Id)); break;
             case Acknowledged m: OnAcknowledged(from, m.Id); break;
             case Inquiry m when m.Id.Coordinator == S.Self: OnInquiryAsCoordinator(from, m.Id); break;
             case Inquiry m: OnInquiryAsParticipant(from, m.Id); break;
@@ -47,4 +48,32 @@ internal sealed partial class TwoPhaseCore : CommitCore<TwoPhaseState>
     private void Arm(CoordinatorTransaction t, long at) => t.Deadline = Arm(new Due(t.Deadline, true, t.Id), at);
 
     private void Arm(ParticipantTransaction t, long at) => t.Deadline = Arm(new Due(t.Deadline, false, t.Id), at);
+
+    private protected override void AddTransactions(ref Fingerprint print, Ticket durable)
+    {
+        foreach (var t in S.Coordinated.Values)
+        {
+            t.Id.AddTo(ref print);
+            print.Add((ulong)t.Phase);
+            Add(ref print, t.Participants);
+            foreach (var vote in t.Votes) print.Add((ulong)vote);
+            print.Add(PendingTickets(t.Ticket, durable));
+        }
+        print.Add(S.Coordinated.Count);
+        foreach (var t in S.Joined.Values)
+        {
+            t.Id.AddTo(ref print);
+            print.Add((ulong)t.Phase);
+            Add(ref print, t.Participants);
+            print.Add(PendingTickets(t.Ticket, durable));
+            print.Add(t.Inquiries > _options.CoordinatorOnlyInquiries);
+        }
+        print.Add(S.Joined.Count);
+        foreach (var id in S.OutcomeOrder)
+        {
+            id.AddTo(ref print);
+            print.Add((ulong)S.Outcomes[id]);
+        }
+        print.Add(PendingTickets(S.LastCommitted, durable));
+    }
 }

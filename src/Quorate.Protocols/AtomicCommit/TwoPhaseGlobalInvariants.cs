@@ -24,11 +24,11 @@ internal sealed class TwoPhaseGlobalInvariants : AtomicCommitInvariants
         {
             case Voted { Vote: Vote.Yes } m:
                 Invariant.That(Of(m.Id).Prepared.Contains(from), "VoteDurable",
-                    $"{from} says Yes to {m.Id}, and a crash would take it back");
+                    $"{from} sent Yes for {m.Id} before the vote was durable");
                 break;
             case Decision { Commits: true } m:
                 Invariant.That(Of(m.Id).IsDecided, "DecisionDurable",
-                    $"{from} says that {m.Id} commits, and its coordinator may forget it");
+                    $"{from} announced the commit of {m.Id} before it was durable");
                 break;
             case Acknowledged m when Of(m.Id) is var t:
                 bool holds = t.Committed.Contains(from) || t.Outcomes.ContainsKey(from);
@@ -37,10 +37,5 @@ internal sealed class TwoPhaseGlobalInvariants : AtomicCommitInvariants
         }
     }
 
-    public override AtomicCommitInvariants Copy()
-    {
-        var copy = new TwoPhaseGlobalInvariants();
-        copy.CopyFrom(this);
-        return copy;
-    }
+    public override AtomicCommitInvariants Copy() => CopyTo(new TwoPhaseGlobalInvariants());
 }

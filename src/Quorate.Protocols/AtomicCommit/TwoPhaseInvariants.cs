@@ -10,7 +10,7 @@ internal static class TwoPhaseInvariants
         {
             bool decided = t.Phase != CoordinatorPhase.Collecting;
             Invariant.That(decided == (t.Record != 0), "DecisionRecorded", $"{t.Id} is {t.Phase}, its record is {t.Record}");
-            Invariant.That(t.Participants.Length > 0, "DecisionRecorded", $"{t.Id} is {t.Phase}, and nobody is to hear of it");
+            Invariant.That(t.Participants.Length > 0, "DecisionRecorded", $"{t.Id} is {t.Phase} without participants");
             Invariant.That(t.Phase == CoordinatorPhase.Deciding || t.Deadline != Instant.Never, "NobodyWaitsForever",
                 $"{t.Id} is {t.Phase} without a deadline");
             if (t.Deadline != Instant.Never) armed++;
@@ -22,7 +22,7 @@ internal static class TwoPhaseInvariants
             // TX1: a transaction in doubt survives a crash
             Invariant.That(!promised || t.Record != 0, "VoteRecorded", $"{t.Id} is {t.Phase} without a record");
             Invariant.That(t.Phase != ParticipantPhase.Prepared || t.Deadline != Instant.Never, "NobodyWaitsForever",
-                $"{t.Id} is in doubt and asks nobody");
+                $"{t.Id} is in doubt without a scheduled inquiry");
             if (t.Deadline != Instant.Never) armed++;
             if (t.Record != 0) recorded++;
         }

@@ -37,7 +37,7 @@ internal sealed record TwoPhaseRecord(RecordKind Kind, TransactionId Id, Replica
         var r = new ByteReader(bytes);
         var record = new TwoPhaseRecord((RecordKind)r.Byte(), TransactionId.Read(ref r), MemberList.Read(ref r));
         bool known = record.Kind is >= RecordKind.Prepared and <= RecordKind.Ended;
-        Invariant.That(known && r.Ok && r.AtEnd, "RecordsReadable", "an own record is none of two-phase commit's");
+        Invariant.That(known && r.Ok && r.AtEnd, "RecordsReadable", "a stored record is not a two-phase commit record");
         return record;
     }
 }

@@ -56,31 +56,31 @@ internal static class TreeCodec
             return r.Ok && r.AtEnd ? new TreeHave(ranges, kind == Kind.Answer) : null;
         }
         var source = new ReplicaId(r.Byte());
-        ulong life = r.UInt64();
+        ulong incarnation = r.UInt64();
         if (source.IsNone) r.Fail();
         TreeMessage? message = kind switch
         {
-            Kind.Gossip => ReadGossip(ref r, source, life),
-            Kind.Graft => new TreeGraft(source, life, ReadNumber(ref r), ReadNumber(ref r), ReadNumber(ref r)),
-            Kind.Prune => new TreePrune(source, life),
+            Kind.Gossip => ReadGossip(ref r, source, incarnation),
+            Kind.Graft => new TreeGraft(source, incarnation, ReadNumber(ref r), ReadNumber(ref r), ReadNumber(ref r)),
+            Kind.Prune => new TreePrune(source, incarnation),
             _ => null,
         };
         return r.Ok && r.AtEnd ? message : null;
     }
 
-    private static void Begin(ByteWriter into, Kind kind, ReplicaId source, ulong life)
+    private static void Begin(ByteWriter into, Kind kind, ReplicaId source, ulong incarnation)
     {
         into.Byte((byte)kind);
         into.Byte(source.Value);
-        into.UInt64(life);
+        into.UInt64(incarnation);
     }
 
-    private static TreeGossip? ReadGossip(ref ByteReader r, ReplicaId source, ulong life)
+    private static TreeGossip? ReadGossip(ref ByteReader r, ReplicaId source, ulong incarnation)
     {
         long number = ReadNumber(ref r);
         var reach = ReadReach(ref r);
         if (number == 0) r.Fail();
-        return r.Failed ? null : new TreeGossip(source, life, number, reach, r.Bytes(r.Remaining).ToArray());
+        return r.Failed ? null : new TreeGossip(source, incarnation, number, reach, r.Bytes(r.Remaining).ToArray());
     }
 
     private static void Write(ByteWriter into, in TreeRange range)

@@ -14,9 +14,7 @@ internal sealed partial class TreeCore
         }
     }
 
-    /// <summary>
-    /// Adopts a newer reach of the source and announces retained messages to the members that it does not reach (rule 3).
-    /// </summary>
+    /// <summary>Adopts a source's newer reach and announces retained messages to the members outside it (rule 3).</summary>
     private void Adopt(TreeFlow flow, TreeReach reach, ReplicaId from)
     {
         if (reach.Version <= flow.Reach.Version) return;
@@ -63,9 +61,7 @@ internal sealed partial class TreeCore
         SendGraft(flow);
     }
 
-    /// <summary>
-    /// Schedules a request for missing messages unless one is already scheduled. The delay lets messages in flight arrive.
-    /// </summary>
+    /// <summary>Schedules a request for missing messages, unless one is scheduled. The delay lets messages in flight arrive.</summary>
     private void ScheduleGraft(TreeFlow flow, long delayMicros)
     {
         if (!flow.HasGap || flow.GraftAt != Instant.Never) return;

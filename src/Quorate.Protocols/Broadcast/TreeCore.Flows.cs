@@ -37,11 +37,11 @@ internal sealed partial class TreeCore
     }
 
     /// <summary>Gets or creates the flow of a source's incarnation, or returns null if the message must be ignored.</summary>
-    private TreeFlow? FlowOf(ReplicaId from, ReplicaId source, ulong life)
+    private TreeFlow? FlowOf(ReplicaId from, ReplicaId source, ulong incarnation)
     {
         var flow = S.Find(source);
-        if (flow?.Incarnation == life) return source == S.Self ? null : flow;
-        bool isOver = flow is not null && life < flow.Incarnation;
+        if (flow?.Incarnation == incarnation) return source == S.Self ? null : flow;
+        bool isOver = flow is not null && incarnation < flow.Incarnation;
         Mutants.Swap(Mutant.TreeOldLifeHeard, ref isOver, false);
         if (isOver)
         {
@@ -51,11 +51,11 @@ internal sealed partial class TreeCore
         }
         if (source == S.Self)
         {
-            RaiseIncarnation(life);
+            RaiseIncarnation(incarnation);
             return null;
         }
         if (flow is not null) End(flow);
-        flow = new TreeFlow(source, life) { Next = IsSettled ? 1 : 0 };
+        flow = new TreeFlow(source, incarnation) { Next = IsSettled ? 1 : 0 };
         S.Put(flow);
         return flow;
     }
@@ -134,9 +134,7 @@ internal sealed partial class TreeCore
         return at < flow.Kept.Count && flow.Kept[at].Number == number;
     }
 
-    /// <summary>
-    /// Prunes one of two peers that deliver the same messages. The source is preferred, and then the current parent (rule 6).
-    /// </summary>
+    /// <summary>Prunes one of two peers that deliver the same messages, keeping the source or else the parent (rule 6).</summary>
     private void OnDuplicate(TreeFlow flow, ReplicaId from, ReplicaId first)
     {
         if (from == first) return; // the same peer sent it twice

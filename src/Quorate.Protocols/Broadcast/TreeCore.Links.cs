@@ -79,9 +79,7 @@ internal sealed partial class TreeCore
 
     private void UpdateReach() => S.Own.Reach = new TreeReach(S.Own.Reach.Version + 1, S.Up);
 
-    /// <summary>
-    /// Returns the peers that the source does not send to directly, which depend on other members for its messages (rule 3).
-    /// </summary>
+    /// <summary>Returns the peers that depend on other members for a source's messages (rule 3).</summary>
     private MemberSet LazyPeers(TreeFlow flow)
     {
         if (flow == S.Own) return S.Up - flow.Eager;
@@ -125,9 +123,7 @@ internal sealed partial class TreeCore
             flow == S.Own ? RelayFor(to) : default);
     }
 
-    /// <summary>
-    /// Returns the relay for a member that this source does not send to directly. The eager peers share these members (rule 9).
-    /// </summary>
+    /// <summary>Returns the eager peer that relays to a member that this source does not send to directly (rule 9).</summary>
     private ReplicaId RelayFor(ReplicaId of)
     {
         if (S.Own.Eager.Has(of) || S.Own.Eager.Count < _options.MaxDirect) return ReplicaId.None;

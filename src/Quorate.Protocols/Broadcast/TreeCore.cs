@@ -1,8 +1,6 @@
 namespace Quorate.Protocols.Broadcast;
 
-/// <summary>
-/// Broadcasts messages to all members using Plumtree, with one tree per source. The core is deterministic. Rule numbers refer to README.md.
-/// </summary>
+/// <summary>Implements Plumtree broadcast as a deterministic core, with one tree per source. Rule numbers refer to README.md.</summary>
 internal sealed partial class TreeCore
 {
     private readonly TreeOptions _options;
@@ -31,18 +29,17 @@ internal sealed partial class TreeCore
 
     // ---- The inputs
 
-    /// <param name="now">The current time.</param>
-    /// <param name="self">This member's ID.</param>
-    /// <param name="life">The incarnation, which permanently identifies messages together with the source and number. It must exceed that
-    /// of every earlier start, even after a disk loss. Wall-clock milliseconds work.</param>
-    /// <param name="into">Receives the output of this step.</param>
-    public void Start(Instant now, ReplicaId self, ulong life, TreeOutbox into)
+    /// <summary>
+    /// Starts the core. The incarnation, source and number permanently identify a message, so the incarnation must exceed that of every
+    /// earlier start, even after a disk loss. Wall-clock milliseconds work.
+    /// </summary>
+    public void Start(Instant now, ReplicaId self, ulong incarnation, TreeOutbox into)
     {
         _out = into;
         S.Now = S.BeganAt = now.Micros;
         S.Self = self;
-        Mutants.Swap(Mutant.TreeLifeReused, ref life, 1ul);
-        S.Own = new TreeFlow(self, life) { Next = 1 };
+        Mutants.Swap(Mutant.TreeLifeReused, ref incarnation, 1ul);
+        S.Own = new TreeFlow(self, incarnation) { Next = 1 };
         S.Put(S.Own);
     }
 

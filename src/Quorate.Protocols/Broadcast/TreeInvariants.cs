@@ -48,7 +48,7 @@ internal static class TreeInvariants
         long last = flow.Next;
         foreach (var packet in flow.Early)
         {
-            Invariant.That(packet.Number > last, "InOrder", $"{flow.Source}: {packet.Number} waits, {last} stands before it");
+            Invariant.That(packet.Number > last, "InOrder", $"{flow.Source}: message {packet.Number} is buffered after {last}");
             last = packet.Number;
         }
     }

@@ -1,17 +1,12 @@
 namespace Quorate.Protocols.Broadcast;
 
-/// <summary>The members that a source reaches directly (rule 3). It is attached to every message.</summary>
-/// <param name="Version">Increases with each change within one incarnation of the source.</param>
-/// <param name="Members">The members to which the source has a link.</param>
+/// <summary>The members that a source has a link to (rule 3), sent with every message. Version counts changes per incarnation.</summary>
 internal readonly record struct TreeReach(uint Version, MemberSet Members);
 
-/// <summary>The range of one source's messages that the sender can supply.</summary>
-/// <param name="Source">The publisher.</param>
-/// <param name="Incarnation">The publisher's incarnation.</param>
-/// <param name="First">The first available number. The range is empty if it exceeds <paramref name="Last"/>.</param>
-/// <param name="Last">The last number that the sender knows.</param>
-/// <param name="Reach">The source's reach, as known to the sender.</param>
-/// <param name="Ask">The member to request the messages from, or none for the sender.</param>
+/// <summary>
+/// The messages of one source that the sender can supply (none if First exceeds Last), and the source's reach as known to the sender. Ask
+/// is the member to request them from, or none for the sender.
+/// </summary>
 internal readonly record struct TreeRange(
     ReplicaId Source, ulong Incarnation, long First, long Last, TreeReach Reach = default, ReplicaId Ask = default);
 

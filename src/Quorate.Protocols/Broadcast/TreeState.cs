@@ -1,9 +1,6 @@
 namespace Quorate.Protocols.Broadcast;
 
-/// <summary>A message held by this member.</summary>
-/// <param name="Message">The received message, which is forwarded as the same object.</param>
-/// <param name="From">The peer that supplied it first.</param>
-/// <param name="At">The time of local delivery.</param>
+/// <summary>A received message, which is forwarded as the same object, with its first supplier and its local delivery time.</summary>
 internal readonly record struct TreePacket(TreeGossip Message, ReplicaId From, long At)
 {
     public long Number => Message.Number;
@@ -49,10 +46,10 @@ internal sealed class TreeMessageBuffer
 }
 
 /// <summary>The state for one source: its messages, the local edges of its tree, and any gaps.</summary>
-internal sealed class TreeFlow(ReplicaId source, ulong life)
+internal sealed class TreeFlow(ReplicaId source, ulong incarnation)
 {
     public ReplicaId Source { get; } = source;
-    public ulong Incarnation { get; } = life;
+    public ulong Incarnation { get; } = incarnation;
 
     /// <summary>The next number to deliver, or 0 if the start is unknown. All lower numbers were delivered or abandoned.</summary>
     public long Next { get; set; }

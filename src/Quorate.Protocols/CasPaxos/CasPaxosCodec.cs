@@ -94,7 +94,7 @@ internal sealed class CasPaxosCodec : IProtocolCodec
                     accepted.Write(into);
                 }
                 break;
-            default: throw new ArgumentException($"{message.GetType().Name} is not one of CASPaxos's messages", nameof(message));
+            default: throw new ArgumentException($"{message.GetType().Name} is not a CASPaxos message", nameof(message));
         }
         return EntryRead.Here;
     }

@@ -51,9 +51,7 @@ internal sealed partial class CasPaxosCore
         _out.Send(from, new RegisterReport(m.Key, m.Token, acceptor.Accepted, acceptor.Value), after > S.EpochTicket ? after : S.EpochTicket);
     }
 
-    /// <summary>
-    /// Returns a register's acceptor state. An unknown register gets an empty state, which is not stored until a promise or vote.
-    /// </summary>
+    /// <summary>Returns a register's acceptor state. That of an unknown register is empty, and is stored by a promise or vote.</summary>
     private Register RegisterOf(string key) => S.Registers.TryGetValue(key, out var register) ? register : new Register { Acceptor = new Acceptor { Value = Payload.Empty } };
 
     private void Promise(string key, Register register, Ballot ballot)

@@ -19,7 +19,7 @@ internal sealed partial class CasPaxosCore
 
         var (client, sequence) = change.Client != 0 ? (change.Client, change.Sequence) : (RegisterChange.FirstProposer + S.Self.Value, attempt.FirstVersion);
         bool refused = false;
-        if (IsRemembered(current, client, attempt, out var before))
+        if (IsRemembered(current, client, out var before))
         {
             refused = before.Sequence == sequence && before.Refused;
             if (before.Sequence == sequence && !refused) return (same, new RegisterResult(RegisterOutcome.Done, before.Version, Payload.Empty));
@@ -43,7 +43,7 @@ internal sealed partial class CasPaxosCore
         return (remembers ? current.Refuse(client, sequence, attempt.Ballot.Number, _options.MaxClients).Encode() : same, status);
     }
 
-    private static bool IsRemembered(RegisterState current, ulong client, Attempt attempt, out ClientChange before)
+    private static bool IsRemembered(RegisterState current, ulong client, out ClientChange before)
     {
 #if MUTANTS
         before = default;

@@ -35,8 +35,7 @@ internal sealed partial class CasPaxosCore
     /// Whether collection may run. It must wait during a membership change and while a member is joining, because that member may have
     /// copied the register and takes no part in collection until it votes (README rule 14).
     /// </summary>
-    private bool MayCollect => S.Votes && S.Change is null && S.RescannedUntil <= S.LastNow
-        && !S.Epoch.HasJoiningMember;
+    private bool MayCollect => S.Votes && S.Change is null && S.RescannedUntil <= S.LastNow && !S.Epoch.HasJoiningMember;
 
     private void CollectNext()
     {
@@ -63,28 +62,17 @@ internal sealed partial class CasPaxosCore
         c.Answered.Clear();
         c.OwnTicket = Ticket.None;
         c.Deadline = S.LastNow + _options.RoundTimeoutMicros;
-        var ages = new (ReplicaId, long)[step == CollectStep.Fence ? c.Ages.Count : 0];
-        int i = 0;
-        if (step == CollectStep.Fence)
-            foreach (var (id, age) in c.Ages) ages[i++] = (id, age);
-        if (step != CollectStep.Confirm) SendToOthers(new CollectRequest(c.Key, S.Epoch.Number, c.Token, step, c.Confirmed, ages));
-        switch (step)
+        if (step == CollectStep.Confirm)
         {
-            case CollectStep.Confirm:
-                Enqueue(new Wanted(new RegisterChange(ChangeKind.Read, c.Key), [], S.LastNow + _options.RoundTimeoutMicros, 0) { Confirms = true });
-                break;
-            case CollectStep.Age:
-                c.OwnTicket = IncrementAge(c.Key, c.Confirmed);
-                break;
-            case CollectStep.Fence:
-                c.OwnTicket = FenceAges(ages);
-                break;
-            case CollectStep.Erase:
-                Erase(c.Key, c.Confirmed);
-                c.OwnTicket = _out.LastTicket;
-                break;
-            default:
-                break;
+            var read = new RegisterChange(ChangeKind.Read, c.Key);
+            Enqueue(new Wanted(read, [], S.LastNow + _options.RoundTimeoutMicros, 0) { Confirms = true });
+        }
+        else
+        {
+            (ReplicaId, long)[] ages = step == CollectStep.Fence ? [.. c.Ages.Select(a => (a.Key, a.Value))] : [];
+            var request = new CollectRequest(c.Key, S.Epoch.Number, c.Token, step, c.Confirmed, ages);
+            SendToOthers(request);
+            c.OwnTicket = PerformStep(request);
         }
         if (c.OwnTicket.IsNone || c.OwnTicket > S.Durable) return;
         c.OwnTicket = Ticket.None; // no local write is pending
@@ -101,14 +89,9 @@ internal sealed partial class CasPaxosCore
             return;
         }
         c.Confirmed = attempt.Ballot;
-#if MUTANTS
-        if (Mutants.On(Mutant.RegisterErasedWithoutAges))
-        {
-            BeginStep(c, CollectStep.Erase);
-            return;
-        }
-#endif
-        BeginStep(c, CollectStep.Age);
+        var next = CollectStep.Age;
+        Mutants.Swap(Mutant.RegisterErasedWithoutAges, ref next, CollectStep.Erase);
+        BeginStep(c, next);
     }
 
     private void OnCollectReply(ReplicaId from, CollectReply m)
@@ -134,7 +117,6 @@ internal sealed partial class CasPaxosCore
                 S.Collecting = null;
                 S.CollectPause = 0;
                 break;
-            default: break;
         }
     }
 
@@ -159,19 +141,18 @@ internal sealed partial class CasPaxosCore
     private void OnCollectRequest(ReplicaId from, CollectRequest m)
     {
         if (S.LogSpaceLow || (m.Step == CollectStep.Ask && !MayCollect)) return;
-        var after = Ticket.None;
-        switch (m.Step)
-        {
-            case CollectStep.Age: after = IncrementAge(m.Key, m.Confirmed); break;
-            case CollectStep.Fence: after = FenceAges(m.Ages); break;
-            case CollectStep.Erase:
-                Erase(m.Key, m.Confirmed);
-                after = _out.LastTicket; // also covers the earlier erasure if this request is a duplicate
-                break;
-            default: break;
-        }
+        var after = PerformStep(m);
         _out.Send(from, new CollectReply(m.Key, m.Token, m.Step, S.Ages.Age), after);
     }
+
+    /// <summary>Performs a step locally and returns the ticket that makes it durable.</summary>
+    private Ticket PerformStep(CollectRequest m) => m.Step switch
+    {
+        CollectStep.Age => IncrementAge(m.Key, m.Confirmed),
+        CollectStep.Fence => FenceAges(m.Ages),
+        CollectStep.Erase => Erase(m.Key, m.Confirmed),
+        _ => Ticket.None,
+    };
 
     /// <summary>
     /// Step b: raises the age and the floor. A change already proposed for the register ends as Unknown, and one not yet proposed restarts
@@ -187,12 +168,8 @@ internal sealed partial class CasPaxosCore
 #endif
         proposer.Next = null;
         if (proposer.Attempt is not { } attempt) return ticket;
-        if (attempt.FirstVersion != 0 || attempt.Wanted.Confirms)
-        {
-            GiveUp(key, proposer, attempt);
-            return ticket;
-        }
-        if (attempt.Phase != ProposerPhase.Waiting) AbandonBallot(key, proposer, attempt);
+        if (attempt.FirstVersion != 0 || attempt.Wanted.Confirms) GiveUp(key, proposer, attempt);
+        else if (attempt.Phase != ProposerPhase.Waiting) AbandonBallot(key, proposer, attempt);
         return ticket;
     }
 
@@ -203,18 +180,19 @@ internal sealed partial class CasPaxosCore
         return Persist(RegisterRecord.Of(S.Ages));
     }
 
-    /// <summary>
-    /// Step d: erases the register if it still holds the confirmed tombstone and no higher promise, which must never be lost.
-    /// </summary>
-    private void Erase(string key, Ballot confirmed)
+    /// <summary>Step d: erases the register if it holds the confirmed tombstone and no higher promise, which must not be lost.</summary>
+    private Ticket Erase(string key, Ballot confirmed)
     {
-        if (!S.Registers.TryGetValue(key, out var register) || register.Acceptor.Accepted != confirmed) return;
-        bool erases = register.Acceptor.Promised == confirmed;
-        Mutants.Swap(Mutant.RegisterErasedOverPromise, ref erases, true);
-        if (!erases) return;
-        S.Registers.Remove(key);
-        _shadow.Touched.Add(key);
-        UnmarkDeleted(key);
-        Persist(RegisterRecord.Erased(key));
+        bool holds = S.Registers.TryGetValue(key, out var register) && register.Acceptor.Accepted == confirmed;
+        bool erases = holds && register!.Acceptor.Promised == confirmed;
+        Mutants.Swap(Mutant.RegisterErasedOverPromise, ref erases, holds);
+        if (erases)
+        {
+            S.Registers.Remove(key);
+            _shadow.Touched.Add(key);
+            UnmarkDeleted(key);
+            Persist(RegisterRecord.Erased(key));
+        }
+        return _out.LastTicket; // also covers the earlier erasure if the request is a duplicate
     }
 }

@@ -88,7 +88,7 @@ internal sealed partial class CasPaxosCore
         foreach (var m in next.Configuration.Members)
             if (m.Id != S.Self) SendEpoch(m.Id);
         UpdateRole();
-        if (S.Collecting is not null) CollectFailed();
+        CollectFailed();
         if (S.Change is { } change)
         {
             bool own = next.Number == left.Number + 1 && change.Next.Members.SequenceEqual(next.Configuration.Members);

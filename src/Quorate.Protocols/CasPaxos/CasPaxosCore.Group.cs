@@ -106,18 +106,18 @@ internal sealed partial class CasPaxosCore
     private void ProposeGroupChange(in Proposal p)
     {
         string? wrong = S.InactiveReason is { } aside ? "this member is not participating: " + aside
-            : !S.Votes ? "this member is catching up: ask another one"
+            : !S.Votes ? "this member is still catching up: use another member"
             : p.Configuration is not { } next ? "no configuration was given"
             : S.Epoch.ValidateSuccessor(next) ?? Unreachable(next);
         if (wrong is not null) _out.Answer(p.Id, AnswerKind.Refused, reason: wrong);
-        else if (S.Change is not null) _out.Answer(p.Id, AnswerKind.Busy, reason: "another change of the group is under way");
+        else if (S.Change is not null) _out.Answer(p.Id, AnswerKind.Busy, reason: "another membership change is in progress");
         else if (S.LogSpaceLow) _out.Answer(p.Id, AnswerKind.Busy, reason: "the journal is low on disk space");
         else BeginChange(p.Configuration!, p.Id);
     }
 
     private void BeginChange(ClusterConfiguration next, long proposal)
     {
-        if (S.Collecting is not null) CollectFailed(); // collection restarts after the change
+        CollectFailed(); // collection restarts after the change
         var change = S.Change = new GroupChange { Next = next, Proposal = proposal, GiveUpAt = S.LastNow + _options.RequestTimeoutMicros };
         bool rescans = !S.Votes || S.Voters > 1; // a single voter is a majority by itself
         Mutants.Swap(Mutant.RegisterRescanSkipped, ref rescans, false);

@@ -103,18 +103,12 @@ internal sealed partial class CasPaxosCore
         else if (proposer.IsIdle) S.Proposers.Remove(key);
     }
 
-    /// <summary>
-    /// Handles a query timeout. If a quorum replied without agreeing, the reads run as a change. Otherwise they join a new query.
-    /// </summary>
+    /// <summary>Handles a query timeout. The reads run as a change if a quorum replied without agreeing, and otherwise retry.</summary>
     private void ReadsDue(string key)
     {
         if (!S.Proposers.TryGetValue(key, out var proposer) || proposer.Round is not { } round) return;
-        if (round.Reports.Count >= Quorum)
-        {
-            ReadByChange(key, proposer);
-            return;
-        }
-        RetryReads(key, proposer);
+        if (round.Reports.Count >= Quorum) ReadByChange(key, proposer);
+        else RetryReads(key, proposer);
     }
 
     private void RetryReads(string key, Proposer proposer)

@@ -101,7 +101,7 @@ internal sealed partial class CasPaxosCore
 
     private void OnRescanRequest(ReplicaId from, RescanRequest m)
     {
-        if (S.Collecting is not null) CollectFailed(); // a membership change takes priority
+        CollectFailed(); // a membership change takes priority
         S.RescannedUntil = S.LastNow + 2 * _options.RoundTimeoutMicros;
         var after = _out.LastTicket;
         Mutants.Swap(Mutant.RegisterRescanUngated, ref after, Ticket.None);

@@ -51,7 +51,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
         S.LastToken = (long)((recovered.Run << 32) & long.MaxValue); // rule 9: tokens differ from those of earlier runs
         // A damaged record may have been a promise that others rely on. A member that lost any record must start again with a new directory
         // (storage.md §2.1, decision 0013).
-        Invariant.That(recovered.Mark.Count == 0, "RecordsWhole", "the own records are damaged, and this is still the directory that they were promised under");
+        Invariant.That(recovered.Mark.Count == 0, "RecordsWhole", "stored records are damaged: the member needs a new data directory");
         RecoverLog();
         // The term of a local log entry is its epoch plus 1.
         S.Epoch = new Epoch(Math.Max(0, (long)S.Log.LastTerm - 1), recovered.Configurations.Count > 0 ? recovered.Configurations[^1].Configuration : ClusterConfiguration.None);
@@ -68,23 +68,17 @@ internal sealed partial class CasPaxosCore : IProtocolCore
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
     {
         Enter(now, outbox);
-        if (message is HostMessage host)
+        switch (message)
         {
-            OnHost(host);
-            return;
+            case HostMessage m: OnHost(m); break;
+            case EpochTold m: OnEpochReceived(from.Id, m.Epoch); break;
+            case RegisterMessage m when !IsOfThisEpoch(m): SendEpoch(from.Id); break;
+            case RegisterMessage m when AcceptsSender(from): OnMessage(from, m); break;
         }
-        if (message is not RegisterMessage m) return;
-        if (m is EpochTold told)
-        {
-            OnEpochReceived(from.Id, told.Epoch);
-            return;
-        }
-        if (!IsOfThisEpoch(m))
-        {
-            SendEpoch(from.Id);
-            return;
-        }
-        if (!AcceptsSender(from)) return;
+    }
+
+    private void OnMessage(Sender from, RegisterMessage m)
+    {
         switch (m)
         {
             case RegisterPrepare p: OnPrepare(from.Id, p); break;
@@ -168,15 +162,11 @@ internal sealed partial class CasPaxosCore : IProtocolCore
         }
     }
 
-    /// <summary>
-    /// Returns the status. Every member may propose, and the permission to serve never expires, because every read asks a quorum.
-    /// </summary>
+    /// <summary>Every member may propose, and the permission to serve never expires, because every read asks a quorum.</summary>
     public ReplicaStatus StatusAt(Instant now) =>
         new(Role.Peer, 0, ReplicaId.None, S.InactiveReason is null && !S.LogSpaceLow ? (int)Math.Max(0, _options.MaxQueuedBytes - S.QueuedBytes) : 0, Instant.Never, S.Delivered, S.Delivered, 0);
 
-    /// <summary>
-    /// The quorum size of both phases. Any two quorums intersect, including those of adjacent epochs (FPX; README rule 13).
-    /// </summary>
+    /// <summary>The quorum size of both phases. Any two quorums intersect, even those of adjacent epochs (FPX; rule 13).</summary>
     private int Quorum => Majorities.Of(S.Voters);
 
     // ---- Common input handling
@@ -215,7 +205,7 @@ internal sealed partial class CasPaxosCore : IProtocolCore
             S.Log.Reset(S.Snapshot.Index, S.Snapshot.Term);
             _out.PersistLogBegin(S.Snapshot.Index, S.Snapshot.Term, S.Snapshot);
         }
-        Invariant.That(S.Snapshot.Index >= S.Log.BeginIndex, "BoundaryKnown", "the log begins above every snapshot");
+        Invariant.That(S.Snapshot.Index >= S.Log.BeginIndex, "BoundaryKnown", "no snapshot reaches the start of the log");
         S.Delivered = S.Log.Last; // the host has already applied the recovered records
     }
 

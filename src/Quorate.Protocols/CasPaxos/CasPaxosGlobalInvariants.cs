@@ -46,14 +46,13 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
     public Epoch Newest { get; private set; } = new(0, formed);
 
     /// <summary>Copies the history, for explorations that branch.</summary>
-    public CasPaxosGlobalInvariants Copy()
+    public CasPaxosGlobalInvariants Copy() => new(witness, formed, epochRounds)
     {
-        return new CasPaxosGlobalInvariants(witness, formed, epochRounds)
-        {
-            _proposed = new(_proposed), _promises = new(_promises), _votes = new(_votes), _promised = new(_promised), _erased = new(_erased), _collected = new(_collected), _chosen = new(_chosen, StringComparer.Ordinal), _versions = new(_versions), _origins = new(_origins),
-            _acknowledged = new(_acknowledged), _deleted = new(_deleted), _epochs = new(_epochs), Newest = Newest, Erasures = Erasures, _facts = _facts,
-        };
-    }
+        _proposed = new(_proposed), _promises = new(_promises), _votes = new(_votes), _promised = new(_promised), _erased = new(_erased),
+        _collected = new(_collected), _chosen = new(_chosen, StringComparer.Ordinal), _versions = new(_versions), _origins = new(_origins),
+        _acknowledged = new(_acknowledged), _deleted = new(_deleted), _epochs = new(_epochs), Newest = Newest, Erasures = Erasures,
+        _facts = _facts,
+    };
 
     /// <summary>Adds a hash of the recorded facts that does not depend on their order.</summary>
     public void AddTo(ref Fingerprint print) => print.Add(_facts);
@@ -86,7 +85,8 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
             return;
         }
         Invariant.That(epoch.Number == Newest.Number + 1, "EpochsInOrder", $"epoch {epoch.Number} after {Newest.Number}");
-        Invariant.That(AlwaysMeet(Newest.Configuration, epoch.Configuration), "QuorumsMeet", $"a majority of {Newest.Configuration} and one of {epoch.Configuration} can be strangers: epoch {epoch.Number}");
+        Invariant.That(AlwaysMeet(Newest.Configuration, epoch.Configuration), "QuorumsMeet",
+            $"a majority of {Newest.Configuration} and one of {epoch.Configuration} may not intersect in epoch {epoch.Number}");
         _epochs.Add(epoch.Number, epoch);
         Newest = epoch;
         Fact(7, Epoch.Key, epoch.Number);
@@ -206,8 +206,9 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
 
     private void OnAcceptSent(ReplicaId from, string key, Ballot ballot, in Payload bytes)
     {
-        Invariant.That(ballot.Owner == from, "BallotUnique", $"{from} proposes of {key} in {ballot}");
-        Invariant.That(witness.DurableAcceptor(from, key) is { } own && own.Promised >= ballot, "BallotUnique", $"{from} proposes of {key} in {ballot}, above its durable promise: a restart could use it again"); // paxos.md §2
+        Invariant.That(ballot.Owner == from, "BallotUnique", $"{from} proposes {key} in {ballot}, a foreign ballot");
+        Invariant.That(witness.DurableAcceptor(from, key) is { } own && own.Promised >= ballot, "BallotUnique",
+            $"{from} proposes {key} in {ballot}, above its durable promise, so a restart could reuse the ballot"); // paxos.md §2
         if (_proposed.TryGetValue((key, ballot), out var other)) Invariant.That(other.Checksum == bytes.Checksum, "BallotUnique", $"two states of {key} in ballot {ballot}"); // bug 2
         else Propose(key, ballot, bytes);
         var state = _proposed[(key, ballot)].State;
@@ -215,9 +216,7 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
         if (_chosen.TryGetValue(key, out var chosen) && chosen.Ballot < ballot) Invariant.That(DescendsFrom(key, state, chosen.State), "ChosenStable", $"version {state.Version} of {key} in {ballot} does not follow from {chosen.State.Version}, chosen in {chosen.Ballot}"); // P2b
     }
 
-    /// <summary>
-    /// Returns whether a quorum promised the ballot and the state equals its highest reported vote or is one change after it.
-    /// </summary>
+    /// <summary>Returns whether a quorum promised the ballot and the state is its highest reported vote or one change after it.</summary>
     private bool IsBound(string key, Ballot ballot, RegisterState state)
     {
         if (!_promises.TryGetValue((key, ballot), out var tally)) return false;

@@ -42,10 +42,12 @@ internal static class CasPaxosInvariants
         if (s.Epoch.Number > shadow.Epoch) shadow.Ages = RegisterAges.None; // ages restart in each epoch
         shadow.Epoch = s.Epoch.Number;
         Invariant.That(s.Ages.Age >= shadow.Ages.Age && s.Ages.Floor >= shadow.Ages.Floor, "AgesGrow", $"{shadow.Ages}, then {s.Ages}");
-        foreach (var (id, age) in shadow.Ages.Min) Invariant.That(s.Ages.MinOf(id) >= age, "AgesGrow", $"listened to {id} from age {age} on, then from {s.Ages.MinOf(id)}");
+        foreach (var (id, age) in shadow.Ages.Min) Invariant.That(s.Ages.MinOf(id) >= age, "AgesGrow",
+            $"the minimum age of {id} fell from {age} to {s.Ages.MinOf(id)}");
         shadow.Ages = s.Ages;
         Invariant.That(s.Delivered <= s.Log.Last, "DeliverInOrder", $"delivered {s.Delivered}, last {s.Log.Last}");
-        Invariant.That(s.InactiveReason is null || !shadow.Inactive || shadow.Touched.Count == 0, "AsideIsSilent", "it promises or votes, and may have forgotten what it promised");
+        Invariant.That(s.InactiveReason is null || !shadow.Inactive || shadow.Touched.Count == 0, "AsideIsSilent",
+            "an inactive member promised or voted");
         shadow.Inactive = s.InactiveReason is not null;
         Invariant.That(s.QueuedBytes >= 0 && s.QueuedBytes <= core.Options.MaxQueuedBytes, "QueueBounded", $"{s.QueuedBytes} bytes wait");
     }

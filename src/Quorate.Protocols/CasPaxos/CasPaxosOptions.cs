@@ -15,9 +15,7 @@ internal sealed record CasPaxosOptions
     /// <summary>The maximum range of the random backoff.</summary>
     public long BackoffMaxMicros { get; init; } = Limits.BallotBackoffMaxMicros;
 
-    /// <summary>
-    /// Whether a vote also promises the next ballot, so that the proposer's next change takes one round trip (CAS §2.2.1).
-    /// </summary>
+    /// <summary>Whether a vote also promises the next ballot, so that the next change takes one round trip (CAS §2.2.1).</summary>
     public bool OneRoundTrip { get; init; } = true;
 
     /// <summary>The number of clients whose last change a register remembers.</summary>

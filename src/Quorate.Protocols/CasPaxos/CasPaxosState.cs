@@ -14,9 +14,7 @@ internal sealed class Register
 /// <summary>A change queued at a proposer, with the proposals that wait for it. Reads that found no agreement share one entry.</summary>
 internal sealed record Wanted(RegisterChange Change, long[] Proposals, long GiveUpAt, int Bytes)
 {
-    /// <summary>
-    /// Whether this change confirms a tombstone on all acceptors for a collection (CAS §3.1, step a). No client waits for it.
-    /// </summary>
+    /// <summary>Whether this change confirms a tombstone on all acceptors for a collection (CAS §3.1, step a).</summary>
     public bool Confirms { get; init; }
 
     /// <summary>Whether this change decides the next epoch. Its result completes the membership change.</summary>
@@ -119,9 +117,7 @@ internal sealed class Collection
     }
 }
 
-/// <summary>
-/// The membership change that this replica is driving: a paged rescan followed by the decision. At most one runs at a time.
-/// </summary>
+/// <summary>The one membership change that this replica is driving: a paged rescan followed by the decision.</summary>
 internal sealed class GroupChange
 {
     public required ClusterConfiguration Next { get; init; }
@@ -177,9 +173,7 @@ internal sealed class CasPaxosState
     /// <summary>The reason that this member neither promises nor proposes, or null if it is active.</summary>
     public string? InactiveReason;
 
-    /// <summary>
-    /// Whether this member counts in quorums. Otherwise it is inactive or joining. A joining member proposes and keeps what it reads.
-    /// </summary>
+    /// <summary>Whether this member counts in quorums. A joining member does not, but it proposes and keeps what it reads.</summary>
     public bool Votes;
     public int Voters;
 
@@ -199,7 +193,7 @@ internal sealed class CasPaxosState
 
     // ---- Proposer, volatile
     public SortedDictionary<string, Proposer> Proposers = new(StringComparer.Ordinal);
-    public SortedSet<Due> Timers = new(DueOrder.Instance);
+    public SortedSet<Due> Timers = [];
     public Queue<(Ticket Ticket, string Key)> OwnWrites = new(); // local writes that a proposer is waiting for
     public long QueuedBytes;
     public long LastToken;
@@ -220,7 +214,7 @@ internal sealed class CasPaxosState
         foreach (var (key, register) in Registers) copy.Registers.Add(key, register.Copy());
         copy.Proposers = new(StringComparer.Ordinal);
         foreach (var (key, proposer) in Proposers) copy.Proposers.Add(key, proposer.Copy());
-        copy.Timers = new(Timers, DueOrder.Instance);
+        copy.Timers = new(Timers);
         copy.Deleted = new(Deleted, StringComparer.Ordinal);
         copy.Ready = new(Ready, StringComparer.Ordinal);
         copy.OwnWrites = new(OwnWrites);
@@ -231,16 +225,12 @@ internal sealed class CasPaxosState
     }
 }
 
-/// <summary>A deadline of one register.</summary>
-internal readonly record struct Due(long Micros, DueKind What, string Key);
+/// <summary>A deadline of one register. Deadlines are ordered by time, kind and key, so that ties are broken deterministically.</summary>
+internal readonly record struct Due(long Micros, DueKind What, string Key) : IComparable<Due>
+{
+    public int CompareTo(Due other) => Micros != other.Micros ? Micros.CompareTo(other.Micros)
+        : What != other.What ? What.CompareTo(other.What) : string.CompareOrdinal(Key, other.Key);
+}
 
 /// <summary>The kind of a register's deadline.</summary>
 internal enum DueKind : byte { Attempt, Reads, Collect }
-
-/// <summary>Orders deadlines by time, kind and key, so that ties are broken deterministically.</summary>
-internal sealed class DueOrder : IComparer<Due>
-{
-    public static DueOrder Instance { get; } = new();
-
-    public int Compare(Due x, Due y) => x.Micros != y.Micros ? x.Micros.CompareTo(y.Micros) : x.What != y.What ? x.What.CompareTo(y.What) : string.CompareOrdinal(x.Key, y.Key);
-}

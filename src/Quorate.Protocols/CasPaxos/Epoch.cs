@@ -70,15 +70,13 @@ internal sealed record Epoch(long Number, ClusterConfiguration Configuration)
         return null;
     }
 
-    /// <summary>
-    /// Returns the epoch in the reserved register, or null if the register is empty and the bootstrap configuration applies.
-    /// </summary>
+    /// <summary>Returns the epoch in the reserved register, or null if it is empty and the bootstrap configuration applies.</summary>
     public static Epoch? Of(RegisterState state)
     {
         if (!state.Live) return null;
         var r = new ByteReader(state.Value.Span);
         var epoch = Read(ref r);
-        Invariant.That(epoch is not null && r.AtEnd, "StatesReadable", "what the group's own register holds is no epoch");
+        Invariant.That(epoch is not null && r.AtEnd, "StatesReadable", "the reserved register does not contain an epoch");
         return epoch;
     }
 }

@@ -35,9 +35,7 @@ internal static class RegisterRecord
         return Payload.Of(w.Written.ToArray());
     }
 
-    /// <summary>
-    /// Decodes a record and returns its key. It holds an acceptor state, the ages, or an erasure, for which both are null.
-    /// </summary>
+    /// <summary>Decodes a record and returns its key. For an erasure, both out parameters are null.</summary>
     public static string Read(in Payload record, out Acceptor? acceptor, out RegisterAges? ages)
     {
         var r = new ByteReader(record.Span);
@@ -46,7 +44,7 @@ internal static class RegisterRecord
         ages = null;
         if (key.Length == 0) ages = RegisterAges.Read(ref r);
         else if (!r.AtEnd) acceptor = Acceptor.Read(ref r);
-        Invariant.That(r.Ok && r.AtEnd, "RecordsReadable", $"an own record of '{key}' is none of CASPaxos's");
+        Invariant.That(r.Ok && r.AtEnd, "RecordsReadable", $"the stored record of '{key}' is not a CASPaxos record");
         return key;
     }
 }

@@ -1,12 +1,9 @@
 namespace Quorate.Protocols.CasPaxos;
 
 /// <summary>
-/// The last decided change of one client. A proposer's anonymous changes use <see cref="RegisterChange.FirstProposer"/> plus its ID as the
-/// client.
+/// The last decided change of one client. Version is the number of the ballot in which it took effect, negated if it was refused. A
+/// proposer's anonymous changes use <see cref="RegisterChange.FirstProposer"/> plus its ID as the client.
 /// </summary>
-/// <param name="Client">The client ID.</param>
-/// <param name="Sequence">The client's sequence number for the change.</param>
-/// <param name="Version">The number of the ballot in which the change took effect, or the negated number if it was refused.</param>
 internal readonly record struct ClientChange(ulong Client, long Sequence, long Version)
 {
     public bool Refused => Version < 0;
@@ -14,37 +11,30 @@ internal readonly record struct ClientChange(ulong Client, long Sequence, long V
     public long Ballot => Math.Abs(Version);
 }
 
-/// <summary>
-/// The immutable state that replicas agree on: a value or a tombstone, plus the data that deduplicates retries. It is opaque to acceptors.
-/// </summary>
-internal sealed class RegisterState
+/// <summary>The immutable state that replicas agree on, opaque to acceptors: a value or tombstone, plus deduplication data.</summary>
+internal sealed class RegisterState(bool live, long version, long previous, Payload value, ClientChange[] clients, long forgotten)
 {
     public const byte Format = 1;
 
     /// <summary>The state of a register that was never written or has been collected.</summary>
     public static RegisterState None { get; } = new(false, 0, 0, Payload.Empty, [], 0);
 
-    public RegisterState(bool live, long version, long previous, Payload value, ClientChange[] clients, long forgotten)
-    {
-        (Live, Version, Previous, Value, Clients, Forgotten) = (live, version, previous, value, clients, forgotten);
-    }
-
     /// <summary>Whether the register has a value. Otherwise this state is a tombstone.</summary>
-    public bool Live { get; }
+    public bool Live { get; } = live;
 
     /// <summary>The number of the ballot in which this value was computed.</summary>
-    public long Version { get; }
+    public long Version { get; } = version;
 
     /// <summary>The version that this one replaced, or 0.</summary>
-    public long Previous { get; }
+    public long Previous { get; } = previous;
 
-    public Payload Value { get; }
+    public Payload Value { get; } = value;
 
     /// <summary>The last change of each client, sorted by client ID.</summary>
-    public ClientChange[] Clients { get; }
+    public ClientChange[] Clients { get; } = clients;
 
     /// <summary>The newest ballot whose entry was evicted from Clients because other clients changed the register.</summary>
-    public long Forgotten { get; }
+    public long Forgotten { get; } = forgotten;
 
     public bool TryFind(ulong client, out ClientChange change)
     {
@@ -65,9 +55,7 @@ internal sealed class RegisterState
         return new RegisterState(live, version, Version, live ? value : Payload.Empty, clients, forgotten);
     }
 
-    /// <summary>
-    /// Returns a state with the same value that records a refused change, so that a concurrent attempt cannot apply it later.
-    /// </summary>
+    /// <summary>Returns the same value with a refused change recorded, so that a concurrent attempt cannot apply it later.</summary>
     public RegisterState Refuse(ulong client, long sequence, long ballot, int maxClients)
     {
         var clients = Remember(new ClientChange(client, sequence, -ballot), maxClients, out long forgotten);
@@ -114,9 +102,7 @@ internal sealed class RegisterState
         return Payload.Of(w.Written.ToArray());
     }
 
-    /// <summary>
-    /// Decodes a state. An empty payload means no register. The checksum was already verified, so malformed bytes violate an invariant.
-    /// </summary>
+    /// <summary>Decodes a state whose checksum was verified, so malformed bytes violate an invariant. Empty means no register.</summary>
     public static RegisterState Decode(in Payload payload)
     {
         if (payload.Length == 0) return None;
@@ -127,7 +113,7 @@ internal sealed class RegisterState
         var value = Payload.Of(r.Sized().ToArray());
         var clients = new ClientChange[r.Count(24)];
         for (int i = 0; i < clients.Length; i++) clients[i] = new ClientChange(r.UInt64(), r.Int64(), r.Int64());
-        Invariant.That(format == Format && r.Ok && r.AtEnd, "StatesReadable", "what was accepted is no register's state");
+        Invariant.That(format == Format && r.Ok && r.AtEnd, "StatesReadable", "an accepted value is not a register state");
         return new RegisterState(live, version, previous, value, clients, forgotten);
     }
 

@@ -3,9 +3,7 @@ using System.Text;
 
 namespace Quorate.Protocols.Gossip;
 
-/// <summary>
-/// Identifies a peer: a member by its ID (1 to 254), or a client by a random number chosen at startup. Zero means no peer.
-/// </summary>
+/// <summary>Identifies a member by its ID (1 to 254), or a client by a random number chosen at startup. Zero means no peer.</summary>
 internal readonly record struct PeerId(ulong Value) : IComparable<PeerId>
 {
     public static PeerId None => default;
@@ -68,13 +66,10 @@ internal enum PeerKind : byte
     Client,
 }
 
-/// <summary>The metadata that a peer publishes about itself. Other peers never change it.</summary>
-/// <param name="Kind">Whether the peer is a member or a client.</param>
-/// <param name="Address">A member's address for clients, or a client's address as seen by its member.</param>
-/// <param name="Version">The peer's software version.</param>
-/// <param name="Labels">Labels that describe the peer's location, such as zone=a.</param>
-/// <param name="Load">The load, from 0 to 255. Updates that change only the load are rate-limited (rule 14).</param>
-/// <param name="Name">A human-readable name.</param>
+/// <summary>
+/// The metadata that a peer publishes about itself, which other peers never change. Address is a member's address for clients, or a
+/// client's as seen by its member. Labels describe the location, such as zone=a. Changes of Load alone are rate-limited (rule 14).
+/// </summary>
 internal sealed record PeerProperties(
     PeerKind Kind, string Address, string Version = "", string Labels = "", byte Load = 0, string Name = "")
 {

@@ -64,7 +64,7 @@ internal static class SwimCodec
                 into.Int32(m.Wanted.Count);
                 foreach (var id in m.Wanted) into.UInt64(id.Value);
                 break;
-            default: throw new ArgumentException($"{message.GetType().Name} is not one of SWIM's messages", nameof(message));
+            default: throw new ArgumentException($"{message.GetType().Name} is not a SWIM message", nameof(message));
         }
     }
 
@@ -74,16 +74,16 @@ internal static class SwimCodec
         if (r.Byte() != Format) return null;
         var kind = (Kind)r.Byte();
         PeerId from = new(r.UInt64()), to = new(r.UInt64());
-        var rumours = ReadRumors(ref r);
+        var rumors = ReadRumors(ref r);
         SwimMessage? message = kind switch
         {
-            Kind.Ping => new Ping(from, to, r.UInt32()) { Rumors = rumours },
-            Kind.PingRequest => new PingRequest(from, to, r.UInt32(), new PeerId(r.UInt64())) { Rumors = rumours },
-            Kind.Ack => new Ack(from, to, r.UInt32(), r.Bool()) { Rumors = rumours },
-            Kind.Gossip => new GossipMessage(from, to) { Rumors = rumours },
-            Kind.SyncAsk => new SyncAsk(from, to, r.UInt64()) { Rumors = rumours },
-            Kind.SyncDigest => new SyncDigest(from, to, ReadSummaries(ref r)) { Rumors = rumours },
-            Kind.SyncRows => new SyncRows(from, to, ReadRumors(ref r), ReadIds(ref r)) { Rumors = rumours },
+            Kind.Ping => new Ping(from, to, r.UInt32()) { Rumors = rumors },
+            Kind.PingRequest => new PingRequest(from, to, r.UInt32(), new PeerId(r.UInt64())) { Rumors = rumors },
+            Kind.Ack => new Ack(from, to, r.UInt32(), r.Bool()) { Rumors = rumors },
+            Kind.Gossip => new GossipMessage(from, to) { Rumors = rumors },
+            Kind.SyncAsk => new SyncAsk(from, to, r.UInt64()) { Rumors = rumors },
+            Kind.SyncDigest => new SyncDigest(from, to, ReadSummaries(ref r)) { Rumors = rumors },
+            Kind.SyncRows => new SyncRows(from, to, ReadRumors(ref r), ReadIds(ref r)) { Rumors = rumors },
             _ => null,
         };
         return r.Ok && r.AtEnd && !from.IsNone && !to.IsNone ? message : null;
@@ -97,10 +97,10 @@ internal static class SwimCodec
         WriteRumors(into, message.Rumors);
     }
 
-    private static void WriteRumors(ByteWriter into, IReadOnlyList<Rumor> rumours)
+    private static void WriteRumors(ByteWriter into, IReadOnlyList<Rumor> rumors)
     {
-        into.Int32(rumours.Count);
-        foreach (var rumor in rumours)
+        into.Int32(rumors.Count);
+        foreach (var rumor in rumors)
         {
             into.UInt64(rumor.Id.Value);
             into.Byte((byte)rumor.State);
@@ -134,17 +134,17 @@ internal static class SwimCodec
     {
         int count = r.Count(RumorBytes);
         if (count == 0) return [];
-        var rumours = new Rumor[count];
+        var rumors = new Rumor[count];
         for (int i = 0; i < count; i++)
         {
             var id = new PeerId(r.UInt64());
             var state = ReadState(ref r);
             var incarnation = ReadIncarnation(ref r);
             var by = new PeerId(r.UInt64());
-            rumours[i] = new Rumor(id, state, incarnation, by, state == PeerState.Alive ? ReadProperties(ref r) : null);
+            rumors[i] = new Rumor(id, state, incarnation, by, state == PeerState.Alive ? ReadProperties(ref r) : null);
             if (id.IsNone || by.IsNone) r.Fail();
         }
-        return rumours;
+        return rumors;
     }
 
     private static PeerState ReadState(ref ByteReader r)

@@ -6,12 +6,7 @@ namespace Quorate.Protocols.Gossip;
 /// </summary>
 internal sealed partial class SwimCore
 {
-    /// <summary>Reports that a client connected to this member or changed its properties.</summary>
-    /// <param name="now">The current time.</param>
-    /// <param name="client">The random ID that the client chose at startup.</param>
-    /// <param name="connection">The client's connection count, including this connection.</param>
-    /// <param name="properties">The properties that the client publishes.</param>
-    /// <param name="outbox">Receives the output of this step.</param>
+    /// <summary>Reports that a client connected here or changed its properties. Its connection count includes this connection.</summary>
     public void Connect(Instant now, PeerId client, uint connection, PeerProperties properties, SwimOutbox outbox)
     {
         properties.Check();
@@ -78,9 +73,7 @@ internal sealed partial class SwimCore
         }
     }
 
-    /// <summary>
-    /// Returns how long a client has to reconnect. It gets longer if its member failed, because it may notice that much later.
-    /// </summary>
+    /// <summary>Returns how long a client has to reconnect: longer if its member failed, because it may notice that late.</summary>
     private long ReconnectTimeout(SwimPeer client, PeerId accuser) =>
         accuser == client.Owner ? _options.ShortestSuspicionMicros(S.Participants) : _options.MoveMicros;
 }

@@ -42,9 +42,7 @@ internal sealed partial class SwimCore
                 if (S.Find(id) is { IsParticipant: true }) return id;
             }
             S.NextOfRound = 0;
-            S.Round.Clear();
-            foreach (var peer in S.Peers)
-                if (peer.IsParticipant && peer.Id != S.Self) S.Round.Add(peer.Id);
+            ListOtherParticipants(S.Round);
             Sample(S.Round, S.Round.Count);
         }
         return PeerId.None;
@@ -97,9 +95,9 @@ internal sealed partial class SwimCore
         }
         int at = S.IndirectProbes.FindIndex(e => e.Number == message.Number);
         if (at < 0) return; // too late
-        var errand = S.IndirectProbes[at];
+        var indirect = S.IndirectProbes[at];
         S.IndirectProbes.RemoveAt(at);
-        Send(new Ack(S.Self, errand.For, errand.TheirNumber, true) { Rumors = Piggyback(errand.For) });
+        Send(new Ack(S.Self, indirect.For, indirect.TheirNumber, true) { Rumors = Piggyback(indirect.For) });
     }
 
     private void OnPingRequest(PingRequest message)

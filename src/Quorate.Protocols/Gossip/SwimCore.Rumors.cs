@@ -48,10 +48,10 @@ internal sealed partial class SwimCore
         foreach (var peer in S.Hot)
         {
             if (peer == introduced) continue;
-            var word = RumorOf(peer);
-            room -= SwimCodec.SizeOf(word);
+            var rumor = RumorOf(peer);
+            room -= SwimCodec.SizeOf(rumor);
             if (room < 0) break;
-            _piggyback.Add(word);
+            _piggyback.Add(rumor);
             peer.Sends++;
             if (peer.Sends >= max) peer.Hot = false;
         }
@@ -62,9 +62,7 @@ internal sealed partial class SwimCore
     {
         S.GossipAt = Instant.Never;
         S.LastGossip = S.Now;
-        _sample.Clear();
-        foreach (var peer in S.Peers)
-            if (peer.IsParticipant && peer.Id != S.Self) _sample.Add(peer.Id);
+        ListOtherParticipants(_sample);
         int count = Sample(_sample, _options.GossipPeers);
         for (int i = 0; i < count && S.Hot.Count > 0; i++)
             Send(new GossipMessage(S.Self, _sample[i]) { Rumors = Piggyback(_sample[i]) });

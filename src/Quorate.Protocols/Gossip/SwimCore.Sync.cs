@@ -8,9 +8,7 @@ internal sealed partial class SwimCore
 
     private void Sync()
     {
-        _sample.Clear();
-        foreach (var peer in S.Peers)
-            if (peer.IsParticipant && peer.Id != S.Self) _sample.Add(peer.Id);
+        ListOtherParticipants(_sample);
         bool alone = _sample.Count == 0;
         if (Sample(_sample, 1) == 1) RequestSync(_sample[0]);
 
@@ -30,9 +28,7 @@ internal sealed partial class SwimCore
     private void RequestSync(PeerId of) =>
         Send(new SyncAsk(S.Self, of, TableFingerprint()) { Rumors = Piggyback(of, introduces: true) });
 
-    /// <summary>
-    /// Hashes the live peers and their incarnations. Tombstones are excluded because peers forget them at different times.
-    /// </summary>
+    /// <summary>Hashes the live peers and their incarnations, but not tombstones, which peers forget at different times.</summary>
     private ulong TableFingerprint()
     {
         var print = new Fingerprint();
@@ -75,9 +71,7 @@ internal sealed partial class SwimCore
         if (rows.Count + wanted.Count > 0) Send(new SyncRows(S.Self, message.From, rows, wanted));
     }
 
-    /// <summary>
-    /// Offers a row that the other peer lacks, unless it is a tombstone, which that peer may already have forgotten (rule 10).
-    /// </summary>
+    /// <summary>Offers a row that the other peer lacks, except a tombstone, which that peer may have forgotten (rule 10).</summary>
     private static void Offer(SwimPeer peer, List<Rumor> rows)
     {
         if (peer.IsLive) rows.Add(RowOf(peer));

@@ -43,35 +43,33 @@ internal sealed partial class SwimCore
             S.Peers.Insert(~S.IndexOf(rumor.Id), peer);
         }
         else if (IsStaleRumor(peer, rumor)) return;
-        bool isNewLife = peer.IsParticipant && rumor.Incarnation.Start > peer.Incarnation.Start;
+        bool restarted = peer.IsParticipant && rumor.Incarnation.Start > peer.Incarnation.Start;
         MarkAlive(peer, rumor);
-        if (isNewLife) LoseClientsOf(peer.Id);
+        if (restarted) LoseClientsOf(peer.Id);
     }
 
-    private void MarkAlive(SwimPeer peer, in Rumor word)
+    private void MarkAlive(SwimPeer peer, in Rumor rumor)
     {
         bool tookPart = peer.IsParticipant;
         peer.State = PeerState.Alive;
-        peer.Incarnation = word.Incarnation;
+        peer.Incarnation = rumor.Incarnation;
         peer.Deadline = Instant.Never;
         peer.Accusers.Clear();
-        UpdateProperties(peer, word, tookPart);
-        Spread(peer, word.By);
+        UpdateProperties(peer, rumor, tookPart);
+        Spread(peer, rumor.By);
         RaiseEvent(peer);
     }
 
     /// <summary>Updates a peer's properties and owner, and adjusts the set of participants.</summary>
-    private void UpdateProperties(SwimPeer peer, in Rumor word, bool tookPart)
+    private void UpdateProperties(SwimPeer peer, in Rumor rumor, bool tookPart)
     {
-        (peer.PropertiesIncarnation, peer.Properties, peer.Owner) = (word.Incarnation, word.Properties, word.By);
+        (peer.PropertiesIncarnation, peer.Properties, peer.Owner) = (rumor.Incarnation, rumor.Properties, rumor.By);
         if (peer.IsParticipant == tookPart) return;
         S.Participants += tookPart ? -1 : 1;
         if (!tookPart) EnterRound(peer.Id);
     }
 
-    /// <summary>
-    /// Returns whether an alive rumor is outdated. Its properties may still be new if an accusation overtook it, and are then applied.
-    /// </summary>
+    /// <summary>Returns whether an alive rumor is outdated. If an accusation overtook it, its properties are still applied.</summary>
     private bool IsStaleRumor(SwimPeer peer, in Rumor rumor)
     {
         bool old = rumor.Incarnation <= peer.Incarnation;
@@ -154,9 +152,7 @@ internal sealed partial class SwimCore
 
     // ---- Time
 
-    /// <summary>
-    /// The number of confirmations to wait for. It is 0 if there are too few peers, so the suspicion starts short (rule 7).
-    /// </summary>
+    /// <summary>The number of confirmations to wait for. With too few peers it is 0, so the suspicion starts short (rule 7).</summary>
     private int Confirmations
     {
         get
@@ -167,9 +163,7 @@ internal sealed partial class SwimCore
         }
     }
 
-    /// <summary>
-    /// Returns the suspicion timeout, which falls logarithmically from the longest to the shortest as confirmations arrive.
-    /// </summary>
+    /// <summary>Returns the suspicion timeout, which falls logarithmically to its minimum as confirmations arrive.</summary>
     private long SuspicionMicros(int confirmed)
     {
         long min = _options.ShortestSuspicionMicros(S.Participants);

@@ -1,11 +1,9 @@
 namespace Quorate.Protocols.Gossip;
 
-/// <summary>The parameters with which a peer starts.</summary>
-/// <param name="Self">This peer's ID.</param>
-/// <param name="Start">The start number, which must exceed that of every earlier start (rule 1).</param>
-/// <param name="Properties">The properties that this peer publishes.</param>
-/// <param name="Seeds">The peers to contact at startup and after losing them.</param>
-/// <param name="Seed">The seed of the random number generator.</param>
+/// <summary>
+/// The parameters with which a peer starts. Start must exceed that of every earlier start (rule 1). Seeds are the peers to contact at
+/// startup and after losing them, and Seed initializes the random number generator.
+/// </summary>
 internal sealed record SwimStartOptions(PeerId Self, uint Start, PeerProperties Properties, IReadOnlyList<PeerId> Seeds, ulong Seed);
 
 /// <summary>
@@ -26,9 +24,7 @@ internal sealed partial class SwimCore
     /// <summary>The state, for invariants, tests and the simulator. Callers must not modify it.</summary>
     public SwimState State => S;
 
-    /// <summary>
-    /// This peer's incarnation. Its start number may have been raised, so the host must keep the highest and restart above it.
-    /// </summary>
+    /// <summary>This peer's incarnation. Its start number may rise, so the host must keep the highest and restart above it.</summary>
     public Incarnation Incarnation => S.Own.Incarnation;
 
     /// <summary>Whether the departure has been announced, so that the process can exit.</summary>
@@ -38,20 +34,20 @@ internal sealed partial class SwimCore
 
     // ---- The inputs
 
-    public void Start(Instant now, SwimStartOptions birth, SwimOutbox outbox)
+    public void Start(Instant now, SwimStartOptions startup, SwimOutbox outbox)
     {
-        birth.Properties.Check();
+        startup.Properties.Check();
         _out = outbox;
         S.LastMicros = S.Now = now.Micros;
-        S.Rng = new Prng(birth.Seed);
-        S.Self = birth.Self;
-        S.Seeds = [.. birth.Seeds];
-        uint start = birth.Start;
+        S.Rng = new Prng(startup.Seed);
+        S.Self = startup.Self;
+        S.Seeds = [.. startup.Seeds];
+        uint start = startup.Start;
         Mutants.Swap(Mutant.SwimStartForgotten, ref start, 1u);
         S.Own = new SwimPeer(S.Self) { State = PeerState.Alive, Owner = S.Self };
         S.Peers.Add(S.Own);
         S.Participants = 1;
-        AnnounceSelf(new Incarnation(start, 0), birth.Properties);
+        AnnounceSelf(new Incarnation(start, 0), startup.Properties);
         S.ProbeAt = S.Now + S.Rng.Below(_options.ProbeMicros);
         S.SyncAt = S.Now + _options.JoinMicros;
         foreach (var seed in S.Seeds)
@@ -199,6 +195,13 @@ internal sealed partial class SwimCore
         S.LeaveBy = Instant.Never;
         S.Own.Hot = false;
         S.Hot.Remove(S.Own);
+    }
+
+    private void ListOtherParticipants(List<PeerId> into)
+    {
+        into.Clear();
+        foreach (var peer in S.Peers)
+            if (peer.IsParticipant && peer.Id != S.Self) into.Add(peer.Id);
     }
 
     /// <summary>Moves up to <paramref name="count"/> random peers to the front of the list and returns their number.</summary>

@@ -19,7 +19,7 @@ internal static class SwimInvariants
         CheckOrder(s, shadow);
         CheckRumors(core, s, shadow);
         if (shadow.Leaving)
-            Invariant.That(s.Own.State == PeerState.Left && s.Own.Incarnation == shadow.Own, "LeftIsLeft", $"{s.Self} speaks again");
+            Invariant.That(s.Own.State == PeerState.Left && s.Own.Incarnation == shadow.Own, "LeftIsLeft", $"{s.Self} came back");
         Invariant.That(s.Own.Incarnation >= shadow.Own, "OnlySelfRaises", $"{s.Self} fell from {shadow.Own} to {s.Own.Incarnation}");
         (shadow.Leaving, shadow.Own) = (s.Leaving, s.Own.Incarnation);
     }
@@ -31,7 +31,7 @@ internal static class SwimInvariants
         foreach (var peer in s.Peers)
         {
             if (peer.IsParticipant) here++;
-            Invariant.That(!peer.IsLive || peer.Properties is not null, "OverrideOrder", $"{peer.Id} is here, and said nothing");
+            Invariant.That(!peer.IsLive || peer.Properties is not null, "OverrideOrder", $"{peer.Id} is live without properties");
             while (was < shadow.Rows.Count && shadow.Rows[was].Id.CompareTo(peer.Id) < 0) was++;
             if (was == shadow.Rows.Count || shadow.Rows[was].Id != peer.Id) continue;
             var (_, state, incarnation) = shadow.Rows[was];
@@ -55,6 +55,6 @@ internal static class SwimInvariants
             if (peer.Hot) hot++;
             Invariant.That(peer.Sends <= max, "BoundedBuffers", $"{peer.Id} was spread {peer.Sends} times, {max} are allowed");
         }
-        Invariant.That(hot == s.Hot.Count, "BoundedBuffers", $"{s.Hot.Count} rumours about {hot} peers");
+        Invariant.That(hot == s.Hot.Count, "BoundedBuffers", $"{s.Hot.Count} rumors about {hot} peers");
     }
 }

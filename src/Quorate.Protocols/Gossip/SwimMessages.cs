@@ -1,17 +1,12 @@
 namespace Quorate.Protocols.Gossip;
 
-/// <summary>An update about one peer.</summary>
-/// <param name="Id">The peer that the rumor is about.</param>
-/// <param name="State">The reported state.</param>
-/// <param name="Incarnation">The incarnation that the state applies to.</param>
-/// <param name="By">The originator: the peer itself or its member, an accuser, or the peer that declared it dead.</param>
-/// <param name="Properties">The peer's properties. They are set only for <see cref="PeerState.Alive"/>.</param>
+/// <summary>
+/// An update about one peer. By is its originator: the peer itself or its member, an accuser, or the peer that declared it dead. Properties
+/// are set only for <see cref="PeerState.Alive"/>.
+/// </summary>
 internal readonly record struct Rumor(PeerId Id, PeerState State, Incarnation Incarnation, PeerId By, PeerProperties? Properties = null);
 
-/// <summary>A summary of one row of the peer table.</summary>
-/// <param name="Id">The peer's ID.</param>
-/// <param name="State">Alive (or suspect), dead or left.</param>
-/// <param name="Incarnation">The incarnation of its newest properties, or the one in which it died or left.</param>
+/// <summary>A row of the peer table: its state, and the incarnation of its newest properties or of its death or departure.</summary>
 internal readonly record struct PeerSummary(PeerId Id, PeerState State, Incarnation Incarnation);
 
 /// <summary>
@@ -38,9 +33,7 @@ internal sealed class PingRequest(PeerId from, PeerId to, uint number, PeerId ta
     public PeerId Target { get; } = target;
 }
 
-/// <summary>
-/// Replies to a probe. If <see cref="Answers"/> is false, it is a nack: the intermediary is alive, but the target did not reply.
-/// </summary>
+/// <summary>Replies to a probe. If Answers is false, it is a nack: the intermediary is alive, but the target did not reply.</summary>
 internal sealed class Ack(PeerId from, PeerId to, uint number, bool answers) : SwimMessage(from, to)
 {
     public uint Number { get; } = number;
@@ -50,9 +43,7 @@ internal sealed class Ack(PeerId from, PeerId to, uint number, bool answers) : S
 /// <summary>Carries only rumors.</summary>
 internal sealed class GossipMessage(PeerId from, PeerId to) : SwimMessage(from, to);
 
-/// <summary>
-/// Carries the fingerprint of the sender's table. A receiver whose table differs replies with a <see cref="SyncDigest"/>.
-/// </summary>
+/// <summary>Carries the sender's table fingerprint. A receiver whose table differs replies with a <see cref="SyncDigest"/>.</summary>
 internal sealed class SyncAsk(PeerId from, PeerId to, ulong print) : SwimMessage(from, to)
 {
     public ulong Print { get; } = print;

@@ -45,9 +45,7 @@ internal sealed class SwimPeer(PeerId id)
     public bool IsParticipant => IsLive && Owner == Id;
 }
 
-/// <summary>The probe in progress. At most one runs at a time.</summary>
-/// <param name="Target">The probed peer.</param>
-/// <param name="Number">The number that the reply must carry.</param>
+/// <summary>The one probe in progress, and the number that its reply must carry.</summary>
 internal readonly record struct Probe(PeerId Target, uint Number)
 {
     public bool Answered { get; init; }

@@ -19,7 +19,7 @@ internal sealed class PaxosCodec(int maxValueBytes = Limits.MaxRegisterBytes) : 
             Rejected => (Kind.Rejected, Payload.Empty),
             Chosen m => (Kind.Chosen, m.Value),
             Learn => (Kind.Learn, Payload.Empty),
-            _ => throw new ArgumentException($"{message.GetType().Name} is not one of Paxos's messages", nameof(message)),
+            _ => throw new ArgumentException($"{message.GetType().Name} is not a Paxos message", nameof(message)),
         };
         into.Byte(Format);
         into.Byte((byte)kind);

@@ -50,7 +50,7 @@ internal sealed class PaxosCore : IProtocolCore
         {
             var r = new ByteReader(record.Span);
             S.Acceptor = Acceptor.Read(ref r);
-            Invariant.That(r.Ok && r.AtEnd, "RecordsReadable", "an own record is none of Paxos's");
+            Invariant.That(r.Ok && r.AtEnd, "RecordsReadable", "a stored record is not a Paxos record");
         }
         // Rule 1: start above the recovered promise. No ballot was sent before the local promise for it was durable (paxos.md §2).
         S.RoundSeen = S.Acceptor.Promised.Round;
@@ -122,11 +122,7 @@ internal sealed class PaxosCore : IProtocolCore
         S.Votes.Clear();
         S.Deadline = now.Micros + _options.RoundTimeoutMicros;
         var ticket = Ticket.None;
-        if (S.Acceptor.MayPromise(S.Ballot))
-        {
-            S.Acceptor.Promised = S.Ballot;
-            ticket = S.OwnTicket = PersistRecord();
-        }
+        if (S.Acceptor.MayPromise(S.Ballot)) ticket = S.OwnTicket = Promise(S.Ballot);
         SendToOthers(new Prepare(S.Ballot), ticket);
     }
 
@@ -179,15 +175,10 @@ internal sealed class PaxosCore : IProtocolCore
             return;
         }
         var after = m.Ballot > S.Acceptor.Promised ? Promise(m.Ballot) : S.RecordTicket;
-#if MUTANTS
-        if (Mutants.On(Mutant.PaxosPromiseUngated)) after = Ticket.None;
-        if (Mutants.On(Mutant.PaxosPromiseReportsPromised))
-        {
-            _out.Send(from, new Promised(m.Ballot, S.Acceptor.Accepted.IsNone ? Ballot.None : S.Acceptor.Promised, S.Acceptor.Value), after);
-            return;
-        }
-#endif
-        _out.Send(from, new Promised(m.Ballot, S.Acceptor.Accepted, S.Acceptor.Value), after);
+        var accepted = S.Acceptor.Accepted;
+        Mutants.Swap(Mutant.PaxosPromiseUngated, ref after, Ticket.None);
+        Mutants.Swap(Mutant.PaxosPromiseReportsPromised, ref accepted, accepted.IsNone ? Ballot.None : S.Acceptor.Promised);
+        _out.Send(from, new Promised(m.Ballot, accepted, S.Acceptor.Value), after);
     }
 
     private Ticket Promise(Ballot ballot)
@@ -262,15 +253,10 @@ internal sealed class PaxosCore : IProtocolCore
 
     private void Deliver()
     {
-        long first = 0, last = 0;
         int done = 0;
-        while (done < S.Written.Count && S.Written[done].Ticket <= S.Durable)
-        {
-            if (done == 0) first = S.Written[0].Index;
-            last = S.Written[done++].Index;
-        }
+        while (done < S.Written.Count && S.Written[done].Ticket <= S.Durable) done++;
+        if (done > 0) _out.Deliver(S.Written[0].Index, S.Written[done - 1].Index);
         S.Written.RemoveRange(0, done);
-        if (done > 0) _out.Deliver(first, last);
     }
 
     private int Quorum => Majorities.Of(S.Configuration.VoterCount);

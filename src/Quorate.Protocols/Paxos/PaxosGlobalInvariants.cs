@@ -9,9 +9,7 @@ internal interface IPaxosWitness
     Acceptor DurableAcceptor(ReplicaId id);
 }
 
-/// <summary>
-/// Checks the global invariants of paxos.md §10 for one decision. The simulator reports every sent message and durable vote.
-/// </summary>
+/// <summary>Checks the global invariants of paxos.md §10 for one decision, from every sent message and durable vote.</summary>
 internal sealed class PaxosGlobalInvariants(IPaxosWitness witness, int voters)
 {
     private readonly SortedDictionary<Ballot, Payload> _proposed = [];
@@ -49,7 +47,8 @@ internal sealed class PaxosGlobalInvariants(IPaxosWitness witness, int voters)
         if (_proposed.TryGetValue(m.Ballot, out var value)) Invariant.That(value.Checksum == m.Value.Checksum, "BallotUnique", $"two values in ballot {m.Ballot}"); // bug 2
         else _proposed.Add(m.Ballot, m.Value);
         var tally = _promises.GetValueOrDefault(m.Ballot);
-        Invariant.That(tally is not null && tally.Count >= Majorities.Of(voters) - 1, "P2c", $"{from} proposes in {m.Ballot} after {tally?.Count ?? 0} promises of others"); // its own promise left nowhere
+        Invariant.That(tally is not null && tally.Count >= Majorities.Of(voters) - 1, "P2c",
+            $"{from} proposes in {m.Ballot} after {tally?.Count ?? 0} promises of others"); // its own promise is never sent
         if (Chosen is { } chosen && m.Ballot > _chosenIn) Invariant.That(chosen.Checksum == m.Value.Checksum, "ChosenStable", $"{from} proposes another value in {m.Ballot} than was chosen in {_chosenIn}"); // P2b
     }
 

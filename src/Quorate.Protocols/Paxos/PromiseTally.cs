@@ -21,9 +21,6 @@ internal sealed class PromiseTally
     /// <summary>Gets the value accepted in that ballot.</summary>
     public Payload Value { get; private set; } = Payload.Empty;
 
-    /// <summary>Gets whether all promises report the same accepted ballot. If a quorum does, its value is chosen (paxos.md §3.4).</summary>
-    public bool Agrees { get; private set; } = true;
-
     /// <summary>Adds a promise, or returns false if this acceptor was already counted.</summary>
     public bool Add(ReplicaId from, Ballot accepted, in Payload value)
     {
@@ -32,7 +29,6 @@ internal sealed class PromiseTally
 #endif
         foreach (var g in _given)
             if (g.From == from) return false;
-        Agrees &= _given.Count == 0 || accepted == _given[0].Accepted;
         int at = 0;
         while (at < _given.Count && _given[at].From <= from) at++;
         _given.Insert(at, new PromiseGiven(from, accepted, value));
@@ -45,7 +41,7 @@ internal sealed class PromiseTally
 
     public PromiseTally Copy()
     {
-        var copy = new PromiseTally { Highest = Highest, Value = Value, Agrees = Agrees };
+        var copy = new PromiseTally { Highest = Highest, Value = Value };
         copy._given.AddRange(_given);
         return copy;
     }

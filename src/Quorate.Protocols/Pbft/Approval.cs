@@ -39,9 +39,7 @@ internal enum ApprovalOutcome : byte
     /// <summary>The approval was counted, but more are needed.</summary>
     Counted,
 
-    /// <summary>
-    /// f + 1 voters approved the same change. It takes effect after <see cref="Electorate.Above"/> of the latest electorate.
-    /// </summary>
+    /// <summary>f + 1 voters approved the change. It takes effect after <see cref="Electorate.Above"/> of the latest electorate.</summary>
     Scheduled,
 }
 

@@ -53,13 +53,7 @@ internal sealed class Batch
         if (bytes.Length == 0) return Null;
         var r = new ByteReader(bytes.Span);
         long stamp = r.Int64();
-        var envelopes = new Envelope[r.Count(Envelope.HeadBytes)];
-        for (int i = 0; i < envelopes.Length; i++)
-        {
-            if (Envelope.Read(ref r, bytes) is not { } envelope) return null;
-            envelopes[i] = envelope;
-        }
-        return r.Ok && r.AtEnd ? new Batch(stamp, envelopes, bytes) : null;
+        return Envelope.ReadAll(ref r, bytes) is { } envelopes ? new Batch(stamp, envelopes, bytes) : null;
     }
 
     private static Digest DigestOf(long stampMillis, Envelope[] envelopes)

@@ -52,11 +52,6 @@ internal readonly record struct Digest(ulong A, ulong B, ulong C, ulong D) : ICo
     /// <summary>Compares digests in an arbitrary order that is the same on all members.</summary>
     public int CompareTo(Digest other) => (A, B, C, D).CompareTo((other.A, other.B, other.C, other.D));
 
-    public static bool operator <(Digest a, Digest b) => a.CompareTo(b) < 0;
-    public static bool operator >(Digest a, Digest b) => a.CompareTo(b) > 0;
-    public static bool operator <=(Digest a, Digest b) => a.CompareTo(b) <= 0;
-    public static bool operator >=(Digest a, Digest b) => a.CompareTo(b) >= 0;
-
     /// <summary>Returns the first bytes, which are enough to distinguish digests in a trace.</summary>
     public override string ToString() => IsNull ? "null" : BinaryPrimitives.ReverseEndianness(A).ToString("x16", CultureInfo.InvariantCulture)[..8];
 }

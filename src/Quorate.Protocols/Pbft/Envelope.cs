@@ -23,22 +23,14 @@ internal enum EnvelopeKind : byte
 internal readonly record struct EnvelopeId(ulong Origin, Digest Digest) : IComparable<EnvelopeId>
 {
     public int CompareTo(EnvelopeId other) => (Origin, Digest).CompareTo((other.Origin, other.Digest));
-
-    public static bool operator <(EnvelopeId a, EnvelopeId b) => a.CompareTo(b) < 0;
-    public static bool operator >(EnvelopeId a, EnvelopeId b) => a.CompareTo(b) > 0;
-    public static bool operator <=(EnvelopeId a, EnvelopeId b) => a.CompareTo(b) <= 0;
-    public static bool operator >=(EnvelopeId a, EnvelopeId b) => a.CompareTo(b) >= 0;
 }
 
 /// <summary>
 /// The unit that PBFT orders (pbft.md §17 H2): an origin, a digest, an opaque body and the origin's signature. The host verifies it first,
 /// so no member can impersonate another. A member puts all writes of a turn in one envelope, which is ordered atomically.
+/// The origin is a member's directory or the number of a direct client's key. The signature covers the kind, the origin and the body's
+/// SHA-256 digest; if it is empty, the host signs the envelope before sending it.
 /// </summary>
-/// <param name="kind">How the envelope is applied.</param>
-/// <param name="origin">The signer: a member's directory or the number of a direct client's key.</param>
-/// <param name="digest">SHA-256 of the body.</param>
-/// <param name="body">The content, which the core does not interpret.</param>
-/// <param name="signature">Covers kind, origin and digest. If it is empty, the host signs the envelope before sending it.</param>
 internal sealed class Envelope(EnvelopeKind kind, ulong origin, Digest digest, ReadOnlyMemory<byte> body, ReadOnlyMemory<byte> signature = default)
 {
     /// <summary>The encoded size without the body and the signature.</summary>
@@ -64,9 +56,7 @@ internal sealed class Envelope(EnvelopeKind kind, ulong origin, Digest digest, R
         return Digest.Of(w.Written);
     }
 
-    /// <summary>
-    /// Writes the fields that a batch's digest covers. The signature is excluded because several may be valid (pbft.md §10).
-    /// </summary>
+    /// <summary>Writes what a batch's digest covers. That excludes the signature, because several may be valid (pbft.md §10).</summary>
     internal void WriteIdentity(ByteWriter w)
     {
         w.Byte((byte)Kind);
@@ -97,6 +87,18 @@ internal sealed class Envelope(EnvelopeKind kind, ulong origin, Digest digest, R
         r.Bytes(length);
         if (r.Failed || kind is < EnvelopeKind.Request or > EnvelopeKind.Direct) return null;
         return new Envelope(kind, origin, digest, bytes.Slice(from, length), bytes.Slice(at, signed));
+    }
+
+    /// <summary>Decodes a counted list of envelopes that ends the input, or returns null if it is malformed.</summary>
+    public static Envelope[]? ReadAll(ref ByteReader r, ReadOnlyMemory<byte> bytes)
+    {
+        var envelopes = new Envelope[r.Count(HeadBytes)];
+        for (int i = 0; i < envelopes.Length; i++)
+        {
+            if (Read(ref r, bytes) is not { } envelope) return null;
+            envelopes[i] = envelope;
+        }
+        return r.Ok && r.AtEnd ? envelopes : null;
     }
 
     /// <summary>Decodes the envelope in a proposal's payload, or returns null if it is malformed.</summary>

@@ -4,19 +4,13 @@ namespace Quorate.Protocols.Pbft;
 /// The slot assignments that follow from a quorum of view changes (C99 §4.4; pbft.md §6.3). The new primary computes it and every backup
 /// recomputes it. It is a pure function of the set V.
 /// </summary>
-internal sealed class NewViewPlan
+internal sealed class NewViewPlan(StableCheckpoint? stable, Digest[] chosen)
 {
-    private NewViewPlan(StableCheckpoint? stable, Digest[] chosen)
-    {
-        Stable = stable;
-        Chosen = chosen;
-    }
-
     /// <summary>The highest stable checkpoint in the view changes (its slot is min-s), or null if they contain none.</summary>
-    public StableCheckpoint? Stable { get; }
+    public StableCheckpoint? Stable { get; } = stable;
 
     /// <summary>The digest chosen for each slot from min-s + 1 to the highest prepared slot (max-s). Gaps get the null batch.</summary>
-    public Digest[] Chosen { get; }
+    public Digest[] Chosen { get; } = chosen;
 
     public long First => (Stable?.State.Slot ?? 0) + 1;
     public long Last => First + Chosen.Length - 1;
@@ -74,11 +68,8 @@ internal sealed class NewViewPlan
 
     /// <summary>
     /// Validates a view change (pbft.md §6.2). One invalid entry invalidates the whole message, because a correct member never sends one.
+    /// <paramref name="stableIsValid"/> tells whether its checkpoint is certified by the electorate of that slot.
     /// </summary>
-    /// <param name="change">The view change to validate.</param>
-    /// <param name="electorate">The electorate that the view belongs to.</param>
-    /// <param name="stableIsValid">Whether its checkpoint is certified by the electorate of that slot.</param>
-    /// <param name="window">The window size, L.</param>
     public static bool IsValid(ViewChange change, Electorate electorate, bool stableIsValid, int window)
     {
         if (change.View.Configuration != electorate.Number || !stableIsValid || change.StableSlot < electorate.Above) return false;

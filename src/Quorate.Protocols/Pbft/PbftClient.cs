@@ -1,8 +1,6 @@
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>
-/// A request from a direct client (C99 §4.1, REQUEST). If <see cref="InFull"/> is set, every member replies with the full result.
-/// </summary>
+/// <summary>A direct client's request (C99 §4.1, REQUEST). If InFull is set, every member replies with the full result.</summary>
 internal sealed class ClientRequest(Envelope envelope, bool inFull) : PbftMessage
 {
     public Envelope Envelope { get; } = envelope;
@@ -11,11 +9,9 @@ internal sealed class ClientRequest(Envelope envelope, bool inFull) : PbftMessag
 
 /// <summary>
 /// A read-only query that bypasses ordering (C99 §5.1). Each member answers from its local state or declines. It is unsigned because the
-/// caller's identity does not matter.
+/// caller's identity does not matter; Client only tells apart clients that share a link. Number is negative, so that the reply cannot be
+/// confused with that of an ordered operation.
 /// </summary>
-/// <param name="client">Identifies the client if several share a link.</param>
-/// <param name="number">A negative number, so that the reply cannot be confused with that of an ordered operation.</param>
-/// <param name="query">The operation, as it would be submitted for ordering.</param>
 internal sealed class ClientRead(ulong client, long number, ReadOnlyMemory<byte> query) : PbftMessage
 {
     public ulong Client { get; } = client;
@@ -25,13 +21,8 @@ internal sealed class ClientRead(ulong client, long number, ReadOnlyMemory<byte>
 
 /// <summary>
 /// A member's reply (C99 §4.1, REPLY), authenticated by its link. Members take turns sending the full result; the others send its digest
-/// (§5.1).
+/// (§5.1). Configuration is the electorate of the state that produced the reply (<see cref="PbftCore.AnswersIn"/>).
 /// </summary>
-/// <param name="sequence">The operation's number.</param>
-/// <param name="digest">The digest of the result.</param>
-/// <param name="result">The full result, or null if only the digest is sent.</param>
-/// <param name="client">Identifies the client if several share a link.</param>
-/// <param name="configuration">The electorate of the state that produced the reply (<see cref="PbftCore.AnswersIn"/>).</param>
 internal sealed class Reply(long sequence, Digest digest, byte[]? result, ulong client = 0, uint configuration = 0) : PbftMessage
 {
     public uint Configuration { get; } = configuration;
@@ -93,9 +84,7 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     /// <summary>Whether the last result came from a fast read.</summary>
     public bool WasFastRead { get; private set; }
 
-    /// <summary>
-    /// Whether f + 1 members report a newer electorate. With fast reads, no reply counts until <see cref="Follow"/> is called.
-    /// </summary>
+    /// <summary>Whether f + 1 members report a newer electorate. With fast reads, replies count only after <see cref="Follow"/>.</summary>
     public bool IsBehind => options.FastReads && _replies.Count(r => r?.Configuration > _members.Number) >= _members.WeakQuorum;
 
     /// <summary>

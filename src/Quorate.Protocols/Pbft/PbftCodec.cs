@@ -106,7 +106,7 @@ internal sealed class PbftCodec : IProtocolCodec
                 into.Int64(m.Number);
                 into.Bytes(m.Query.Span);
                 break;
-            default: throw new ArgumentException($"{message.GetType().Name} is not one of PBFT's messages", nameof(message));
+            default: throw new ArgumentException($"{message.GetType().Name} is not a PBFT message", nameof(message));
         }
         return EntryRead.Here;
     }
@@ -235,13 +235,7 @@ internal sealed class PbftCodec : IProtocolCodec
         if (r.Failed) return null;
         var bytes = Copy(ref r, r.Remaining, chunks);
         var inner = new ByteReader(bytes.Span);
-        var envelopes = new Envelope[inner.Count(Envelope.HeadBytes)];
-        for (int i = 0; i < envelopes.Length; i++)
-        {
-            if (Envelope.Read(ref inner, bytes) is not { } envelope) return null;
-            envelopes[i] = envelope;
-        }
-        return inner.Ok && inner.AtEnd ? new Request(envelopes) : null;
+        return Envelope.ReadAll(ref inner, bytes) is { } envelopes ? new Request(envelopes) : null;
     }
 
     private static Status? ReadStatus(ref ByteReader r)

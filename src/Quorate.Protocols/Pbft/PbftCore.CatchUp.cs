@@ -152,7 +152,10 @@ internal sealed partial class PbftCore
     {
         int marked = S.Mark.FindIndex(d => d.Index == decision.Slot);
         if (marked < 0 && decision.Slot != S.Log.Last + 1) return;
-        if (decision.Slot > High || S.ElectorateAt(decision.Slot) is not { } ruling || !IsDecided(decision, ruling)) return;
+        if (decision.Slot > High || S.ElectorateAt(decision.Slot) is not { } ruling) return;
+        bool valid = decision.IsValid(ruling);
+        Mutants.Swap(Mutant.PbftDecisionUnchecked, ref valid, true);
+        if (!valid) return;
         if (marked < 0)
         {
             Append(decision);
@@ -161,13 +164,5 @@ internal sealed partial class PbftCore
         Rules.Reached(Rule.PbftDecisionPutBack);
         S.Mark.RemoveAt(marked);
         _out.PersistPut(decision.Slot, LogTerm, [decision.ToEntry()]);
-    }
-
-    private static bool IsDecided(Decision decision, Electorate ruling)
-    {
-#if MUTANTS
-        if (Mutants.On(Mutant.PbftDecisionUnchecked)) return true;
-#endif
-        return decision.IsValid(ruling);
     }
 }

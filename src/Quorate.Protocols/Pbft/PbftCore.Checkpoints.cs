@@ -27,9 +27,7 @@ internal sealed partial class PbftCore
 
     // ---- N12: checkpoint votes
 
-    /// <summary>
-    /// Accepts a CHECKPOINT in any view, even above the window. One vote per voter and slot is stored, which bounds flooding.
-    /// </summary>
+    /// <summary>Accepts a CHECKPOINT in any view, even above the window. Storing one vote per voter and slot bounds flooding.</summary>
     private void OnCheckpoint(Signed<Checkpoint> m)
     {
         long slot = m.Statement.State.Slot;
@@ -97,9 +95,7 @@ internal sealed partial class PbftCore
         PersistStableCheckpoint(m);
     }
 
-    /// <summary>
-    /// Marks the local state as diverged. It is never exposed again, and a certified snapshot replaces it (pbft.md §17 H9).
-    /// </summary>
+    /// <summary>Marks the local state as diverged. It stays hidden until a certified snapshot replaces it (pbft.md §17 H9).</summary>
     private void LoseState(string reason, long slot)
     {
         if (S.StateLost) return;
@@ -162,9 +158,7 @@ internal sealed partial class PbftCore
         EndTurn();
     }
 
-    /// <summary>
-    /// Deletes the records of slots that the stable checkpoint covers and those that the newest stable record supersedes.
-    /// </summary>
+    /// <summary>Deletes the records that the stable checkpoint covers or the newest stable record supersedes.</summary>
     private void ForgetRecords()
     {
         long first = S.StableRecord;

@@ -14,11 +14,9 @@ internal sealed partial class PbftCore
     {
         get
         {
-            long high = S.Low + _options.Window;
-#if MUTANTS
-            if (Mutants.On(Mutant.PbftOverBoundary)) return high;
-#endif
-            return Math.Min(high, S.Boundary);
+            long boundary = S.Boundary;
+            Mutants.Swap(Mutant.PbftOverBoundary, ref boundary, long.MaxValue);
+            return Math.Min(S.Low + _options.Window, boundary);
         }
     }
 
@@ -119,9 +117,7 @@ internal sealed partial class PbftCore
         return held <= _options.MaxUndecidedBytes;
     }
 
-    /// <summary>
-    /// N6: stores the first PREPARE of each voter in this view, even before the PRE-PREPARE arrives or the view is active.
-    /// </summary>
+    /// <summary>N6: stores each voter's first PREPARE in this view, even before the PRE-PREPARE arrives or the view is active.</summary>
     private void OnPrepare(Signed<Prepare> m)
     {
         int place = S.Electorate.IndexOf(m.By);
@@ -276,7 +272,7 @@ internal sealed partial class PbftCore
     private void Append(Decision decision)
     {
         long slot = S.Log.Last + 1;
-        Invariant.That(decision.Slot == slot, "DecidedInOrder", $"slot {decision.Slot} behind {S.Log.Last}");
+        Invariant.That(decision.Slot == slot, "DecidedInOrder", $"slot {decision.Slot} does not follow {S.Log.Last}");
         if (S.Find(slot) is { } held)
         {
             if (held.Certificate is { } c && c.View >= decision.Certificate.View)

@@ -15,7 +15,7 @@ internal sealed partial class PbftCore
             {
                 case ProposalKind.Command:
                     var envelope = Envelope.Read(p.Payload);
-                    Invariant.That(envelope is { IsSealed: true }, "CommandsAreSealed", "a command is an envelope that its host has signed");
+                    Invariant.That(envelope is { IsSealed: true }, "CommandsAreSealed", "a proposed command is not a signed envelope");
                     if (S.InactiveReason is null && Take(envelope!)) own.Add(envelope!);
                     break;
                 case ProposalKind.Read or ProposalKind.Configuration when S.InactiveReason is not null || S.VoterIndex < 0 || S.StateLost:

@@ -22,9 +22,7 @@ internal sealed partial class PbftCore
         LeaveFor(S.View.Next);
     }
 
-    /// <summary>
-    /// Whether the turn's last checkpoint is stable here or at a correct member, which makes the view change a planned one.
-    /// </summary>
+    /// <summary>Whether the turn's last checkpoint is stable here or at a correct member, so that a view change is planned.</summary>
     private bool IsTurnOver => S.Active && S.TurnEnds != long.MaxValue && (S.Low >= S.TurnEnds || S.Reach(static p => p.LastStatus?.Stable ?? 0, S.Low, S.Electorate.WeakQuorum) >= S.TurnEnds);
 
     /// <summary>

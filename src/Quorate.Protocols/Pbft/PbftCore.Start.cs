@@ -134,9 +134,7 @@ internal sealed partial class PbftCore
         }
     }
 
-    /// <summary>
-    /// Resumes the recovered view and resends this replica's messages, which the records keep identical to the originals.
-    /// </summary>
+    /// <summary>Resumes the recovered view and resends this replica's messages, which the records keep identical.</summary>
     private void ResumeView(Unrecorded unrecorded)
     {
         if (unrecorded != Unrecorded.Nothing) (S.FirstViewTicket, S.ReadsFrom) = (Ticket.None, S.Low + _options.Window);
@@ -175,9 +173,7 @@ internal sealed partial class PbftCore
         return S.IsPrimary;
     }
 
-    /// <summary>
-    /// Resumes a NEW-VIEW that was recorded but not yet accepted. The primary resends the same one, and a backup accepts it.
-    /// </summary>
+    /// <summary>Resumes a NEW-VIEW that was recorded but not yet accepted. The primary resends it, and a backup accepts it.</summary>
     private void ResumeNewView(Signed<NewView> opened)
     {
         SendViewChange();

@@ -24,9 +24,7 @@ internal sealed partial class PbftCore
         SendStatus();
     }
 
-    /// <summary>
-    /// Complains if the primary is silent or slow, ignores a client, fails to open its view, or delays a membership change.
-    /// </summary>
+    /// <summary>Complains if the primary is silent or slow, ignores a client, does not open its view, or delays a new electorate.</summary>
     private void CheckPrimary()
     {
         if (S.VoterIndex < 0) return;

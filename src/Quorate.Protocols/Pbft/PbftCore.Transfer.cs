@@ -41,9 +41,7 @@ internal sealed partial class PbftCore
         _out.Send(peer.Signer.Id, new GetStateList());
     }
 
-    /// <summary>
-    /// Starts a transfer if a snapshot is needed and the certified one covers the missing decision or replaces a lost state.
-    /// </summary>
+    /// <summary>Starts a needed transfer if the certified snapshot covers the missing decision or replaces a lost state.</summary>
     private void ConsiderTransfer(StableCheckpoint m)
     {
         if (m.State.SnapshotSlot < Math.Max(1, S.Log.BeginIndex) || S.Transfer?.Slot >= m.State.SnapshotSlot) return;

@@ -209,21 +209,17 @@ internal sealed partial class PbftCore
         SendStatus();
     }
 
-    /// <summary>
-    /// Recomputes the plan of a NEW-VIEW. Returns null if a view change is invalid, there are too few, or the PRE-PREPAREs do not match.
-    /// </summary>
+    /// <summary>Recomputes the plan of a NEW-VIEW, or returns null if its view changes or PRE-PREPAREs do not justify it.</summary>
     private NewViewPlan? PlanOf(NewView m)
     {
-        int different = 0;
         for (int i = 0; i < m.Changes.Length; i++)
         {
             var c = m.Changes[i];
             if (i > 0 && c.By.CompareTo(m.Changes[i - 1].By) <= 0) return null;
             if (c.Statement.View != m.View || S.Electorate.IndexOf(c.By) < 0) return null;
             if (!NewViewPlan.IsValid(c.Statement, S.Electorate, c.Statement.Stable is null || IsCertified(c.Statement.Stable), _options.Window)) return null;
-            different++;
         }
-        if (different < S.Electorate.Quorum) return null;
+        if (m.Changes.Length < S.Electorate.Quorum) return null;
         var plan = NewViewPlan.Of(m.Changes);
 #if MUTANTS
         if (Mutants.On(Mutant.PbftPlanUnchecked)) return plan;
@@ -231,9 +227,7 @@ internal sealed partial class PbftCore
         return plan.Matches(m.Orders, m.View, S.Electorate.PrimaryOf(m.View)) ? plan : null;
     }
 
-    /// <summary>
-    /// V9: runs the plan's slots through the normal phases. Their timestamps are old and are not checked (pbft.md §17 H10).
-    /// </summary>
+    /// <summary>V9: runs the plan's slots through the normal phases, without checking their old timestamps (pbft.md §17 H10).</summary>
     private void TakePlan()
     {
         if (S.Opened is not { } opened) return;
@@ -261,11 +255,11 @@ internal sealed partial class PbftCore
             if (p.LastStatus is not { Active: true } said || said.View.Configuration != S.Electorate.Number || said.View < S.View || (said.View == S.View && S.Active)) continue;
             var view = said.View;
             if (S.Electorate.PrimaryOf(view) == S.Self) continue;
-            int words = 0;
+            int active = 0;
             foreach (var other in S.Peers)
                 if (other.LastStatus is { Active: true } s && s.View == view && s.OpenedUpTo <= S.Low
-                    && S.Electorate.IndexOf(other.Signer) >= 0) words++;
-            if (words < S.Electorate.WeakQuorum) continue;
+                    && S.Electorate.IndexOf(other.Signer) >= 0) active++;
+            if (active < S.Electorate.WeakQuorum) continue;
             Rules.Reached(Rule.PbftEnteredByWord);
             BeginView(view);
             S.Active = true;

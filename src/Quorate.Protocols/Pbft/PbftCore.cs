@@ -217,14 +217,9 @@ internal sealed partial class PbftCore : IProtocolCore
     {
         foreach (var voter in S.Electorate.Voters)
         {
-#if MUTANTS
-            if (Mutants.On(Mutant.PbftCountsUndurableSelf) && voter == S.Self)
-            {
-                _out.Send(voter.Id, message);
-                continue;
-            }
-#endif
-            _out.Send(voter.Id, message, after);
+            var ticket = after;
+            Mutants.Swap(Mutant.PbftCountsUndurableSelf, ref ticket, voter == S.Self ? Ticket.None : after);
+            _out.Send(voter.Id, message, ticket);
         }
     }
 

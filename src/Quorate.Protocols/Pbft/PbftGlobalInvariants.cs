@@ -81,9 +81,7 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
 
     public long DecidedLast => _decided.Count == 0 ? 0 : _decided.Last().Key;
 
-    /// <summary>
-    /// Checks that a correct replica's outgoing message would survive a crash (D1 to D8) and contradicts none of its earlier ones.
-    /// </summary>
+    /// <summary>Checks that a correct replica's message would survive a crash (D1 to D8) and contradicts no earlier one.</summary>
     public void OnSend(Signer from, ProtocolMessage message)
     {
         switch (message)
@@ -151,13 +149,15 @@ internal sealed class PbftGlobalInvariants(IPbftWitness witness, bool recordsVot
         var assigned = new PbftFact(PbftFactKind.Assigned, statement.View.Packed, statement.Slot, statement.Digest);
         if (recorded) Require(from, assigned, "PrepareSentOnlyIfPrePrepareDurable"); // D3
         var durable = witness.DurablePromise(from);
-        Invariant.That(durable.Term > statement.View.Packed || durable is { Vote: 0, Extra: > 0 } || witness.HasDurable(from, assigned), "ViewOpenBeforeItsWord", $"{from} says {statement.Tag} in view {statement.View}, which is not open on its disk"); // D1, D2'
+        Invariant.That(durable.Term > statement.View.Packed || durable is { Vote: 0, Extra: > 0 } || witness.HasDurable(from, assigned),
+            "ViewOpenBeforeItsWord", $"{from} sends {statement.Tag} in view {statement.View}, which is not durably open"); // D1, D2'
     }
 
     private void RequireView(Signer from, View view)
     {
         var durable = witness.DurablePromise(from);
-        Invariant.That(durable.Term >= view.Packed, "ViewDurableBeforeItsWord", $"{from} speaks in view {view}, durable is {View.Unpack(durable.Term)}"); // D1
+        Invariant.That(durable.Term >= view.Packed, "ViewDurableBeforeItsWord",
+            $"{from} sends in view {view}, but its durable view is {View.Unpack(durable.Term)}"); // D1
     }
 
     private void Require(Signer from, PbftFact fact, string name) => Invariant.That(witness.HasDurable(from, fact), name, $"{from}: {fact} is not durable");

@@ -9,7 +9,6 @@ internal sealed class PbftShadow
     internal bool Active;
     internal long Low;
     internal long Decided;
-    internal long Executed;
     internal long Begin;
     internal SortedDictionary<long, (View View, Digest Digest)> Certificates = [];
     internal SortedDictionary<long, Digest> Orders = [];
@@ -54,7 +53,7 @@ internal static class PbftInvariants
         Invariant.That(s.Log.BeginIndex <= s.Low || s.Log.BeginIndex <= s.Snapshot.Index, "TruncatedOnlyBelowDurableStable", $"the log begins behind {s.Log.BeginIndex}, stable {s.Low}"); // D7, §17 H5
         Invariant.That(s.Snapshot.IsNone || s.Offered is null || s.Offered.State.SnapshotSlot <= s.Snapshot.Index, "OffersWhatItHas", $"certified {s.Offered?.State.SnapshotSlot}, stored {s.Snapshot.Index}");
         Invariant.That(s.Timeout <= core.Options.MaxTimeoutMicros, "TimeoutAtMostMax", $"{s.Timeout}"); // C99 §4.5.2
-        Invariant.That(s.HeartbeatDeadline != Instant.Never, "TimerRuns", "no beat is armed");
+        Invariant.That(s.HeartbeatDeadline != Instant.Never, "TimerRuns", "no heartbeat is scheduled");
         Invariant.That(s.VoterIndex < 0 || s.Electorate.Quorum >= Byzantine.Weak(s.Electorate.Voters.Length), "QuorumsMeet", $"{s.Electorate.Quorum} of {s.Electorate.Voters.Length}");
         Invariant.That(2 * s.Electorate.Quorum - s.Electorate.Voters.Length > Byzantine.Faults(s.Electorate.Voters.Length) || s.Electorate.Voters.Length == 0, "QuorumsMeet", $"{s.Electorate.Quorum} of {s.Electorate.Voters.Length}"); // pbft.md §1
         long held = 0;
@@ -86,7 +85,7 @@ internal static class PbftInvariants
 
     private static void Remember(PbftState s, PbftShadow shadow)
     {
-        (shadow.View, shadow.Active, shadow.Low, shadow.Decided, shadow.Executed, shadow.Begin) = (s.View, s.Active, s.Low, s.Log.Last, s.Executed, s.Log.BeginIndex);
+        (shadow.View, shadow.Active, shadow.Low, shadow.Decided, shadow.Begin) = (s.View, s.Active, s.Low, s.Log.Last, s.Log.BeginIndex);
         shadow.Certificates.Clear();
         shadow.Orders.Clear();
         foreach (var slot in s.Slots)

@@ -108,9 +108,7 @@ internal sealed class Decisions(long first, long last, Decision[]? entries = nul
     public override (long First, long Last) Range => (First, Last);
 }
 
-/// <summary>
-/// FETCH: requests a peer's certified snapshot. The reply is a <see cref="StableCheckpoint"/> and a <see cref="StateList"/>.
-/// </summary>
+/// <summary>FETCH: requests a peer's certified snapshot. The reply is a <see cref="StableCheckpoint"/> and a StateList.</summary>
 internal sealed class GetStateList : PbftMessage;
 
 /// <summary>META-DATA: the digests of a snapshot's parts, which hash to the certified root (pbft.md §8.3, §17 H5).</summary>
@@ -159,17 +157,13 @@ internal sealed class CheckpointReached(StateAt state, Membership membership) : 
     public Membership Membership { get; } = membership;
 }
 
-/// <summary>
-/// Notifies the core of a scheduled membership change. The primary fills empty slots until it takes effect (pbft.md §17 H7).
-/// </summary>
+/// <summary>Reports a scheduled membership change. The primary fills empty slots until it takes effect (pbft.md §17 H7).</summary>
 internal sealed class MembershipChanged(Membership membership) : HostMessage
 {
     public Membership Membership { get; } = membership;
 }
 
-/// <summary>
-/// Lists the parts of a stored snapshot. The host sends it before <see cref="SnapshotStored"/>, and at startup for the restored snapshot.
-/// </summary>
+/// <summary>Lists a stored snapshot's parts. The host sends it at startup and before each <see cref="SnapshotStored"/>.</summary>
 internal sealed class SnapshotParts(long slot, Digest[] parts) : HostMessage
 {
     public long Slot { get; } = slot;

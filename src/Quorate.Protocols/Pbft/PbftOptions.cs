@@ -15,9 +15,7 @@ internal sealed record PbftOptions
     /// </summary>
     public int Window { get; init; } = Limits.PbftWindow;
 
-    /// <summary>
-    /// V5: the slots per primary, rounded up to a checkpoint (pbft.md §8.7), or 0 to disable rotation. It must be equal on all members.
-    /// </summary>
+    /// <summary>V5: slots per primary, rounded up to a checkpoint (pbft.md §8.7), or 0 for no rotation. Equal on all members.</summary>
     public int RotateEvery { get; init; }
 
     /// <summary>Whether direct clients may read without ordering (pbft.md §7.5). It must be equal on all members and clients.</summary>
@@ -52,9 +50,7 @@ internal sealed record PbftOptions
 
     public long TrailingBytes { get; init; } = Limits.TrailingBytes;
 
-    /// <summary>
-    /// The bytes of batches after which the host starts a snapshot, unless the state is larger. It must be equal on all members.
-    /// </summary>
+    /// <summary>The bytes of batches between snapshots, unless the state is larger. It must be equal on all members.</summary>
     public long SnapshotBytes { get; init; } = Limits.SnapshotDueBytes;
 
     public long HeartbeatMicros { get; init; } = Limits.PbftHeartbeatMicros;

@@ -27,9 +27,7 @@ internal abstract class PbftRecord
     }
 }
 
-/// <summary>
-/// D7: records the start of the window. It repeats all state that outlives individual slots, so that older records can be deleted.
-/// </summary>
+/// <summary>D7: records the start of the window and all state that outlives a slot, so that older records can be deleted.</summary>
 /// <param name="membership">The known electorates. There may be more than three if the local log lags.</param>
 /// <param name="latest">The newest stable checkpoint, or null in the first record, which bootstrap or an operator wrote.</param>
 /// <param name="offered">The checkpoint that certifies the local snapshot.</param>

@@ -195,9 +195,7 @@ internal sealed class PbftState
 
     // Fast reads.
 
-    /// <summary>
-    /// The ticket of the first view record, or null if there is none. With fast reads, no reply is sent before it is durable.
-    /// </summary>
+    /// <summary>The ticket of the first view record, if any. With fast reads, no reply is sent before it is durable.</summary>
     public Ticket? FirstViewTicket;
 
     /// <summary>The slot from which the state is at least as new as any that this replica exposed before a restart or state loss.</summary>
@@ -235,9 +233,7 @@ internal sealed class PbftState
     public bool StateLost;
     public int FetchTurn;
 
-    /// <summary>
-    /// The fetch deadline, the number of consecutive failed fetches, and the last decided slot at the previous heartbeat.
-    /// </summary>
+    /// <summary>The fetch deadline, the number of consecutive failed fetches, and Log.Last at the previous heartbeat.</summary>
     public long FetchUntil;
     public int FetchedNothing;
     public long DecidedAtHeartbeat = -1;

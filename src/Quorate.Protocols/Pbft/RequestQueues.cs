@@ -194,9 +194,7 @@ internal sealed class RequestQueues
         while (_inOrder.TryPeek(out var oldest) && oldest.Slot <= upTo) _executed.Remove(_inOrder.Dequeue().Id);
     }
 
-    /// <summary>
-    /// Drops all waiting envelopes after a snapshot is installed, because it may include them. The host, peers and clients resend them.
-    /// </summary>
+    /// <summary>Drops all waiting envelopes, which an installed snapshot may include. Their senders resend them.</summary>
     public void Clear()
     {
         Origins.Clear();

@@ -1,8 +1,6 @@
 namespace Quorate.Protocols.Pbft;
 
-/// <summary>
-/// A signature that has yet to be verified. The signer is a member (ID and directory) or a direct client (key number, without an ID).
-/// </summary>
+/// <summary>An unverified signature of a member (ID and directory) or of a direct client (key number, without an ID).</summary>
 internal readonly record struct SignatureClaim(Signer By, Digest Signed, ReadOnlyMemory<byte> Signature)
 {
     /// <summary>The verification key, if the signed data includes one. Otherwise the key of <see cref="By"/> is used.</summary>
@@ -26,7 +24,7 @@ internal static class SignatureClaims
         {
             case Assignment m:
                 Add(m.Order, domain, into);
-                return AddBatch(m.Batch, domain, into);
+                return AddEnvelopes(m.Batch.Envelopes, domain, into);
             case Signed<Prepare> m: Add(m, domain, into); break;
             case Signed<Commit> m: Add(m, domain, into); break;
             case Signed<Checkpoint> m: Add(m, domain, into); break;
@@ -38,12 +36,12 @@ internal static class SignatureClaims
                 break;
             case Request m: return AddEnvelopes(m.Envelopes, domain, into);
             case ClientRequest m: return AddEnvelopes([m.Envelope], domain, into);
-            case Body m: return AddBatch(m.Batch, domain, into);
+            case Body m: return AddEnvelopes(m.Batch.Envelopes, domain, into);
             case Decisions m:
                 foreach (var d in m.Entries)
                 {
                     AddAll(new Commit(d.Certificate.View, d.Certificate.Slot, d.Certificate.Digest), d.Certificate.Seals, domain, into);
-                    if (!AddBatch(d.Batch, domain, into)) return false;
+                    if (!AddEnvelopes(d.Batch.Envelopes, domain, into)) return false;
                 }
                 break;
             case StableCheckpoint m: AddAll(new Checkpoint(m.State), m.Seals, domain, into); break;
@@ -69,8 +67,6 @@ internal static class SignatureClaims
             AddAll(new Prepare(p.View, p.Slot, p.Digest), p.Backups, domain, into);
         }
     }
-
-    private static bool AddBatch(Batch batch, in Digest domain, List<SignatureClaim> into) => AddEnvelopes(batch.Envelopes, domain, into);
 
     private static bool AddEnvelopes(Envelope[] envelopes, in Digest domain, List<SignatureClaim> into)
     {

@@ -8,11 +8,6 @@ internal readonly record struct Signer(ReplicaId Id, ulong Directory) : ICompara
 {
     public int CompareTo(Signer other) => (Id, Directory).CompareTo((other.Id, other.Directory));
 
-    public static bool operator <(Signer a, Signer b) => a.CompareTo(b) < 0;
-    public static bool operator >(Signer a, Signer b) => a.CompareTo(b) > 0;
-    public static bool operator <=(Signer a, Signer b) => a.CompareTo(b) <= 0;
-    public static bool operator >=(Signer a, Signer b) => a.CompareTo(b) >= 0;
-
     public void Write(ByteWriter w)
     {
         w.Byte(Id.Value);
@@ -73,9 +68,7 @@ internal abstract class Statement
     /// <summary>Writes the fields in the encoding used both for signing and on the wire.</summary>
     public abstract void Write(ByteWriter w);
 
-    /// <summary>
-    /// Computes the digest to sign. The host's domain identifies the protocol, group incarnation and partition (pbft.md §10).
-    /// </summary>
+    /// <summary>Computes the digest to sign. The domain identifies the protocol, group incarnation and partition (pbft.md §10).</summary>
     public Digest SignedDigest(in Digest domain)
     {
         var w = new ByteWriter(160);
@@ -89,9 +82,7 @@ internal abstract class Statement
 /// <summary>The base class of PBFT messages. The <see cref="Sender"/> is passed separately and may differ from the signer.</summary>
 internal abstract class PbftMessage : ProtocolMessage;
 
-/// <summary>
-/// A statement and its signature. It counts for the signer, regardless of which member relayed it (sawtooth-pbft e7b4ba2).
-/// </summary>
+/// <summary>A statement and its signature. It counts for the signer, whichever member relayed it (sawtooth-pbft e7b4ba2).</summary>
 internal sealed class Signed<T>(T statement, Seal seal) : PbftMessage where T : Statement
 {
     public T Statement { get; } = statement;

@@ -105,7 +105,7 @@ internal sealed class AgreedCore : IProtocolCore
 
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
     {
-        Ring.AddTo(ref print, durable);
+        Ring.AddTo(ref print);
         _log.AddTo(ref print);
     }
 
@@ -134,17 +134,13 @@ internal sealed class AgreedCore : IProtocolCore
                 foreach (var entry in e.Message!.Entries) Append(e.Ring.Number, entry, outbox);
                 break;
             case RingEventKind.Transitional: Append(e.Ring.Number, Change(e.Members!, _present.Members), outbox); break;
-            case RingEventKind.Installed:
-                Append(e.Ring.Number, Change(e.Members!, []), outbox);
-                break;
+            case RingEventKind.Installed: Append(e.Ring.Number, Change(e.Members!, []), outbox); break;
             case RingEventKind.Knock when e.Better: Ring.Admit(e.Peer); break;
             case RingEventKind.Knock when e.Asks: Ring.Answer(e.Peer, feeds: false); break;
         }
     }
 
-    /// <summary>
-    /// Creates a configuration entry. Each member picks a new directory at startup, so a restarted one counts as a new member.
-    /// </summary>
+    /// <summary>Creates a configuration entry. A restarted member has a new directory, so it counts as a new member.</summary>
     private Entry Change(RingMemberInfo[] members, ConfiguredMember[] before)
     {
         _present = new ClusterConfiguration(members.Select(s => new ConfiguredMember(s.Id, s.Directory, true, _members.Find(s.Id)?.Address ?? "")), before);

@@ -54,10 +54,10 @@ internal sealed record LogReport(ReplicaId Id, ulong Directory, LogClaim Claim, 
     }
 }
 
-/// <summary>The initial log of an epoch: the best member's log, followed by an entry that opens the term.</summary>
-/// <param name="Best">The member whose log is used.</param>
-/// <param name="Claim">The end of that log.</param>
-/// <param name="Configuration">The epoch's configuration, which is the newest one in that log (totem.md §17 H4).</param>
+/// <summary>
+/// The initial log of an epoch: the best member's log up to Claim, followed by an entry that opens the term. The epoch's configuration is
+/// the newest one in that log (totem.md §17 H4).
+/// </summary>
 internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfiguration Configuration)
 {
     /// <summary>
@@ -65,10 +65,10 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
     /// sufficient set, so they agree without waiting for the slowest disk. The set needs an election quorum and a write quorum of logs that
     /// claim no more than the best one (P1; README, "Why it is safe").
     /// </summary>
-    public static EpochPlan? Of(IReadOnlyList<LogReport> words)
+    public static EpochPlan? Of(IReadOnlyList<LogReport> reports)
     {
         LogReport? best = null;
-        foreach (var w in words)
+        foreach (var w in reports)
         {
             bool better = best is null || w.Claim > best.Claim || (w.Claim == best.Claim && w.Id < best.Id);
 #if MUTANTS
@@ -79,9 +79,9 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
         }
         if (best is null) return null;
         var configuration = best.Newest.Configuration;
-        var counted = new CountedReports(words, best);
+        var counted = new CountedReports(reports, best);
 #if MUTANTS
-        if (Mutants.On(Mutant.MinorityPlans) && words.Count > 0) return new EpochPlan(best.Id, best.Claim, configuration);
+        if (Mutants.On(Mutant.MinorityPlans) && reports.Count > 0) return new EpochPlan(best.Id, best.Claim, configuration);
 #endif
         bool enough = QuorumSystem.Reached(configuration, QuorumPhase.Election, counted) >= 1 && QuorumSystem.Reached(configuration, QuorumPhase.Write, counted) >= 1;
         return enough ? new EpochPlan(best.Id, best.Claim, configuration) : null;
@@ -92,18 +92,18 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
     /// (totem.md §17 H3). It counts only if the intact logs, which lack that entry, intersect every quorum of every configuration in the
     /// damaged log (storage.md §2.4, docs/decisions/0009).
     /// </summary>
-    private static bool Counts(LogReport word, IReadOnlyList<LogReport> words, LogReport best)
+    private static bool Counts(LogReport report, IReadOnlyList<LogReport> reports, LogReport best)
     {
 #if MUTANTS
         if (Mutants.On(Mutant.MarkedMemberCounts)) return true;
 #endif
-        if (word.Claim <= best.Claim) return true;
-        bool denied = word.Configurations.Length > 0 && word.Base <= best.Claim;
-        var whole = new IntactReports(words);
-        foreach (var c in word.Configurations)
+        if (report.Claim <= best.Claim) return true;
+        bool denied = report.Configurations.Length > 0 && report.Base <= best.Claim;
+        var whole = new IntactReports(reports);
+        foreach (var c in report.Configurations)
         {
 #if MUTANTS
-            if (Mutants.On(Mutant.DeniedByTheNewestVoters) && c != word.Configurations[^1]) continue;
+            if (Mutants.On(Mutant.DeniedByTheNewestVoters) && c != report.Configurations[^1]) continue;
 #endif
             denied &= c.Rule.Kind == QuorumKind.Majority && Majorities.IntersectsEveryMajority(c, whole);
         }
@@ -113,22 +113,22 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
     }
 
     /// <summary>Counts the voters whose log reports qualify for the plan.</summary>
-    private readonly struct CountedReports(IReadOnlyList<LogReport> words, LogReport best) : IVoterValues
+    private readonly struct CountedReports(IReadOnlyList<LogReport> reports, LogReport best) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter)
         {
-            foreach (var w in words)
-                if (w.Id == voter.Id && w.Directory == voter.Directory) return Counts(w, words, best) ? 1 : 0;
+            foreach (var w in reports)
+                if (w.Id == voter.Id && w.Directory == voter.Directory) return Counts(w, reports, best) ? 1 : 0;
             return 0;
         }
     }
 
     /// <summary>Counts the voters that reported an undamaged log.</summary>
-    private readonly struct IntactReports(IReadOnlyList<LogReport> words) : IVoterValues
+    private readonly struct IntactReports(IReadOnlyList<LogReport> reports) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter)
         {
-            foreach (var w in words)
+            foreach (var w in reports)
                 if (w.Id == voter.Id && w.Directory == voter.Directory) return w.IsIntact ? 1 : 0;
             return 0;
         }

@@ -77,9 +77,7 @@ internal sealed partial class TotemCodec
         return new Supply { Run = run, Number = number, Matches = matches, Prev = prev, PrevTerm = prevTerm, Last = prev + count, Decided = decided, SnapshotComes = (flags & 2) != 0, Entries = entries.AsMemory(0, count) };
     }
 
-    /// <summary>
-    /// Returns the entry buffer. Leftover entries of the previous message are cleared, so that their chunks can be freed.
-    /// </summary>
+    /// <summary>Returns the entry buffer, with leftovers of the previous message cleared so that their chunks can be freed.</summary>
     private TermedEntry[] EntryBuffer(int count)
     {
         if (_entries.Length < count) _entries = new TermedEntry[Math.Max(count, _entries.Length * 2)];

@@ -45,7 +45,7 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
             case Fetch m: WriteFetch(into, m); return EntryRead.Here;
             case Supply m: return WriteSupply(into, m, entries);
             case SupplySnapshot m: WriteSnapshot(into, m); return EntryRead.Here;
-            default: throw new ArgumentException($"{message.GetType().Name} is not one of Totem's messages", nameof(message));
+            default: throw new ArgumentException($"{message.GetType().Name} is not a Totem message", nameof(message));
         }
     }
 
@@ -155,9 +155,7 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
         return r.Failed || entries.Length == 0 ? null : new Regular { Ring = ring, Seq = seq, Origin = origin, Content = content, Safe = (what & 0x80) != 0, Entries = entries };
     }
 
-    /// <summary>
-    /// Validates an entry against the checksum computed where it entered the cluster, so that corruption does not spread.
-    /// </summary>
+    /// <summary>Validates an entry against its original checksum, so that corruption does not spread.</summary>
     private bool IsSound(EntryKind kind, ReadOnlySpan<byte> payload, uint checksum) =>
         kind is EntryKind.Command or EntryKind.TermOpened or EntryKind.Configuration && payload.Length <= maxEntryBytes && Crc32C.Of(payload) == checksum;
 

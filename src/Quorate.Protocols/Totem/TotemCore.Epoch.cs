@@ -42,12 +42,13 @@ internal sealed partial class TotemCore
 
     private void OnLogReport(Regular message)
     {
-        if (S.Epoch != 0 || message.Ring != Ring.State.Settled.Id || LogReport.Decode(message.Entries[0].Payload.Span) is not { } word || word.Id != message.Origin) return;
-        S.LogReports.RemoveAll(w => w.Id == word.Id);
-        S.LogReports.Add(word);
-        Ring.AddPeers(word.Newest.Configuration); // so that absent members are contacted
+        if (S.Epoch != 0 || message.Ring != Ring.State.Settled.Id) return;
+        if (LogReport.Decode(message.Entries[0].Payload.Span) is not { } report || report.Id != message.Origin) return;
+        S.LogReports.RemoveAll(w => w.Id == report.Id);
+        S.LogReports.Add(report);
+        Ring.AddPeers(report.Newest.Configuration); // so that absent members are contacted
 #if MUTANTS
-        if (Mutants.On(Mutant.VotersOfAWordKept) && word.Claim > S.Claim) S.HeardVoters = word.Newest.Configuration;
+        if (Mutants.On(Mutant.VotersOfAWordKept) && report.Claim > S.Claim) S.HeardVoters = report.Newest.Configuration;
 #endif
         if (EpochPlan.Of(S.LogReports) is { } plan) OpenEpoch(plan);
     }
@@ -60,7 +61,7 @@ internal sealed partial class TotemCore
         S.TermStart = plan.Claim.Last + 1;
         S.NextIndex = S.TermStart + 1;
         // Otherwise a member that lost its base would wait for a snapshot that no member can create.
-        foreach (var word in S.LogReports) S.Decided = Math.Max(S.Decided, word.Base.Last);
+        foreach (var report in S.LogReports) S.Decided = Math.Max(S.Decided, report.Base.Last);
         S.LogReports.Clear();
         _out.Log("epoch planned: term, begins at, best member", (long)S.Epoch, S.TermStart, plan.Best.Value);
         bool has = S.IsIntact && S.Claim == plan.Claim;
@@ -69,9 +70,7 @@ internal sealed partial class TotemCore
         else Rules.Reached(Rule.LogTakenFromTheBest);
     }
 
-    /// <summary>
-    /// P5: appends the entry that opens the term. With this one record the log joins the epoch, and its durable part counts.
-    /// </summary>
+    /// <summary>P5: appends the entry that opens the term. With it, the log joins the epoch and its durable part counts.</summary>
     private void OpenTerm() => AppendEntry(S.Epoch, TermOpened(), AllMembers);
 
     private Entry TermOpened() => new(EntryKind.TermOpened, Payload.Of([S.Plan!.Configuration.VoterCount > 1 ? (byte)1 : (byte)0]));

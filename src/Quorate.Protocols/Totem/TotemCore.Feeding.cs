@@ -10,7 +10,7 @@ internal sealed partial class TotemCore
     {
         if (Ring.State.Peer(e.Peer) is not { } peer) return;
         bool votes = Ring.MayVote(peer);
-        bool far = IsOpen && peer.Greeting is { } handshake && MissingBytes(handshake.Claim) > _options.FarBehindBytes;
+        bool far = IsOpen && peer.Greeting is { } greeting && MissingBytes(greeting.Claim) > _options.FarBehindBytes;
         // Until then, this member may not know the voters.
         bool settled = S.Epoch != 0 || Ring.State.CountedNow - Ring.State.InstalledAt > _options.ConsensusMicros;
         if (e.Better && votes && !far && settled) Ring.Admit(e.Peer);
@@ -96,9 +96,7 @@ internal sealed partial class TotemCore
         return fetcher with { Answered = true, Snapshot = S.Snapshot.Index };
     }
 
-    /// <summary>
-    /// Returns whether a peer needs a snapshot newer than the stored one, so that the host creates one early (storage.md §4.5).
-    /// </summary>
+    /// <summary>Returns whether a peer needs a newer snapshot, so that the host creates one early (storage.md §4.5).</summary>
     private bool WantsSnapshot()
     {
         foreach (var f in S.Fetchers)

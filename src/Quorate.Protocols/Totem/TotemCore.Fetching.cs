@@ -45,9 +45,7 @@ internal sealed partial class TotemCore
         });
     }
 
-    /// <summary>
-    /// Switches source after a timeout or link failure. A ring member tries the next member; an outsider waits for a new offer.
-    /// </summary>
+    /// <summary>Switches source after a timeout or link failure. A ring member tries the next; an outsider waits for an offer.</summary>
     private void FetchElsewhere()
     {
         var former = S.Source;
@@ -64,15 +62,12 @@ internal sealed partial class TotemCore
     private void AbandonFetch()
     {
         StopFetching();
-        if (S.Staged is not null) _out.PersistStage(1, 0, []);
-        S.Staged = null;
+        if (S.Staged is not null) DiscardStaged();
     }
 
     // ---- Replies
 
-    /// <summary>
-    /// Whether fetched entries may be stored. From entering a ring until its epoch is planned, the log must stay as reported.
-    /// </summary>
+    /// <summary>Whether fetched entries may be stored. On a new ring, the log must stay as reported until the epoch is planned.</summary>
     private bool MayTake => IsOnEpoch || Ring.State.Phase == RingPhase.Gather;
 
     private void OnSupply(Sender from, Supply m)
@@ -112,7 +107,8 @@ internal sealed partial class TotemCore
     private void TakeSupply(Supply m)
     {
         var entries = m.Entries.Span;
-        Invariant.That(entries.Length == m.Count && m.Prev == (S.Staged?.Last ?? S.FetchPrev), "SupplyFits", $"{m.Count} entries behind {m.Prev}, {entries.Length} came");
+        Invariant.That(entries.Length == m.Count && m.Prev == (S.Staged?.Last ?? S.FetchPrev), "SupplyFits",
+            $"expected {m.Count} entries after {m.Prev}, but received {entries.Length}");
         int same = 0;
         while (S.Staged is null && same < entries.Length && HoldsAlready(m.Prev + 1 + same, entries[same].Term)) same++;
         long first = m.Prev + 1 + same;
@@ -128,9 +124,7 @@ internal sealed partial class TotemCore
         DeliverTo(Math.Min(m.Decided, Math.Min(m.Last, S.Log.Last)));
     }
 
-    /// <summary>
-    /// Returns whether an entry is already here. It may have arrived through the ring, and been compacted, since the request.
-    /// </summary>
+    /// <summary>Returns whether an entry is here. Since the request, it may have arrived through the ring and been compacted.</summary>
     private bool HoldsAlready(long index, ulong term) => index <= S.IntactTo && (index <= S.Log.BeginIndex || S.Log.Matches(index, term));
 
     private void OpenTermWhenReached()

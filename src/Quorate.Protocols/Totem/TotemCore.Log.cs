@@ -45,7 +45,7 @@ internal sealed partial class TotemCore
 #endif
         Rules.Reached(Rule.EpochClosedByChange);
         S.Closed = true;
-        S.ReformDue = Ring.State.Phase == RingPhase.Operational && Ring.State.Settled.Id.Number == S.Epoch;
+        S.ReformDue = IsOnEpoch;
     }
 
     /// <summary>
@@ -83,9 +83,7 @@ internal sealed partial class TotemCore
         }
     }
 
-    /// <summary>
-    /// Whether too much data is waiting for the local disk. The others then decide without this member, which fetches later.
-    /// </summary>
+    /// <summary>Whether too much data is waiting for the local disk. The others then decide, and this member fetches later.</summary>
     private bool DiskLags => S.Log.BytesOf(S.DurableIndex + 1, S.Log.Last) > _options.FarBehindBytes;
 
     // ---- The local log
@@ -116,7 +114,7 @@ internal sealed partial class TotemCore
     private void AdoptConfiguration(long index, in Payload payload)
     {
         var configuration = ClusterConfiguration.Decode(payload.Span);
-        Invariant.That(configuration is not null, "ConfigIsLog", $"entry {index} is no configuration");
+        Invariant.That(configuration is not null, "ConfigIsLog", $"entry {index} is not a configuration");
         S.Configurations.Add(new ConfigurationAt(index, configuration!));
         Ring.AddPeers(configuration!);
         _out.Log("configuration at", index);
@@ -124,14 +122,10 @@ internal sealed partial class TotemCore
 
     // ---- Decisions
 
-    /// <summary>
-    /// The members to notify about entries that did not arrive through the ring. Any of them may need the acknowledgment.
-    /// </summary>
+    /// <summary>The members to notify about entries that did not arrive through the ring: any may need the acknowledgment.</summary>
     private MemberSet AllMembers => Ring.State.Phase == RingPhase.Operational ? Ring.State.Settled.Members : default;
 
-    /// <summary>
-    /// P2, P11: publishes the durable position in this epoch on the token, and sends it directly to the entries' origins.
-    /// </summary>
+    /// <summary>P2, P11: publishes the durable position in this epoch on the token and directly to the entries' origins.</summary>
     private void PublishHeld()
     {
         if (S.Epoch == 0 || Ring.State.Settled.Id.Number != S.Epoch || !S.Installed) return;
@@ -142,9 +136,7 @@ internal sealed partial class TotemCore
         S.Owed = default;
     }
 
-    /// <summary>
-    /// Announces the decided position while this member holds a resting token. A moving token lets members decide on their own.
-    /// </summary>
+    /// <summary>Announces the decided position while the token rests here. A moving token lets members decide on their own.</summary>
     private void PublishDecided()
     {
         if (!IsOpen || Ring.State.Settled is { Holding: false } or { Alone: true } || S.Decided <= S.DecidedPublished) return;
@@ -158,7 +150,7 @@ internal sealed partial class TotemCore
     /// </summary>
     private void Decide()
     {
-        if (S.Epoch == 0 || Ring.State.Phase != RingPhase.Operational || Ring.State.Settled.Id.Number != S.Epoch) return;
+        if (!IsOnEpoch) return;
         long reached = QuorumSystem.Reached(S.Plan!.Configuration, QuorumPhase.Write, new HeldValues(Ring.State.Settled));
         Mutants.Swap(Mutant.OneHolderDecides, ref reached, Math.Max(reached, Ring.State.Settled.Marks.Max()));
         reached = Math.Max(reached, Ring.State.Settled.Decided);

@@ -10,7 +10,7 @@ internal sealed partial class TotemCore
 {
     private void ProposeConfiguration(in Proposal p)
     {
-        if (!IsOpen || S.Retiring) _out.Answer(p.Id, AnswerKind.Busy, reason: "this member is not on a ring that can decide");
+        if (!IsOpen || S.Retiring) _out.Answer(p.Id, AnswerKind.Busy, reason: "this member is not on a ring with a quorum");
         else if (S.ChangeProposal != 0) _out.Answer(p.Id, AnswerKind.Busy, reason: "another change is under way");
         else if (p.Configuration is not { } next) _out.Answer(p.Id, AnswerKind.Refused, reason: "no configuration was given");
         else if (ValidateConfiguration(next) is { } reason) _out.Answer(p.Id, AnswerKind.Refused, reason: reason);

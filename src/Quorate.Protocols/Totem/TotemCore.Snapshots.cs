@@ -1,8 +1,6 @@
 namespace Quorate.Protocols.Totem;
 
-/// <summary>
-/// Compacts the log and installs snapshots. The host creates, stores and streams them; the core decides what to truncate.
-/// </summary>
+/// <summary>Compacts the log and installs snapshots, which the host creates, stores and streams.</summary>
 internal sealed partial class TotemCore
 {
     private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)

@@ -134,10 +134,8 @@ internal sealed partial class TotemCore : IProtocolCore
             Math.Max(S.ProvenCommit, alone ? S.Commit : 0), S.Configurations.Count == 0 ? 0 : S.Latest.Index, S.Mark.Count, S.Mark.Count == 0 ? 0 : S.Mark[^1].Index, WantsSnapshot(), OrdersRequests: true);
     }
 
-    /// <summary>
-    /// Whether this member's ring can decide: the epoch's opening entry is committed here, and the epoch has not been closed.
-    /// </summary>
-    public bool IsOpen => S.Epoch != 0 && Ring.State.Phase == RingPhase.Operational && Ring.State.Settled.Id.Number == S.Epoch && S.Commit >= S.TermStart && S.Installed && !S.Closed;
+    /// <summary>Whether the ring can decide: the epoch's opening entry is committed here, and the epoch is not closed.</summary>
+    public bool IsOpen => IsOnEpoch && S.Commit >= S.TermStart && S.Installed && !S.Closed;
 
     /// <summary>
     /// Returns how many bytes may be proposed. Limits are checked only here (sessions.md §2.4). An idle ring always accepts one entry of
@@ -223,9 +221,7 @@ internal sealed partial class TotemCore : IProtocolCore
         Feed();
     }
 
-    /// <summary>
-    /// Passes the local log's claim and voters to the ring. A newer configuration counts only while a peer that has it is reachable.
-    /// </summary>
+    /// <summary>Passes the log's claim and voters to the ring. A peer's newer configuration counts only while it is reachable.</summary>
     private void UpdateRing()
     {
         Ring.State.Claim = S.Claim;
@@ -259,9 +255,7 @@ internal sealed partial class TotemCore : IProtocolCore
         }
     }
 
-    /// <summary>
-    /// Drops unordered proposals and fails pending reads after a ring is lost. The host retries when the next term opens.
-    /// </summary>
+    /// <summary>Drops unordered proposals and fails pending reads. The host retries them when the next term opens.</summary>
     private void LoseRing()
     {
         Ring.DropQueue();
@@ -285,7 +279,7 @@ internal sealed partial class TotemCore : IProtocolCore
         {
             // No intact snapshot reaches the start of the log (storage.md §4.5). Keep the log map, because this replica must not fall
             // behind what it acknowledged.
-            Invariant.That(S.Mark.Count > 0, "BoundaryKnown", "the log begins above every snapshot, and nothing is marked as damaged");
+            Invariant.That(S.Mark.Count > 0, "BoundaryKnown", "no snapshot reaches the start of the log, but no damage was found");
             S.BaseLost = true;
             S.Snapshot = default;
         }
@@ -295,7 +289,7 @@ internal sealed partial class TotemCore : IProtocolCore
 
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
     {
-        Ring.AddTo(ref print, durable);
+        Ring.AddTo(ref print);
         S.Log.AddTo(ref print);
         foreach (var c in S.Configurations)
         {

@@ -99,9 +99,7 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
         _delivered[id.Value] = snapshot.Index;
     }
 
-    /// <summary>
-    /// Checks a replica's newly committed entries. On an entry's first commit, a quorum of the epoch must hold it durably.
-    /// </summary>
+    /// <summary>Checks a replica's newly committed entries. At its first commit, an entry must be durable at a quorum.</summary>
     public void Committed(TotemState s, long from)
     {
         for (long i = Math.Max(from, s.Log.BeginIndex) + 1; i <= s.Commit; i++)
@@ -152,7 +150,8 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
             case Held { Mark: > 0 } m: Claims(from, directory, m.Ring.Number, m.Mark); break;
             case Regular { Content: RingContent.LogWord } m when m.Origin == from
                 && LogReport.Decode(m.Entries[0].Payload.Span) is { } word:
-                Invariant.That(witness.DurablePromise(from).Term >= m.Ring.Number, "RingSeqGrowsAndIsDurable", $"{from} speaks of its log on ring {m.Ring.Number}; durable is {witness.DurablePromise(from).Term}"); // totem.md §9, race 4
+                Invariant.That(witness.DurablePromise(from).Term >= m.Ring.Number, "RingSeqGrowsAndIsDurable",
+                    $"{from} reports on ring {m.Ring.Number}, durable is {witness.DurablePromise(from).Term}"); // totem.md §9, race 4
                 Invariant.That(!word.IsIntact || witness.DurableLog(from, directory) is { } log && (log.LastTerm > word.Claim.Term || log.Last >= word.Claim.Last), "ClaimedLogDurable", $"{from} claims {word.Claim}");
                 break;
         }
@@ -161,7 +160,8 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
     private void Claims(ReplicaId from, ulong directory, ulong epoch, long held)
     {
         var log = witness.DurableLog(from, directory);
-        Invariant.That(log is not null && log.Last >= held && log.LastTerm >= epoch, "DurableAruNotAboveDurable", $"{from} holds {held} of epoch {epoch}, it says; durable is ({log?.Last}, {log?.LastTerm})"); // P2, race 22
+        Invariant.That(log is not null && log.Last >= held && log.LastTerm >= epoch, "DurableAruNotAboveDurable",
+            $"{from} reports {held} in epoch {epoch}, but its durable log ends at ({log?.Last}, {log?.LastTerm})"); // P2, race 22
     }
 
     /// <summary>Checks that a replica's log matches the history and that its committed entries are the decided ones.</summary>

@@ -16,9 +16,7 @@ internal sealed class TotemShadow
     }
 }
 
-/// <summary>
-/// Checks the local invariants of the log (totem.md §13). See also <see cref="RingInvariants"/> and <see cref="TotemGlobalInvariants"/>.
-/// </summary>
+/// <summary>Checks the log's local invariants (totem.md §13). See <see cref="TotemGlobalInvariants"/> for the global ones.</summary>
 internal static class TotemInvariants
 {
     public static void CheckLocal(TotemCore core, TotemShadow shadow)
@@ -55,7 +53,8 @@ internal static class TotemInvariants
         }
         Invariant.That(s.Spans.Count == 0 || last == log.Last, "DurableAruNotAboveDurable", $"the last pending write ends at {last}, the log at {log.Last}");
         Invariant.That(s.Mark.Count <= shadow.Marked, "MarkOnlyShrinks", $"{shadow.Marked} entries, then {s.Mark.Count}"); // storage.md §2.4
-        Invariant.That(s.Mark.Count > 0 || !s.BaseLost, "MarkHoldsTheLostBase", $"the log begins at {log.BeginIndex} on nothing, and the mark is empty"); // storage.md §4.5
+        Invariant.That(s.Mark.Count > 0 || !s.BaseLost, "MarkHoldsTheLostBase",
+            $"the log begins at {log.BeginIndex} without a snapshot, but no damage is marked"); // storage.md §4.5
         for (int i = 1; i < s.Configurations.Count; i++)
             Invariant.That(s.Configurations[i].Index > s.Configurations[i - 1].Index && s.Configurations[i].Index <= log.Last, "ConfigIsLog", $"configuration at {s.Configurations[i].Index}");
     }
@@ -70,6 +69,7 @@ internal static class TotemInvariants
         Invariant.That(s.Log.TryTermOf(s.TermStart, out ulong opened) ? opened == s.Epoch : s.Log.BeginIndex > s.TermStart, "EpochBeginsWhole", $"entry {s.TermStart} is of term {opened}, the epoch is {s.Epoch}");
         int ringMember = ring.Phase == RingPhase.Operational && ring.Settled.Id.Number == s.Epoch ? ring.Settled.IndexOf(ring.Self) : -1;
         if (ringMember < 0) return;
-        Invariant.That(ring.Mark <= s.DurableIndex, "DurableAruNotAboveDurable", $"{ring.Self} says that it holds {ring.Mark}, durable is {s.DurableIndex}"); // P2, race 22
+        Invariant.That(ring.Mark <= s.DurableIndex, "DurableAruNotAboveDurable",
+            $"{ring.Self} reports {ring.Mark}, but its durable index is {s.DurableIndex}"); // P2, race 22
     }
 }

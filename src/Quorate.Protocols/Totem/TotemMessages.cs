@@ -28,9 +28,7 @@ internal enum RingContent : byte
     Old = 3,
 }
 
-/// <summary>
-/// An immutable message with its position in the ring's order (T95 §4). Every member keeps it until all have received it.
-/// </summary>
+/// <summary>An immutable message and its position in the ring's order (T95 §4). Members keep it until all have received it.</summary>
 internal sealed class Regular : TotemMessage
 {
     public required RingId Ring { get; init; }
@@ -40,9 +38,7 @@ internal sealed class Regular : TotemMessage
     public required ReplicaId Origin { get; init; }
     public required RingContent Content { get; init; }
 
-    /// <summary>
-    /// Whether delivery waits until all members have the message, or for a transitional configuration. Otherwise it is agreed.
-    /// </summary>
+    /// <summary>Whether delivery is safe rather than agreed: it waits for all members or for a transitional configuration.</summary>
     public bool Safe { get; init; }
 
     public Entry[] Entries { get; init; } = [];
@@ -57,9 +53,7 @@ internal struct TokenFields
     /// <summary>seq: the highest sequence number assigned.</summary>
     public long Seq;
 
-    /// <summary>
-    /// aru: all members have all messages up to here, as far as the token knows. AruHolder is the member that lowered it, if any.
-    /// </summary>
+    /// <summary>aru: as far as the token knows, all members have all messages up to here. AruHolder lowered it, if set.</summary>
     public long Aru;
     public ReplicaId AruHolder;
 
@@ -86,13 +80,13 @@ internal struct TokenFields
 }
 
 /// <summary>The token that circulates on the ring and permits its holder to order messages. A copy with an old number is ignored.</summary>
-internal sealed class Token(RingId ring, long number, TokenFields words, long[] requests, long[] marks) : TotemMessage
+internal sealed class Token(RingId ring, long number, TokenFields fields, long[] requests, long[] marks) : TotemMessage
 {
     public RingId Ring { get; } = ring;
 
     /// <summary>token_seq: increases with each hop.</summary>
     public long Number { get; } = number;
-    public TokenFields Fields { get; } = words;
+    public TokenFields Fields { get; } = fields;
 
     /// <summary>rtr list: the sequence numbers requested for retransmission.</summary>
     public long[] Requests { get; } = requests;
@@ -126,9 +120,7 @@ internal abstract class Greeting : TotemMessage
     /// <summary>Increases within a run, so that a late, older message is dropped.</summary>
     public required long Number { get; init; }
 
-    /// <summary>
-    /// The members that the sender recently received from. Mutual lists those that also report receiving from the sender.
-    /// </summary>
+    /// <summary>The members that the sender recently received from. Mutual lists those that also receive from the sender.</summary>
     public required MemberSet Heard { get; init; }
     public required MemberSet Mutual { get; init; }
 
@@ -151,9 +143,7 @@ internal sealed class Join : Greeting
     /// <summary>The peers whose link from the sender was reset.</summary>
     public required MemberSet Down { get; init; }
 
-    /// <summary>
-    /// The voters according to the sender's log; a newer log takes precedence. Quorate tells whether the ring has a quorum of them.
-    /// </summary>
+    /// <summary>The voters in the sender's log (a newer log takes precedence), and whether the ring has a quorum of them.</summary>
     public required MemberSet Voters { get; init; }
     public required bool Quorate { get; init; }
 
@@ -163,9 +153,7 @@ internal sealed class Join : Greeting
     public override MemberSet Members => Proposed - Failed;
 }
 
-/// <summary>
-/// Announces a ring to non-members, periodically and in reply to a Join, so that idle rings can merge (T95 §5; merge detect).
-/// </summary>
+/// <summary>Announces a ring to non-members, periodically and after a Join, so that idle rings merge (T95 §5; merge detect).</summary>
 internal sealed class Probe : Greeting
 {
     public required RingId Ring { get; init; }
@@ -174,9 +162,7 @@ internal sealed class Probe : Greeting
     /// <summary>The sender's decided position, or 0 if its ring cannot decide.</summary>
     public required long Decided { get; init; }
 
-    /// <summary>
-    /// Whether the receiver should fetch from the sender instead of joining, because it is too far behind or not a voter.
-    /// </summary>
+    /// <summary>Whether the receiver should fetch from the sender instead of joining, because it lags or is not a voter.</summary>
     public required bool Feeds { get; init; }
 
     public override MemberSet Members => On;
@@ -197,9 +183,7 @@ internal sealed record RingMemberInfo(ReplicaId Id)
     /// <summary>All members of the old ring had all messages up to this sequence number.</summary>
     public long Stable { get; init; }
 
-    /// <summary>
-    /// The members whose messages it must deliver even after a gap, because others may have done so (T95: my_deliver_memb).
-    /// </summary>
+    /// <summary>The origins whose messages it must deliver even after a gap, as others may have (T95: my_deliver_memb).</summary>
     public MemberSet Obliged { get; init; }
 }
 
@@ -240,9 +224,7 @@ internal sealed class Fetch : TotemMessage
     /// <summary>The requester's increasing request number. Replies to earlier requests are ignored.</summary>
     public required long Number { get; init; }
 
-    /// <summary>
-    /// The requester's ring, or none if it is outside. A ring member may fetch the whole log, an outsider only decided entries.
-    /// </summary>
+    /// <summary>The requester's ring, or none. A ring member may fetch the whole log, an outsider only decided entries.</summary>
     public required RingId Ring { get; init; }
     public required long Prev { get; init; }
     public required ulong PrevTerm { get; init; }

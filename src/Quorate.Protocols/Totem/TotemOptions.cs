@@ -67,9 +67,7 @@ internal sealed record TotemOptions
     /// <summary>The lag beyond which a member must catch up outside the ring before it joins (totem.md §17 H5).</summary>
     public long FarBehindBytes { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>
-    /// The maximum size of ordered entries that cannot be appended yet. Beyond it, decided ones are dropped and fetched later.
-    /// </summary>
+    /// <summary>The maximum size of ordered entries not yet appended. Beyond it, decided ones are dropped and fetched later.</summary>
     public long AheadBytes { get; init; } = 8 * 1024 * 1024;
 
     /// <summary>The maximum payload size and number of entries in one Supply.</summary>

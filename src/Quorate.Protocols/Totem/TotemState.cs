@@ -143,9 +143,7 @@ internal sealed class TotemState
         }
     }
 
-    /// <summary>
-    /// The newest entry that the log is known to have held. Damaged entries count, because they may have been acknowledged.
-    /// </summary>
+    /// <summary>The newest entry that the log is known to have held, even if damaged, because it may have been acknowledged.</summary>
     public LogClaim Claim
     {
         get

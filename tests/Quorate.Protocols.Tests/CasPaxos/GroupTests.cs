@@ -74,7 +74,7 @@ public class GroupTests
         w.Bench.Tell(1, new LinkDown(new ReplicaId(3)));
         Assert.Contains("no majority", Reason(w.Remove(1, 2)), StringComparison.Ordinal);
         long first = w.Remove(1, 3), second = w.Add(1, 4);
-        Assert.Contains("under way", Reason(second), StringComparison.Ordinal);
+        Assert.Contains("in progress", Reason(second), StringComparison.Ordinal);
         Assert.Equal("Done", Answered(w, first, 1, 2));
     }
 

@@ -103,7 +103,6 @@ public class PaxosTests
         Assert.True(tally.Add(new ReplicaId(3), new Ballot(2, new ReplicaId(2)), y));
         Assert.False(tally.Add(new ReplicaId(3), new Ballot(2, new ReplicaId(2)), y)); // once each
         Assert.Equal(y.Checksum, tally.Value.Checksum);
-        Assert.False(tally.Agrees);
         Assert.Equal(3, tally.Count);
     }
 

@@ -8,13 +8,10 @@ namespace Quorate.Protocols.Totem;
 /// </summary>
 internal sealed class RingGlobalInvariants
 {
-    /// <param name="Ring">The ring that ordered the message.</param>
-    /// <param name="Seq">The sequence number.</param>
-    /// <param name="At">The entry's index within the ring message.</param>
-    /// <param name="Origin">The sender.</param>
-    /// <param name="Safe">Whether safe delivery was requested.</param>
-    /// <param name="BeforeSeq">The last sequence number that the origin had delivered. The message may depend on all up to it.</param>
-    /// <param name="Before">The number of messages that the origin had delivered.</param>
+    /// <summary>
+    /// The position of an entry: At is its index within the ring message. When sending it, the origin had delivered Before messages, up to
+    /// BeforeSeq, and the entry may depend on all of them.
+    /// </summary>
     private readonly record struct Place(RingId Ring, long Seq, int At, ReplicaId Origin, bool Safe, long BeforeSeq, int Before);
 
     /// <summary>What one member sent and delivered on one ring.</summary>
@@ -39,7 +36,7 @@ internal sealed class RingGlobalInvariants
     private readonly Dictionary<(RingId Ring, ReplicaId Member), RingTenure> _stays = [];
     private readonly RingTenure?[] _now = new RingTenure?[256];
 
-    /// <summary>The number of deliveries on all members, and how many of them were in a transitional configuration.</summary>
+    /// <summary>The number of deliveries on all members.</summary>
     public long Deliveries { get; private set; }
 
     public static ulong NumberOf(ReadOnlySpan<byte> payload) => BinaryPrimitives.ReadUInt64LittleEndian(payload);
@@ -55,7 +52,8 @@ internal sealed class RingGlobalInvariants
             Invariant.That(_contents[(m.Ring, m.Seq)] == print.Value, "OneMessagePerRingAndSeq", $"two messages {m.Seq} of {m.Ring}");
             return;
         }
-        Invariant.That(m.Origin == from, "OneMessagePerRingAndSeq", $"{from} tells message {m.Seq} of {m.Ring} again, which {m.Origin} never told");
+        Invariant.That(m.Origin == from, "OneMessagePerRingAndSeq",
+            $"{from} resends message {m.Seq} of {m.Ring}, which {m.Origin} never sent");
         var ringTenure = _now[from.Value] is { Over: false } s && s.Ring == m.Ring ? s : null;
         for (int i = 0; i < m.Entries.Length; i++)
         {
@@ -71,7 +69,7 @@ internal sealed class RingGlobalInvariants
         var ringTenure = _now[id.Value] ?? throw new InvariantException("BasicDelivery", $"{id} delivers before its first ring");
         if (!_places.TryGetValue(message, out var place))
         {
-            Invariant.That(ringTenure.Members.Count == 1, "BasicDelivery", $"{id} delivers {message}, which nobody told");
+            Invariant.That(ringTenure.Members.Count == 1, "BasicDelivery", $"{id} delivers {message}, which was never sent");
             return;
         }
         // EVS 1, 2

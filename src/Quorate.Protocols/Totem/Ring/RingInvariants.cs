@@ -18,7 +18,7 @@ internal static class RingInvariants
     {
         var s = ring.State;
         Invariant.That(s.Promise.Term >= shadow.Number, "RingSeqGrows", $"{s.Self} entered ring {shadow.Number}, then {s.Promise.Term}"); // T95 §5; race 6
-        Invariant.That(!s.Failed.Has(s.Self), "MeNeverInMyFailSet", $"{s.Self} holds itself for failed"); // G2.4
+        Invariant.That(!s.Failed.Has(s.Self), "MeNeverInMyFailSet", $"{s.Self} is in its own fail set"); // G2.4
         Invariant.That((s.Forming is not null) == s.Phase is RingPhase.Commit or RingPhase.Recovery, "OneRingForms", $"{s.Self} is in {s.Phase}");
         Invariant.That(s.Settled.Id == shadow.Settled || s.Phase != RingPhase.Recovery, "OldRingSavedOnce", $"{shadow.Settled} became {s.Settled.Id} in {s.Phase}"); // race 5
         CheckOrder(s, s.Settled);

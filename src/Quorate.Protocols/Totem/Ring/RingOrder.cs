@@ -1,8 +1,6 @@
 namespace Quorate.Protocols.Totem;
 
-/// <summary>
-/// The messages received on one ring and this member's token state. Each ring gets a new instance, so no state carries over by accident.
-/// </summary>
+/// <summary>The received messages and token state of one ring. Each ring gets a new instance, so that no state carries over.</summary>
 internal sealed class RingOrder
 {
     private List<Regular?> _received = []; // from Discarded + 1 on

@@ -104,9 +104,7 @@ internal sealed partial class TotemRing
         Agree();
     }
 
-    /// <summary>
-    /// Excludes members that have sent no Join, if the rest form a quorum. This extension shortens recovery from a pause (totem.md §17 H6).
-    /// </summary>
+    /// <summary>Extension: excludes members without a Join if the rest form a quorum, to recover sooner (totem.md §17 H6).</summary>
     private void ExcludeSilent()
     {
         var ring = S.Proposed - S.Failed;
@@ -212,7 +210,7 @@ internal sealed partial class TotemRing
         foreach (var id in ring)
             if (id != S.Self && !Agrees(id, ring)) return;
         if (!MayForm(ring)) return;
-        Invariant.That(!S.Failed.Has(S.Self), "MeNeverInMyFailSet", $"{S.Self} failed, it says itself");
+        Invariant.That(!S.Failed.Has(S.Self), "MeNeverInMyFailSet", $"{S.Self} is in its own fail set");
         MakeCommitToken(ring);
     }
 
@@ -262,7 +260,8 @@ internal sealed partial class TotemRing
             if (Hears(p) && MayVote(p) && p.Greeting is Join) S.Proposed |= p.Id;
     }
 
-    private MemberSet HeardBy(ReplicaId id) => id == S.Self ? Heard() : S.Peer(id) is { Greeting: { } handshake } peer && Hears(peer) ? handshake.Heard : default;
+    private MemberSet HeardBy(ReplicaId id) =>
+        id == S.Self ? Heard() : S.Peer(id) is { Greeting: { } greeting } peer && Hears(peer) ? greeting.Heard : default;
 
     /// <summary>
     /// Returns whether a ring may form. With voters, it needs a quorum under the local configuration or, in case that is outdated, under
@@ -338,20 +337,21 @@ internal sealed partial class TotemRing
     // ---- Members outside the ring
 
     /// <summary>Reports a greeting from a non-member to the layer above, including whether merging would produce a better ring.</summary>
-    private void OnForeignGreeting(RingPeer peer, Greeting handshake)
+    private void OnForeignGreeting(RingPeer peer, Greeting greeting)
     {
         var mine = S.Settled.Members;
-        var theirs = handshake.Members;
-        bool looking = handshake is Join; // the proposed members are not a ring yet
+        var theirs = greeting.Members;
+        bool looking = greeting is Join; // the proposed members are not a ring yet
         // A joining peer gets constant replies, so its older contacts do not count.
-        var hears = looking ? handshake.Mutual & handshake.Heard : handshake.Mutual;
+        var hears = looking ? greeting.Mutual & greeting.Heard : greeting.Mutual;
         bool better = (mine.IsWithin(hears) && (looking || Clique.IsBetter(mine | peer.Id, theirs, IsQuorate)))
             || (theirs.IsWithin(Mutual()) && Clique.IsBetter(theirs | S.Self, mine, IsQuorate));
         Mutants.Swap(Mutant.OneWayLinksIgnored, ref better, true);
         bool waits = peer.Dropouts > 1 && S.CountedNow - peer.DroppedAt < _options.TokenMicros << Math.Min(peer.Dropouts, 4);
         Rules.Reached(Rule.NotHeardByAll, !better);
         Rules.Reached(Rule.FlappingMemberWaits, better && waits);
-        _events.Add(new RingEvent(RingEventKind.Knock, Peer: peer.Id, Better: better && !waits && handshake is not Join { Aside: true }, Asks: looking || !handshake.Heard.Has(S.Self)));
+        _events.Add(new RingEvent(RingEventKind.Knock, Peer: peer.Id, Better: better && !waits && greeting is not Join { Aside: true },
+            Asks: looking || !greeting.Heard.Has(S.Self)));
     }
 
     /// <summary>Forms a new ring that includes the given member.</summary>

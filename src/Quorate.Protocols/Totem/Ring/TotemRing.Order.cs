@@ -51,7 +51,7 @@ internal sealed partial class TotemRing
 
     private void TakeToken(RingOrder ring, Token token)
     {
-        Invariant.That(!ring.Holding, "OneTokenHeld", $"{S.Self} has the token of {ring.Id} and gets it");
+        Invariant.That(!ring.Holding, "OneTokenHeld", $"{S.Self} received the token of {ring.Id} while holding it");
         ring.Holding = true;
         ring.TokenNumber = token.Number;
         ring.Visits++;
@@ -274,9 +274,7 @@ internal sealed partial class TotemRing
         else if (S.Forming is { } forming && message.Ring == forming.Id && forming.Store(message, _options.BufferMessages) && message.Old is { } old) TakeOld(forming, old);
     }
 
-    /// <summary>
-    /// T11, T12: delivers agreed messages in order, and safe messages once all members have them. A waiting message blocks all later ones.
-    /// </summary>
+    /// <summary>T11, T12: delivers messages in order. A safe message, and all after it, wait until every member has it.</summary>
     private void DeliverAgreed(RingOrder ring)
     {
         while (ring[ring.Delivered + 1] is { } message && (!message.Safe || message.Seq <= ring.Stable))

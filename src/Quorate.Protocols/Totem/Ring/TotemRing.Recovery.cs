@@ -129,10 +129,11 @@ internal sealed partial class TotemRing
     /// <summary>R2, R5: orders messages of the old ring. No new messages are ordered during recovery.</summary>
     private void ResendOldMessages(RingOrder ring)
     {
-        int max = Allowance(ring) - ring.Ordered, told = 0;
-        for (; told < max && told < ring.Exchange.Count; told++)
-            _ordered.Add(Place(ring, new Regular { Ring = ring.Id, Seq = ring.Token.Seq + 1, Origin = S.Self, Content = RingContent.Old, Old = ring.Exchange[told] }));
-        ring.Exchange.RemoveRange(0, Math.Max(0, told));
+        int max = Allowance(ring) - ring.Ordered, sent = 0;
+        for (; sent < max && sent < ring.Exchange.Count; sent++)
+            _ordered.Add(Place(ring, new Regular { Ring = ring.Id, Seq = ring.Token.Seq + 1, Origin = S.Self,
+                Content = RingContent.Old, Old = ring.Exchange[sent] }));
+        ring.Exchange.RemoveRange(0, Math.Max(0, sent));
     }
 
     /// <summary>R3: stores a retransmitted old message, which this member then need not retransmit.</summary>
@@ -224,9 +225,7 @@ internal sealed partial class TotemRing
         }
     }
 
-    /// <summary>
-    /// Counts a dropout. Repeated dropouts delay readmission, so that a flapping link does not stall the ring (totem.md §8).
-    /// </summary>
+    /// <summary>Counts a dropout. Repeated ones delay readmission, so that a flapping link cannot stall the ring (totem.md §8).</summary>
     private void RecordDropout(RingPeer peer)
     {
         peer.Dropouts = S.CountedNow - peer.DroppedAt < 32 * _options.TokenMicros ? peer.Dropouts + 1 : 1;
@@ -248,14 +247,14 @@ internal sealed partial class TotemRing
             return;
         }
         S.Committed = null;
-        var words = new TokenFields { RestsAt = S.Self, RestMicros = _options.RestMicros, InstallSeq = -1 };
+        var fields = new TokenFields { RestsAt = S.Self, RestMicros = _options.RestMicros, InstallSeq = -1 };
         if (ring.Alone)
         {
-            ring.Token = words;
+            ring.Token = fields;
             ring.TokenNumber = 1;
             ring.Holding = true;
             S.LossDeadline = S.RetransmitDeadline = Instant.Never;
         }
-        else Visit(ring, new Token(ring.Id, 1, words, [], new long[ring.Marks.Length]));
+        else Visit(ring, new Token(ring.Id, 1, fields, [], new long[ring.Marks.Length]));
     }
 }

@@ -6,9 +6,7 @@ internal enum RingEventKind : byte
     /// <summary>A message, delivered in order.</summary>
     Message,
 
-    /// <summary>
-    /// The members that move together from the old ring to the new one. The next messages are delivered only to them (EVS).
-    /// </summary>
+    /// <summary>The members that move together from the old ring to the new one. Only they deliver the next messages (EVS).</summary>
     Transitional,
 
     /// <summary>The new ring was installed.</summary>
@@ -148,9 +146,7 @@ internal sealed partial class TotemRing
         if (S.CountedNow >= S.ProbeDeadline) ProbeOthers();
     }
 
-    /// <summary>
-    /// The next wake-up time. A gap between inputs counts only up to a limit, so a later deadline needs an intermediate wake-up.
-    /// </summary>
+    /// <summary>The next wake-up time. Gaps between inputs count only up to a limit, so a distant deadline takes several.</summary>
     public long NextWake
     {
         get
@@ -217,9 +213,7 @@ internal sealed partial class TotemRing
         if (S.RetransmitDeadline != Instant.Never) Retransmit(); // the token may have been lost with the old link
     }
 
-    /// <summary>
-    /// Treats a broken link as a hint, not as proof of failure: forces a token rotation with a short timeout (totem.md §10.2).
-    /// </summary>
+    /// <summary>Treats a broken link as a hint, not a failure: forces a token rotation with a short timeout (totem.md §10.2).</summary>
     public void OnLinkDown(ReplicaId id)
     {
         var peer = GetOrAddPeer(id);
@@ -244,9 +238,7 @@ internal sealed partial class TotemRing
         else if (S.RetransmitDeadline != Instant.Never && ring.Successor(S.Self) == to) S.RetransmitDeadline = Math.Min(S.RetransmitDeadline, S.CountedNow + _options.HintMicros);
     }
 
-    /// <summary>
-    /// How long a non-member counts as reachable. It is longer than for members, because rings probe each other infrequently.
-    /// </summary>
+    /// <summary>How long a non-member counts as reachable: longer than a member, because rings probe each other rarely.</summary>
     private long ForeignContactMicros => 3 * _options.ProbeMicros;
 
     private MemberSet Heard() => Heard(_options.HeardMicros);
@@ -278,7 +270,7 @@ internal sealed partial class TotemRing
     // ---- Fingerprint
 
     /// <summary>Adds the state to a fingerprint. Deadlines count only by whether they are armed and by their order (DESIGN §3).</summary>
-    public void AddTo(ref Fingerprint print, Ticket durable)
+    public void AddTo(ref Fingerprint print)
     {
         print.Add((ulong)S.Phase);
         print.Add(S.Promise.Term);
