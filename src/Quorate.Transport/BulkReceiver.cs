@@ -7,7 +7,7 @@ internal sealed class BulkReceiver
     private long _length, _received, _confirmed;
     private bool _active, _wholeDue;
 
-    /// <summary>Something should be confirmed as soon as the handler's backlog allows.</summary>
+    /// <summary>Gets whether a confirmation should be sent as soon as the handler's backlog allows.</summary>
     public bool ConfirmDue => _wholeDue || (_active && _received - _confirmed >= LinkLimits.BulkConfirmBytes);
 
     /// <summary>Gets whether a completed transfer awaits its confirmation, which is sent regardless of the backlog.</summary>
@@ -21,7 +21,7 @@ internal sealed class BulkReceiver
         uint number = reader.UInt32();
         if (reader.Failed) return false;
         if (step == BulkStep.Begin) return Begin(from, number, ref reader, handler);
-        if (!_active || number != _number) return step == BulkStep.Abort;   // it had ended here before its sender broke it off
+        if (!_active || number != _number) return step == BulkStep.Abort;   // the transfer ended before the sender aborted it
         switch (step)
         {
             case BulkStep.Bytes:

@@ -19,7 +19,7 @@ internal sealed class BulkSender
     private readonly List<IBulkSource> _waiting = [];
     private IBulkSource? _current;
     private uint _number;
-    private int _passed; // so often the first in line was passed
+    private int _passed; // how many times in a row the oldest transfer was overtaken
     private long _offset, _confirmed;
     private bool _ended;
 
@@ -48,8 +48,7 @@ internal sealed class BulkSender
         }
         if (_offset == source.Length)
         {
-            link.End(Start(connection.Output, BulkStep.End));
-            connection.Flush();
+            SendEmpty(link, BulkStep.End);
             _ended = true;
             return Instant.Never;
         }
@@ -59,7 +58,7 @@ internal sealed class BulkSender
     /// <summary>Handles the receiver's confirmation, or returns false if it is impossible.</summary>
     public bool Confirmed(uint number, long received, bool whole)
     {
-        if (_current == null || number != _number) return true;     // of a body that was broken off meanwhile
+        if (_current == null || number != _number) return true;     // the transfer has since been aborted
         if (received < _confirmed || received > _offset || (whole && !_ended)) return false;
         _confirmed = received;
         if (whole) Finish(true);
@@ -68,16 +67,12 @@ internal sealed class BulkSender
 
     /// <summary>
     /// Fails all current and queued transfers, because a direction of the link broke and confirmations may be lost.
-    /// <paramref name="status"/> is the outgoing link, if it is still established.
+    /// <paramref name="link"/> is the outgoing link, if it is still established.
     /// </summary>
-    public void Fail(OutgoingLink? status)
+    public void Fail(OutgoingLink? link)
     {
         int waiting = _waiting.Count;
-        if (_current != null && status != null)
-        {
-            status.End(Start(status.Connection!.Output, BulkStep.Abort));
-            status.Connection.Flush();
-        }
+        if (_current != null && link != null) SendEmpty(link, BulkStep.Abort);
         if (_current != null) Finish(false);
         for (int i = 0; i < waiting; i++)
         {
@@ -129,8 +124,7 @@ internal sealed class BulkSender
         if (read < 0 || read > wanted)
         {
             output.Length = start;
-            link.End(Start(output, BulkStep.Abort));
-            link.Connection.Flush();
+            SendEmpty(link, BulkStep.Abort);
             Finish(false);
             return false;
         }
@@ -139,6 +133,12 @@ internal sealed class BulkSender
         link.Connection.Flush();
         _offset += read;
         return true;
+    }
+
+    private void SendEmpty(OutgoingLink link, BulkStep step)
+    {
+        link.End(Start(link.Connection!.Output, step));
+        link.Connection.Flush();
     }
 
     private int Start(ByteWriter output, BulkStep step)

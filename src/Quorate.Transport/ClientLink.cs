@@ -43,11 +43,7 @@ internal sealed class ClientLink : IDisposable
 
     // ---- The client's end
 
-    /// <summary>Starts the handshake.</summary>
-    /// <param name="output">The output of the new connection.</param>
-    /// <param name="key">The key that signed the card.</param>
-    /// <param name="card">The card of this run.</param>
-    /// <param name="number">The number of the connection within this run.</param>
+    /// <summary>Starts the handshake with this run's card, the key that signed it, and the connection's number within the run.</summary>
     public void SendHello(ByteWriter output, in PublicKey key, ReadOnlySpan<byte> card, long number)
     {
         output.Bytes(Magic);

@@ -6,16 +6,13 @@ internal sealed class DeduplicatingLog(IEventLog eventLog)
     private const int MaxEntries = 128;
     private readonly List<(string About, string What)> _logged = [];
 
-    /// <summary>
-    /// Logs a refusal unless it was logged before. <paramref name="what"/> is compared, so it must not vary between attempts.
-    /// </summary>
+    /// <summary>Logs a refusal once. <paramref name="what"/> is compared, so it must not vary between attempts.</summary>
     public bool Log(int level, string about, string what) => Log(LogEvent.MemberRefused, level, about, what, $"{about}: {what}");
 
     /// <summary>Logs <paramref name="line"/> unless the same problem was logged before.</summary>
     public bool Log(LogEvent kind, int level, string about, string what, string line)
     {
-        foreach (var said in _logged)
-            if (said.About == about && said.What == what) return false;
+        if (_logged.Contains((about, what))) return false;
         if (_logged.Count == MaxEntries) _logged.RemoveAt(0);
         _logged.Add((about, what));
         eventLog.Log(kind, level, line);

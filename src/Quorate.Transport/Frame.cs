@@ -39,9 +39,7 @@ internal enum FrameKind : byte
     /// <summary>Liveness reports of primary-backup replicas, sent to the root's leader.</summary>
     Reports = 16,
 
-    /// <summary>
-    /// In-memory partitions that this member has lost, sent to the root's leader: Int32 count, then each Int32 partition.
-    /// </summary>
+    /// <summary>This member's lost in-memory partitions, sent to the root's leader: Int32 count, then each Int32 partition.</summary>
     Losses = 17,
 
     /// <summary>Membership gossip (src/Quorate.Protocols/Gossip).</summary>
@@ -72,10 +70,10 @@ internal enum FrameReadResult
 /// </summary>
 internal static class Frame
 {
-    /// <summary>Length and checksum.</summary>
+    /// <summary>The size of the length and the checksum.</summary>
     public const int HeaderBytes = 8;
 
-    /// <summary>Reads the frame at the front; <paramref name="limit"/> bounds it whole, header included.</summary>
+    /// <summary>Reads the first frame. <paramref name="limit"/> is its maximum size, including the header.</summary>
     public static FrameReadResult Read(ReadOnlySpan<byte> bytes, int limit, out FrameKind kind, out ReadOnlySpan<byte> body, out int size)
     {
         kind = default;

@@ -21,9 +21,7 @@ internal enum RefusalReason : byte
     WrongKey = 5,
 }
 
-/// <summary>
-/// The first message in each direction of a link. The fields before <see cref="Cluster"/> keep their position in all formats.
-/// </summary>
+/// <summary>The first message in each direction of a link. The fields before Cluster keep their position in all formats.</summary>
 internal readonly record struct HandshakeMessage(ushort Format, ulong Cluster, ReplicaId Id, ReplicaId Target, ulong Directory, ulong Run, long Link, string Address, string Http)
 {
     /// <summary>"QRM1", which distinguishes members from other clients of the port.</summary>

@@ -9,18 +9,13 @@ internal interface ILinkKeys
     /// <summary>Gets the local card, of at most <see cref="LinkLimits.MaxCardBytes"/>, which every handshake includes.</summary>
     ReadOnlyMemory<byte> Card { get; }
 
-    /// <summary>
-    /// Starts verifying a card and deriving the shared secret. This costs as much as two signatures, so it runs outside the event loop.
-    /// </summary>
+    /// <summary>Starts verifying a card and deriving the secret, off the event loop because it costs as much as two signatures.</summary>
     void BeginVerify(CardQuery query);
 
     bool TryComplete(out CardQuery answered);
 }
 
-/// <summary>A request to verify a card, and to derive the secret shared with its holder.</summary>
-/// <param name="id">The claimed member.</param>
-/// <param name="directory">The claimed directory id.</param>
-/// <param name="card">The card as received.</param>
+/// <summary>A request to verify a card against its claimed member and directory, and to derive the secret shared with its holder.</summary>
 internal sealed class CardQuery(ReplicaId id, ulong directory, byte[] card)
 {
     public ReplicaId Id { get; } = id;
@@ -36,6 +31,6 @@ internal sealed class CardQuery(ReplicaId id, ulong directory, byte[] card)
     /// <summary>Gets or sets the shared secret. It is null if the signature is invalid or the member is unknown.</summary>
     public byte[]? Secret { get; set; }
 
-    /// <summary>The link that waits for it.</summary>
+    /// <summary>Gets the link that is waiting for the result.</summary>
     internal object? Link { get; init; }
 }

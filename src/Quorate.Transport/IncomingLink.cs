@@ -32,12 +32,13 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
         int consumed = 0;
         while (Stage != LinkStage.Closed)
         {
-            bool status = Stage == LinkStage.Established;
-            var result = Frame.Read(bytes[consumed..], status ? Limits.MaxFrameBytes : LinkLimits.MaxHandshakeBytes, out var kind, out var body, out int size);
+            bool established = Stage == LinkStage.Established;
+            int limit = established ? Limits.MaxFrameBytes : LinkLimits.MaxHandshakeBytes;
+            var result = Frame.Read(bytes[consumed..], limit, out var kind, out var body, out int size);
             if (result == FrameReadResult.Incomplete) return consumed;
             if (result != FrameReadResult.Complete)
             {
-                mesh.Reject(this, DescribeError(result, status));
+                mesh.Reject(this, DescribeError(result, established));
                 break;
             }
             consumed += size;
@@ -53,7 +54,7 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
         if (Stage != LinkStage.Closed) mesh.IncomingClosed(this);
     }
 
-    private static string DescribeError(FrameReadResult result, bool status) => (result, status) switch
+    private static string DescribeError(FrameReadResult result, bool established) => (result, established) switch
     {
         (FrameReadResult.BadLength, true) => "sent a frame with an invalid length; the link is closed",
         (_, true) => "sent a frame with a bad checksum; the link is closed",

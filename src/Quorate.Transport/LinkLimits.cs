@@ -12,7 +12,7 @@ internal static class LinkLimits
     /// <summary>UTF-8 bytes of an address or of a refusal's reason in a handshake.</summary>
     public const int MaxTextBytes = 320;
 
-    /// <summary>Connections at one time that have not finished their handshake; more are closed at once.</summary>
+    /// <summary>The maximum number of connections in their handshake. Further ones are closed immediately.</summary>
     public const int MaxPendingHandshakes = 256;
 
     /// <summary>Microseconds that an incoming connection has for its handshake.</summary>
@@ -24,7 +24,7 @@ internal static class LinkLimits
     /// <summary>Microseconds before the first redial.</summary>
     public const long MinRedialMicros = 20_000;
 
-    /// <summary>Microseconds between redials at most.</summary>
+    /// <summary>The maximum microseconds between redials.</summary>
     public const long MaxRedialMicros = 500_000;
 
     /// <summary>Microseconds between pings on an established link.</summary>
@@ -36,17 +36,13 @@ internal static class LinkLimits
     /// <summary>Microseconds without any frame after which an incoming connection is closed.</summary>
     public const long SilentMicros = 10_000_000;
 
-    /// <summary>
-    /// Microseconds without a link before a member is logged as gone. A link that merely broke recovers within two redials.
-    /// </summary>
+    /// <summary>Microseconds without a link before a member is logged as gone. A broken link recovers within two redials.</summary>
     public const long GoneMicros = 500_000;
 
-    /// <summary>
-    /// Microseconds after startup before an unreachable member is logged, because members that start together come up one by one.
-    /// </summary>
+    /// <summary>Microseconds after startup before an unreachable member is logged, because members come up one by one.</summary>
     public const long AbsentMicros = 3_000_000;
 
-    /// <summary>Microseconds within which a frame proves that the other holder of an id lives, so that a second one is a duplicate and not its successor.</summary>
+    /// <summary>Microseconds for which a frame proves that a member is alive, so that another with its id is a duplicate.</summary>
     public const long DuplicateMicros = 1_500_000;
 
     /// <summary>Microseconds after which a link that lost only its incoming direction is reported up again.</summary>
@@ -55,9 +51,7 @@ internal static class LinkLimits
     /// <summary>Bytes written to a link between two pings that measure how far the peer has read.</summary>
     public const int MarkBytes = 128 * 1024;
 
-    /// <summary>
-    /// The initial window of unread bytes, above which large messages wait. It adapts between the two bounds that follow.
-    /// </summary>
+    /// <summary>The initial window of unread bytes, above which large messages wait, and the bounds within which it adapts.</summary>
     public const long FirstWindowBytes = 512 * 1024;
     public const long MinWindowBytes = 256 * 1024;
     public const long MaxWindowBytes = 8L * 1024 * 1024;
@@ -74,18 +68,18 @@ internal static class LinkLimits
     /// <summary>No bulk chunk is added while this many bytes are unsent, so urgent frames wait for at most one chunk.</summary>
     public const int BulkBelowBytes = 64 * 1024;
 
-    /// <summary>Bytes of a body that its receiver has not confirmed.</summary>
+    /// <summary>The maximum unconfirmed bytes of a bulk transfer.</summary>
     public const long BulkWindowBytes = 8L * 1024 * 1024;
 
-    /// <summary>Bytes of a body between two confirmations.</summary>
+    /// <summary>The bytes of a bulk transfer between two confirmations.</summary>
     public const long BulkConfirmBytes = 1024 * 1024;
 
-    /// <summary>Bytes that a receiver of bodies may have waiting for its disk before it confirms nothing more.</summary>
+    /// <summary>The bytes waiting for a bulk receiver's disk at which it stops confirming.</summary>
     public const long BulkBacklogBytes = 8L * 1024 * 1024;
 
     /// <summary>Microseconds until the next chunk when nothing else wakes the event loop.</summary>
     public const long BulkPaceMicros = 1_000;
 
-    /// <summary>Microseconds until a body that is held up by its window or by a slow link is looked at again.</summary>
+    /// <summary>Microseconds until a transfer that is blocked by its window or a slow link is retried.</summary>
     public const long BulkRetryMicros = 10_000;
 }

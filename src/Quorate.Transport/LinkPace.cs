@@ -16,7 +16,7 @@ internal sealed class LinkPace
 
     public bool WantsMark => _written - _marked >= LinkLimits.MarkBytes;
 
-    /// <summary>Large messages wait until the peer has read more.</summary>
+    /// <summary>Gets whether large messages must wait until the peer has read more.</summary>
     public bool IsFull
     {
         get
@@ -36,7 +36,7 @@ internal sealed class LinkPace
         _marks.Enqueue((ping, _written, now));
     }
 
-    /// <summary>The pong of this ping, or of a later one, is here.</summary>
+    /// <summary>Handles a pong, which confirms its ping and all earlier ones.</summary>
     public void Answered(ulong ping, long now)
     {
         long took = -1;

@@ -13,7 +13,7 @@ internal static class LinkReasons
             : Has("reset") ? "connection reset"
             : Has("timed out") ? NoAnswer
             : Has("other end closed") ? "it closed the connection"
-            : Has("unreachable") || Has("no route") ? "no route to it"
+            : Has("unreachable") || Has("no route") ? "no route to host"
             : reason;
     }
 }

@@ -19,11 +19,9 @@ internal sealed class LinkSeal : IDisposable
     private ulong _number;
 
     /// <summary>
-    /// Derives the keys of a link. Both handshakes contain numbers that are unique within a run, which prevents key reuse and replay.
+    /// Derives the keys of a link from the shared secret, the dialer's handshake and the response without its proof. Both handshakes
+    /// contain numbers that are unique within a run, which prevents key reuse and replay.
     /// </summary>
-    /// <param name="secret">The secret that the two ends share.</param>
-    /// <param name="hello">The dialer's handshake, as sent.</param>
-    /// <param name="welcome">The response, without its proof.</param>
     public LinkSeal(byte[] secret, ReadOnlySpan<byte> hello, ReadOnlySpan<byte> welcome)
     {
         _transcript = [.. SHA256.HashData(hello), .. SHA256.HashData(welcome)];

@@ -17,12 +17,9 @@ internal sealed partial class Mesh
         return $"{name} ({(peer.DownReason == LinkReasons.NoHost ? address[..address.LastIndexOf(':')] : peer.DownAddress)}: {peer.DownReason})";
     }
 
-    /// <summary>
-    /// Why there is no link to this member: connection refused, no such host. Empty while there is one, or when that is not known.
-    /// </summary>
+    /// <summary>Returns why the link to a member is down, or an empty string if it is up or the reason is unknown.</summary>
     public string DownReason(ReplicaId id) => _byId[id.Value] is { IsEstablished: false } peer ? peer.DownReason : "";
 
-    /// <summary>As lines name a member.</summary>
     private static string NameOf(ReplicaId id) => $"member {id.Value}";
 
     /// <summary>Records why the link is down. The reason is logged if the outage lasts.</summary>

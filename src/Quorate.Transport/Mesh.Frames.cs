@@ -41,7 +41,7 @@ internal sealed partial class Mesh
         if (link.Stage == LinkStage.Established) Reject(link, $"sent an invalid frame of kind {(byte)kind}; the link is closed");
     }
 
-    /// <summary>The sender as every frame names it; old until the ping that followed a gap has come back.</summary>
+    /// <summary>Returns a frame's sender, marked as old until the ping sent after a pause has been answered.</summary>
     private static Sender From(IncomingLink link, Peer peer) => peer.OldUntil == 0 ? link.Sender : link.Sender with { Old = true };
 
     private void PollPendingHandshakes(long late)
@@ -107,9 +107,7 @@ internal sealed partial class Mesh
         if (peer.Receiving.ConfirmDue)
         {
             if (peer.IsEstablished && (peer.Receiving.WholeDue || _handler.BulkBacklog(peer.Id) < LinkLimits.BulkBacklogBytes))
-            {
                 peer.Receiving.Confirm(peer.Out!);
-            }
             else WakeAt(_now + LinkLimits.BulkRetryMicros);
         }
         if (peer.Sending.Idle) return;

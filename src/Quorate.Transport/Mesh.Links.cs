@@ -40,8 +40,8 @@ internal sealed partial class Mesh
     {
         int at = Array.IndexOf(peer.Listed, peer.Address);
         if (at + 1 < peer.Listed.Length) return peer.Listed[at + 1];
-        return AdvertisedAddress(peer) is { } told && Array.IndexOf(peer.Listed, told) < 0 ? told : peer.Listed.Length == 0 ? null
-            : peer.Listed[0];
+        return AdvertisedAddress(peer) is { } advertised && Array.IndexOf(peer.Listed, advertised) < 0 ? advertised
+            : peer.Listed.Length == 0 ? null : peer.Listed[0];
     }
 
     /// <summary>Gets the address that a connected peer of this cluster advertises, or null.</summary>
@@ -73,8 +73,9 @@ internal sealed partial class Mesh
     private bool IsExpected(Peer peer, in HandshakeMessage theirs)
     {
         string? wrong =
-            theirs.Format > _identity.FormatNumber ? $"speaks format {theirs.Format}, this member speaks up to {_identity.FormatNumber}" :
-            theirs.Id != peer.Id ? $"is {NameOf(theirs.Id)} at {peer.Address}: the member lists differ" :
+            theirs.Format > _identity.FormatNumber
+                ? $"uses format {theirs.Format}, but this member supports at most {_identity.FormatNumber}" :
+            theirs.Id != peer.Id ? $"was expected at {peer.Address}, but {NameOf(theirs.Id)} answered: the member lists differ" :
             OtherCluster(theirs) ? OtherClusterText(theirs) : null;
         if (wrong != null) RefuseAnswer(peer, wrong);
         return wrong == null;
@@ -84,6 +85,11 @@ internal sealed partial class Mesh
     {
         Refused(peer.Name, wrong);
         SetDownReason(peer, wrong);
+        RedialSlowly(peer);
+    }
+
+    private void RedialSlowly(Peer peer)
+    {
         DropOutgoing(peer);
         peer.Failures = 10;
         ScheduleRedial(peer);
@@ -112,9 +118,7 @@ internal sealed partial class Mesh
             Refused(peer.Name, $"refuses this member: {text}");
             SetDownReason(peer, $"it refuses this member: {text}");
         }
-        DropOutgoing(peer);
-        peer.Failures = 10;
-        ScheduleRedial(peer);
+        RedialSlowly(peer);
         _nextWake = Peer.Soon;
     }
 
@@ -137,9 +141,7 @@ internal sealed partial class Mesh
         return link;
     }
 
-    /// <summary>
-    /// Handles the hello of an incoming connection, and admits or refuses it. In a group with keys, the peer must authenticate first.
-    /// </summary>
+    /// <summary>Admits or refuses an incoming connection. In a group with keys, the peer must authenticate first.</summary>
     internal void OnHello(IncomingLink link, FrameKind kind, ReadOnlySpan<byte> body)
     {
         if (kind is not (FrameKind.Hello or FrameKind.SealedHello) || link.Hello.Length > 0)
@@ -153,8 +155,8 @@ internal sealed partial class Mesh
             Reject(link, "sent unrecognized data to the member port; connection closed");
         else if (ValidateHandshake(link.RemoteHandshake) is var (reason, text) && reason != 0) Refuse(link, reason, text);
         else if (kind == FrameKind.SealedHello != _keys is not null) Refuse(link, RefusalReason.WrongKey, _keys is null
-            ? $"it was started with keys, {NameOf(_identity.Self)} without"
-            : $"it was started without keys, {NameOf(_identity.Self)} with");
+            ? $"it was started with keys, but {NameOf(_identity.Self)} was not"
+            : $"it was started without keys, but {NameOf(_identity.Self)} requires them");
         else if (_keys is null) Admit(link);
         else
         {
@@ -183,7 +185,7 @@ internal sealed partial class Mesh
             BreakIncoming(link, null);                      // an older dial of the same run that was accepted late
             return;
         }
-        if (peer.In != null) Replace(peer.In);
+        if (peer.In != null) BreakOffIncoming(peer.In);
         _pendingHandshakes.Remove(link);
         link.Connection.Urgent = true;
         link.Stage = LinkStage.Established;
@@ -205,13 +207,13 @@ internal sealed partial class Mesh
     {
         if (theirs.Format > _identity.FormatNumber)
             return (RefusalReason.NewerFormat,
-            $"it speaks format {theirs.Format}, {NameOf(_identity.Self)} speaks up to {_identity.FormatNumber}");
+                $"it uses format {theirs.Format}, but {NameOf(_identity.Self)} supports at most {_identity.FormatNumber}");
         if (theirs.Id == _identity.Self)
-            return (RefusalReason.DuplicateId, theirs.Directory == _identity.Directory ? $"the address that it dialed is its own"
-                : $"its id is that of {NameOf(_identity.Self)}, which answers here with another data directory");
+            return (RefusalReason.DuplicateId, theirs.Directory == _identity.Directory ? "it dialed its own address"
+                : $"it has the same id as {NameOf(_identity.Self)} but a different data directory");
         if (theirs.Target != _identity.Self)
             return (RefusalReason.WrongTarget,
-            $"it dialed {NameOf(theirs.Target)}, but {NameOf(_identity.Self)} answers here: the member lists differ");
+                $"it dialed {NameOf(theirs.Target)}, but reached {NameOf(_identity.Self)}: the member lists differ");
         if (OtherCluster(theirs)) return (RefusalReason.OtherCluster, "it " + OtherClusterText(theirs));
         // A wiped member returns with a new directory id. If the former directory is still sending, the id is a duplicate.
         if (_byId[theirs.Id.Value]?.In is { } other && other.Sender.Directory != theirs.Directory && _now - other.LastReceivedAt < LinkLimits.DuplicateMicros && _handler.Admits(theirs.Id, other.Sender.Directory))
@@ -284,7 +286,7 @@ internal sealed partial class Mesh
 
     private void Detach(OutgoingLink link)
     {
-        bool stood = link.Stage == LinkStage.Established;
+        bool wasEstablished = link.Stage == LinkStage.Established;
         link.Stage = LinkStage.Closed;
         link.Seal?.Dispose();
         link.Seal = null;
@@ -293,7 +295,7 @@ internal sealed partial class Mesh
         peer.Out = null;
         if (peer.OldUntil != 0) peer.PingDue = true;
         peer.UnansweredSince = Instant.Never;
-        if (!stood) return;
+        if (!wasEstablished) return;
         NotifyDown(peer);
         peer.Sending.Fail(null);
     }
@@ -329,13 +331,6 @@ internal sealed partial class Mesh
         _pendingHandshakes.Remove(link);
     }
 
-    /// <summary>Closes an incoming link that a newer one replaces, and aborts its transfers.</summary>
-    private void Replace(IncomingLink link)
-    {
-        link.Connection.Abort();
-        Lost(link);
-    }
-
     private void Lost(IncomingLink link)
     {
         link.Stage = LinkStage.Closed;
@@ -367,7 +362,7 @@ internal sealed partial class Mesh
         _handler.OnLinkDown(peer.Id);
     }
 
-    /// <summary>The other end without its port, which changes at each attempt.</summary>
+    /// <summary>Returns the remote address without its port, which changes with each attempt.</summary>
     private static string Host(Connection connection)
     {
         int colon = connection.RemoteAddress.LastIndexOf(':');

@@ -1,6 +1,6 @@
 namespace Quorate.Transport;
 
-// How the links of a group with keys open: README.md, "A sealed link".
+// The handshake of a group with keys. See README.md, "A sealed link".
 internal sealed partial class Mesh
 {
     private const int ProofBytes = 32;
@@ -51,7 +51,7 @@ internal sealed partial class Mesh
 
     private void OnCardVerified(ILinkKeys keys, CardQuery card, object link)
     {
-        string? wrong = card.Secret is null ? $"its key is not that of {NameOf(card.Id)} in this group"
+        string? wrong = card.Secret is null ? $"its key does not match this group's key for {NameOf(card.Id)}"
             : _handler.Admits(card.Id, card.Directory) ? null : $"{NameOf(card.Id)} has another data directory in this group";
         switch (link)
         {
@@ -96,12 +96,12 @@ internal sealed partial class Mesh
         link.Seal = new LinkSeal(card.Secret!, link.Hello, answer[..^ProofBytes]);
         if (!link.Seal.IsProof(answer[^ProofBytes..]))
         {
-            RefuseAnswer(link.Peer, $"was refused: it presented the card of {NameOf(card.Id)} but cannot prove that it holds the key");
+            RefuseAnswer(link.Peer, $"was refused: it claims to be {NameOf(card.Id)} but cannot prove that it holds the key");
             return;
         }
         link.Peer.Card = card;
         Establish(link, theirs);
-        Ping(link.Peer); // the first frame that opens there
+        Ping(link.Peer); // the first sealed frame authenticates this member
     }
 
     /// <summary>Decrypts a frame, and admits the link on the first one. Returns false if the link is now closed.</summary>

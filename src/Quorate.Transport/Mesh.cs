@@ -14,21 +14,16 @@ internal sealed partial class Mesh
     private readonly DeduplicatingLog _eventLog;
     private readonly ILinkKeys? _keys;
     private readonly Peer?[] _byId = new Peer?[256];
-    private readonly List<Peer> _peers = [];                    // sorted by id: what is iterated
+    private readonly List<Peer> _peers = [];                    // sorted by id
     private readonly List<IncomingLink> _pendingHandshakes = [];
     private MeshIdentity _identity;
     private Prng _jitter;
     private long _links, _now, _turn, _nextWake;
 
-    /// <summary>Creates a mesh without peers.</summary>
-    /// <param name="network">The network to use.</param>
-    /// <param name="eventLog">The log for operators.</param>
-    /// <param name="identity">This member's identity.</param>
-    /// <param name="handler">Receives frames and link events.</param>
-    /// <param name="keys">The keys that authenticate and encrypt links, or null to trust all peers.</param>
+    /// <summary>Creates a mesh without peers. Without keys, links are not encrypted and all peers are trusted.</summary>
     public Mesh(INetwork network, IEventLog eventLog, MeshIdentity identity, IMeshHandler handler, ILinkKeys? keys = null)
     {
-        Invariant.That(identity.Self.Value is > 0 and < 255, "MeshIdentity", "the own id must be 1 to 254");
+        Invariant.That(identity.Self.Value is > 0 and < 255, "MeshIdentity", "the member id must be 1 to 254");
         _network = network;
         _eventLog = new DeduplicatingLog(eventLog);
         _identity = identity;
@@ -39,7 +34,7 @@ internal sealed partial class Mesh
 
     public MeshIdentity Identity => _identity;
 
-    /// <summary>When <see cref="Poll"/> must be called at the latest. Read it after whatever else was called in this turn.</summary>
+    /// <summary>Gets the latest time for the next <see cref="Poll"/>. Read it after all other calls of the turn.</summary>
     public long NextWake => _nextWake;
 
     /// <summary>Gets the number of valid frames received since startup.</summary>
@@ -77,7 +72,7 @@ internal sealed partial class Mesh
         foreach (var (id, address) in peers)
         {
             if (id == _identity.Self) continue;
-            Invariant.That(id.Value is > 0 and < 255, "PeerId", "ids are 1 to 254");
+            Invariant.That(id.Value is > 0 and < 255, "PeerId", "member ids must be 1 to 254");
             if (_byId[id.Value] != null) continue;
             var peer = GetOrAddPeer(id);
             peer.Listed = AddressesOf(id, peers);
@@ -98,15 +93,13 @@ internal sealed partial class Mesh
     /// <summary>Gets a peer's HTTP address, or an empty string if it has none or has never connected.</summary>
     public string HttpOf(ReplicaId peer) => _byId[peer.Value]?.Http ?? "";
 
-    /// <summary>Bytes that wait for this peer.</summary>
+    /// <summary>Gets the number of bytes queued for a peer.</summary>
     public int Unsent(ReplicaId peer) => _byId[peer.Value]?.Out?.Connection?.Unsent ?? 0;
 
-    /// <summary>
-    /// Determines whether a peer has too much unread data. Large messages then wait, so that they do not delay heartbeats and votes.
-    /// </summary>
+    /// <summary>Determines whether a peer has so much unread data that large messages would delay heartbeats and votes.</summary>
     public bool IsBusy(ReplicaId peer) => _byId[peer.Value]?.Out is { Stage: LinkStage.Established } link && link.Pace.IsFull;
 
-    /// <summary>A turn begins: what is measured in it begins now.</summary>
+    /// <summary>Records the start time of a turn, from which round trips are measured.</summary>
     public void BeginTurn(Instant now) => _turn = now.Micros;
 
     /// <summary>
@@ -118,8 +111,8 @@ internal sealed partial class Mesh
     {
         var link = _byId[to.Value]?.Out;
         if (link is not { Stage: LinkStage.Established } || link.Connection!.Unsent > Limits.MaxPeerQueueBytes) return null;
-        Invariant.That(link.FrameStart < 0, "OneFrameAtATime", "Begin before End");
-        Invariant.That(kind is < FrameKind.Ping or > FrameKind.SealedWelcome, "FrameKindOfOthers", "the mesh begins its own frames");
+        Invariant.That(link.FrameStart < 0, "OneFrameAtATime", "the previous frame was not ended");
+        Invariant.That(kind is < FrameKind.Ping or > FrameKind.SealedWelcome, "FrameKindOfOthers", "the kind is reserved for the mesh");
         link.FrameStart = Frame.Begin(link.Connection.Output, kind);
         return link.Connection.Output;
     }
@@ -135,7 +128,7 @@ internal sealed partial class Mesh
         if (link.Pace.WantsMark) Ping(link.Peer);
     }
 
-    /// <summary>Takes back the frame that was begun.</summary>
+    /// <summary>Discards the unfinished frame.</summary>
     public void Cancel(ReplicaId to)
     {
         var link = _byId[to.Value]!.Out!;
@@ -178,9 +171,7 @@ internal sealed partial class Mesh
         }
     }
 
-    /// <summary>
-    /// Dials, pings, checks timeouts and advances bulk transfers. Call it last in the turn, so that chunks follow the urgent frames.
-    /// </summary>
+    /// <summary>Dials, pings, checks timeouts and sends bulk chunks. Call it last in the turn, so that urgent frames go first.</summary>
     public void Poll(Instant now)
     {
         // At most 200 ms of a local pause counts toward the peers' deadlines (DESIGN §3, Time). A pause is the time beyond the requested

@@ -10,18 +10,11 @@ namespace Quorate.Transport;
 /// <param name="Http">Its HTTP address, or an empty string if it has none.</param>
 internal sealed record MeshIdentity(ReplicaId Self, ulong Directory, ulong Run, ulong ClusterId, ushort FormatNumber = 1, string Address = "", string Http = "");
 
-/// <summary>
-/// Receives frames and link events from the mesh. The event loop calls it during a turn, and spans are valid only during the call.
-/// </summary>
+/// <summary>Receives frames and link events from the mesh, on the event loop. Spans are valid only during the call.</summary>
 internal interface IMeshHandler
 {
-    /// <summary>
-    /// Called when the outgoing link is established, and again after <see cref="OnLinkDown"/> if only the incoming direction broke.
-    /// </summary>
-    /// <param name="peer">The peer.</param>
-    /// <param name="directory">The peer's directory id.</param>
-    /// <param name="run">The peer's run.</param>
-    /// <param name="link">The number of the link in the local run, which the peer sees as <see cref="Sender.Link"/>.</param>
+    /// <summary>Called when the outgoing link is established, and after <see cref="OnLinkDown"/> if only the incoming one broke.</summary>
+    /// <remarks>The directory and run are the peer's. The peer sees the link number as <see cref="Sender.Link"/>.</remarks>
     void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link);
 
     /// <summary>Called when either direction breaks. It is a hint, not proof that the peer has failed.</summary>
@@ -33,13 +26,13 @@ internal interface IMeshHandler
     /// <summary>Called when a bulk transfer starts. Each sender has at most one at a time.</summary>
     void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length);
 
-    /// <summary>The next bytes of it, in order.</summary>
+    /// <summary>Called with the next bytes of the transfer.</summary>
     void OnBulkBytes(Sender from, ReadOnlySpan<byte> bytes);
 
     /// <summary>Called when a transfer ends. If it is incomplete, the received bytes must be discarded.</summary>
     void OnBulkEnd(Sender from, bool whole);
 
-    /// <summary>Bytes of bodies of this sender that still wait for the disk: over a limit, the sender is held back.</summary>
+    /// <summary>Returns a sender's bulk bytes that are waiting for the disk. Above a limit, the sender is throttled.</summary>
     long BulkBacklog(ReplicaId from) => 0;
 
     /// <summary>
@@ -58,7 +51,7 @@ internal interface IMeshHandler
 /// <summary>The source of a bulk transfer, for data that is larger than a frame.</summary>
 internal interface IBulkSource
 {
-    /// <summary>Tells the receiver what it is; at most 64 KiB.</summary>
+    /// <summary>Gets the header that describes the transfer to the receiver, of at most 64 KiB.</summary>
     ReadOnlySpan<byte> Header { get; }
 
     long Length { get; }

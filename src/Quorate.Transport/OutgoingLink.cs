@@ -5,7 +5,7 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
 {
     public readonly Peer Peer = peer;
 
-    /// <summary>Counted in our run; the peer hands it over with every frame.</summary>
+    /// <summary>The link's number within this run, which the peer reports with every frame.</summary>
     public readonly long Number = number;
 
     /// <summary>The time at which the dial fails unless the link is established.</summary>

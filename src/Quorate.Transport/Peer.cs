@@ -26,13 +26,13 @@ internal sealed class Peer(ReplicaId id)
     public long RedialAt = Instant.Never;
     public int Failures;
 
-    /// <summary>Why there is no link, and where it was looked for; empty while there is one or nothing is known.</summary>
+    /// <summary>Why the link is down and which address was dialed. The reason is empty if the link is up or it is unknown.</summary>
     public string DownReason = "", DownAddress = "";
 
     /// <summary>The time at which a poll first found the link down.</summary>
     public long DownAt = Instant.Never;
 
-    /// <summary>There was a link in this run.</summary>
+    /// <summary>Whether a link was ever established in this run.</summary>
     public bool WasUp;
 
     /// <summary>Whether the outage was logged.</summary>
@@ -42,20 +42,20 @@ internal sealed class Peer(ReplicaId id)
     public bool NotifiedUp;
     public long NotifyAgainAt = Instant.Never;
 
-    /// <summary>The number of the last ping on this link; each carries the next.</summary>
+    /// <summary>The number of the last ping sent.</summary>
     public ulong Pings;
 
     /// <summary>Whether a ping must be sent as soon as the link is established.</summary>
     public bool PingDue;
     public long PingAt;
 
-    /// <summary>Since when a ping waits for its pong; <see cref="Instant.Never"/> when none does.</summary>
+    /// <summary>The time since which a ping has been unanswered, or <see cref="Instant.Never"/>.</summary>
     public long UnansweredSince = Instant.Never;
 
-    /// <summary>Frames are old until the pong of this ping returns; 0 when they are not (DESIGN §3, Time).</summary>
+    /// <summary>The ping until whose pong frames are marked as old, or 0 (DESIGN §3, Time).</summary>
     public ulong OldUntil;
 
-    /// <summary>The newest ping of the peer that our pong still owes; 0 for none.</summary>
+    /// <summary>The peer's newest unanswered ping, or 0.</summary>
     public ulong PongOwed;
 
     public readonly BulkSender Sending = new();

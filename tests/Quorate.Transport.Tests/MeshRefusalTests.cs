@@ -59,8 +59,8 @@ public sealed class MeshRefusalTests
         var twin = world.Add(1, 999, address: "twin:1");
         twin.Mesh.SetPeers([(new ReplicaId(2), "m1:1")]);
         world.Run(30 * Second);
-        OneNoteEach(a, "its id is that of member 1");
-        OneNoteEach(twin, "its id is that of member 1");
+        OneNoteEach(a, "it has the same id as member 1");
+        OneNoteEach(twin, "it has the same id as member 1");
         Assert.False(twin.Mesh.IsUp(new ReplicaId(2)));
     }
 
@@ -111,9 +111,9 @@ public sealed class MeshRefusalTests
         var a = world.Add(1, 101);
         var b = world.Add(2, 102, format: 2);
         Pair(world, a, b);
-        Assert.Contains(a.Notes, note => note.Contains("speaks format 2"));
+        Assert.Contains(a.Notes, note => note.Contains("uses format 2"));
         Assert.InRange(a.Notes.Count, 1, 2);
-        Assert.Contains(b.Notes, note => note.Contains("member 1 speaks up to 1"));
+        Assert.Contains(b.Notes, note => note.Contains("member 1 supports at most 1"));
     }
 
     [Fact]
@@ -124,8 +124,8 @@ public sealed class MeshRefusalTests
         var b = world.Add(2, 102);
         a.Mesh.SetPeers([(new ReplicaId(3), "m2:1")]);
         world.Run(30 * Second);
-        OneNoteEach(a, "it dialed member 3, but member 2 answers here");
-        OneNoteEach(b, "it dialed member 3, but member 2 answers here");
+        OneNoteEach(a, "it dialed member 3, but reached member 2");
+        OneNoteEach(b, "it dialed member 3, but reached member 2");
     }
 
     [Fact]
@@ -135,7 +135,7 @@ public sealed class MeshRefusalTests
         var a = world.Add(1, 101);
         a.Mesh.SetPeers([(new ReplicaId(2), "m1:1")]);
         world.Run(30 * Second);
-        Assert.Contains(a.Notes, note => note.Contains("the address that it dialed is its own"));
+        Assert.Contains(a.Notes, note => note.Contains("it dialed its own address"));
         Assert.InRange(a.Notes.Count, 1, 2);
     }
 

@@ -26,7 +26,7 @@ public sealed class MeshSealedTests
     {
         var world = new MemoryWorld(1);
         Refuses(world, world.Add(1, 101, keys: world.NewGroup()), world.Add(2, 102, keys: world.NewGroup()),
-            "its key is not that of member 2 in this group");
+            "its key does not match this group's key for member 2");
     }
 
     [Fact]
@@ -34,8 +34,8 @@ public sealed class MeshSealedTests
     {
         var world = new MemoryWorld(2);
         var (honest, plain) = (world.Add(1, 101, keys: world.NewGroup()), world.Add(2, 102));
-        Refuses(world, honest, plain, "it was started without keys, member 1 with");
-        Assert.Contains(plain.Notes, note => note.Contains("it was started with keys, member 2 without", StringComparison.Ordinal));
+        Refuses(world, honest, plain, "it was started without keys, but member 1 requires them");
+        Assert.Contains(plain.Notes, note => note.Contains("it was started with keys, but member 2 was not", StringComparison.Ordinal));
     }
 
     /// <summary>1 A stranger hears a greeting. 2 It shows the same card as its own: it is that member's, but nothing can be sealed with it.</summary>

@@ -12,7 +12,7 @@ internal static class BootClock
 
     public static Instant Now() => new(Micros(), DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
 
-    /// <summary>Microseconds that this thread has run on a processor; -1 where the system does not say.</summary>
+    /// <summary>Returns this thread's processor time in microseconds, or -1 if it is unavailable.</summary>
     internal static unsafe long ThreadMicros()
     {
         if (!s_linux) return -1;
@@ -20,7 +20,7 @@ internal static class BootClock
         return Libc.clock_gettime(Libc.CLOCK_THREAD_CPUTIME_ID, &time) == 0 ? time.Seconds * 1_000_000L + time.Nanos / 1_000 : -1;
     }
 
-    /// <summary>Returns monotone microseconds. They include suspension on Linux, macOS and Windows.</summary>
+    /// <summary>Returns monotonic microseconds. They include suspension on Linux, macOS and Windows.</summary>
     public static unsafe long Micros()
     {
         if (s_linux || s_mac)

@@ -7,7 +7,7 @@ namespace Quorate.Transport.Sockets;
 /// <summary>Parses, resolves, formats and binds addresses of the form HOST:PORT or [IPV6]:PORT.</summary>
 internal static class Endpoints
 {
-    /// <summary>Splits; throws <see cref="NetworkException"/> when it is no address.</summary>
+    /// <summary>Splits an address, or throws <see cref="NetworkException"/> if it is malformed.</summary>
     public static (string Host, int Port) Split(string address)
     {
         int colon = address.LastIndexOf(':');
@@ -29,7 +29,7 @@ internal static class Endpoints
         }
         catch (SocketException unknown)
         {
-            throw new NetworkException($"the name '{host}' has no address: {unknown.Message}", unknown);
+            throw new NetworkException($"cannot resolve the host '{host}': {unknown.Message}", unknown);
         }
     }
 
@@ -60,12 +60,12 @@ internal static class Endpoints
         return address.AddressFamily == AddressFamily.InterNetworkV6 ? $"[{address}]:{port}" : $"{address}:{port}";
     }
 
-    /// <summary>A bound and listening socket; the message of the exception is what a user reads.</summary>
+    /// <summary>Creates a listening socket, or throws a <see cref="NetworkException"/> with a message for the user.</summary>
     public static Socket Listen(string address)
     {
         var (host, port) = Split(address);
         var candidates = Resolve(host, port);
-        if (candidates.Length == 0) throw new NetworkException($"the name '{host}' has no address");
+        if (candidates.Length == 0) throw new NetworkException($"the host '{host}' has no IP address");
         SocketException? last = null;
         foreach (var endPoint in candidates)
         {

@@ -20,7 +20,7 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
 
     private uint Wanted => Connecting ? Libc.EPOLLOUT : (Reading && !Closing ? Libc.EPOLLIN : 0) | (WantsWrite ? Libc.EPOLLOUT : 0);
 
-    /// <summary>Enters the poll set.</summary>
+    /// <summary>Adds the socket to the poll set.</summary>
     public void Watched()
     {
         _interest = Wanted;
@@ -43,7 +43,7 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
         }
         if ((what & Libc.EPOLLOUT) != 0) WriteReady();
         if ((what & ~Libc.EPOLLOUT) == 0 || Closed) return;
-        // A hang-up is reported whatever we wait for: while nothing is read it must end the connection, or every wait would return at once.
+        // Epoll always reports a hang-up. If nothing is being read, it must end the connection, or every wait would return at once.
         if ((what & (Libc.EPOLLERR | Libc.EPOLLHUP)) != 0 && (Closing || !Reading))
         {
             if (Closing) GiveUp();
@@ -89,7 +89,7 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
         if (Descriptor == null) return;
         if (orderly)
         {
-            // Closing with unread bytes resets the connection and may take from the other end what we sent last; so they are read away first.
+            // Drain the input first: closing with unread bytes resets the connection, and the peer may lose the last bytes sent.
             Libc.shutdown(Descriptor.Number, Libc.SHUT_WR);
             var drop = _network.ReadBuffer;
             for (int i = 0; i < 16 && Receive(drop) > 0; i++) { }
@@ -104,14 +104,14 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
         Descriptor = null;
     }
 
-    /// <summary>Remembers the error; false when the call is to be repeated.</summary>
+    /// <summary>Records the error, and returns false if the call must be repeated.</summary>
     private bool Again(int error)
     {
         _error = error;
         return error != Libc.EINTR;
     }
 
-    /// <summary>Tries the next address that the name has.</summary>
+    /// <summary>Dials the next resolved address.</summary>
     private void Next()
     {
         while (++_candidate < _candidates!.Length)
@@ -122,7 +122,7 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
             _error = Marshal.GetLastPInvokeError();
             if (descriptor.IsInvalid) continue;
             Libc.SetOption(descriptor.Number, Libc.IPPROTO_TCP, Libc.TCP_NODELAY, 1);
-            // The kernel holds little that is not on its way: what waits, waits here, where urgent frames are counted before bulk (LinkLimits.BulkBelowBytes).
+            // Keep unsent data out of the kernel, so that urgent frames take priority over bulk (LinkLimits.BulkBelowBytes).
             Libc.SetOption(descriptor.Number, Libc.IPPROTO_TCP, Libc.TCP_NOTSENT_LOWAT, 128 * 1024);
             var address = endPoint.Serialize();
             int result;
@@ -136,7 +136,7 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
             }
             descriptor.Dispose();
         }
-        Break(_error == 0 ? "the name has no address" : Libc.Error(_error));
+        Break(_error == 0 ? "the host name has no address" : Libc.Error(_error));
     }
 
     /// <summary>Handles the success or failure of a connection attempt.</summary>

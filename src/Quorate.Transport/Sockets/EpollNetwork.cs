@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Runtime.InteropServices;
 
 namespace Quorate.Transport.Sockets;
@@ -18,7 +16,6 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
     private readonly List<object?> _slots = [null];
     private readonly Stack<int> _free = new();
     private readonly List<int> _freed = [];
-    private readonly List<EpollListener> _listeners = [];
     private int _ready;
 
     public EpollNetwork(IEventLog eventLog) : base(eventLog, new EventWakeup())
@@ -29,29 +26,14 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
         Control(Libc.EPOLL_CTL_ADD, ((EventWakeup)Wakeup).Number, Libc.EPOLLIN, WakeupSlot);
     }
 
-    internal override long NextWake
+    private protected override void Register(SocketListener listener)
     {
-        get
-        {
-            long wake = base.NextWake;
-            foreach (var listener in _listeners) wake = Math.Min(wake, listener.ResumeAt);
-            return wake;
-        }
-    }
-
-    public override string Listen(string address, Func<Connection, IConnectionOwner?> accept)
-    {
-        var listener = new EpollListener(Endpoints.Listen(address), accept);
-        _listeners.Add(listener);
-        Tap?.Listening(accept);
         listener.Slot = Take(listener);
         Control(Libc.EPOLL_CTL_ADD, listener.Number, Libc.EPOLLIN, listener.Slot);
-        return Endpoints.Text(listener.Socket.LocalEndPoint);
     }
 
     public override void Dispose()
     {
-        foreach (var listener in _listeners) listener.Socket.Dispose();
         _epoll.Dispose();
         base.Dispose();
     }
@@ -69,7 +51,7 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
 
     protected override void ReadReady()
     {
-        foreach (var listener in _listeners)
+        foreach (var listener in Listeners)
             if (listener.ResumeAt <= Now) Pause(listener, false);
         for (int i = 0; i < _ready; i++)
         {
@@ -77,23 +59,16 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
             uint what = MemoryMarshal.Read<uint>(at);
             switch (_slots[MemoryMarshal.Read<int>(at[(s_stride - 8)..])])
             {
-                case EpollConnection connection:
-                    connection.Ready(what, ReadBuffer);
-                    break;
-                case EpollListener listener:
-                    AcceptAll(listener);
-                    break;
-                case Sockets.Wakeup wakeup:
-                    wakeup.Drain();
-                    break;
-                default:
-                    break;                                  // closed earlier in this very turn
+                case EpollConnection connection: connection.Ready(what, ReadBuffer); break;
+                case SocketListener listener: AcceptAll(listener); break;
+                case Sockets.Wakeup wakeup: wakeup.Drain(); break;
+                default: break; // closed earlier in this turn
             }
         }
         _ready = 0;
     }
 
-    protected override void ForEach(Action<object> each)
+    private protected override void ForEach(Action<SocketConnection> each)
     {
         for (int i = 1; i < _slots.Count; i++)
             if (_slots[i] is EpollConnection connection) each(connection);
@@ -148,13 +123,13 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
             throw new NetworkException("epoll_ctl: " + Libc.Error(Marshal.GetLastPInvokeError()));
     }
 
-    private void Pause(EpollListener listener, bool pause)
+    private void Pause(SocketListener listener, bool pause)
     {
         listener.ResumeAt = pause ? Now + AcceptPauseMicros : Instant.Never;
         Control(Libc.EPOLL_CTL_MOD, listener.Number, pause ? 0 : Libc.EPOLLIN, listener.Slot);
     }
 
-    private void AcceptAll(EpollListener listener)
+    private void AcceptAll(SocketListener listener)
     {
         for (int i = 0; i < AcceptsPerTurn && listener.ResumeAt == Instant.Never; i++)
         {
@@ -173,7 +148,7 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
                     Pause(listener, true);
                     return;
                 }
-                continue;                                   // EINTR, ECONNABORTED: that one is gone, the next may be well
+                continue;                                   // EINTR or ECONNABORTED affects only this connection
             }
             Libc.SetOption(accepted, Libc.IPPROTO_TCP, Libc.TCP_NODELAY, 1);
             var connection = new EpollConnection(this, new Descriptor(accepted)) { Number = NextNumber(), RemoteAddress = Endpoints.Text(listener.Shape.Create(from)) };
@@ -181,18 +156,4 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
             Accepted(connection, listener.Accept);
         }
     }
-}
-
-/// <summary>A listening socket in the epoll set.</summary>
-internal sealed class EpollListener(Socket socket, Func<Connection, IConnectionOwner?> accept)
-{
-    public readonly Socket Socket = socket;
-    public readonly Func<Connection, IConnectionOwner?> Accept = accept;
-    public readonly int Number = (int)socket.SafeHandle.DangerousGetHandle();
-    public readonly IPEndPoint Shape = (IPEndPoint)socket.LocalEndPoint!;
-    public readonly SocketAddress From = socket.LocalEndPoint!.Serialize();
-    public int Slot;
-
-    /// <summary>The time at which accepting resumes, or Never if it is not paused.</summary>
-    public long ResumeAt = Instant.Never;
 }

@@ -41,18 +41,16 @@ internal sealed class EventLoop : IDisposable
         _thread = new Thread(Run) { IsBackground = true, Name = name };
     }
 
-    /// <summary>
-    /// Gets the exception that ended the loop, or null after <see cref="Stop"/>. Read it after <see cref="Ended"/> was called.
-    /// </summary>
+    /// <summary>Gets the exception that ended the loop, if any. Read it after <see cref="Ended"/> was called.</summary>
     public Exception? Failure { get; private set; }
 
     /// <summary>Gets or sets a callback that runs on the loop's thread just before it exits.</summary>
     public Action<Exception?>? Ended { get; set; }
 
-    /// <summary>Turns since the start; a watcher sees that it moves.</summary>
+    /// <summary>Gets the number of turns since the start.</summary>
     public long Turns { get; private set; }
 
-    /// <summary>Where the turns' time goes.</summary>
+    /// <summary>Gets the timing of the turns.</summary>
     public TurnWatch Watch { get; } = new();
 
     /// <summary>Gets or sets whether the member is still starting. Slow turns are then expected, and are not logged.</summary>
@@ -138,14 +136,14 @@ internal sealed class EventLoop : IDisposable
         return true;
     }
 
-    /// <summary>Milliseconds, rounded up: a wake that came too early would find nothing due and wait again.</summary>
+    /// <summary>Returns the wait in milliseconds, rounded up, because an early wake-up would find nothing due.</summary>
     private static int Timeout(long wake, long now)
     {
         if (wake == Instant.Never) return -1;
         return wake <= now ? 0 : (int)Math.Min((wake - now + 999) / 1000, 3_600_000);
     }
 
-    /// <summary>At most one line a second.</summary>
+    /// <summary>Logs at most one line per second.</summary>
     private void LogSlowTurn(long began, long now)
     {
         if (now - _slowLoggedAt < LogIntervalMicros)
@@ -153,7 +151,7 @@ internal sealed class EventLoop : IDisposable
             _slowUnlogged++;
             return;
         }
-        string others = _slowUnlogged == 0 ? "" : $"; turns before it that were slow and not logged: {_slowUnlogged}";
+        string others = _slowUnlogged == 0 ? "" : $"; earlier slow turns not logged: {_slowUnlogged}";
         (_slowLoggedAt, _slowUnlogged) = (now, 0);
         _eventLog.Log(LogEvent.SlowTurn, 2, Watch.Describe(began, now) + others);
     }

@@ -7,41 +7,13 @@ namespace Quorate.Transport.Sockets;
 /// The portable network, based on the framework's sockets and Select, which checks every socket in every turn. It behaves like
 /// <see cref="EpollNetwork"/>, and passes the same tests.
 /// </summary>
-internal sealed class ManagedNetwork : SocketNetwork
+internal sealed class ManagedNetwork(IEventLog eventLog) : SocketNetwork(eventLog, new SocketWakeup())
 {
     private readonly Dictionary<Socket, object> _owners = [];
     private readonly List<Socket> _reads = [], _writes = [], _errors = [];
-    private readonly List<ManagedListener> _listeners = [];
     private readonly List<ManagedConnection> _connections = [];
 
-    public ManagedNetwork(IEventLog eventLog) : base(eventLog, new SocketWakeup())
-    {
-    }
-
-    internal override long NextWake
-    {
-        get
-        {
-            long wake = base.NextWake;
-            foreach (var listener in _listeners) wake = Math.Min(wake, listener.ResumeAt);
-            return wake;
-        }
-    }
-
-    public override string Listen(string address, Func<Connection, IConnectionOwner?> accept)
-    {
-        var listener = new ManagedListener(Endpoints.Listen(address), accept);
-        _listeners.Add(listener);
-        Tap?.Listening(accept);
-        _owners.Add(listener.Socket, listener);
-        return Endpoints.Text(listener.Socket.LocalEndPoint);
-    }
-
-    public override void Dispose()
-    {
-        foreach (var listener in _listeners) listener.Socket.Dispose();
-        base.Dispose();
-    }
+    private protected override void Register(SocketListener listener) => _owners.Add(listener.Socket, listener);
 
     internal override void Wait(int timeoutMillis)
     {
@@ -49,7 +21,7 @@ internal sealed class ManagedNetwork : SocketNetwork
         _writes.Clear();
         _errors.Clear();
         _reads.Add(((SocketWakeup)Wakeup).Socket);
-        foreach (var listener in _listeners)
+        foreach (var listener in Listeners)
             if (listener.ResumeAt == Instant.Never) _reads.Add(listener.Socket);
         foreach (var connection in _connections)
         {
@@ -63,7 +35,7 @@ internal sealed class ManagedNetwork : SocketNetwork
 
     protected override void ReadReady()
     {
-        foreach (var listener in _listeners)
+        foreach (var listener in Listeners)
             if (listener.ResumeAt <= Now) listener.ResumeAt = Instant.Never;
         foreach (var socket in _errors)
             if (_owners.TryGetValue(socket, out var owner) && owner is ManagedConnection { Connecting: true } dial) dial.Concluded();
@@ -78,14 +50,14 @@ internal sealed class ManagedNetwork : SocketNetwork
             if (socket == ((SocketWakeup)Wakeup).Socket) Wakeup.Drain();
             else if (!_owners.TryGetValue(socket, out var owner)) continue;
             else if (owner is ManagedConnection connection) connection.ReadReady(ReadBuffer);
-            else AcceptAll((ManagedListener)owner);
+            else AcceptAll((SocketListener)owner);
         }
         _reads.Clear();
         _writes.Clear();
         _errors.Clear();
     }
 
-    protected override void ForEach(Action<object> each)
+    private protected override void ForEach(Action<SocketConnection> each)
     {
         for (int i = _connections.Count - 1; i >= 0; i--) each(_connections[i]);
     }
@@ -99,7 +71,7 @@ internal sealed class ManagedNetwork : SocketNetwork
 
     private protected override void Forget(SocketConnection connection)
     {
-        // The last one takes the place, so that leaving costs the same however many there are.
+        // Move the last connection into the gap, so that removal takes constant time.
         var gone = (ManagedConnection)connection;
         var last = _connections[^1];
         _connections[gone.ListIndex] = last;
@@ -116,7 +88,7 @@ internal sealed class ManagedNetwork : SocketNetwork
         _connections.Add(connection);
     }
 
-    private void AcceptAll(ManagedListener listener)
+    private void AcceptAll(SocketListener listener)
     {
         for (int i = 0; i < AcceptsPerTurn && (i == 0 || listener.Socket.Poll(0, SelectMode.SelectRead)); i++)
         {
@@ -142,16 +114,6 @@ internal sealed class ManagedNetwork : SocketNetwork
     }
 }
 
-/// <summary>A listening socket of a <see cref="ManagedNetwork"/>.</summary>
-internal sealed class ManagedListener(Socket socket, Func<Connection, IConnectionOwner?> accept)
-{
-    public readonly Socket Socket = socket;
-    public readonly Func<Connection, IConnectionOwner?> Accept = accept;
-
-    /// <summary>The time at which accepting resumes, or Never if it is not paused.</summary>
-    public long ResumeAt = Instant.Never;
-}
-
 /// <summary>A connection of a <see cref="ManagedNetwork"/>.</summary>
 internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) : SocketConnection(network), IDial
 {
@@ -174,7 +136,7 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
         if (Closed) return;
         _candidates = endPoints;
         _candidate = -1;
-        _failure = "the name has no address";
+        _failure = "the host name has no address";
         Next();
     }
 
@@ -217,7 +179,7 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
             }
             catch (SocketException gone)
             {
-                _failure = gone.Message;                    // the other end was faster
+                _failure = gone.Message;                    // the peer closed first
             }
         }
         Drop();

@@ -19,7 +19,7 @@ internal abstract class NetworkTap
     /// <summary>Called with newly received bytes, before the owner sees them.</summary>
     public abstract void Read(Connection connection, ReadOnlySpan<byte> fresh);
 
-    /// <summary>The owner is called once more with what it left.</summary>
+    /// <summary>Called before the owner receives its unconsumed input again.</summary>
     public abstract void Again(Connection connection);
 
     public abstract void Closed(Connection connection, string reason);
@@ -27,7 +27,7 @@ internal abstract class NetworkTap
     /// <summary>Called when a closing connection is dropped because its remaining output is not being read.</summary>
     public abstract void Dropped(Connection connection);
 
-    /// <summary>What was appended to its output since the last time, before it is sent.</summary>
+    /// <summary>Called with newly appended output, before it is sent.</summary>
     public abstract void Output(Connection connection, ReadOnlySpan<byte> fresh);
 
     /// <summary>Called after a partial send, with the length of the output and the number of unsent bytes.</summary>

@@ -26,7 +26,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     public bool IsLate;
     public long ReadIn;
 
-    /// <summary>Sweeps that a closing connection has outlived.</summary>
+    /// <summary>The number of sweeps since the connection started closing.</summary>
     public int ClosingSweeps;
 
     /// <summary>The reason for a failure that the owner has not been notified of yet.</summary>
@@ -34,7 +34,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
 
     public override int Unsent => Output.Length - _sent;
 
-    /// <summary>Between two turns.</summary>
+    /// <summary>Gets the state, which is valid only between turns.</summary>
     public ConnectionState State => new(this, _held is { } held ? held.Array.AsMemory(0, held.Length) : default, _sent, _tapped, _begun, Connecting, Closing);
 
     public override bool Reading
@@ -61,7 +61,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     /// <summary>Closes the socket. With <paramref name="orderly"/>, sent data is still delivered.</summary>
     protected abstract void CloseSocket(bool orderly);
 
-    /// <summary>Tells the poll set what to wait for.</summary>
+    /// <summary>Updates the events that the poll set waits for.</summary>
     public abstract void ApplyInterest();
 
     public override void Flush()
@@ -148,7 +148,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         return false;
     }
 
-    /// <summary>The owner asked again for what it left.</summary>
+    /// <summary>Passes the unconsumed input to the owner again.</summary>
     public void DeliverHeld()
     {
         TurnParts.Enter(Urgent ? TurnPart.Members : TurnPart.Clients);
@@ -199,7 +199,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         buffer.Bytes(content);
     }
 
-    /// <summary>The turn's send.</summary>
+    /// <summary>Sends the output of this turn.</summary>
     public void SendMarked()
     {
         _dirty = false;
@@ -218,7 +218,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         LimitSpare();
     }
 
-    /// <summary>One send; what is left waits until the socket takes more.</summary>
+    /// <summary>Sends once. The remainder waits until the socket is writable.</summary>
     private void SendNow()
     {
         if (Closed || Connecting || WantsWrite || Broken != null) return;
@@ -252,7 +252,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         if (Closing) Shut(true);
     }
 
-    /// <summary>The socket takes more.</summary>
+    /// <summary>Handles the socket becoming writable.</summary>
     public void WriteReady()
     {
         if (!WantsWrite) return;
@@ -269,7 +269,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         LimitSpare();
     }
 
-    /// <summary>A dial succeeded.</summary>
+    /// <summary>Handles a successful dial.</summary>
     public void ConnectedNow()
     {
         Connecting = false;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 
 namespace Quorate.Transport.Sockets;
 
@@ -13,21 +14,19 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     /// <summary>The size of the shared read buffer, which bounds one read.</summary>
     internal const int ReadBytes = 256 * 1024;
 
-    /// <summary>Connections that wait to be accepted: a reconnect storm after a failover fits.</summary>
+    /// <summary>The listen backlog, which is large enough for the reconnect storm after a failover.</summary>
     internal const int Backlog = 4096;
 
     /// <summary>Connections accepted from one listener in one turn.</summary>
     internal const int AcceptsPerTurn = 256;
 
-    /// <summary>Micros without accepting after the process ran out of descriptors.</summary>
+    /// <summary>Microseconds without accepting after the process runs out of descriptors.</summary>
     internal const long AcceptPauseMicros = 100_000;
 
-    /// <summary>
-    /// The bytes that one turn reads from clients. The remaining clients are read first in the next turn. Members are always read.
-    /// </summary>
+    /// <summary>The bytes that one turn reads from clients; the remaining clients go first in the next turn. Members are exempt.</summary>
     internal const int TurnBytes = 512 * 1024;
 
-    /// <summary>Reads that one turn makes at most of one member's link.</summary>
+    /// <summary>The maximum number of reads from one member's link per turn.</summary>
     internal const int MemberReads = 8;
 
     private const long SweepMicros = 5_000_000;
@@ -40,7 +39,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     private long _numbers, _sweepAt = Instant.Never, _loggedAt;
     private TlsPollSet? _secure;
 
-    protected IEventLog EventLog { get; } = eventLog;
+    private protected List<SocketListener> Listeners { get; } = [];
     internal byte[] ReadBuffer { get; } = GC.AllocateUninitializedArray<byte>(ReadBytes, pinned: true);
 
     /// <summary>Gets the wakeup that other threads signal when they have finished work for the event loop.</summary>
@@ -58,10 +57,10 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     /// <summary>Above this, connections release such buffers at once instead of keeping them until a sweep.</summary>
     internal long MaxSpareBytes { get; set; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32;
 
-    /// <summary>Open connections.</summary>
+    /// <summary>Gets the number of open connections.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Micros of the last turn's clock.</summary>
+    /// <summary>Gets the time of the last turn, in microseconds.</summary>
     protected long Now { get; private set; } = BootClock.Micros();
 
     /// <summary>Creates the epoll network on Linux, and the portable one elsewhere.</summary>
@@ -74,12 +73,22 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         Wakeup.Signal();
     }
 
-    public abstract string Listen(string address, Func<Connection, IConnectionOwner?> accept);
+    public string Listen(string address, Func<Connection, IConnectionOwner?> accept)
+    {
+        var listener = new SocketListener(Endpoints.Listen(address), accept);
+        Listeners.Add(listener);
+        Tap?.Listening(accept);
+        Register(listener);
+        return Endpoints.Text(listener.Socket.LocalEndPoint);
+    }
 
-    /// <summary>Milliseconds that a name server has.</summary>
+    /// <summary>Adds a listener to the poll set.</summary>
+    private protected abstract void Register(SocketListener listener);
+
+    /// <summary>The timeout of a name lookup.</summary>
     private const int ResolveMillis = 1_500;
 
-    /// <summary>A name is resolved on another thread; every address that it has is tried.</summary>
+    /// <summary>Dials an address. A host name is resolved on another thread, and all its addresses are tried.</summary>
     public Connection Connect(string address, IConnectionOwner owner)
     {
         var (host, port) = Endpoints.Split(address);
@@ -115,35 +124,44 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         }
     }
 
-    /// <summary>Sends what urgent connections hold.</summary>
+    /// <summary>Sends the output of urgent connections.</summary>
     public void FlushPeers() => SendAll(_urgent);
 
     public virtual void Dispose()
     {
+        foreach (var listener in Listeners) listener.Socket.Dispose();
         _secure?.Dispose();
         Wakeup.Dispose();
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>There is work that needs no event: the next wait does not sleep.</summary>
+    /// <summary>Gets whether work is pending, so that the next wait must not sleep.</summary>
     internal bool Busy => _again.Count > 0 || _late.Count > 0 || _broken.Count > 0 || !_posted.IsEmpty || _secure is { IsBusy: true };
 
-    /// <summary>When a turn is needed though nothing arrives.</summary>
-    internal virtual long NextWake => _sweepAt;
+    /// <summary>Gets the time at which a turn is needed even without input.</summary>
+    internal long NextWake
+    {
+        get
+        {
+            long wake = _sweepAt;
+            foreach (var listener in Listeners) wake = Math.Min(wake, listener.ResumeAt);
+            return wake;
+        }
+    }
 
     /// <summary>Sleeps until a socket is ready, the wakeup is signaled, or the timeout expires (-1 for none).</summary>
     internal abstract void Wait(int timeoutMillis);
 
-    /// <summary>What the wait found.</summary>
+    /// <summary>Handles the events that the last wait returned.</summary>
     protected abstract void ReadReady();
 
-    protected abstract void ForEach(Action<object> each);
+    private protected abstract void ForEach(Action<SocketConnection> each);
 
     private protected abstract SocketConnection NewDial();
 
     internal long NextNumber() => ++_numbers;
 
-    /// <summary>The read half of a turn.</summary>
+    /// <summary>Runs the read phase of a turn.</summary>
     internal void Read(long now)
     {
         Now = now;
@@ -159,7 +177,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         Sweep();
     }
 
-    /// <summary>The write half of a turn: one send a connection that has output.</summary>
+    /// <summary>Runs the write phase of a turn: one send per connection that has output.</summary>
     internal void Flush()
     {
         SendAll(_urgent);
@@ -174,19 +192,19 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         Tap?.Flushed();
     }
 
-    /// <summary>A connection of this kind of network between two turns; false when it is closed.</summary>
+    /// <summary>Gets a socket connection's state between turns, or returns false if it is closed.</summary>
     public static bool TryState(Connection connection, out ConnectionState state)
     {
         state = connection is SocketConnection { Closed: false } open ? open.State : default;
         return state.Connection is not null;
     }
 
-    /// <summary>Sends what there is once more and lets every socket go.</summary>
+    /// <summary>Flushes once more, and then closes every connection.</summary>
     internal void CloseAll()
     {
         Flush();
-        ForEach(item => ((SocketConnection)item).Abort());
-        _secure?.ForEach(item => ((SocketConnection)item).Abort());
+        ForEach(connection => connection.Abort());
+        _secure?.ForEach(connection => connection.Abort());
     }
 
     internal void MarkDirty(SocketConnection connection)
@@ -227,7 +245,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     {
         if (_loggedAt != 0 && Now - _loggedAt < 10_000_000) return;
         _loggedAt = Now;
-        EventLog.Log(LogEvent.ConnectionRefused, 2, text);
+        eventLog.Log(LogEvent.ConnectionRefused, 2, text);
     }
 
     /// <summary>
@@ -300,9 +318,8 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     private void Sweep()
     {
         bool more = false;
-        Action<object> sweep = item =>
+        Action<SocketConnection> sweep = connection =>
         {
-            var connection = (SocketConnection)item;
             if (connection.Closed) return;
             if (connection.Closing && ++connection.ClosingSweeps >= 2) connection.GiveUp();
             else more |= connection.Sweep();
@@ -313,9 +330,25 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     }
 }
 
+/// <summary>A listening socket.</summary>
+internal sealed class SocketListener(Socket socket, Func<Connection, IConnectionOwner?> accept)
+{
+    public readonly Socket Socket = socket;
+    public readonly Func<Connection, IConnectionOwner?> Accept = accept;
+
+    /// <summary>The time at which accepting resumes, or Never if it is not paused.</summary>
+    public long ResumeAt = Instant.Never;
+
+    // Used only with epoll.
+    public readonly IPEndPoint Shape = (IPEndPoint)socket.LocalEndPoint!;
+    public readonly SocketAddress From = socket.LocalEndPoint!.Serialize();
+    public int Slot;
+    public int Number => (int)Socket.SafeHandle.DangerousGetHandle();
+}
+
 /// <summary>A connection that can be dialed.</summary>
 internal interface IDial
 {
-    /// <summary>Tries these addresses one after the other.</summary>
+    /// <summary>Tries the addresses in order.</summary>
     void Dial(IPEndPoint[] endPoints);
 }

@@ -16,7 +16,7 @@ internal sealed class TurnWatch : ITurnWatch
 
     private const long SampleMicros = 5_000, LongestOfMicros = 30_000_000;
 
-    /// <summary>By <see cref="TurnPart"/>.</summary>
+    /// <summary>The phase names, indexed by <see cref="TurnPart"/>.</summary>
     private static readonly string[] s_names =
     [
         "other work", "client requests", "member messages", "operator queries",
@@ -30,7 +30,7 @@ internal sealed class TurnWatch : ITurnWatch
     private long _since, _sampledAt, _ranAt, _longest, _longestBefore, _longestSince;
     private TimeSpan _pausedAt;
 
-    /// <summary>Turns over <see cref="SlowMicros"/> since the start.</summary>
+    /// <summary>Gets the number of slow turns since the start.</summary>
     public long SlowTurns { get; private set; }
 
     /// <summary>The longest turn of the last 30 to 60 seconds.</summary>
@@ -46,7 +46,7 @@ internal sealed class TurnWatch : ITurnWatch
         return before;
     }
 
-    /// <summary>A turn begins, at this monotone microsecond.</summary>
+    /// <summary>Starts a turn at a monotonic time in microseconds.</summary>
     public void Begin(long now)
     {
         Array.Clear(_ticks);
@@ -55,7 +55,7 @@ internal sealed class TurnWatch : ITurnWatch
         (_sampledAt, _ranAt, _pausedAt) = (now, BootClock.ThreadMicros(), GC.GetTotalPauseDuration());
     }
 
-    /// <summary>The turn ended. True: it was a slow one.</summary>
+    /// <summary>Ends a turn, and returns whether it was slow.</summary>
     public bool End(long began, long now)
     {
         long took = now - began;
@@ -66,7 +66,7 @@ internal sealed class TurnWatch : ITurnWatch
         return true;
     }
 
-    /// <summary>What a slow turn did, for an operator. A cause is named only when it was seen.</summary>
+    /// <summary>Describes a slow turn for an operator. It names a cause only if one was measured.</summary>
     public string Describe(long began, long now)
     {
         Enter(TurnPart.Other);
@@ -86,6 +86,6 @@ internal sealed class TurnWatch : ITurnWatch
         if (waited < took / 2) return text.ToString();
         if (journal >= took / 2) return text.Append("; its disk is slow").ToString();
         text.Append(CultureInfo.InvariantCulture, $"; it waited {Math.Min(waited, took) / 1000} ms for a processor: ");
-        return text.Append("the machine is overloaded, or stopped this process").ToString();
+        return text.Append("the machine is overloaded, or this process was paused").ToString();
     }
 }

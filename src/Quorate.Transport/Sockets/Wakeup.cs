@@ -60,12 +60,12 @@ internal sealed unsafe class EventWakeup : Wakeup
         bool held = false;
         try
         {
-            _descriptor.DangerousAddRef(ref held);          // a late ring may meet the strand's end
+            _descriptor.DangerousAddRef(ref held);          // a late signal may race with the end of the event loop
             Libc.write(_descriptor.Number, (byte*)&one, 8);
         }
         catch (ObjectDisposedException)
         {
-            return;                                         // nobody is left to be woken
+            return;                                         // the event loop has ended
         }
         finally
         {
@@ -106,7 +106,7 @@ internal sealed class SocketWakeup : Wakeup
         }
         catch (ObjectDisposedException)
         {
-            return;                                         // nobody is left to be woken
+            return;                                         // the event loop has ended
         }
     }
 

@@ -16,7 +16,7 @@ internal sealed class SecureConnection(SocketNetwork network, TlsPollSet side, H
 
     protected override string FailureText => _stream!.FailureText;
 
-    /// <summary>Something can be done now without waiting for an event.</summary>
+    /// <summary>Gets whether the connection can make progress without waiting for an event.</summary>
     private bool IsReady => _stream is { } stream && !Closed && ((Reading && !Closing && !stream.IsDrained) || stream.IsBroken);
 
     /// <summary>Attaches the stream after the handshake.</summary>
@@ -61,7 +61,7 @@ internal sealed class SecureConnection(SocketNetwork network, TlsPollSet side, H
         if (count == WouldBlock) return count;
         // A peer that rejects the local certificate reports it only after the local handshake has completed, or simply disconnects.
         if (!_hasReceived && count == Failed) notes.Log(RemoteAddress, FailureText, TlsErrors.IsRefusal(FailureText) ? 2 : 1);
-        // members that dial each other at once do that
+        // Members that dial each other simultaneously close a connection without sending.
         else if (!_hasReceived && count == 0) notes.Log(RemoteAddress, TlsErrors.ClosedAfterHandshake, notes.AreMembers ? 0 : 1);
         _hasReceived = true;
         return count;

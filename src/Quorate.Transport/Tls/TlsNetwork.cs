@@ -10,14 +10,10 @@ namespace Quorate.Transport.Sockets;
 /// An <see cref="INetwork"/> that adds TLS. Accepting, dialing and handshakes run on tasks, and the event loop receives only established
 /// connections, so failed handshakes cost it nothing.
 /// </summary>
-/// <param name="network">The network whose event loop serves the connections.</param>
-/// <param name="certificates">The local TLS identity.</param>
-/// <param name="asked">Whether connecting peers must present a certificate.</param>
-/// <param name="notes">The log of failed handshakes.</param>
 internal sealed class TlsNetwork(SocketNetwork network, Certificates certificates, ClientCertificatePolicy asked, HandshakeFailureLog notes)
     : INetwork
 {
-    /// <summary>Handshakes at a time: each takes a few milliseconds of a processor.</summary>
+    /// <summary>The maximum number of concurrent handshakes. Each takes a few milliseconds of processor time.</summary>
     private const int MaxPendingHandshakes = 256;
     private const int HandshakeTimeoutMillis = 5_000, PauseMillis = 100;
 
@@ -56,7 +52,7 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
             }
             catch (SocketException failed)
             {
-                notes.Log("", "no connection can be accepted: " + failed.Message);
+                notes.Log("", "cannot accept connections: " + failed.Message);
                 await Task.Delay(PauseMillis).ConfigureAwait(false);
             }
             catch (Exception over) when (over is OperationCanceledException or ObjectDisposedException)
@@ -106,7 +102,7 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(network.Secure.End);
         timeout.CancelAfter(HandshakeTimeoutMillis);
-        string failure = "the name has no address";
+        string failure = "the host name has no address";
         try
         {
             var found = IPAddress.TryParse(host, out var number) ? [new IPEndPoint(number, port)]

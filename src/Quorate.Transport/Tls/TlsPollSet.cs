@@ -20,13 +20,13 @@ internal sealed class TlsPollSet : IDisposable
         End = _end.Token;
     }
 
-    /// <summary>The next wait must not sleep.</summary>
+    /// <summary>Gets whether the next wait must not sleep.</summary>
     public bool IsBusy => _ready.Count > 0 || !_marked.IsEmpty;
 
-    /// <summary>Cancelled when the network ends.</summary>
+    /// <summary>Gets a token that is canceled when the network is disposed.</summary>
     public CancellationToken End { get; }
 
-    /// <summary>From any thread.</summary>
+    /// <summary>Queues a connection for the next turn. Any thread may call it.</summary>
     public void Marked(SecureConnection connection)
     {
         _marked.Enqueue(connection);
@@ -40,7 +40,7 @@ internal sealed class TlsPollSet : IDisposable
         _ready.Add(connection);
     }
 
-    /// <summary>Reads and writes where something can be done.</summary>
+    /// <summary>Reads from and writes to the ready connections.</summary>
     public void Turn(byte[] buffer)
     {
         while (_marked.TryDequeue(out var connection))
@@ -70,14 +70,14 @@ internal sealed class TlsPollSet : IDisposable
 
     public void Remove(SecureConnection connection)
     {
-        // The last one takes the place, so that leaving costs the same however many there are.
+        // Move the last connection into the gap, so that removal takes constant time.
         var last = _open[^1];
         _open[connection.ListIndex] = last;
         last.ListIndex = connection.ListIndex;
         _open.RemoveAt(_open.Count - 1);
     }
 
-    public void ForEach(Action<object> each)
+    public void ForEach(Action<SocketConnection> each)
     {
         for (int i = _open.Count - 1; i >= 0; i--) each(_open[i]);
     }

@@ -79,7 +79,7 @@ public sealed class TurnTests
         SlowTurn(TurnPart.Applying);
         string text = Assert.Single(stage.Notes.Texts);
         Assert.Matches(@"^this member's event loop stalled for \d+ ms: applying entries \d+ ms", text);
-        if (OperatingSystem.IsLinux()) Assert.EndsWith("the machine is overloaded, or stopped this process", text);
+        if (OperatingSystem.IsLinux()) Assert.EndsWith("the machine is overloaded, or this process was paused", text);
         Assert.InRange(stage.Strand.Watch.LongestMicros, 60_000, 10_000_000);
 
         SlowTurn(TurnPart.Journal); // within the same second: it is counted, and the next line tells of it
