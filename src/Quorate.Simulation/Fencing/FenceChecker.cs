@@ -15,17 +15,15 @@ internal sealed class FenceChecker
 
     public int RightfulPassed { get; private set; }
 
-    /// <summary>Gets the number of requests that were fenced and had to be.</summary>
+    /// <summary>Gets the number of stale requests that were correctly fenced.</summary>
     public int StaleRefused { get; private set; }
 
     public int NeverIssued { get; private set; }
 
-    /// <summary>Records that a request is sent.</summary>
-    /// <param name="fence">The lock, with its group in the catalog's spelling.</param>
-    /// <param name="partition">The partition of the data.</param>
-    /// <param name="token">The token of the request.</param>
-    /// <param name="grant">The grant that the token belongs to, or <see langword="null"/> if the token was made up.</param>
-    /// <returns>The callback that checks the answer.</returns>
+    /// <summary>
+    /// Records that a request is sent, and returns the callback that checks its answer. The group of <paramref name="fence"/> has the
+    /// catalog's spelling, and <paramref name="grant"/> is null for a made-up token.
+    /// </summary>
     public Action<AnswerCode?, string> Sent(SimLock fence, int partition, long token, FenceClient.Grant? grant)
     {
         long passedBefore = _highestPassed.GetValueOrDefault((fence, partition));

@@ -24,17 +24,13 @@ internal enum FenceUse : byte
 /// One machine with the real client core and a session in each partition that it uses. Unlike the .NET client, it does not mark a fence
 /// before it uses it and does not check that the grant is held, so the members must enforce every rule themselves.
 /// </summary>
-internal sealed class FenceClient : ClientTurns, IEventLog
+internal sealed class FenceClient(SimFabric fabric, IReadOnlyList<string> servers, SimClock clock, ulong seed)
+    : ClientTurns(fabric, clock), IEventLog
 {
     private const int SessionTimeoutMillis = 4_000;
-    private readonly SimFabric _fabric;
-    private readonly IReadOnlyList<string> _servers;
     private readonly SortedDictionary<int, ClientCore> _cores = [];
     private readonly Queue<Action> _posted = new();
-    private Prng _seeds;
-
-    public FenceClient(SimFabric fabric, IReadOnlyList<string> servers, SimClock clock, ulong seed)
-        : base(fabric, clock) => (_fabric, _servers, _seeds) = (fabric, servers, new Prng(seed));
+    private Prng _seeds = new(seed);
 
     public Grant Acquire(SimLock wanted, int partition)
     {
@@ -43,12 +39,10 @@ internal sealed class FenceClient : ClientTurns, IEventLog
         return grant;
     }
 
-    /// <summary>Sends one fenced request.</summary>
-    /// <param name="partition">The partition of the data.</param>
-    /// <param name="use">The kind of request.</param>
-    /// <param name="fence">The lock, with its group in any spelling.</param>
-    /// <param name="token">The token, whether or not it was issued.</param>
-    /// <param name="done">Receives the answer and its reason. The code is <see langword="null"/> if no member answered.</param>
+    /// <summary>
+    /// Sends one fenced request to a partition. The group of <paramref name="fence"/> may have any spelling, and the token may be made up.
+    /// <paramref name="done"/> receives a null code if no member answered.
+    /// </summary>
     public void Send(int partition, FenceUse use, SimLock fence, long token, Action<AnswerCode?, string> done)
     {
         byte[] name = Encoding.UTF8.GetBytes(fence.Name);
@@ -67,7 +61,7 @@ internal sealed class FenceClient : ClientTurns, IEventLog
 
     public void Log(LogEvent kind, int level, string text)
     {
-        if (_fabric.Trace.Verbose) _fabric.Trace.Line(_fabric.Schedule.NowMicros, "client " + Network.Number, text);
+        if (Fabric.Trace.Verbose) Fabric.Trace.Line(Micros, "client " + Network.Number, text);
     }
 
     protected override void Begin(Instant now)
@@ -86,7 +80,7 @@ internal sealed class FenceClient : ClientTurns, IEventLog
     private void Post(int partition, Action<ClientCore> work)
     {
         _posted.Enqueue(() => work(CoreOf(partition)));
-        WakeAt(_fabric.Schedule.NowMicros + 1);
+        WakeSoon();
     }
 
     private ClientCore CoreOf(int partition)
@@ -94,7 +88,7 @@ internal sealed class FenceClient : ClientTurns, IEventLog
         if (_cores.TryGetValue(partition, out var core)) return core;
         var settings = new ClientSettings
         {
-            Servers = _servers, Name = "fences", SessionTimeoutMillis = SessionTimeoutMillis, Partition = partition, Seed = _seeds.Next(),
+            Servers = servers, Name = "fences", SessionTimeoutMillis = SessionTimeoutMillis, Partition = partition, Seed = _seeds.Next(),
         };
         _cores.Add(partition, core = new ClientCore(Network, settings, this));
         core.BeginTurn(Now);

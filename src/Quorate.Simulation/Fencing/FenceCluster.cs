@@ -20,11 +20,7 @@ internal sealed class FenceCluster : IMemberWorld
     private Prng _seeds;
     private GroupOperator? _operator;
 
-    /// <param name="members">The number of members.</param>
-    /// <param name="maxMarks">The number of marks that each partition keeps.</param>
-    /// <param name="protocol">The protocol of the root.</param>
-    /// <param name="seed">The seed of all random choices.</param>
-    /// <param name="line">Receives the trace.</param>
+    /// <summary>Starts a cluster in which each partition keeps <paramref name="maxMarks"/> fence marks, and runs until it serves.</summary>
     public FenceCluster(int members, int maxMarks, string protocol = "raft", ulong seed = 1, Action<string>? line = null)
     {
         var trace = new Trace(line);
@@ -80,12 +76,7 @@ internal sealed class FenceCluster : IMemberWorld
 
     public FenceClient NewClient() => new(Fabric, Servers, NewClock(), _seeds.Next());
 
-    public void Run(long micros)
-    {
-        long until = Schedule.NowMicros + micros;
-        bool isBusy = true;
-        while (isBusy) isBusy = Schedule.Step(until);
-    }
+    public void Run(long micros) => Schedule.RunFor(micros);
 
     public void RunUntil(Func<bool> isReached, string what)
     {

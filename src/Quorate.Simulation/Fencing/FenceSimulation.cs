@@ -15,9 +15,7 @@ internal sealed class FenceSimulation
     private readonly List<FenceUser> _users = [];
     private Prng _prng;
 
-    /// <param name="protocol">The protocol of the group, or "totem" or "pbft" for a cluster without groups.</param>
-    /// <param name="seed">The seed of all random choices.</param>
-    /// <param name="line">Receives the trace.</param>
+    /// <summary>Creates a cluster whose group uses <paramref name="protocol"/>. For "totem" and "pbft", the root uses it instead.</summary>
     public FenceSimulation(string protocol, ulong seed, Action<string>? line = null)
     {
         _prng = new Prng(seed);
@@ -78,7 +76,7 @@ internal sealed class FenceSimulation
                 foreach (int other in others) fabric.Slow(other, member.Network.Number, new Delay(30_000, 30_000));
                 break;
             default:
-                _users[(int)_prng.Below(Users)].Client.PausedUntil = now + 4 * FaultMicros; // longer than its sessions live
+                _users[(int)_prng.Below(Users)].Client.PausedUntil = now + 4 * FaultMicros; // longer than the session timeout
                 break;
         }
         return fabric.Heal;

@@ -11,8 +11,8 @@ namespace Quorate.Simulation.Groups;
 /// snapshot. No client sees an account older than a state already seen of another account, and all clients learn the same outcome of a
 /// transfer. ExactlyOnce is checked at the end.
 /// </summary>
-/// <param name="partitions">The root first.</param>
-/// <param name="isAsked">Users ask about each other's moves, also about those under way.</param>
+/// <param name="partitions">The partitions that hold the accounts, starting with the root.</param>
+/// <param name="isAsked">Whether users query the outcomes of each other's transfers, including undecided ones.</param>
 internal sealed class Bank(IReadOnlyList<int> partitions, bool isAsked)
 {
     public const long Each = 1_000;
@@ -22,7 +22,7 @@ internal sealed class Bank(IReadOnlyList<int> partitions, bool isAsked)
 
     public IReadOnlyList<int> Partitions => partitions;
 
-    /// <summary>So many moves had happened in the newest state that anybody saw.</summary>
+    /// <summary>The number of transfers in the newest state that any client has seen.</summary>
     public long Known { get; private set; }
 
     public long Moves { get; private set; }
@@ -30,20 +30,20 @@ internal sealed class Bank(IReadOnlyList<int> partitions, bool isAsked)
 
     public bool IsAsked => isAsked;
 
-    /// <summary>Moves that were begun.</summary>
     public List<TransactionId> Begun { get; } = [];
 
     public void Heard(string who, TransactionId id, bool happened)
     {
         if (!_outcomes.TryAdd(id, happened) && _outcomes[id] != happened)
             throw new BreachException("OneOutcome",
-                $"{who} hears that the move {id} {(happened ? "happened" : "never did")}, and somebody else heard the contrary");
+                $"{who} was told that transfer {id} {(happened ? "committed" : "aborted")}, but another client was told the opposite");
     }
 
     public void Saw(string who, int account, long count, long known)
     {
         if (count < known)
-            throw new BreachException("NoOldBehindNew", $"{who} reads account {account} after {count} moves, and {known} were seen before");
+            throw new BreachException("NoOldBehindNew",
+                $"{who} read account {account} as of transfer {count}, but transfer {known} had already been seen");
         Known = Math.Max(Known, count);
         Reads++;
     }
@@ -56,18 +56,20 @@ internal sealed class Bank(IReadOnlyList<int> partitions, bool isAsked)
         if (!happened) return;
         Moves++;
         if (seen.Sum(static s => s.Value) != Each * seen.Length || seen.Any(s => s.Count != seen[0].Count))
-            throw new BreachException("Serializable", $"a move happened over {string.Join(", ", seen)}");
+            throw new BreachException("Serializable",
+                $"a transfer committed after reading inconsistent accounts: {string.Join(", ", seen)}");
         Known = Math.Max(Known, seen[0].Count + 1);
     }
 
-    /// <param name="rows">Of each account, as the members have it at the end.</param>
+    /// <summary>Checks the final state of the accounts.</summary>
     public void Check(IReadOnlyList<(long Value, long Count)> rows)
     {
         string all = string.Join(", ", rows);
         if (rows.Sum(static r => r.Value) != Each * rows.Count || rows.Any(r => r.Count != rows[0].Count))
-            throw new BreachException("AllOrNothing", $"the accounts have {all}");
+            throw new BreachException("AllOrNothing", $"the accounts are inconsistent: {all}");
         if (rows[0].Count < Moves || rows[0].Count > Moves + _asked)
-            throw new BreachException("ExactlyOnce", $"{Moves} were acknowledged, {_asked} are unknown: {all}");
+            throw new BreachException("ExactlyOnce",
+                $"{Moves} transfers were acknowledged and {_asked} are unknown, but the accounts are {all}");
     }
 }
 
@@ -80,10 +82,6 @@ internal sealed class BankUsers
     private readonly List<TransactionId> _prepared = [];
     private readonly List<Decided> _decided = [];
 
-    /// <param name="world">Where.</param>
-    /// <param name="newClock">Of a machine.</param>
-    /// <param name="partitions">Where the accounts are; the root first.</param>
-    /// <param name="seed">Of what they do by chance.</param>
     public BankUsers(ServedWorld world, Func<SimClock> newClock, IReadOnlyList<int> partitions, ulong seed)
     {
         _bank = new Bank(partitions, isAsked: seed % 4 == 0);
@@ -92,9 +90,7 @@ internal sealed class BankUsers
 
     public long Operations => _bank.Reads + _bank.Moves;
 
-    /// <summary>
-    /// Some money was moved, nobody begins anything new, and no transaction waits anywhere (transactions.md §4).
-    /// </summary>
+    /// <summary>Returns whether the users are at rest and no partition has an unfinished transaction (transactions.md §4).</summary>
     public bool IsSettled(IReadOnlyList<SimMember> members)
     {
         if (!IsAtRest) return false;
@@ -110,7 +106,7 @@ internal sealed class BankUsers
         return _prepared.Count + _decided.Count == 0;
     }
 
-    /// <summary>Some money was moved, also where there were faults all the time, and nobody moves any more.</summary>
+    /// <summary>Whether all users are idle. Reading it stops them, provided that enough transfers have committed.</summary>
     public bool IsAtRest
     {
         get

@@ -1,5 +1,4 @@
 using Quorate.Client.Core;
-using Quorate.Simulation.Network;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
 using Quorate.Simulation.Typed.Queues;
@@ -11,13 +10,12 @@ namespace Quorate.Simulation.Groups;
 /// A machine that transfers money between accounts in three partitions, including the root (transactions.md). It reads all accounts,
 /// prepares, has the root decide, and finishes. At any step it may pause, lose a session or abandon the transaction.
 /// </summary>
-internal sealed class BankUser : IEventLog
+internal sealed class BankUser : ClientTurns, IEventLog
 {
     private const int TimeoutMillis = 3_000;
 
     private readonly ServedWorld _world;
     private readonly Bank _bank;
-    private readonly Turns _turns;
     private readonly ClientCore[] _cores;
     private readonly (long Value, long Count, long Version)[] _seen;
     private readonly string _name;
@@ -28,18 +26,18 @@ internal sealed class BankUser : IEventLog
     private bool _isBusy, _hasFailed;
 
     public BankUser(ServedWorld world, Bank bank, SimClock clock, int number, IReadOnlyList<int> partitions, ulong seed)
+        : base(world.Fabric, clock)
     {
         (_world, _bank, _name, _random) = (world, bank, "bank" + number, new Prng(seed));
-        _turns = new Turns(this, world.Fabric, clock);
-        _cores = [.. partitions.Select(p => new ClientCore(_turns.Network, new ClientSettings
+        _cores = [.. partitions.Select(p => new ClientCore(Network, new ClientSettings
         {
             Servers = world.ClientAddresses, Name = _name, SessionTimeoutMillis = TimeoutMillis, Partition = p, Seed = _random.Next(),
         }, this))];
         _seen = new (long, long, long)[partitions.Count];
-        _turns.WakeAt(world.Schedule.NowMicros + 1);
+        WakeSoon();
     }
 
-    /// <summary>It begins nothing new.</summary>
+    /// <summary>Whether the user starts no new transfers.</summary>
     public bool IsStopped { get; set; }
 
     public bool IsIdle => !_isBusy;
@@ -47,7 +45,7 @@ internal sealed class BankUser : IEventLog
     public void Leave()
     {
         foreach (var core in _cores) core.Close();
-        _turns.WakeAt(_world.Schedule.NowMicros + 1);
+        WakeSoon();
     }
 
     public void Log(LogEvent kind, int level, string text)
@@ -73,10 +71,10 @@ internal sealed class BankUser : IEventLog
     private void End()
     {
         _isBusy = false;
-        _nextAt = _turns.Now.Micros + _random.Between(2_000, 60_000);
+        _nextAt = Now.Micros + _random.Between(2_000, 60_000);
     }
 
-    /// <summary>Any read shows at least what anybody had seen of any account when it began: all of them change together.</summary>
+    /// <summary>Reads an account. All accounts change together, so the read must show every transfer seen before it began.</summary>
     private void Read(int account)
     {
         long known = _bank.Known;
@@ -119,7 +117,7 @@ internal sealed class BankUser : IEventLog
     {
         _hasFailed |= outcome != Outcome.Answered || code != AnswerCode.Done;
         if (--_open > 0) return;
-        if (MayFail()) End(); // it forgets what it was doing
+        if (MayFail()) End(); // abandons the transaction
         else if (_hasFailed) Finish(false);
         else Decide();
     });
@@ -144,7 +142,7 @@ internal sealed class BankUser : IEventLog
         MayFail();
     }
 
-    /// <summary>The session was lost behind the question: nobody can decide it any more.</summary>
+    /// <summary>Queries the outcome after the session was lost, when the transaction can no longer be decided.</summary>
     private void Ask() => Do(0, TransactionOperation.Ask, Query(_id), (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
     {
         if (outcome != Outcome.Answered) Ask();
@@ -161,7 +159,7 @@ internal sealed class BankUser : IEventLog
 
     private static bool IsForgotten(AnswerCode code, ref ByteReader rest) => code == AnswerCode.No && rest.Bool();
 
-    /// <summary>Maybe somebody else's, who is about to decide it: then it never happens.</summary>
+    /// <summary>Queries the outcome of any user's transaction, which aborts it if it is still undecided.</summary>
     private void AskAbout(TransactionId id) => Do(0, TransactionOperation.Ask, Query(id),
         (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
         {
@@ -200,14 +198,14 @@ internal sealed class BankUser : IEventLog
         _id.Write(w);
     }, (Outcome _, AnswerCode _, ref ByteReader _) => End());
 
-    /// <summary>True: it forgets the transaction, which the members bring to its end.</summary>
+    /// <summary>Sometimes injects a fault. Returns true if the user abandons the transaction, which the members must then finish.</summary>
     private bool MayFail()
     {
         if (!_world.Loaded || !_random.Chance(0.04)) return false;
         switch (_random.Below(4))
         {
             case 0:
-                _turns.PausedUntil = _world.Schedule.NowMicros + _random.Between(100_000, 2 * TimeoutMillis * 1_000);
+                PausedUntil = _world.Schedule.NowMicros + _random.Between(100_000, 2 * TimeoutMillis * 1_000);
                 return false;
             case 1:
                 _cores[(int)_random.Below(_cores.Length)].LoseSession("a fault of this world");
@@ -242,20 +240,16 @@ internal sealed class BankUser : IEventLog
                 WaitsIndefinitely = true,
             });
 
-    /// <summary>Polls the client in its machine's turns.</summary>
-    private sealed class Turns(BankUser user, SimFabric fabric, SimClock clock) : ClientTurns(fabric, clock)
+    protected override void Begin(Instant now)
     {
-        protected override void Begin(Instant now)
-        {
-            foreach (var core in user._cores) core.BeginTurn(now);
-        }
+        foreach (var core in _cores) core.BeginTurn(now);
+    }
 
-        protected override long Poll(Instant now)
-        {
-            user.Act(now);
-            long wake = user._isBusy || user.IsStopped ? Instant.Never : user._nextAt;
-            foreach (var core in user._cores) wake = Math.Min(wake, core.Poll(now));
-            return wake;
-        }
+    protected override long Poll(Instant now)
+    {
+        Act(now);
+        long wake = _isBusy || IsStopped ? Instant.Never : _nextAt;
+        foreach (var core in _cores) wake = Math.Min(wake, core.Poll(now));
+        return wake;
     }
 }

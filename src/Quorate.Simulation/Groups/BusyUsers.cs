@@ -1,6 +1,5 @@
 using Quorate.Client.Core;
 using Quorate.Simulation.Checkers;
-using Quorate.Simulation.Network;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
 using Quorate.Wire;
@@ -21,15 +20,11 @@ internal sealed class BusyUsers
     private readonly SortedDictionary<int, VersionedRegister[]> _counters = [];
     private readonly List<User> _users = [];
 
-    /// <param name="world">Where.</param>
-    /// <param name="newClock">Of a machine.</param>
-    /// <param name="partitions">Those that they use.</param>
-    /// <param name="seed">Of what they do by chance.</param>
     public BusyUsers(ServedWorld world, Func<SimClock> newClock, IEnumerable<int> partitions, ulong seed)
     {
         _world = world;
         var chance = new Prng(seed ^ 0xB0A);
-        int max = 16 << (int)chance.Below(4); // with more a member has too much to do, and they wait longer each time
+        int max = 16 << (int)chance.Below(4); // larger windows overload the members, so that latency keeps growing
         foreach (int partition in partitions)
         {
             _counters.Add(partition, [.. s_names.Select(static _ => new VersionedRegister(valued: false))]);
@@ -39,10 +34,10 @@ internal sealed class BusyUsers
         }
     }
 
-    /// <summary>Operations that were answered, or given up.</summary>
+    /// <summary>The number of operations that were answered or abandoned.</summary>
     public long Operations { get; private set; }
 
-    /// <summary>Everybody has all answers, and has read all counters once more since.</summary>
+    /// <summary>Whether every user has received all answers and then read all counters once more.</summary>
     public bool AreDone => _users.TrueForAll(static u => u.IsDone);
 
     public string Status => string.Join(", ", _users.Where(static u => !u.IsDone));
@@ -52,7 +47,7 @@ internal sealed class BusyUsers
         foreach (var user in _users) user.Leave();
     }
 
-    /// <summary>One order explains all that was answered.</summary>
+    /// <summary>Checks that the history of every counter is linearizable.</summary>
     public void Check()
     {
         foreach (var (partition, counters) in _counters)
@@ -68,53 +63,45 @@ internal sealed class BusyUsers
     }
 
     /// <summary>One machine with one session.</summary>
-    private sealed class User : IEventLog
+    private sealed class User : SingleCoreClient
     {
         private readonly BusyUsers _all;
-        private readonly int _number, _partition, _window;
-        private readonly Turns _turns;
-        private readonly ClientCore _core;
+        private readonly int _partition, _window;
         private readonly Stack<Addition> _additions = [];
-        private readonly Stack<CounterRead> _looks = [];
+        private readonly Stack<CounterRead> _reads = [];
         private Prng _random;
         private int _open, _seenAtEnd;
         private bool _hasWorked, _leaves;
 
         public User(BusyUsers all, int number, SimClock clock, int partition, int window, ulong seed)
-        {
-            (_all, _number, _partition, _window, _random) = (all, number, partition, window, new Prng(seed));
-            _turns = new Turns(this, all._world.Fabric, clock);
-            _core = new ClientCore(_turns.Network, new ClientSettings
+            : base(all._world.Fabric, clock, "busy" + number, new ClientSettings
             {
                 Servers = all._world.ClientAddresses, Name = "busy" + number, SessionTimeoutMillis = TimeoutMillis, Partition = partition,
                 Seed = seed,
-            }, this);
-            _turns.WakeAt(all._world.Schedule.NowMicros + 1);
+            })
+        {
+            (_all, _partition, _window, _random) = (all, partition, window, new Prng(seed));
+            WakeSoon();
         }
 
         public bool IsDone => _seenAtEnd == Counters;
 
-        public override string ToString() => $"busy{_number} of partition {_partition} waits for {_open} answers";
+        public override string ToString() => $"{TraceName} of partition {_partition} waits for {_open} answers";
 
         public void Leave()
         {
             _leaves = true;
-            _core.Close();
-            _turns.WakeAt(_all._world.Schedule.NowMicros + 1);
+            Core.Close();
+            WakeSoon();
         }
 
-        public void Log(LogEvent kind, int level, string text)
-        {
-            if (_all._world.Trace.Verbose) _all._world.Trace.Line(_all._world.Schedule.NowMicros, "busy" + _number, text);
-        }
-
-        /// <summary>Asks for what is due. An answer brings the next turn.</summary>
+        /// <summary>Fills the window with requests. Each answer triggers another turn.</summary>
         private void Act()
         {
             if (_leaves) return;
             if (!_all._world.Loaded && !_hasWorked)
             {
-                _turns.WakeAt(_all._world.Schedule.NowMicros + 10_000);
+                WakeAt(Micros + 10_000);
                 return;
             }
             _hasWorked = true;
@@ -123,7 +110,7 @@ internal sealed class BusyUsers
                 if (_open == 0 && !IsDone) Read(_seenAtEnd);
                 return;
             }
-            if (_open > _window / 2) return; // many at once, so that each turn does much
+            if (_open > _window / 2) return; // refill in batches
             while (_open < _window)
             {
                 int counter = (int)_random.Below(Counters);
@@ -137,15 +124,15 @@ internal sealed class BusyUsers
             _open++;
             if (!_additions.TryPop(out var addition)) addition = new Addition(this);
             addition.Begin(counter);
-            _core.Commands.Submit(addition);
+            Core.Commands.Submit(addition);
         }
 
         private void Read(int counter)
         {
             _open++;
-            if (!_looks.TryPop(out var read)) read = new CounterRead(this);
+            if (!_reads.TryPop(out var read)) read = new CounterRead(this);
             read.Begin(counter);
-            _core.Queries.Submit(read);
+            Core.Queries.Submit(read);
         }
 
         private void Over(int counter, bool writes, long called, bool isKnown, long seen)
@@ -163,10 +150,8 @@ internal sealed class BusyUsers
 
             internal override bool IsWanted => true;
 
-            public void Begin(int counter)
-            {
+            public void Begin(int counter) =>
                 (_counter, _called, Name, WaitsIndefinitely) = (counter, user._all._world.NextOrder(), s_names[counter], true);
-            }
 
             internal override void Write(ByteWriter into)
             {
@@ -232,26 +217,20 @@ internal sealed class BusyUsers
                 }
                 user.Over(_counter, false, _called, true, seen);
                 if (_isLast) user._seenAtEnd++;
-                user._looks.Push(this);
+                user._reads.Push(this);
             }
 
             protected internal override void OnUnavailable(string reason)
             {
                 user._open--;
-                user._looks.Push(this);
+                user._reads.Push(this);
             }
         }
 
-        /// <summary>Polls the client in its machine's turns.</summary>
-        private sealed class Turns(User user, SimFabric fabric, SimClock clock) : ClientTurns(fabric, clock)
+        protected override long Poll(Instant now)
         {
-            protected override void Begin(Instant now) => user._core.BeginTurn(now);
-
-            protected override long Poll(Instant now)
-            {
-                user.Act();
-                return user._core.Poll(now);
-            }
+            Act();
+            return Core.Poll(now);
         }
     }
 }

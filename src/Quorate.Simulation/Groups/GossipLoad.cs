@@ -53,7 +53,7 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
     {
         _cluster.Operator.Create(Name, GroupRow.Gossip, 1, 0, GroupRow.Memory);
         _cluster.Until(() => _cluster.Members.All(static m => ReplicaAt(m) is not null), "all members have the gossip group");
-        WakeAt(_cluster.Schedule.NowMicros + 1);
+        WakeSoon();
         _cluster.Until(() => _acknowledged.Count >= 100, "the gossip group has entries");
     }
 
@@ -114,11 +114,7 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
         if (connection == _connection) (_connection, _isWelcome, _isWaiting) = (null, false, false);
     }
 
-    protected override void Begin(Instant now)
-    {
-        // It has no timeouts: no fault of this simulation leaves a connection silent.
-    }
-
+    // This client needs no timeouts, because no fault of this simulation leaves a connection silent.
     protected override long Poll(Instant now)
     {
         if (_isStopped || _isWaiting) return Instant.Never;
@@ -168,7 +164,7 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
     {
         _connection?.Abort();
         (_connection, _isWelcome, _isWaiting) = (null, false, false);
-        WakeAt(_cluster.Schedule.NowMicros + 1);
+        WakeSoon();
     }
 
     /// <summary>Drops changes, as a full send queue does.</summary>

@@ -12,20 +12,20 @@ internal sealed class GroupChurn
     private Prng _random;
     private int _created, _deleted;
 
-    public GroupChurn(ServedWorld world, GroupOperator founder, ulong seed)
+    public GroupChurn(ServedWorld world, GroupOperator groupOperator, ulong seed)
     {
-        (_world, _operator, _random) = (world, founder, new Prng(seed ^ 0x9A55));
+        (_world, _operator, _random) = (world, groupOperator, new Prng(seed ^ 0x9A55));
         Pause();
     }
 
-    /// <summary>Every word was answered.</summary>
+    /// <summary>Whether the load has ended and every command was answered.</summary>
     public bool AreOver => !_world.Loaded && _operator.Open == 0;
 
-    public string Status => $"; {_created} groups came, {_deleted} went, {_operator.Open} words are open; ";
+    public string Status => $"; {_created} groups created, {_deleted} deleted, {_operator.Open} commands pending; ";
 
     private void Pause() => _world.Schedule.After(_random.Between(300_000, 1_500_000), Act);
 
-    /// <summary>At most two at once. What is deleted may still be forming; its name is not used again.</summary>
+    /// <summary>Keeps at most two groups. A group may be deleted while it is still forming, and names are not reused.</summary>
     private void Act()
     {
         if (!_world.Loaded) return;

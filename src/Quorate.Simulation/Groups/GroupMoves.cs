@@ -11,26 +11,26 @@ namespace Quorate.Simulation.Groups;
 /// </summary>
 internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> members, ulong seed)
 {
-    /// <summary>Of these worlds' groups: with fewer members nothing can move.</summary>
+    /// <summary>The replica count of the groups. Replicas can move only if there are more members than this.</summary>
     private const int Replicas = 3;
 
     private const long LookMicros = 100_000;
 
-    /// <summary>Who is away for so long is replaced: some members are, while things go wrong.</summary>
+    /// <summary>The absence after which a member's replicas are replaced. It is short enough for faults to reach it.</summary>
     private const long ReplaceMicros = 1_500_000;
 
-    /// <summary>A move to somebody who is away for so long is called off, if another one can come.</summary>
-    private const long CallOffMicros = 2_500_000;
+    /// <summary>The absence after which a move to a member is canceled, if another member can take the replica.</summary>
+    private const long CancelMicros = 2_500_000;
 
     private Prng _random = new(seed ^ 0x303E_5EED);
     private readonly SortedDictionary<int, int> _fewest = []; // for each partition: the fewest replicas that it was meant to have
-    private GroupOperator? _operator; // changes replica counts, in every other world
-    private long _wishAt;
+    private GroupOperator? _operator; // changes replica counts, for odd seeds
+    private long _nextActionAt;
     private bool _isEnding;
 
     public bool AreMany => members.Count > Replicas;
 
-    /// <summary>From now on, until the world ends.</summary>
+    /// <summary>Starts the operators.</summary>
     public void Begin()
     {
         if (AreMany && seed % 2 == 1)
@@ -38,28 +38,28 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
         if (AreMany) world.Schedule.After(LookMicros, Look);
     }
 
-    /// <summary>Nothing moves, and nothing is to.</summary>
+    /// <summary>Whether no move is in progress or planned.</summary>
     public bool AreOver => !AreMany || (Catalog is { } catalog && catalog.Groups.All(g => g.Drained.Count == 0
         && (!g.Balances || catalog.Groups.Any(WaitsAfterLoss))
         && (WaitsAfterLoss(g) || g.Partitions.All(p => p.IsMoving ? WaitsForWhoIsDown(p) : p.Present.Members.Length <= Replicas
             || g.State != GroupState.Listed))));
 
-    /// <summary>One member may stay down for ever, and nobody else may be left who could come in its place.</summary>
+    /// <summary>One member may stay down permanently, and there may be no other member to replace it.</summary>
     private bool WaitsForWhoIsDown(GroupPartition partition) =>
         partition.Incoming is { } coming && members.Any(m => m.Number == coming.Id.Value && !m.Alive);
 
-    /// <summary>What was lost moves when it has begun anew, which may be long after everything else is calm.</summary>
+    /// <summary>A lost volatile partition moves only after it has restarted, which can be long after the faults end.</summary>
     private static bool WaitsAfterLoss(GroupRow group) => group.IsVolatile
         && group.Partitions.Any(static p => p.IsMoving || p.State != GroupState.Listed);
 
-    /// <summary>What the member knows that has the newest state of the root.</summary>
+    /// <summary>The newest catalog of any running member.</summary>
     public ICatalog? Catalog => members.Where(static m => m is { Alive: true, Member.Groups: not null })
         .Select(static m => m.Member.Groups!.Catalog).MaxBy(static c => c.Version);
 
-    /// <summary>This member is to be emptied.</summary>
+    /// <summary>Starts or cancels the draining of a member.</summary>
     public void Drain(int number, bool drains) => Submit(g => g.Drains.Drain(new ReplicaId((byte)number), drains));
 
-    /// <summary>It holds nothing, or one line says why.</summary>
+    /// <summary>Returns whether a drained member holds no replicas, except in groups that report a problem.</summary>
     public bool IsEmpty(int number) => Catalog is { } catalog && catalog.Groups.All(g => g.Drained.Contains((byte)number)
         && (g.Trouble.Length > 0 || g.Partitions.All(p => !p.IsMoving && !p.Names(new ReplicaId((byte)number)))));
 
@@ -68,11 +68,11 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
         world.Schedule.After(LookMicros, Look);
         foreach (var member in members)
             if (member is { Alive: true, Member.Groups.Planner: { } planner })
-                (planner.ReplaceAfterMicros, planner.CancelAfterMicros) = (ReplaceMicros, CallOffMicros);
+                (planner.ReplaceAfterMicros, planner.CancelAfterMicros) = (ReplaceMicros, CancelMicros);
         if (Catalog is not { } catalog) return;
         Check(catalog);
-        if (world.Schedule.NowMicros < _wishAt || catalog.Groups.Count == 0) return;
-        _wishAt = world.Schedule.NowMicros + (world.Loaded ? _random.Between(200_000, 1_500_000) : 1_000_000);
+        if (world.Schedule.NowMicros < _nextActionAt || catalog.Groups.Count == 0) return;
+        _nextActionAt = world.Schedule.NowMicros + (world.Loaded ? _random.Between(200_000, 1_500_000) : 1_000_000);
         var drained = catalog.Groups[0].Drained;
         if (!world.Loaded)
         {
@@ -89,19 +89,19 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
 
     private void Resize(GroupRow group) => _operator!.SetReplicas(group.Name, IsEnlarged(group) ? 0 : Replicas + 1);
 
-    /// <summary>No wish is taken back any more.</summary>
+    /// <summary>Stops canceling drains and restoring replica counts.</summary>
     public void End()
     {
         _isEnding = true;
         _operator?.Leave();
     }
 
-    private void Submit(Action<GroupHost> word)
+    private void Submit(Action<GroupHost> request)
     {
         var there = members.Where(static m => m is { Alive: true, Member.Groups: not null }).ToList();
         if (there.Count == 0) return;
         var member = there[(int)_random.Below(there.Count)];
-        word(member.Member.Groups!);
+        request(member.Member.Groups!);
         member.WakeAfter(1);
     }
 
@@ -109,7 +109,7 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
     {
         foreach (var (group, p) in catalog.Groups.SelectMany(static g => g.Partitions.Select(p => (g, p))))
         {
-            bool isLogged = group.Protocol != GroupRow.PrimaryBackup; // else its configuration is the catalogue's row
+            bool isLogged = group.Protocol != GroupRow.PrimaryBackup; // otherwise, the catalog row is its configuration
             _fewest[p.Number] = Math.Min(_fewest.GetValueOrDefault(p.Number, p.Formed.Members.Length), p.Wanted.Members.Length);
             foreach (var member in members)
             {
@@ -121,7 +121,8 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
                     throw new BreachException("OnlyCommittedMovesEnd", $"partition {p.Number} has no configuration at {p.PresentAt}");
                 var assignment = groups.FindAssignment(p.Number)!;
                 if (assignment.Formed.Names(sessions.Self, sessions.Directory) && !p.Formed.Names(sessions.Self, sessions.Directory))
-                    throw new BreachException("JoinersHaveNoVote", $"n{member.Number} takes itself for a founder of partition {p.Number}");
+                    throw new BreachException("JoinersHaveNoVote",
+                        $"n{member.Number} wrongly considers itself a founding member of partition {p.Number}");
             }
         }
     }

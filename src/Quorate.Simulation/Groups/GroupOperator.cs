@@ -7,25 +7,16 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Groups;
 
 /// <summary>A machine with an operator that creates and deletes groups.</summary>
-internal sealed class GroupOperator : IEventLog
+internal sealed class GroupOperator : SingleCoreClient
 {
-    private readonly SimFabric _fabric;
-    private readonly Turns _turns;
-    private readonly ClientCore _core;
-
     public GroupOperator(SimFabric fabric, IReadOnlyList<string> servers, SimClock clock)
-    {
-        _fabric = fabric;
-        _turns = new Turns(this, fabric, clock);
-        var settings = new ClientSettings { Servers = servers, Name = "operator", SessionTimeoutMillis = 5_000 };
-        _core = new ClientCore(_turns.Network, settings, this);
-        Wake();
-    }
+        : base(fabric, clock, "operator", new ClientSettings { Servers = servers, Name = "operator", SessionTimeoutMillis = 5_000 }) =>
+        WakeSoon();
 
-    /// <summary>Words that no member has answered yet.</summary>
+    /// <summary>The number of unanswered commands.</summary>
     public int Open { get; private set; }
 
-    /// <summary>What a member did not like.</summary>
+    /// <summary>The last refusal, or an empty string.</summary>
     public string Refusal { get; private set; } = "";
 
     public void Create(string group, string protocol, int partitions, int replicas = 0, string storage = GroupRow.Disk,
@@ -57,26 +48,19 @@ internal sealed class GroupOperator : IEventLog
 
     public void Leave()
     {
-        _core.Close();
-        Wake();
-    }
-
-    public void Log(LogEvent kind, int level, string text)
-    {
-        if (_fabric.Trace.Verbose) _fabric.Trace.Line(_fabric.Schedule.NowMicros, "operator", text);
+        Core.Close();
+        WakeSoon();
     }
 
     private void Submit(GroupOperation operation, Action<ByteWriter> arguments)
     {
         Open++;
-        _core.Commands.Submit(new OperatorCommand(this, operation, arguments) { WaitsIndefinitely = true });
-        Wake();
+        Core.Commands.Submit(new OperatorCommand(this, operation, arguments) { WaitsIndefinitely = true });
+        WakeSoon();
     }
 
-    private void Wake() => _turns.WakeAt(_fabric.Schedule.NowMicros + 1);
-
     /// <summary>An operator command.</summary>
-    private sealed class OperatorCommand(GroupOperator founder, GroupOperation operation, Action<ByteWriter> arguments)
+    private sealed class OperatorCommand(GroupOperator owner, GroupOperation operation, Action<ByteWriter> arguments)
         : Command(PrimitiveKind.Groups, "groups"u8.ToArray(), (byte)operation)
     {
         internal override bool IsWanted => true;
@@ -85,19 +69,10 @@ internal sealed class GroupOperator : IEventLog
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
         {
-            founder.Open--;
-            if (code != AnswerCode.Done) founder.Refusal = $"{operation}: {code} {rest.Text()}";
+            owner.Open--;
+            if (code != AnswerCode.Done) owner.Refusal = $"{operation}: {code} {rest.Text()}";
         }
 
-        /// <summary>It may have been done: said again, a member says that there is such a group.</summary>
-        protected internal override void OnOutcomeUnknown(string reason) => founder.Open--;
-    }
-
-    /// <summary>Polls the client in its machine's turns.</summary>
-    private sealed class Turns(GroupOperator founder, SimFabric fabric, SimClock clock) : ClientTurns(fabric, clock)
-    {
-        protected override void Begin(Instant now) => founder._core.BeginTurn(now);
-
-        protected override long Poll(Instant now) => founder._core.Poll(now);
+        protected internal override void OnOutcomeUnknown(string reason) => owner.Open--;
     }
 }

@@ -20,7 +20,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     public const string Checked = "checked";
 
     private const string Beside = "beside", Volatile = "fleeting";
-    private const long FormMicros = 60_000_000, LeaveMicros = 120_000_000, StandMicros = 9_000_000;
+    private const long FormMicros = 60_000_000, LeaveMicros = 120_000_000, PauseMicros = 9_000_000;
     private static readonly string[] s_protocols = ["raft", "primary-backup", "zab", "multi-paxos"];
 
     private readonly SortedDictionary<int, DigestChecker> _digests = [];
@@ -34,27 +34,29 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     private BusyUsers? _busy;
     private GroupChurn? _churn;
 
-    /// <summary>All protocols are there at once. The constant leaves the worlds that show most planted bugs as they are.</summary>
+    /// <summary>
+    /// Whether all four protocols run at once. The constant was chosen to preserve the seeds that detect most planted bugs.
+    /// </summary>
     private readonly bool _isMixed = new Prng(seed ^ 0x11E).Chance(0.5);
 
-    /// <summary>Where typed clients are; 0 before it is there.</summary>
+    /// <summary>The partition of the typed clients, or 0 before it exists.</summary>
     public int Partition { get; private set; }
 
-    /// <summary>How the members of that partition agree.</summary>
+    /// <summary>The protocol of that partition.</summary>
     public string Protocol { get; } = s_protocols[seed % 4];
 
-    /// <summary>How the members of the other group agree, and whether its answers wait for them.</summary>
+    /// <summary>The protocol of the second group.</summary>
     private string ProtocolBeside => _isMixed ? Others.First() : s_protocols[seed / 4 % 4];
 
-    /// <summary>The three that the first group does not have, each of them first in some worlds.</summary>
+    /// <summary>The three protocols that the first group does not use, in an order that depends on the seed.</summary>
     private IEnumerable<string> Others => Enumerable.Range(0, 3).Select(i => s_protocols[(seed + 1 + (seed / 4 + (ulong)i) % 3) % 4]);
 
     private bool IsAsynchronous => ProtocolBeside == GroupRow.PrimaryBackup && seed / 16 % 2 == 0;
 
-    /// <summary>Where the third group is: it outlives the processes, or not even those.</summary>
+    /// <summary>Whether the volatile group uses the storage level mapped, which survives a process restart, instead of memory.</summary>
     private bool IsMapped => seed / 6 % 3 == 1;
 
-    /// <summary>Whoever is in sync alone is waited for.</summary>
+    /// <summary>Whether any group uses primary-backup, which may have to wait for its only in-sync replica.</summary>
     public bool HasBackups => _isMixed || GroupRow.PrimaryBackup == Protocol || GroupRow.PrimaryBackup == ProtocolBeside;
 
     public LossyHistory? LossyHistoryOf(int partition)
@@ -76,41 +78,41 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
         return digests;
     }
 
-    /// <summary>Before anything is offered, no older release can open anybody's directory (partitions.md §8).</summary>
+    /// <summary>Returns whether a group exists, and checks that no older release can then open any directory (partitions.md §8).</summary>
     private bool IsKnown()
     {
         if (!members.Any(static m => m is { Alive: true, Member.Groups.Catalog.Next: > 1 })) return false;
         foreach (var m in members)
             if (m is { Alive: true, Store.Identity.KnowsGroups: false, Member.Serving: true })
-                throw new BreachException("EveryDirectoryKnowsOfGroups", $"an older release could open that of n{m.Number}");
+                throw new BreachException("EveryDirectoryKnowsOfGroups", $"an older release could still open the directory of n{m.Number}");
         return true;
     }
 
-    /// <summary>Of clients of its own: the bank's, and of those who keep partitions busy.</summary>
+    /// <summary>The number of operations of the bank users and the busy users.</summary>
     public long Operations => (_bank?.Operations ?? 0) + (_busy?.Operations ?? 0);
 
     /// <summary>
-    /// The root knows for ten minutes of a transaction whose client never heard that it happened, and writes down now and then how time
-    /// passes.
+    /// Whether the root still logs the passage of time. It does so while it keeps the outcome of a transaction whose client never received
+    /// it, which takes ten minutes.
     /// </summary>
     public bool KeepsTime =>
         members.Any(
             static m => m is { Alive: true } && ((Primitives.PartitionStateMachine)m.Member.Sessions.Machine).Store.HasExpiringRows);
 
-    /// <summary>Creates them, and runs until they serve.</summary>
-    public void Form(Func<SimClock> newClock, Func<bool> step)
+    /// <summary>Creates the groups and runs until they serve.</summary>
+    public void Form(Func<SimClock> newClock)
     {
         _operator = new GroupOperator(world.Fabric, world.ClientAddresses, newClock());
         _operator.Create(Checked, Protocol, 1);
         _operator.Create(Beside, ProtocolBeside, _isMixed ? 2 : 3, isAsynchronous: IsAsynchronous);
         string[] more = _isMixed ? [.. Others.Skip(1)] : [];
         foreach (string protocol in more) _operator.Create(protocol, protocol, 2);
-        Await("GroupsForm", FormMicros, step, () => IsKnown() && more.Append(Checked).Append(Beside).All(name => Find(name) is not null));
+        Await("GroupsForm", FormMicros, () => IsKnown() && more.Append(Checked).Append(Beside).All(name => Find(name) is not null));
         Partition = Find(Checked)!.Partitions[0].Number;
         if (seed % 3 == 0)
         {
             _operator.Create(Volatile, s_protocols[seed / 3 % 4], 1, storage: IsMapped ? GroupRow.Mapped : GroupRow.Memory);
-            Await("GroupsForm", FormMicros, step, () => VolatilePartition != 0);
+            Await("GroupsForm", FormMicros, () => VolatilePartition != 0);
             _volatile = new VolatileGroupUsers(world, newClock, () => VolatilePartition, seed);
         }
         _moves.Begin();
@@ -125,12 +127,12 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
         _churn = new GroupChurn(world, _operator, seed);
     }
 
-    /// <summary>0: it is just beginning anew.</summary>
+    /// <summary>The partition of the volatile group, or 0 while it is restarting.</summary>
     private int VolatilePartition => members.Where(static m => m is { Alive: true, Member.Groups: not null })
         .Select(static m => m.Member.Groups!.Catalog).MaxBy(static c => c.Version)?.Groups.FirstOrDefault(static g => g.Name == Volatile)
         is { State: GroupState.Listed, Partitions: [{ State: GroupState.Listed } p] } ? p.Number : 0;
 
-    /// <summary>Every member that is there serves every partition that it holds, and has what the others have.</summary>
+    /// <summary>Whether every running member serves all its partitions and has caught up, and all users have finished.</summary>
     public bool IsCalm
     {
         get
@@ -142,7 +144,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
                 foreach (var partition in member.Member.Groups!.All)
                 {
                     ulong store = partition.Sessions.Directory - member.Member.Groups.FindAssignment(partition.Number)!.Incarnation;
-                    if (store != member.Directory) continue; // it may be long before a lost one begins anew
+                    if (store != member.Directory) continue; // a lost partition may take long to restart
                     if (!partition.Sessions.Serving) return false;
                     if (!applied.TryAdd(partition.Number, partition.Sessions.AppliedIndex)
                         && applied[partition.Number] != partition.Sessions.AppliedIndex) return false;
@@ -153,13 +155,13 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
         }
     }
 
-    /// <summary>A member is emptied; then the group beside is deleted, and nothing is left of it at any member.</summary>
-    public void Leave(Func<bool> step, Action<bool> restartAll)
+    /// <summary>Drains one member, deletes all groups but the checked one, and checks that no member keeps any part of them.</summary>
+    public void Leave(Action<bool> restartAll)
     {
         _moves.End();
         if (_bank is not null)
         {
-            Await("BankSettles", LeaveMicros, step, () => _bank.IsSettled(members));
+            Await("BankSettles", LeaveMicros, () => _bank.IsSettled(members));
             _bank.End(members);
         }
         foreach (var user in _users) user.Leave();
@@ -169,48 +171,49 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
         {
             int leaving = 1 + (int)(seed % (ulong)members.Count);
             _moves.Drain(leaving, true);
-            Await("MembersAreEmptied", LeaveMicros, step, () => _moves.IsEmpty(leaving));
+            Await("MembersAreEmptied", LeaveMicros, () => _moves.IsEmpty(leaving));
         }
-        if (_volatile is not null) EndVolatile(_volatile, step, restartAll);
+        if (_volatile is not null) EndVolatile(_volatile, restartAll);
         foreach (var group in _moves.Catalog!.Groups)
             if (group is { Name: not (Checked or Volatile), State: not GroupState.Leaving }) _operator!.Delete(group.Name);
-        Await("GroupsLeave", LeaveMicros, step, () => members.All(m => !m.Alive || (m.Member.Groups!.All.All(p => p.Number == Partition)
+        Await("GroupsLeave", LeaveMicros, () => members.All(m => !m.Alive || (m.Member.Groups!.All.All(p => p.Number == Partition)
             && m.Member.Groups.Catalog.Groups.Count == 1)));
         _operator!.Leave();
     }
 
     /// <summary>
-    /// Whoever has the lock stands still, and meanwhile all members forget it at once; then it is given again, and the group is deleted.
-    /// At level mapped nothing is forgotten when all processes are killed, but when all machines lose their power.
+    /// Pauses the lock holder while all members lose the volatile group, waits for new grants, and deletes the group. At level mapped, the
+    /// group must survive killing all processes, and is lost only when all machines lose power.
     /// </summary>
-    private void EndVolatile(VolatileGroupUsers users, Func<bool> step, Action<bool> restartAll)
+    private void EndVolatile(VolatileGroupUsers users, Action<bool> restartAll)
     {
-        if (members.Any(static m => !m.Alive)) restartAll(false); // one that was left down may have all that the group held
-        Await("MemoryServes", LeaveMicros, step, () => users.StopHolder(StandMicros));
+        if (members.Any(static m => !m.Alive)) restartAll(false); // a member that was left down may still have the group's data
+        Await("MemoryServes", LeaveMicros, () => users.StopHolder(PauseMicros));
         int before = VolatilePartition;
         if (IsMapped)
         {
             restartAll(false);
-            AwaitGrants("MappedServesAgain", users, step);
-            if (VolatilePartition != before) throw new BreachException("MappedOutlivesProcesses", $"{before} began anew; {Describe()}");
-            Await("MappedServes", LeaveMicros, step, () => users.StopHolder(StandMicros));
+            AwaitGrants("MappedServesAgain", users);
+            if (VolatilePartition != before)
+                throw new BreachException("MappedOutlivesProcesses", $"partition {before} restarted empty; {Describe()}");
+            Await("MappedServes", LeaveMicros, () => users.StopHolder(PauseMicros));
         }
         restartAll(IsMapped);
-        Await("MemoryBeginsAnew", LeaveMicros, step, () => VolatilePartition != 0 && VolatilePartition != before);
-        AwaitGrants("MemoryServesAgain", users, step);
+        Await("MemoryBeginsAnew", LeaveMicros, () => VolatilePartition != 0 && VolatilePartition != before);
+        AwaitGrants("MemoryServesAgain", users);
         users.Leave();
         _operator!.Delete(Volatile);
     }
 
-    private void AwaitGrants(string promise, VolatileGroupUsers users, Func<bool> step)
+    private void AwaitGrants(string promise, VolatileGroupUsers users)
     {
         long grants = users.Grants;
-        Await(promise, LeaveMicros, step, () => users.Grants >= grants + 3);
+        Await(promise, LeaveMicros, () => users.Grants >= grants + 3);
     }
 
     public string Describe() => _busy?.Status + _churn?.Status +
         string.Join("; ", members.Where(static m => m is { Alive: true, Member.Groups: not null }).Select(static m =>
-        $"n{m.Number} holds {string.Join(", ", m.Member.Groups!.All.Select(Describe))}; catalogue " +
+        $"n{m.Number} holds {string.Join(", ", m.Member.Groups!.All.Select(Describe))}; catalog " +
         string.Join(", ", m.Member.Groups.Catalog.Groups.Select(Describe))));
 
     private static string Describe(GroupRow g) =>
@@ -226,13 +229,14 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     private GroupRow? Find(string name) => members.Where(static m => m is { Alive: true, Member.Groups: not null })
         .SelectMany(static m => m.Member.Groups!.Catalog.Groups).FirstOrDefault(g => g.Name == name && g.State == GroupState.Listed);
 
-    private void Await(string promise, long max, Func<bool> step, Func<bool> isSo)
+    private void Await(string promise, long max, Func<bool> isReached)
     {
         long until = world.Schedule.NowMicros + max;
-        while (!isSo())
+        while (!isReached())
         {
-            if (world.Schedule.NowMicros > until || !step())
-                throw new BreachException(promise, $"not so after {max} us: {_operator!.Refusal} {_operator.Open} open; {Describe()}");
+            if (world.Schedule.NowMicros > until)
+                throw new BreachException(promise, $"timed out after {max} us: {_operator!.Refusal} {_operator.Open} open; {Describe()}");
+            world.Schedule.RunFor(20_000);
         }
     }
 }

@@ -12,10 +12,10 @@ internal enum MaintenanceGate : byte
     /// <summary>The member that was restarted last is ready.</summary>
     Ready,
 
-    /// <summary>The next member says that it is safe to stop.</summary>
+    /// <summary>The next member reports that it is safe to stop.</summary>
     SafeToStop,
 
-    /// <summary>One member, chosen by the seed, sees no trouble.</summary>
+    /// <summary>One member, chosen by the seed, reports that the cluster is healthy.</summary>
     Healthy,
 }
 

@@ -14,7 +14,7 @@ namespace Quorate.Simulation.Groups;
 /// </summary>
 internal sealed class NeighborWorld : IMemberWorld
 {
-    /// <summary>The rule that a planted breach names.</summary>
+    /// <summary>The name of the invariant that <see cref="Break"/> violates.</summary>
     public const string Planted = "PlantedHere";
 
     private const string Name = "shop";
@@ -47,16 +47,15 @@ internal sealed class NeighborWorld : IMemberWorld
 
     public IReadOnlyList<SimMember> Members => _members;
 
-    /// <summary>One for each partition, in their order.</summary>
+    /// <summary>One client per partition, in partition order.</summary>
     public IReadOnlyList<Neighbor> Clients => _clients;
 
-    /// <summary>To which member a client is connected.</summary>
     public SimMember MemberOf(Neighbor client) => _members.Find(m => m.ClientAddress == client.Server)!;
 
-    /// <summary>What members said, each line behind the member's number.</summary>
+    /// <summary>The members' log lines, each prefixed with the member's name.</summary>
     public List<string> Notes { get; } = [];
 
-    /// <summary>What the member knows that has the newest state of the root.</summary>
+    /// <summary>The first group in the newest catalog of any running member.</summary>
     public GroupRow? Group => _members.Where(static m => m is { Alive: true, Member.Groups: not null })
         .Select(static m => m.Member.Groups!.Catalog).MaxBy(static c => c.Version) is { Groups: [var group, ..] } ? group : null;
 
@@ -74,7 +73,7 @@ internal sealed class NeighborWorld : IMemberWorld
         _operator = new GroupOperator(Fabric, _members.ConvertAll(static m => m.ClientAddress), NewClock());
     }
 
-    /// <summary>The root forms, and the group with a client in each of its partitions; returns when all have written.</summary>
+    /// <summary>Starts the cluster, creates the group with one client per partition, and runs until all clients have written.</summary>
     public void Form(int partitions, string protocol = "raft", int replicas = 0, string storage = GroupRow.Disk)
     {
         Start();
@@ -87,7 +86,7 @@ internal sealed class NeighborWorld : IMemberWorld
 
     public void Delete() => _operator!.Delete(Name);
 
-    /// <summary>The group goes with all that it has, and another one gets its name.</summary>
+    /// <summary>Deletes the group and creates another one with the same name.</summary>
     public void Recreate()
     {
         long before = Group!.Partitions[^1].Number;
@@ -98,15 +97,15 @@ internal sealed class NeighborWorld : IMemberWorld
     }
 
     /// <summary>
-    /// All members restart, and the root's entry that made the group is damaged at most of them. An operator accepts that it is lost, and
-    /// everything above it goes, too. No snapshot may have been taken since.
+    /// Damages the root entry that created the group on a majority of the members, and accepts the loss of it and all later entries. No
+    /// snapshot may have been taken since that entry.
     /// </summary>
     public void LoseCatalog()
     {
         foreach (var client in _clients) client.AtOnce = 0;
-        Run(500_000); // a batch that is the last one could be a torn write
+        Run(500_000); // damage to the last batch would look like a torn write
         foreach (var member in _members) member.Kill();
-        _checker.Reset(); // other entries come to the positions of those that are lost
+        _checker.Reset(); // new entries will reuse the lost indexes
         var damaged = _members.GetRange(0, _members.Count / 2 + 1);
         foreach (var member in damaged)
         {
@@ -130,7 +129,7 @@ internal sealed class NeighborWorld : IMemberWorld
         foreach (var client in _clients) (client.AtOnce, client.PauseMicros) = (1, 50_000);
     }
 
-    /// <summary>An operator removes this member from the cluster, and says so again until it is done.</summary>
+    /// <summary>Removes a member from the cluster, and retries until that succeeds.</summary>
     public void Remove(SimMember gone)
     {
         var id = new ReplicaId((byte)gone.Number);
@@ -185,7 +184,7 @@ internal sealed class NeighborWorld : IMemberWorld
         for (long i = first; i <= last; i++) yield return i;
     }
 
-    /// <summary>A group with this name begins, or cannot.</summary>
+    /// <summary>Creates a group, and runs until it is listed or reports a problem.</summary>
     public GroupRow Make(string name)
     {
         _operator!.Create(name, "raft", 1);
@@ -194,7 +193,7 @@ internal sealed class NeighborWorld : IMemberWorld
         return Group!;
     }
 
-    /// <summary>One bit flips in the newest record of this partition, at a member that is down.</summary>
+    /// <summary>Flips one bit in a partition's newest record, on the disk of a stopped member.</summary>
     public static void Damage(SimMember member, int partition)
     {
         foreach (string path in member.Disk.Paths.Where(static p => p.EndsWith(".segment", StringComparison.Ordinal)))
@@ -207,31 +206,30 @@ internal sealed class NeighborWorld : IMemberWorld
         throw new BreachException("SeesEnough", $"n{member.Number} has no record of partition {partition}");
     }
 
-    /// <summary>The client of this partition.</summary>
     public Neighbor ClientOf(int partition) => _clients.Find(c => c.Partition == partition)!;
 
     public SimMember LeaderOf(int partition) =>
         _members.Find(m => m.Alive && m.Member.Groups!.Find(partition) is { Status.Role: Role.Leader })
         ?? throw new BreachException("SomebodyLeads", $"partition {partition}");
 
-    /// <summary>The next entry that this member applies there breaks a rule, and so in each of its lives until it is mended.</summary>
+    /// <summary>Makes every entry that a member applies in a partition violate an invariant, until <see cref="Repair"/>.</summary>
     public void Break(SimMember member, int partition) => _breaks.Add((member.Number, partition));
 
     public void Repair(SimMember member, int partition) => _breaks.Remove((member.Number, partition));
 
     public void Run(long micros) => Schedule.RunFor(micros);
 
-    public void Until(Func<bool> isSo, string what, long stepMicros = 5_000)
+    public void Until(Func<bool> isReached, string what, long stepMicros = 5_000)
     {
         long deadline = Schedule.NowMicros + Timeout;
-        while (!isSo())
+        while (!isReached())
         {
-            if (Schedule.NowMicros >= deadline) throw new BreachException("Progress", $"it never came to that: {what}; {Describe()}");
+            if (Schedule.NowMicros >= deadline) throw new BreachException("Progress", $"timed out waiting until {what}; {Describe()}");
             Run(stepMicros);
         }
     }
 
-    /// <summary>All partitions but these acknowledge so many writes more.</summary>
+    /// <summary>Runs until all partitions except the given ones have acknowledged this many more writes.</summary>
     public void OthersWrite(int writes, params int[] but)
     {
         var others = _clients.FindAll(c => !but.Contains(c.Partition));

@@ -1,5 +1,4 @@
 using Quorate.Client.Core;
-using Quorate.Simulation.Network;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
 using Quorate.Simulation.Typed;
@@ -19,22 +18,16 @@ internal sealed class VolatileGroupUsers
     private readonly HolderChecker _holders = new();
     private readonly List<User> _users = [];
 
-    /// <param name="world">Where.</param>
-    /// <param name="newClock">Of a machine.</param>
-    /// <param name="partition">Where the lock is; 0: nowhere now.</param>
-    /// <param name="seed">Of what they do by chance.</param>
+    /// <summary>Creates the users. <paramref name="partition"/> returns the lock's current partition, or 0 while there is none.</summary>
     public VolatileGroupUsers(ServedWorld world, Func<SimClock> newClock, Func<int> partition, ulong seed)
     {
         _world = world;
         for (int i = 1; i <= Users; i++) _users.Add(new User(this, i, newClock(), partition, seed ^ (ulong)i));
     }
 
-    /// <summary>How often the lock was given to somebody.</summary>
     public long Grants => _holders.Grants;
 
-    /// <summary>
-    /// Whoever has the lock now stands still for so long, and does not hear that it is lost. False: nobody has it.
-    /// </summary>
+    /// <summary>Pauses the current holder, so that it is not notified of a loss. Returns false if the lock is free.</summary>
     public bool StopHolder(long micros) => _users.Exists(user => user.StopIfHolder(micros));
 
     public void Leave()
@@ -43,14 +36,13 @@ internal sealed class VolatileGroupUsers
     }
 
     /// <summary>One machine, which creates a new client for each successive partition.</summary>
-    private sealed class User : IEventLog
+    private sealed class User : ClientTurns, IEventLog
     {
         private const int TimeoutMillis = 10_000;
 
         private readonly VolatileGroupUsers _all;
         private readonly int _number;
         private readonly Func<int> _partition;
-        private readonly Turns _turns;
         private Prng _random;
         private ClientCore? _core;
         private LockAttempt? _attempt;
@@ -58,17 +50,16 @@ internal sealed class VolatileGroupUsers
         private long _actsAt;
         private bool _leaves;
 
-        public User(VolatileGroupUsers all, int number, SimClock clock, Func<int> partition, ulong seed)
+        public User(VolatileGroupUsers all, int number, SimClock clock, Func<int> partition, ulong seed) : base(all._world.Fabric, clock)
         {
             (_all, _number, _partition, _random) = (all, number, partition, new Prng(seed));
-            _turns = new Turns(this, all._world.Fabric, clock);
-            _turns.WakeAt(all._world.Schedule.NowMicros + 1);
+            WakeSoon();
         }
 
         public bool StopIfHolder(long micros)
         {
             if (_attempt is not { IsHeld: true }) return false;
-            _turns.PausedUntil = _all._world.Schedule.NowMicros + micros;
+            PausedUntil = Micros + micros;
             return true;
         }
 
@@ -76,22 +67,22 @@ internal sealed class VolatileGroupUsers
         {
             _leaves = true;
             _core?.Close();
-            _turns.WakeAt(_all._world.Schedule.NowMicros + 1);
+            WakeSoon();
         }
 
         public void Log(LogEvent kind, int level, string text) => TraceLine(text);
 
         private void TraceLine(string text)
         {
-            if (_all._world.Trace.Verbose) _all._world.Trace.Line(_all._world.Schedule.NowMicros, "m" + _number, text);
+            if (Fabric.Trace.Verbose) Fabric.Trace.Line(Micros, "m" + _number, text);
         }
 
-        /// <summary>Takes the lock, and gives it back some time later; goes to the next partition when this one is over.</summary>
+        /// <summary>Acquires the lock and releases it later. It switches to the new partition after the group restarts.</summary>
         private void Act(Instant now)
         {
             if (_leaves || now.Micros < _actsAt) return;
             _actsAt = now.Micros + _random.Between(50_000, 400_000);
-            if (_core is null or { IsStopped: true } && _partition() is not 0 and var next && next != _at) Begin(next);
+            if (_core is null or { IsStopped: true } && _partition() is not 0 and var next && next != _at) Connect(next);
             if (_core is not { IsStopped: false, IsClosed: false } core) return;
             if (_attempt is null or { State: WaiterState.Out })
             {
@@ -101,28 +92,24 @@ internal sealed class VolatileGroupUsers
             else if (_attempt.State == WaiterState.Held) _attempt.Release();
         }
 
-        private void Begin(int partition)
+        private void Connect(int partition)
         {
             _at = partition;
             _attempt = null;
-            _core = new ClientCore(_turns.Network, new ClientSettings
+            _core = new ClientCore(Network, new ClientSettings
             {
                 Servers = _all._world.ClientAddresses, Name = "m" + _number, SessionTimeoutMillis = TimeoutMillis, Partition = partition,
                 Seed = _random.Next(),
             }, this);
         }
 
-        /// <summary>Polls the client in its machine's turns.</summary>
-        private sealed class Turns(User user, SimFabric fabric, SimClock clock) : ClientTurns(fabric, clock)
-        {
-            protected override void Begin(Instant now) => user._core?.BeginTurn(now);
+        protected override void Begin(Instant now) => _core?.BeginTurn(now);
 
-            protected override long Poll(Instant now)
-            {
-                user.Act(now);
-                long wake = user._leaves ? Instant.Never : user._actsAt;
-                return user._core is { } core ? Math.Min(wake, core.Poll(now)) : wake;
-            }
+        protected override long Poll(Instant now)
+        {
+            Act(now);
+            long wake = _leaves ? Instant.Never : _actsAt;
+            return _core is { } core ? Math.Min(wake, core.Poll(now)) : wake;
         }
 
         /// <summary>A request for the lock.</summary>
@@ -130,7 +117,7 @@ internal sealed class VolatileGroupUsers
         {
             private Holding? _holding;
 
-            public bool IsHeld => State == WaiterState.Held && user._turns.Now.Micros < core.LostAt;
+            public bool IsHeld => State == WaiterState.Held && user.Now.Micros < core.LostAt;
 
             public void Release()
             {
@@ -140,7 +127,7 @@ internal sealed class VolatileGroupUsers
 
             protected internal override void OnGranted()
             {
-                // Sessions of two partitions may have one number.
+                // Sessions in different partitions may have the same id.
                 var entry = new SimWaiterId(core.SessionId, JoinNumber + ((long)partition << 32));
                 _holding = new Holding(user._number, entry, Token, () => IsHeld);
                 user.TraceLine($"holds the lock of partition {partition}: {_holding}");

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using Quorate.Simulation.Checkers;
-using Quorate.Simulation.Network;
 using Quorate.Simulation.Time;
 using Quorate.Simulation.ZooKeeperClients;
 
@@ -11,32 +10,28 @@ namespace Quorate.Simulation.Served;
 /// A machine with many clients, each with a session and a watch that it renews after every event. They exist to create large numbers of
 /// sessions, keep-alives, watches and simultaneous reconnects.
 /// </summary>
-internal sealed class Crowd
+internal sealed class Crowd : ClientTurns
 {
-    private const long MinPauseMicros = 3_000, GetTag = 1, SyncTag = 2, LookTag = 3;
+    private const long GetTag = 1, SyncTag = 2, LookTag = 3;
     private readonly ServedWorld _world;
-    private readonly SimClock _clock;
-    private readonly SimNetwork _network;
     private readonly List<Member> _clients = [];
-    private long _turnAt = Instant.Never;
     private bool _finishing;
 
-    public Crowd(ServedWorld world, SimClock clock, int count)
+    public Crowd(ServedWorld world, SimClock clock, int count) : base(world.Fabric, clock)
     {
         _world = world;
-        _clock = clock;
-        _network = world.Fabric.AddMachine(() => WakeAt(world.Schedule.NowMicros + 3));
         for (int i = 0; i < count; i++) _clients.Add(new Member(this, i));
         foreach (var client in _clients) client.Client.Start(Now);
-        WakeAt(world.Schedule.NowMicros + 1);
+        WakeSoon();
     }
 
-    private Instant Now => _clock.At(_world.Schedule.NowMicros);
-
-    /// <summary>Connected and watching again, all of them, and answered since healing: a connection whose member lost its power stands until its client asks for something.</summary>
+    /// <summary>
+    /// Whether all clients are watching again and have received a reply since healing. The reply matters because a client notices a
+    /// member's power failure only when it sends a request.
+    /// </summary>
     public bool Calm => _clients.TrueForAll(c => c.Watching && c.HasLooked);
 
-    /// <summary>From now on: a last synced look by each.</summary>
+    /// <summary>Makes each client do a final read after a sync.</summary>
     public void Finish()
     {
         _finishing = true;
@@ -51,34 +46,21 @@ internal sealed class Crowd
     public void CloseSession()
     {
         foreach (var client in _clients) client.Client.Close();
-        WakeAt(_world.Schedule.NowMicros + 1);
+        WakeSoon();
     }
 
-    private void WakeAt(long micros)
-    {
-        if (micros >= _turnAt) return;
-        _turnAt = micros;
-        _world.Schedule.At(micros, () =>
-        {
-            if (_turnAt != micros) return;
-            _turnAt = Instant.Never;
-            Turn();
-        });
-    }
+    // Many clients share each turn, so turns are less frequent.
+    protected override long MinPauseMicros => 3_000;
 
-    // Many clients share a turn, so it comes seldom.
-    private void Turn()
+    protected override long Poll(Instant now)
     {
-        _network.Dispatch();
-        var now = Now;
         long wake = Instant.Never;
         foreach (var client in _clients)
         {
             client.Client.Poll(now);
             wake = Math.Min(wake, client.Client.NextWake);
         }
-        _network.Collect();
-        if (wake != Instant.Never) WakeAt(Math.Max(_world.Schedule.NowMicros + MinPauseMicros, _clock.WorldOf(wake)));
+        return wake;
     }
 
     /// <summary>One client of the crowd.</summary>
@@ -98,12 +80,16 @@ internal sealed class Crowd
             _register = number % ServedPlan.Registers;
             _path = Encoding.UTF8.GetBytes("/r" + _register.ToString(CultureInfo.InvariantCulture));
             _checker = new SessionChecker(10_000 + number, ServedPlan.Registers);
-            Client = new ZooKeeperClient(crowd._network, new ClientOptions { Servers = world.ClientAddresses, SessionTimeoutMillis = world.Plan.SessionMillis * 2, Seed = world.NextSeed(), LongestPauseMillis = 400, ConnectMillis = 1_500 }, this);
+            Client = new ZooKeeperClient(crowd.Network, new ClientOptions
+            {
+                Servers = world.ClientAddresses, SessionTimeoutMillis = world.Plan.SessionMillis * 2, Seed = world.NextSeed(),
+                LongestPauseMillis = 400, ConnectMillis = 1_500,
+            }, this);
         }
 
         public ZooKeeperClient Client { get; }
 
-        /// <summary>On the present connection, since healing.</summary>
+        /// <summary>Whether the final read has completed on the current connection.</summary>
         public bool HasLooked { get; private set; }
 
         public bool Watching => Client.State == ClientState.Connected && _checker.IsArmed(_register);
@@ -134,7 +120,7 @@ internal sealed class Crowd
         public void OnReply(ZooKeeperClient client, in ClientReply reply)
         {
             if (_crowd._world.Trace.Verbose) Log($"reply: error {reply.Error}, zxid 0x{reply.Zxid:x}, version {(reply.Ok && reply.Tag == GetTag ? reply.Stat.Version : -1)}");
-            if (reply.Tag is not (GetTag or LookTag)) return; // a sync's, or its goodbye's: they have no stat
+            if (reply.Tag is not (GetTag or LookTag)) return; // replies to sync and close have no stat
             if (reply.Tag == GetTag) _arming = false;
             if (reply.Ok)
             {
@@ -156,7 +142,9 @@ internal sealed class Crowd
 
         public void Check()
         {
-            if (Client.ProtocolErrors > 0) throw new BreachException("RepliesFit", $"a client of the crowd: {Client.ProtocolErrors} replies fit no request");
+            if (Client.ProtocolErrors > 0)
+                throw new BreachException("RepliesFit",
+                    $"a client of the crowd received {Client.ProtocolErrors} replies that match no request");
             _checker.Check(_register, _crowd._world.FinalVersion(_register));
         }
 

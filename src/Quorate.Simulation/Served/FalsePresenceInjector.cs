@@ -13,7 +13,7 @@ internal sealed class FalsePresenceInjector(IReadOnlyList<SimMember> members, ul
     private Prng _prng = new(seed);
     private long _next, _accepted;
 
-    /// <summary>After a turn of this member.</summary>
+    /// <summary>Runs after each turn of a member.</summary>
     public void Inject(SimMember member, long now)
     {
         if (now < _next || member.Member.Peers is not { HasBegun: true } peers) return;
@@ -33,7 +33,7 @@ internal sealed class FalsePresenceInjector(IReadOnlyList<SimMember> members, ul
     public void Check()
     {
         if (_accepted == 0 && members.Count > 1)
-            throw new BreachException("LiesAreBelieved", "no member took any nonsense for true: this world shows nothing");
+            throw new BreachException("LiesAreBelieved", "no member accepted a false presence update, so this run proves nothing");
     }
 
     private Rumor CreateFalseUpdate(IReadOnlyList<SwimPeer> known)

@@ -8,10 +8,7 @@ using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Served;
 
-/// <summary>
-/// The environment that a simulated member needs. Both seeded (<see cref="ServedWorld"/>) and scripted (Scenarios/) simulations implement
-/// it.
-/// </summary>
+/// <summary>The environment of a simulated member. Both seeded and scripted simulations implement it.</summary>
 internal interface IMemberWorld
 {
     Schedule Schedule { get; }
@@ -62,26 +59,18 @@ internal interface IMemberWorld
     void OnLogged(SimMember member, int level, string text);
 
     /// <summary>Called when a member has applied a position.</summary>
-    void OnApplied(SimMember member, long index)
-    {
-    }
+    void OnApplied(SimMember member, long index) { }
 
     /// <summary>Called when a member has applied a position in a group partition. Tests inject partition failures here.</summary>
-    void OnApplied(SimMember member, int partition, long index)
-    {
-    }
+    void OnApplied(SimMember member, int partition, long index) { }
 
     /// <summary>Called when a member has changed a row in the row store.</summary>
-    void OnRow(in RowChange change)
-    {
-    }
+    void OnRow(in RowChange change) { }
 
     /// <summary>Called after every turn of a member.</summary>
     void OnTurn(SimMember member);
 
-    /// <summary>
-    /// A partition of this member ended by what was thrown in it. Here that is a breach, unless the world planted it.
-    /// </summary>
+    /// <summary>Called when an exception has stopped a partition. It fails the run, unless the simulation planted it.</summary>
     void OnBroken(SimMember member, int partition, Exception broken) =>
         System.Runtime.ExceptionServices.ExceptionDispatchInfo.Throw(broken);
 

@@ -10,25 +10,25 @@ internal interface IServedClient
     SimNetwork Network { get; }
     SimClock Clock { get; }
 
-    /// <summary>The member that it is connected to, or was last.</summary>
+    /// <summary>The address of the current or last member.</summary>
     string Server { get; }
 
-    /// <summary>What it was to do it has done, or it is gone.</summary>
+    /// <summary>Whether the client has finished its work or has vanished.</summary>
     bool Done { get; }
 
-    /// <summary>In a few words, for whoever reads why a world ended.</summary>
+    /// <summary>A short description of the client's state, for failure messages.</summary>
     string Status { get; }
 
-    /// <summary>From now on: what is outstanding, then a last look at everything, then silence.</summary>
+    /// <summary>Makes the client complete its outstanding requests, do its final operations and become idle.</summary>
     void Finish();
 
-    /// <summary>Its process is gone; its session dies of its time-out.</summary>
+    /// <summary>Ends the process without closing its session, which then expires.</summary>
     void Vanish();
 
-    /// <summary>Its process stands still while its clocks go on. False when there is no session to race with.</summary>
+    /// <summary>Pauses the process while its clocks keep running. Returns false if it has no active session.</summary>
     bool Sleep(long micros);
 
-    /// <summary>At the very end, connected and quiet.</summary>
+    /// <summary>Runs the final checks, when the client is connected and idle.</summary>
     void Verify();
 
     void CloseSession();

@@ -8,7 +8,7 @@ internal sealed class MemberChecker(Trace trace, DigestChecker digests)
 {
     private readonly SortedDictionary<ulong, int> _leaders = [];
 
-    /// <summary>Everybody forgot: what was led before is nothing to those that are there now.</summary>
+    /// <summary>Discards the history, because the cluster has lost its data and will reuse terms and indexes.</summary>
     public void Reset()
     {
         _leaders.Clear();

@@ -25,13 +25,13 @@ internal sealed class CallResult
     /// <summary>Gets the message of a refusal, or an empty string.</summary>
     public string Reason => Code is AnswerCode.NoRoom or AnswerCode.Invalid ? new ByteReader(Rest).Text() : "";
 
-    private bool HasEnded { get; set; }
+    private bool _hasEnded;
 
-    public bool IsOver() => HasEnded;
+    public bool IsOver() => _hasEnded;
 
     public void End(AnswerCode? code, ReadOnlySpan<byte> rest = default, long number = 0)
     {
-        if (!HasEnded) (HasEnded, Code, Rest, Number) = (true, code, rest.ToArray(), number);
+        if (!_hasEnded) (_hasEnded, Code, Rest, Number) = (true, code, rest.ToArray(), number);
     }
 
     public override string ToString() => Code is null ? "unknown" : $"{Code} {Reason}".TrimEnd();
@@ -44,7 +44,6 @@ internal sealed class CallResult
 internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> servers, SimClock clock, string name, ulong seed)
     : ClientTurns(fabric, clock), IEventLog
 {
-    private readonly SimFabric _fabric = fabric;
     private readonly SortedDictionary<int, ClientCore> _cores = [];
     private IEnumerator<Step>? _script;
     private Step? _step;
@@ -54,13 +53,11 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
     /// <summary>Gets a value indicating whether the script has ended.</summary>
     public bool IsDone => _script is null;
 
-    private long Micros => _fabric.Schedule.NowMicros;
-
     /// <summary>Starts a script, and abandons the one that runs.</summary>
     public void Run(IEnumerable<Step> script)
     {
         (_script, _step) = (script.GetEnumerator(), null);
-        WakeAt(Micros + 1);
+        WakeSoon();
     }
 
     /// <summary>Ends all its sessions.</summary>
@@ -73,7 +70,7 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
     public Step Pause(long micros)
     {
         long until = Micros + micros;
-        _fabric.Schedule.At(until, () => WakeAt(until));
+        Fabric.Schedule.At(until, () => WakeAt(until));
         return () => Micros >= until;
     }
 
@@ -128,7 +125,7 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
 
     public void Log(LogEvent kind, int level, string text)
     {
-        if (_fabric.Trace.Verbose) _fabric.Trace.Line(Micros, name, text);
+        if (Fabric.Trace.Verbose) Fabric.Trace.Line(Micros, name, text);
     }
 
     protected override void Begin(Instant now)
@@ -149,7 +146,7 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
             wake = Instant.Never;
             foreach (var core in _cores.Values) wake = Math.Min(wake, core.Poll(now));
         }
-        while (CanContinue); // a core that loses its session ends requests in its pump
+        while (CanContinue); // a core that loses its session completes requests while it is polled
         return wake;
     }
 

@@ -8,7 +8,7 @@ internal sealed partial class ServedFaults
 {
     private const long TimeoutMicros = 3_000_000;
 
-    /// <summary>Every member runs, knows the same configuration and has applied it, so that no change hides in anybody's log.</summary>
+    /// <summary>Whether all members are running and have applied the same configuration, so that no log holds a pending change.</summary>
     protected override bool Settled
     {
         get
@@ -25,7 +25,7 @@ internal sealed partial class ServedFaults
         }
     }
 
-    // SIGTERM: hands over, hangs up, writes what it gathered, ends, and is started again.
+    // As on SIGTERM, the member hands over leadership, disconnects its clients, flushes its writes and exits. It is then restarted.
     private static bool Retire(SimMember member)
     {
         if (member is not { Alive: true, Member.Host: not null }) return false;
@@ -33,7 +33,7 @@ internal sealed partial class ServedFaults
         return true;
     }
 
-    // One member after the other; the next when the last one takes part again.
+    // Restarts the members one at a time, each after the previous one serves again.
     private bool Roll(int number)
     {
         if (Healed || number >= Machines.Count) return false;
@@ -52,7 +52,7 @@ internal sealed partial class ServedFaults
         else Schedule.After(50_000, () => WaitFor(condition, timeout - 50_000, then));
     }
 
-    // A member is stopped, its directory copied, and the copy put back when the member has run again since, for longer or shorter.
+    // Stops a member and copies its directory. The copy is restored after the member has run again for a while.
     private void CopyDirectory(SimMember member)
     {
         EndFor(member, power: false, 50_000 + Random.Below(200_000));
@@ -62,8 +62,8 @@ internal sealed partial class ServedFaults
         Later(500_000 + Random.Below(2_000_000), () => PutBack(member, copy, directory, life, tries: 40));
     }
 
-    // Only when all the others have written down that it was started since: while nobody who knows is there, an older copy is believed
-    // (storage.md §6.3).
+    // Waits until all other members have durably recorded the member's restart, because only they can detect an older copy (storage.md
+    // §6.3).
     private void PutBack(SimMember member, SimDisk copy, ulong directory, int life, int tries)
     {
         if (Healed || tries == 0 || member.Directory != directory) return;
@@ -83,7 +83,7 @@ internal sealed partial class ServedFaults
         && identity.Seen.Of(new ReplicaId((byte)member.Number)) is { } seen && seen.Directory == member.Directory
         && seen.Run == member.Store!.Identity.Run;
 
-    // A vote is taken only from the well among the well; who lacks one gets it back.
+    // Removes a voter only if all members are healthy. A member without a vote is added or promoted instead.
     private bool ChangeMembership()
     {
         if (world.Leader() is not { } leader || leader.PausedUntil > Schedule.NowMicros) return false;
@@ -110,7 +110,7 @@ internal sealed partial class ServedFaults
                 Ask(leader, MembershipChange.Promote, member);
                 break;
             default:
-                break; // it votes, or takes its vote back by itself
+                break; // it is a voter, or regains its vote automatically
         }
     }
 
@@ -120,7 +120,7 @@ internal sealed partial class ServedFaults
         leader.WakeAfter(1);
     }
 
-    /// <summary>From now on nothing is taken, and everybody gets its vote back.</summary>
+    /// <summary>Keeps adding and promoting members after healing, so that all become voters again.</summary>
     private void RepairMembers()
     {
         if (world.Leader() is { } leader)

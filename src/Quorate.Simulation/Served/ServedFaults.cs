@@ -11,7 +11,7 @@ namespace Quorate.Simulation.Served;
 /// </summary>
 internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> members, List<IServedClient> clients, ulong seed) : FaultSchedule<SimMember>(world.Plan, world.Schedule, world.Trace, members, seed)
 {
-    // A little less than ServeWithoutLeader of these worlds (SimMember), so that its clients stay connected.
+    // Slightly less than ServeWithoutLeaderMicros in SimMember, so that the member's clients stay connected.
     private const long LagMicros = 330_000;
 
     private const string MappedFolder = "/disk.mapped/";
@@ -22,16 +22,16 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     protected override int FirstEndpoint => 0;
 
     /// <summary>
-    /// Typed clients are let in when all members have told that they know their requests, or when one was applied (primitives.md §1).
+    /// Whether typed clients can connect while a member is down. Until one typed request was applied, all members must have announced
+    /// support for them (primitives.md §1).
     /// </summary>
     private bool KnowsTyped =>
         !world.IsTyped || Machines.Exists(m => m is { Alive: true, Machine.Store.WasUsed: true });
 
-    // Where operators change who votes, the longest log may end in a change that makes the one that is down one of two (seed 249: a
-    // removal that reached one log, and whoever else rules by it was left down).
+    // With membership changes, the longest log may end in a configuration that needs the stopped member for its quorum (seed 249).
     protected override bool MayLeaveOneDown => KnowsTyped && MajoritiesDecide && !world.NeedsEverybody
         && world.Plan is { Members: >= 3, Membership: 0 }
-        && (world.Keys is null || world.Plan.Pause == 0); // of four that may lie one can be missed, and no second one
+        && (world.Keys is null || world.Plan.Pause == 0); // PBFT with four members tolerates only one absent member
 
     protected override bool MajoritiesDecide => world.Plan.Quorums == QuorumChoice.Majority;
 
@@ -44,7 +44,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
         Every(plan.Snapshot, FaultKind.SnapshotAsked, () => AskSnapshot(AnyMachine()));
         Every(plan.ClientVanishes, FaultKind.ClientVanishes, () =>
         {
-            if (Forming) return false; // somebody must set the tree up
+            if (Forming) return false; // a client must create the tree first
             AnyClient().Vanish();
             world.AddClient(setsUp: false);
             return true;
@@ -73,11 +73,11 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
 
     protected override int EndpointOf(SimMember machine) => machine.Network.Number;
 
-    // Members' links suffer more often than clients'.
+    // Links between members fail more often than client links.
     protected override int AnyEndpoint() => Random.Chance(0.7) ? AnyMachine().Network.Number : AnyClient().Network.Number;
 
-    // Where members may lie the clock of one may stand anywhere while things go wrong; the others keep within the bound that the protocol
-    // names (pbft.md §17 H10): beyond it a member counts among the liars, and two of four stop the group.
+    // With PBFT, only one member's clock may be far off, and only until healing. A member beyond the protocol's bound (pbft.md §17 H10)
+    // counts as faulty, and two of four would stop the group.
     protected override bool JumpWall()
     {
         if (world.Keys is null) return base.JumpWall();
@@ -111,7 +111,6 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
         if (world.Plan.Membership > 0) RepairMembers();
     }
 
-    // What breaks no quorum goes on until the world is to become quiet.
     protected override void LingerMore() => WhileLingering(world.Plan.Slow, FaultKind.SlowLink, SlowLink);
 
     protected override void Quiesce() => world.Fabric.Heal();
@@ -131,12 +130,14 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     protected override bool ChangesMembership =>
         world.Leader() is { } leader && (leader.Member.Status.ConfigurationIndex > leader.Member.Status.Commit || leader.Member.Sessions.Configuration is { } now && now.VoterCount < now.Members.Length);
 
-    // By what the leader of the highest term has applied.
+    // Uses the configuration that the leader of the highest term has applied.
     protected override bool TakesPart(SimMember member) =>
         world.Leader() is { } leader && leader.Member.Sessions.Configuration.Find(new ReplicaId((byte)member.Number)) is { Voter: true } me && me.Directory == member.Directory
         && TakesPartInGroups(member);
 
-    /// <summary>Whoever lost his disk is a learner in each partition for a while: a second loss meanwhile may be that of the last copy.</summary>
+    /// <summary>
+    /// A member that lost its disk is a learner in its partitions for a while. A second loss during that time could destroy the last copy.
+    /// </summary>
     private static bool TakesPartInGroups(SimMember member) => member is not { Alive: true, Member.Groups: { } groups }
         || groups.Catalog.Groups.All(g =>
         g.State != GroupState.Listed || g.IsVolatile || g.Partitions.All(p =>
@@ -147,8 +148,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     protected override void Started(SimMember member) => member.Note(1, $"starts: run {member.Member.Store.Identity.Run}");
 
     /// <summary>
-    /// Somebody deletes what the member keeps at level mapped while it is down: it has forgotten its votes there, and the machine was not
-    /// down (partitions.md §4.6).
+    /// Sometimes deletes the mapped storage of a killed member, so that it loses its votes there without a reboot (partitions.md §4.6).
     /// </summary>
     protected override void Ended(SimMember member, bool power)
     {
@@ -164,7 +164,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
         return clients.Find(c => c.Number == number)!;
     }
 
-    // It runs, and hears nobody for about as long as its session lives.
+    // The client keeps running but reaches no member for about one session timeout.
     private bool CutOffClient()
     {
         int client = AnyClient().Network.Number;
@@ -192,7 +192,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
         return true;
     }
 
-    // The member and its clients hear one another and nobody else: whoever serves on here lets a lock have two owners.
+    // The member and its clients reach only each other. If the member kept serving, a lock could have two owners.
     private bool Isolate()
     {
         var member = AnyMachine();

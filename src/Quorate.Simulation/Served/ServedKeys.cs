@@ -6,9 +6,7 @@ using Quorate.Storage;
 
 namespace Quorate.Simulation.Served;
 
-/// <summary>
-/// Generates the members' keys before startup, as <c>quorate keys new</c> does, and the group that their shared key file describes.
-/// </summary>
+/// <summary>Generates the members' keys and their shared key file before startup, as <c>quorate keys new</c> does.</summary>
 internal sealed class ServedKeys(ulong seed, Schedule schedule)
 {
     private readonly SimKeyIssuer _issuer = new(seed ^ 0x4E75);
@@ -27,7 +25,7 @@ internal sealed class ServedKeys(ulong seed, Schedule schedule)
         Group = new KeyedGroup("pbft", named, rules: new GroupRules { RotateEvery = chance.Chance(0.25) ? (int)chance.Between(1, 100) : 0 });
     }
 
-    /// <summary>A door for one life of a member.</summary>
+    /// <summary>Creates the signing interface for the member's current process.</summary>
     public ISignatures SignaturesOf(SimMember member)
     {
         var named = Group!.Formed.Configuration.Find(new ReplicaId((byte)member.Number))!;

@@ -10,7 +10,7 @@ internal sealed class ServedPlan : FaultPlan
     public const int Registers = 3;
     public const int Locks = 2;
 
-    /// <summary>What clients of typed primitives call them.</summary>
+    /// <summary>The names of the locks of typed clients.</summary>
     public static IReadOnlyList<string> LockNames { get; } = [.. Enumerable.Range(0, Locks).Select(static i => "l" + i)];
 
     public ServedPlan(ref Prng prng) : base(ref prng, pace: 2)
@@ -39,7 +39,7 @@ internal sealed class ServedPlan : FaultPlan
         Borrow = Rate(ref prng, 0.25);
         Crowd = prng.Chance(0.04) ? Pick(ref prng, 60, 60, 300, 2_000) : 0;
         RecentBytes = Pick(ref prng, 16 * 1024, 32L * 1024 * 1024);
-        var aside = prng; // what else is drawn stays what it is
+        var aside = prng; // a separate stream, so that these draws do not affect the others
         aside = new Prng(aside.Next() ^ 0x5EB7ED);
         ExpiryRace = Rate(ref aside, 0.2) * 2;
         FaultsWhileForming = aside.Chance(0.25);
@@ -47,7 +47,8 @@ internal sealed class ServedPlan : FaultPlan
     }
 
     /// <summary>
-    /// For a protocol that bears a liar among four: four members, or seven. A member that lost its disk or a promise is one of those that it bears, for ever, until its operators replace it (pbft.md §17 H6); so none loses any here, and nobody changes who votes.
+    /// Adapts the plan to PBFT, with four or seven members. A member that loses data counts as faulty until it is replaced (pbft.md §17
+    /// H6), so disk loss and membership changes are disabled.
     /// </summary>
     public void TolerateByzantine()
     {
@@ -56,7 +57,8 @@ internal sealed class ServedPlan : FaultPlan
     }
 
     /// <summary>
-    /// What a user may choose beside the protocol: ZAB's election, and quorums that are no majorities. By those one disk may hold what nobody else has, and one member may be missed by nobody: so there no disk is lost, and nobody changes who votes.
+    /// Chooses ZAB's election and the quorum system. Without majority quorums, one disk may hold the only copy and one member may be
+    /// indispensable, so disk loss and membership changes are then disabled.
     /// </summary>
     public void Choose(string protocol, ulong seed)
     {
@@ -71,8 +73,8 @@ internal sealed class ServedPlan : FaultPlan
     }
 
     /// <summary>
-    /// Clients of typed primitives beside ZooKeeper's: more of them, since they wait in lines, and more often silent for as long as a session
-    /// lives, since what is promised about that is by their own clocks.
+    /// Adapts the plan to typed clients. It adds clients, so that they contend in wait queues, and makes them silent for about one session
+    /// timeout more often, because their guarantees depend on their own clocks.
     /// </summary>
     public void BeTyped(ulong seed)
     {
@@ -86,31 +88,31 @@ internal sealed class ServedPlan : FaultPlan
         LongestRest = SessionMillis * 1_500;
     }
 
-    /// <summary>A client of typed primitives hears nobody for about as long as its session lives, and runs.</summary>
+    /// <summary>A running client reaches no member for about one session timeout.</summary>
     public long ClientAlone { get; private set; }
 
-    /// <summary>The wall clock of a client steps by an hour, and back.</summary>
+    /// <summary>The wall clock of a client jumps by an hour, and back.</summary>
     public long ClientWall { get; private set; }
 
-    /// <summary>ZAB's.</summary>
+    /// <summary>The election algorithm for ZAB.</summary>
     public ElectionKind Election { get; private set; }
 
     public QuorumChoice Quorums { get; private set; } = QuorumChoice.Majority;
 
-    /// <summary>A client sleeps for about as long as its session lives.</summary>
+    /// <summary>A client pauses for about one session timeout.</summary>
     public long ExpiryRace { get; private set; }
 
-    /// <summary>A member gets back what its directory was some starts ago.</summary>
+    /// <summary>An older copy of a member's directory is restored.</summary>
     public long OlderCopy { get; private set; }
 
-    /// <summary>Faults strike before the members are a cluster; a little while, for formation needs all of them once.</summary>
+    /// <summary>Whether faults occur during bootstrapping. They last only briefly, because bootstrapping needs all members.</summary>
     public bool FaultsWhileForming { get; }
 
     public int Members { get; private set; }
     public int Clients { get; private set; }
     public long ThinkMicros { get; }
 
-    /// <summary>Requests that a client sends without waiting, at most.</summary>
+    /// <summary>The maximum number of requests that a client sends in one turn.</summary>
     public int Pipelined { get; }
     public int SessionMillis { get; private set; }
     public double Chop { get; }
@@ -119,35 +121,41 @@ internal sealed class ServedPlan : FaultPlan
     public long Slow { get; }
     public long Snapshot { get; }
 
-    /// <summary>A client goes without a word, and another takes its place.</summary>
+    /// <summary>A client exits without closing its session, and a new client replaces it.</summary>
     public long ClientVanishes { get; }
     public long SnapshotBytes { get; }
     public long TrailingBytes { get; }
 
-    /// <summary>When one member, with the clients that are connected to it, is cut off from everybody else until the world heals (sessions.md §6.2): long enough for its sessions to expire elsewhere. 0: never.</summary>
+    /// <summary>
+    /// The time at which one member and its clients are isolated until healing, or 0 for never. That is long enough for the other members
+    /// to expire those sessions (sessions.md §6.2).
+    /// </summary>
     public long Isolate { get; }
 
-    /// <summary>A member is told to stop (SIGTERM), and is started again.</summary>
+    /// <summary>A member is stopped gracefully (SIGTERM) and restarted.</summary>
     public long Retire { get; }
 
-    /// <summary>When all members are told so, one after the other; 0: never.</summary>
+    /// <summary>The time at which a rolling restart begins, or 0 for never.</summary>
     public long Rolling { get; }
 
     /// <summary>Members are removed, added again and promoted.</summary>
     public long Membership { get; private set; }
 
-    /// <summary>A member hears nothing from the others for less than it takes to hang up its clients, while they write snapshots and forget their logs: it installs one with clients connected.</summary>
+    /// <summary>
+    /// A member receives nothing while the others take snapshots and truncate their logs, but not for long enough to disconnect its
+    /// clients. It then installs a snapshot with clients connected.
+    /// </summary>
     public long Lag { get; }
 
-    /// <summary>Somebody takes up another's session by its password.</summary>
+    /// <summary>A client attaches to another client's session with its password.</summary>
     public long Borrow { get; }
 
-    /// <summary>Clients that only watch.</summary>
+    /// <summary>The number of additional clients that only watch.</summary>
     public int Crowd { get; private set; }
 
-    /// <summary>Bytes of journal that stay in memory: with few, older entries are read from the disk.</summary>
+    /// <summary>The bytes of journal that stay in memory. A small value forces reads from the disk.</summary>
     public long RecentBytes { get; }
 
-    /// <summary>How long an owner of a lock may do nothing but ping.</summary>
+    /// <summary>The maximum time in microseconds for which a lock owner only sends pings.</summary>
     public long LongestRest { get; private set; }
 }

@@ -36,7 +36,7 @@ internal sealed class ServedWorld : IMemberWorld
     private LimitUser? _limitUser;
     private Crowd? _crowd;
     private SessionBorrower? _borrower;
-    private readonly long[] _busyAt = new long[ServedPlan.Locks]; // versions
+    private readonly long[] _busyAt = new long[ServedPlan.Locks]; // per lock, the version of the last change that showed it busy
     private long _order, _nextValue;
     private int _clientsSoFar;
 
@@ -76,20 +76,20 @@ internal sealed class ServedWorld : IMemberWorld
     public string Protocol => _options.Protocol;
     public WorldKind Kind => _options.World;
 
-    /// <summary>Some clients run the core of Quorate.Client.</summary>
+    /// <summary>Whether some clients run the core of Quorate.Client.</summary>
     public bool IsTyped => HasLocks || _options.World == WorldKind.Queues;
 
-    /// <summary>Of typed clients.</summary>
+    /// <summary>Whether the typed clients use locks, maps and counters.</summary>
     private bool HasLocks => _options.World is WorldKind.Typed or WorldKind.Groups or WorldKind.Rumours;
 
-    /// <summary>Its members know who is there, and pass messages on.</summary>
+    /// <summary>Whether the members track presence and relay messages.</summary>
     public bool WatchesPeers => _falsePresence is not null;
 
     public MessageChecker Messages { get; } = new();
 
     public int Partition => _groups?.Partition ?? 0;
 
-    /// <summary>A partition may wait for any member, as the only one that has everything.</summary>
+    /// <summary>Whether a partition may have to wait for any one member, because that member has its only complete copy.</summary>
     public bool NeedsEverybody => _groups is { HasBackups: true };
 
     public DigestChecker DigestsOf(int partition) => _groups!.DigestsOf(partition);
@@ -115,7 +115,6 @@ internal sealed class ServedWorld : IMemberWorld
 
     public WorkChecker Work { get; } = new();
 
-    /// <summary>What clients of typed primitives met with.</summary>
     public LockStats Stats { get; } = new();
     public bool Loaded { get; private set; }
     public FaultTally Faults => _faults.Tally;
@@ -143,7 +142,7 @@ internal sealed class ServedWorld : IMemberWorld
         if (Limits is not null) _limitUser = new LimitUser(this, Limits, NewClock(), NextSeed());
         if (Plan.FaultsWhileForming) _faults.Held = false;
         else _faults.Arrange();
-        Schedule.RunUntil(Schedule.NowMicros + _options.FaultMicros);
+        Schedule.RunFor(_options.FaultMicros);
         Loaded = false;
         _faults.Heal();
         _borrower?.LetGo();
@@ -152,19 +151,21 @@ internal sealed class ServedWorld : IMemberWorld
         long deadline = Schedule.NowMicros + _options.HealMicros;
         while (!AllDone())
         {
-            if (Schedule.NowMicros >= deadline + (IsTyped ? MayBeHeldBack() : 0)) throw new BreachException("Progress", $"healed, and {Schedule.NowMicros - deadline + _options.HealMicros} us later not everything is done: {DescribeMembers()}; {_groups?.Describe()}");
-            Schedule.RunUntil(Schedule.NowMicros + 50_000);
+            if (Schedule.NowMicros >= deadline + (IsTyped ? MayBeHeldBack() : 0))
+                throw new BreachException("Progress", $"work is still outstanding {Schedule.NowMicros - deadline + _options.HealMicros} us "
+                    + $"after healing: {DescribeMembers()}; {_groups?.Describe()}");
+            Schedule.RunFor(50_000);
 
-            // The lock of a client that vanished is free one time-out after the last change of leaders, and pauses bring one each second.
+            // A vanished client's lock is freed one timeout after the last leader change, and pauses cause such a change every second.
             if (IsTyped && deadline - Schedule.NowMicros < _options.HealMicros / 2) _faults.Calm();
         }
-        Schedule.RunUntil(Schedule.NowMicros + 200_000);
+        Schedule.RunFor(200_000);
         foreach (var client in _clients) client.Verify();
         _crowd?.Check();
         foreach (var client in _clients) client.CloseSession();
         _crowd?.CloseSession();
         _limitUser?.Close();
-        _groups?.Leave(Step, _faults.RestartAll);
+        _groups?.Leave(_faults.RestartAll);
         AwaitQuiescence();
         CheckHistory();
         if (IsTyped) CheckLocks();
@@ -229,34 +230,29 @@ internal sealed class ServedWorld : IMemberWorld
         if (Plan.FaultsWhileForming) _faults.Arrange();
         while (_clients is not [SimClient { IsSetUp: true }, ..])
         {
-            _faults.Held = Schedule.NowMicros > FaultsFormMicros; // formation needs all listed members once (storage.md §6.2)
-            if (Schedule.NowMicros > FormMicros) throw new BreachException("Forms", $"not formed and set up after {FormMicros} us: {DescribeMembers()}");
-            Schedule.RunUntil(Schedule.NowMicros + 20_000);
+            _faults.Held = Schedule.NowMicros > FaultsFormMicros; // bootstrapping needs all listed members (storage.md §6.2)
+            if (Schedule.NowMicros > FormMicros)
+                throw new BreachException("Forms", $"the cluster was not ready after {FormMicros} us: {DescribeMembers()}");
+            Schedule.RunFor(20_000);
         }
         if (_groups is null) return;
         _faults.Held = true;
-        _groups.Form(NewClock, Step);
+        _groups.Form(NewClock);
         _faults.Held = false;
         for (int i = 2; i <= Plan.Clients; i++) AddClient(setsUp: false);
-    }
-
-    private bool Step()
-    {
-        Schedule.RunUntil(Schedule.NowMicros + 20_000);
-        return true;
     }
 
     public void AddClient(bool setsUp)
     {
         int number = ++_clientsSoFar;
-        var (clock, seed) = (NewClock(), NextSeed()); // of those that a script leaves out, too: the others stay who they are
+        var (clock, seed) = (NewClock(), NextSeed()); // also drawn for omitted clients, so that the others are unaffected
         if (number > 1 && _options.Script?.Has(number) == false) return;
         _options.Record?.Client(number);
-        if (IsTyped && number % 4 != 1) // one of four speaks ZooKeeper's wire, the first one among them
+        if (IsTyped && number % 4 != 1) // every fourth client, starting with the first, uses the ZooKeeper protocol
         {
             var typed = new TypedClient(this, number, clock, seed);
             _clients.Add(typed);
-            typed.Begin();
+            typed.WakeSoon();
             return;
         }
         var client = new SimClient(this, number, clock, seed);
@@ -264,13 +260,13 @@ internal sealed class ServedWorld : IMemberWorld
         client.Begin(setsUp);
     }
 
-    /// <summary>A client's turn to ask for something: false when a script says that it lets this one pass.</summary>
+    /// <summary>Records a client's turn to send a request. Returns false if the script skips the turn.</summary>
     public bool Asks(int client, int turn) => _options.TakeTurn(client, turn);
 
-    /// <summary>A fault struck that only its victim could see.</summary>
+    /// <summary>Counts a fault that only the affected client can detect.</summary>
     public void Struck(FaultKind kind) => _faults.Count(kind);
 
-    /// <summary>The leader of the highest term, if anybody leads; where nobody does, who does the chores.</summary>
+    /// <summary>Returns the leader of the highest term or, in a leaderless protocol, the member that performs the leader's tasks.</summary>
     public SimMember? Leader()
     {
         SimMember? best = null;
@@ -287,7 +283,7 @@ internal sealed class ServedWorld : IMemberWorld
 
     private SimClock NewClock() => new(_prng.Below(1L << 40), (int)_prng.Between(-300, 300), WallMillis + _prng.Below(1_000_000) / (Keys is null ? 1 : 1_000));
 
-    /// <summary>What wall clocks show that are right, where that matters.</summary>
+    /// <summary>The offset of a correct wall clock from simulated time.</summary>
     public long WallMillis { get; set; } = 1_700_000_000_000;
 
     public bool Borrow(IServedClient from)
@@ -314,12 +310,12 @@ internal sealed class ServedWorld : IMemberWorld
         return _groups is not { IsCalm: false };
     }
 
-    // DESIGN §3: an idle group costs beats and nothing else. The sessions of clients that vanished die first.
+    // Checks that an idle group sends only heartbeats (DESIGN §3). It first waits for the sessions of vanished clients to expire.
     private void AwaitQuiescence()
     {
-        Schedule.RunUntil(Schedule.NowMicros + Plan.SessionMillis * (Plan.Crowd > 0 ? 2_000L : 1_000L) + 4_000_000 + MayBeHeldBack());
+        Schedule.RunFor(Plan.SessionMillis * (Plan.Crowd > 0 ? 2_000L : 1_000L) + 4_000_000 + MayBeHeldBack());
         var before = _members.ConvertAll(Ends);
-        Schedule.RunUntil(Schedule.NowMicros + 1_000_000);
+        Schedule.RunFor(1_000_000);
         for (int i = 0; i < _members.Count; i++)
             if (Ends(_members[i]) != before[i] && _groups is not { KeepsTime: true })
                 throw new BreachException("IdleIsQuiet",
@@ -328,7 +324,7 @@ internal sealed class ServedWorld : IMemberWorld
             if (member.Alive && member.Member.Sessions.SessionCount > 0) throw new BreachException("SessionsEnd", $"n{member.Number} still knows {member.Member.Sessions.SessionCount} sessions");
     }
 
-    /// <summary>For so much longer a silent session is not ended, where members may lie.</summary>
+    /// <summary>Returns the additional time by which PBFT may delay the expiry of a session.</summary>
     private long MayBeHeldBack() => _members.Max(static m => m is { Alive: true, Member.Host: not null } ? m.Member.Status.MayBeHeldBack : 0);
 
     private static (long, long) Ends(SimMember member) => member.Alive ? (member.Member.Sessions.AppliedIndex, member.Core is null ? 0 : member.Store!.Journal.Partition(0).Map.Last) : default;
@@ -340,7 +336,7 @@ internal sealed class ServedWorld : IMemberWorld
             throw new BreachException("Linearizable", string.Join("\n  ", broken.Prepend((object)$"no order explains register {broken[0].Key}:")));
     }
 
-    // Each caller had each lock once after healing: whoever saw less did not run.
+    // Every user acquires every lock once after healing, so fewer grants mean that some user did not run.
     private void CheckLocks()
     {
         _falsePresence?.Check();
@@ -354,7 +350,8 @@ internal sealed class ServedWorld : IMemberWorld
         foreach (var client in _clients)
             if (client is TypedClient typed) min += typed.CheckOver();
         (Stats.Grants, Stats.HandOvers) = (Holders.Grants, Holders.HandOvers);
-        if (Stats.Grants < min) throw new BreachException("SeesEnough", $"{Stats.Grants} grants, where {min} are the least");
+        if (Stats.Grants < min)
+            throw new BreachException("SeesEnough", $"only {Stats.Grants} locks were granted, but at least {min} were expected");
     }
 
     private string DescribeMembers() =>

@@ -9,13 +9,13 @@ namespace Quorate.Simulation.Served;
 /// <summary>How a common ZooKeeper client library handles a lost connection.</summary>
 internal enum ClientLibraryBehavior
 {
-    /// <summary>Java's own client: watches come along with setWatches; what was lost is lost.</summary>
+    /// <summary>The Java client restores watches with setWatches and does not retry lost requests.</summary>
     Plain,
 
-    /// <summary>kazoo: watches are let go with their connection, its recipes read and watch again on the next one; longer pauses.</summary>
+    /// <summary>kazoo drops watches with the connection, and its recipes set them again. It also pauses longer between attempts.</summary>
     Kazoo,
 
-    /// <summary>Curator's protected creates: one whose answer was lost is looked for behind a sync, on the next connection or in the next session, and asked for again when it is not there.</summary>
+    /// <summary>Curator's protected create looks for its node after a lost reply and a sync, and retries if the node is missing.</summary>
     Curator,
 }
 
@@ -26,7 +26,7 @@ internal sealed partial class SimClient
     {
         _checker.Expired();
         _watches.Forget();
-        if (!expired) return; // what is being asked for is answered as lost, one by one
+        if (!expired) return; // pending requests fail individually with ConnectionLoss
         Array.Clear(_arming);
         Array.Clear(_lockArming);
     }
@@ -44,7 +44,7 @@ internal sealed partial class SimClient
         }
     }
 
-    // Behind this session's attachment and a sync: what its earlier connections had sent took effect before, or never will (sessions.md §4, §5).
+    // After a reconnect and a sync, requests from earlier connections have taken effect or never will (sessions.md §4, §5).
     private void Find()
     {
         _finding = true;
@@ -55,7 +55,7 @@ internal sealed partial class SimClient
     private void TakeFound(in ClientReply reply)
     {
         _finding = false;
-        if (!reply.Ok) return; // once more on the next connection
+        if (!reply.Ok) return; // retried on the next connection
         var found = new HashSet<long>();
         foreach (string name in reply.Names()) found.Add(long.Parse(name.AsSpan(2, name.IndexOf('.', StringComparison.Ordinal) - 2), CultureInfo.InvariantCulture));
         long[] lost = [.. _lost];

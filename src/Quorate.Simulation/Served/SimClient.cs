@@ -26,16 +26,16 @@ internal sealed partial class SimClient : IClientListener, IServedClient
     private readonly WatchChecker _watches;
     private readonly ClientLibraryBehavior _behavior;
     private readonly SortedDictionary<long, (RequestPurpose What, int Node, Operation? Operation, long Session, long Called)> _asked = [];
-    private readonly SortedDictionary<long, long> _calledAt = []; // for the picture
+    private readonly SortedDictionary<long, long> _calledAt = []; // for the timeline
     private readonly bool[] _arming = new bool[ServedPlan.Registers];
     private readonly int[] _lastVersion = new int[ServedPlan.Registers];
-    private readonly long[] _holds = new long[ServedPlan.Locks];   // the session that made the node, while it owns it
-    private readonly long[] _tokens = new long[ServedPlan.Locks];  // the zxid at which it was made
+    private readonly long[] _holds = new long[ServedPlan.Locks];   // per held lock, the session that created its node
+    private readonly long[] _tokens = new long[ServedPlan.Locks];  // per held lock, the zxid that created its node
     private readonly bool[] _lockAsked = new bool[ServedPlan.Locks];
     private readonly bool[] _lockArming = new bool[ServedPlan.Locks];
-    private readonly bool[] _watched = new bool[ServedPlan.Registers];   // by a recipe that sets its watch again when its connection comes back
-    private readonly List<long> _lost = [];   // numbers whose answers were lost, to be looked for
-    private Prng _draws, _prng;   // of each turn its own, so that a turn that is let pass moves no other
+    private readonly bool[] _watched = new bool[ServedPlan.Registers];   // the watches that a kazoo recipe restores after a reconnect
+    private readonly List<long> _lost = [];   // numbered writes whose replies were lost
+    private Prng _draws, _prng;   // each turn has its own stream, so that skipping one does not affect the others
     private long _tag, _restUntil, _session;
     private int _setup, _finalNode = -1, _outstanding, _turn;
     private bool _thinking, _gone, _lostWithAsked, _finding;
@@ -63,7 +63,6 @@ internal sealed partial class SimClient : IClientListener, IServedClient
     public string Status => $"{_client.State} {(Done ? "done" : $"{_client.Pending} pending")}";
     public bool IsSetUp { get; private set; }
 
-    /// <summary>Its last words were answered.</summary>
     public bool Done { get; private set; }
 
     private Instant Now => _turns.Now;
@@ -72,17 +71,15 @@ internal sealed partial class SimClient : IClientListener, IServedClient
     {
         IsSetUp = !setsUp;
         _client.Start(Now);
-        WakeAt(_world.Schedule.NowMicros + 1);
+        _turns.WakeSoon();
     }
 
-    /// <summary>From now on: what is outstanding, then a last synced look at everything, then silence.</summary>
     public void Finish()
     {
         _finalNode = 0;
         Think();
     }
 
-    /// <summary>Walks away; its session dies of its time-out.</summary>
     public void Vanish()
     {
         for (int i = 0; i < ServedPlan.Locks; i++) StopAssumingHeld(i);
@@ -92,7 +89,7 @@ internal sealed partial class SimClient : IClientListener, IServedClient
         Done = true;
     }
 
-    /// <summary>Its process stands still; what it owns it does not act on until it knows better. False when there is no session to race with.</summary>
+    /// <summary>Pauses the process. It stops assuming that it holds its locks. Returns false if it has no active session.</summary>
     public bool Sleep(long micros)
     {
         if (_gone || Done || _client.State != ClientState.Connected) return false;
@@ -101,18 +98,18 @@ internal sealed partial class SimClient : IClientListener, IServedClient
         return true;
     }
 
-    /// <summary>At the very end, connected and quiet.</summary>
     public void Verify()
     {
         if (_gone) return;
-        if (_client.ProtocolErrors > 0) throw new BreachException("RepliesFit", $"client {Number}: {_client.ProtocolErrors} replies fit no request");
+        if (_client.ProtocolErrors > 0)
+            throw new BreachException("RepliesFit", $"client {Number} received {_client.ProtocolErrors} replies that match no request");
         for (int i = 0; i < ServedPlan.Registers; i++) _checker.Check(i, _world.FinalVersion(i));
     }
 
     public void CloseSession()
     {
         if (!_gone) _client.Close();
-        WakeAt(_world.Schedule.NowMicros + 1);
+        _turns.WakeSoon();
     }
 
     public void OnState(ZooKeeperClient client, ClientState state)
@@ -200,15 +197,17 @@ internal sealed partial class SimClient : IClientListener, IServedClient
                 _tokens[node] = reply.Zxid;
                 _world.Ephemerals.Made(LockPath(node), _client.Session, _world.NextOrder());
                 _world.Locks.AssumeHeld(node, Number, _client.Session, reply.Zxid);
-                // An owner that rests: only its pings say that it lives, and nothing unanswered makes it doubt its member.
+                // An idle owner sends only pings, so no unanswered request reveals a failed member.
                 if (_prng.Chance(0.3)) _restUntil = _world.Schedule.NowMicros + _prng.Between(500_000, _world.Plan.LongestRest);
                 break;
             case RequestPurpose.Unlock:
                 _lockAsked[node] = false;
                 break;
             case RequestPurpose.Own:
-                // Asked while it was ours, answered in the same session: an ephemeral node lives as long as its session.
-                if (reply.Error == ErrorCode.NoNode && session == _client.Session && _holds[node] == session) throw new BreachException("EphemeralLives", $"client {Number} owns lock {node} in session 0x{session:x}, and its node is gone");
+                // The lock was held when the request was sent, and the session is unchanged, so its ephemeral node must exist.
+                if (reply.Error == ErrorCode.NoNode && session == _client.Session && _holds[node] == session)
+                    throw new BreachException("EphemeralLives",
+                        $"client {Number} owns lock {node} in session 0x{session:x}, but the lock's node is missing");
                 break;
             case RequestPurpose.Count:
                 if (!reply.Ok) break;
@@ -233,7 +232,7 @@ internal sealed partial class SimClient : IClientListener, IServedClient
             _world.Record(operation);
             return;
         }
-        if (reply.Error is not (ErrorCode.Ok or ErrorCode.BadVersion)) return; // refused before it had a number: it never was
+        if (reply.Error is not (ErrorCode.Ok or ErrorCode.BadVersion)) return; // refused before it was ordered, so it had no effect
         operation.Output = reply.Ok ? 1 : 0;
         operation.Output2 = reply.Ok ? reply.Stat.Version : 0;
         operation.Returned = _world.NextOrder();
@@ -277,7 +276,7 @@ internal sealed partial class SimClient : IClientListener, IServedClient
         {
             _thinking = false;
             Act();
-            WakeAt(_world.Schedule.NowMicros);
+            _turns.WakeAt(_world.Schedule.NowMicros);
         });
     }
 
@@ -285,7 +284,7 @@ internal sealed partial class SimClient : IClientListener, IServedClient
     {
         if (_world.Schedule.NowMicros < _turns.PausedUntil)
         {
-            // It thinks on when it is awake.
+            // Continue when the pause ends.
             _thinking = true;
             _world.Schedule.At(_turns.PausedUntil, () =>
             {
@@ -392,7 +391,7 @@ internal sealed partial class SimClient : IClientListener, IServedClient
         }
     }
 
-    // A read behind a sync of the same connection sees all that was decided before the sync was sent.
+    // A read after a sync on the same connection sees everything that was committed before the sync was sent.
     private void LookAt(int node, RequestPurpose what)
     {
         var operation = NewOperation(node, VersionedModel.Read, 0, 0);
@@ -400,7 +399,7 @@ internal sealed partial class SimClient : IClientListener, IServedClient
         Ask(what, node, operation, tag => _client.GetData(Path(node), false, tag));
     }
 
-    /// <summary>A sequential node that tells which write made it.</summary>
+    /// <summary>Returns the path prefix of a sequential node, which identifies the write that created it.</summary>
     public static string NameOf(long number) => string.Create(CultureInfo.InvariantCulture, $"/seq/n-{number}.");
 
     private Operation NewOperation(int node, int kind, long input, long input2) =>
@@ -420,8 +419,6 @@ internal sealed partial class SimClient : IClientListener, IServedClient
         _holds[number] = 0;
         _world.Locks.StopAssumingHeld(number, Number);
     }
-
-    private void WakeAt(long micros) => _turns.WakeAt(micros);
 
     private void Log(string what) => _world.Trace.Line(_world.Schedule.NowMicros, "c" + Number, what);
 

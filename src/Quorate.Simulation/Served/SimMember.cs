@@ -20,14 +20,12 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Simulation.Served;
 
-/// <summary>
-/// A machine that runs a real member. As in the real event loop, a turn delivers input, polls the member and sends output.
-/// </summary>
+/// <summary>A machine that runs a real member. As in the real event loop, a turn delivers input, polls it and sends output.</summary>
 internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
 {
     public const int MaxEntryBytes = 24 * 1024;
 
-    // Under half of the smallest session time-out (sessions.md §6.2).
+    // Less than half of the shortest session timeout (sessions.md §6.2).
     private const long ServeMicros = 400_000;
     private const long HandOverMicros = 2_000_000, CloseMicros = 1_000_000;
     public const int LongestTimeoutMillis = 20_000;
@@ -36,7 +34,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     private readonly SimSeed _seed;
     private Member? _member;
     private ClientResources? _shares;
-    private readonly HashSet<Partition> _watched = []; // of this life and earlier ones
+    private readonly HashSet<Partition> _watched = []; // includes those of earlier processes
     private readonly List<(int Partition, Exception Thrown)> _broken = []; // in this turn
     private bool _observed;
     private long _retiringUntil, _closingUntil;
@@ -68,7 +66,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     public Member Member => _member!;
     public PartitionStateMachine Machine => (PartitionStateMachine)Member.Sessions.Machine;
 
-    /// <summary>Where typed clients are; null: this member does not hold that partition.</summary>
+    /// <summary>The row store that typed clients use, or null if this member does not hold their partition.</summary>
     public RowStore? Space => _world.Partition == 0 ? Machine.Store
         : ((PartitionStateMachine?)Member.Groups?.Find(_world.Partition)?.Sessions.Machine)?.Store;
 
@@ -80,7 +78,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     public override long AppliedIndex => _member?.Host is null ? 0 : _member.Sessions.AppliedIndex;
     public ulong LedTerm { get; set; }
 
-    /// <summary>What the picture shows of it.</summary>
+    /// <summary>The role and term that the timeline currently shows.</summary>
     public (Role, ulong) ShownRole { get; set; }
     public long SeenApplied { get; set; }
     public string ClientAddress => SimFabric.AddressOf(Network.Number, ClientPort);
@@ -132,10 +130,12 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
             (GossipWire.Magic.ToArray(), new GossipFrontend(member, typed.Gate, frontend.Shares)));
     }
 
-    /// <summary>At each index: the same entry and the same state as everywhere.</summary>
+    /// <summary>Checks that all members have the same entry and the same state at each index.</summary>
     public void OnApplied(in EntryView entry)
     {
-        _world.Digests.Applied(entry.Index, _world.Protocol == "multi-paxos" ? 0 : entry.Term, _world.Protocol == "pbft" ? 0 : entry.Checksum, Number); // there each member stamps an entry with the ballot that it voted in last; and has a certificate of its own
+        // In Multi-Paxos, each member stamps an entry with its own last ballot. In PBFT, each member stores its own certificate.
+        ulong term = _world.Protocol == "multi-paxos" ? 0 : entry.Term;
+        _world.Digests.Applied(entry.Index, term, _world.Protocol == "pbft" ? 0 : entry.Checksum, Number);
         _world.Digests.At(entry.Index, StateSnapshots.DigestOf(Member.Sessions), Number);
         if (_world.Partition == 0) _world.OnApplied(this, entry.Index);
     }
@@ -152,7 +152,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         }
     }
 
-    /// <summary>Told to stop, as by SIGTERM: it hands leadership over, hangs up, writes what it gathered, and its process ends, as <c>MemberTurn</c> has it.</summary>
+    /// <summary>Stops gracefully, as <c>MemberTurn</c> does on SIGTERM: it hands over leadership, disconnects, flushes and exits.</summary>
     public void Retire()
     {
         if (_retiringUntil != 0) return;
@@ -229,7 +229,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
             if (_watched.Add(partition)) partition.Host!.Observe(new PartitionWitness(this, _world, partition));
     }
 
-    /// <summary>What a partition keeps to itself in production is a breach here, or the end of the machine.</summary>
+    /// <summary>Reports partition failures to the simulation. In production, such a failure stops only its partition.</summary>
     private void SeeBroken()
     {
         var broken = _broken.ToArray();
@@ -247,7 +247,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         return false;
     }
 
-    /// <summary>Where members sign, a record of a new view holds the words of a quorum about a whole window, and there may be seven members.</summary>
+    /// <summary>PBFT needs larger entries, because a new-view record holds a quorum's messages about a whole window.</summary>
     public StorageOptions Storage => new()
     {
         DataDirectory = "/data",

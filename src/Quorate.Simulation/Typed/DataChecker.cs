@@ -28,7 +28,7 @@ internal sealed class DataChecker
         if (!asked.IsRead && asked.Value != 0 && !DataRows.IsCounter(asked.Row)) _writes.Add(asked.Value, asked);
     }
 
-    /// <summary>A member has applied this change; value 0: the row is gone.</summary>
+    /// <summary>Records a change that a member has applied. A value of 0 means that the row was removed.</summary>
     public void Applied(int row, long version, long value, long micros)
     {
         var before = Rows.Last(row);
@@ -37,31 +37,31 @@ internal sealed class DataChecker
         else Written(row, version, value);
     }
 
-    /// <summary>A client marks this grant of a lock, and was told that it stands.</summary>
+    /// <summary>Records that a client has sent a fence mark for this grant.</summary>
     public void Marking(int line, long token) => _newestMark[line] = Math.Max(_newestMark[line], token);
 
     public void Marked(int line, long token) => _marked[line] = Math.Max(_marked[line], token);
 
-    /// <summary>The highest mark that stood for certain when something was asked.</summary>
+    /// <summary>Returns the highest acknowledged mark of a lock.</summary>
     public long MarkOf(int line) => _marked[line];
 
-    /// <summary>A client was told that a later holder was there.</summary>
+    /// <summary>Checks a request that was refused as fenced.</summary>
     public void OnFenced(int line, long token)
     {
         Stats.Fenced++;
         if (_newestMark[line] <= token)
-            throw new BreachException("Fencing", $"0x{token:x} is refused for lock {line}, and nobody has marked a later grant");
+            throw new BreachException("Fencing", $"token 0x{token:x} of lock {line} was fenced, but no later grant was marked");
     }
 
-    /// <summary>Something was done under a grant, and a mark stood when it was asked.</summary>
+    /// <summary>Checks a successful fenced request against the mark that was acknowledged when it was sent.</summary>
     public void OnDone(int line, long token, long mark, bool writes)
     {
         if (writes) Stats.FencedWrites++;
         if (token < mark)
-            throw new BreachException("Fencing", $"something is done under 0x{token:x} of lock {line}, and 0x{mark:x} was marked before");
+            throw new BreachException("Fencing", $"a request succeeded with token 0x{token:x} of lock {line} after 0x{mark:x} was marked");
     }
 
-    /// <summary>A write was answered; its client may know the version only roughly, as <c>Command.Version</c> says.</summary>
+    /// <summary>Checks an acknowledged write. The version may be only an upper bound; see <c>Command.Version</c>.</summary>
     public void OnWritten(SimDataOperation asked, long version)
     {
         Stats.Writes++;
@@ -70,18 +70,19 @@ internal sealed class DataChecker
             throw new BreachException("AnswersFit",
                 $"{asked} is done at 0x{version:x}, where row {asked.Row} is {Rows.At(asked.Row, version)}");
         else if (asked is { Value: not 0, Version: 0 })
-            throw new BreachException("NothingAcknowledgedLost", $"{asked} is answered, and took no effect");
+            throw new BreachException("NothingAcknowledgedLost", $"{asked} was acknowledged but had no effect");
     }
 
-    /// <summary>A client that has now seen this version was shown a row.</summary>
+    /// <summary>Checks a read against the state at <paramref name="zxid"/>, the highest version that its client has seen.</summary>
     public void OnRead(SimDataOperation asked, long zxid, long version)
     {
         var stood = Rows.At(asked.Row, zxid);
         if (stood.Value != asked.Seen || (stood.Value != 0 && stood.Version != version))
-            throw new BreachException("AnswersFit", $"{asked} shows {asked.Seen} of 0x{version:x}; at 0x{zxid:x} that row is {stood}");
+            throw new BreachException("AnswersFit",
+                $"{asked} returned {asked.Seen} with version 0x{version:x}, but at 0x{zxid:x} the row was {stood}");
     }
 
-    /// <summary>At the end, when nobody asks any more.</summary>
+    /// <summary>Checks the histories of all rows at the end of the run.</summary>
     public void Check()
     {
         for (int row = 0; row < DataRows.All; row++)
@@ -92,26 +93,26 @@ internal sealed class DataChecker
         }
     }
 
-    /// <summary>When no session lives any more, and every time to live is over.</summary>
+    /// <summary>Checks that no owned or expiring entry remains after all sessions and times to live have ended.</summary>
     public void CheckOver()
     {
         for (int row = 0; row < DataRows.Entries; row++)
             if (Rows.Last(row).Value is not 0 and var value && _writes[value] is { IsOwned: true } or { TtlMillis: > 0 })
-                throw new BreachException("SessionsEnd", $"{_writes[value]} is there, and its owner or its time is over");
+                throw new BreachException("SessionsEnd", $"{_writes[value]} outlived its owner or its time to live");
     }
 
     private void Written(int row, long version, long value)
     {
         if (!_writes.TryGetValue(value, out var write) || write.Row != row)
-            throw new BreachException("ExactlyOnce", $"row {row} is {value} at 0x{version:x}, which nobody wrote there");
+            throw new BreachException("ExactlyOnce", $"row {row} is {value} at 0x{version:x}, but no client wrote that value to it");
         if (write.Version != 0)
             throw new BreachException("ExactlyOnce", $"{write} took effect at 0x{write.Version:x} and at 0x{version:x}");
         if (write.Outcome is DataOutcome.Never or DataOutcome.No)
-            throw new BreachException("ExactlyOnce", $"{write} was refused, and took effect");
+            throw new BreachException("ExactlyOnce", $"{write} was refused but took effect");
         write.Version = version;
         int line = DataRows.LockOf(row);
         if (line >= 0 && write.Token < _marked[line])
-            throw new BreachException("Fencing", $"{write} takes effect, and 0x{_marked[line]:x} was marked before");
+            throw new BreachException("Fencing", $"{write} took effect after 0x{_marked[line]:x} was marked");
     }
 
     private void Gone(int row, RowState before, long micros)
@@ -120,11 +121,13 @@ internal sealed class DataChecker
         if (DataRows.IsPlain(row))
         {
             long asked = _removing[row].Count(static a => a.Outcome is DataOutcome.Open or DataOutcome.Done);
-            if (++_removals[row] > asked) throw new BreachException("NothingAcknowledgedLost", $"{write} is gone, and nobody removed it");
+            if (++_removals[row] > asked)
+                throw new BreachException("NothingAcknowledgedLost", $"{write} disappeared, but no client removed it");
             return;
         }
         Stats.Ends++;
-        bool hasLived = write.TtlMillis > 0 && micros - write.Micros >= (write.TtlMillis - 1) * 999; // clocks drift, and count whole ones
+        // Allows for clock drift and rounding to milliseconds.
+        bool hasLived = write.TtlMillis > 0 && micros - write.Micros >= (write.TtlMillis - 1) * 999;
         if (!hasLived && !(write.IsOwned && !write.IsSessionAlive()))
             throw new BreachException("NothingAcknowledgedLost", $"{write} is gone at {micros}: " +
                 $"its time to live is {write.TtlMillis} ms, and its session is {(write.IsOwned ? "alive" : "not its owner")}");
@@ -135,7 +138,8 @@ internal sealed class DataChecker
         long done = history.Count(static a => a is { IsRead: false, Outcome: DataOutcome.Done }), end = Rows.Last(row).Value;
         long open = history.Count(static a => a is { IsRead: false, Outcome: DataOutcome.Open });
         if (end < done || end > done + open)
-            throw new BreachException("ExactlyOnce", $"counter {row} is {end}: {done} additions were acknowledged, of {open} nobody knows");
+            throw new BreachException("ExactlyOnce",
+                $"counter {row} is {end}, but {done} additions were acknowledged and {open} are unknown");
         var operations = history.FindAll(static a => !a.IsRead || a.Outcome == DataOutcome.Done).ConvertAll(static a => new Operation
         {
             Client = a.Client, Key = a.Row, Kind = a.IsRead ? VersionedModel.Read : VersionedModel.Write, Input2 = -1,
@@ -152,7 +156,8 @@ internal sealed class DataChecker
         if (result == LinearizabilityResult.Broken) Break(row, operations);
         long removed = history.Count(static a => a is { IsRead: false, Value: 0, Outcome: DataOutcome.Done });
         if (_removals[row] < removed)
-            throw new BreachException("ExactlyOnce", $"row {row} was removed {_removals[row]} times, and {removed} were acknowledged");
+            throw new BreachException("ExactlyOnce",
+                $"row {row} was removed {_removals[row]} times, but {removed} removals were acknowledged");
     }
 
     private static void Break(int row, List<Operation> operations) =>

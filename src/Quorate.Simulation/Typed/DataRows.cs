@@ -7,13 +7,13 @@ namespace Quorate.Simulation.Typed;
 /// <summary>Numbers the rows that all data clients share: the entries of one map, followed by counters. All values are numbers.</summary>
 internal static class DataRows
 {
-    /// <summary>Entries that go only when somebody removes them.</summary>
+    /// <summary>The number of entries that disappear only when a client removes them.</summary>
     public const int Plain = 3;
 
-    /// <summary>Entries that may have an owner or a time to live, and that nobody removes.</summary>
+    /// <summary>The number of entries that may have an owner or a time to live, and that no client removes.</summary>
     public const int Expiring = 8;
 
-    /// <summary>Entries that are written under a lock: the first of them under the first one.</summary>
+    /// <summary>The number of entries that are written under a lock, one per lock.</summary>
     public const int Guarded = ServedPlan.Locks;
     public const int Entries = Plain + Expiring + Guarded;
     public const int Counters = 2;
@@ -30,7 +30,7 @@ internal static class DataRows
 
     public static bool IsCounter(int row) => row >= Entries;
 
-    /// <summary>The lock under which an entry is written; below 0 for all others.</summary>
+    /// <summary>Returns the lock that guards an entry, or a negative number if there is none.</summary>
     public static int LockOf(int row) => row < Entries ? row - Plain - Expiring : -1;
 
     public static PrimitiveKind KindOf(int row) => IsCounter(row) ? PrimitiveKind.Counter : PrimitiveKind.Map;
@@ -39,7 +39,7 @@ internal static class DataRows
 
     public static byte[] KeyOf(int row) => IsCounter(row) ? [] : [(byte)row];
 
-    /// <summary>Which of them this is; -1: none.</summary>
+    /// <summary>Returns the number of a row, or -1 if it is not one of these rows.</summary>
     public static int Find(PrimitiveKind kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
     {
         if (kind == PrimitiveKind.Map) return key.Length == 1 && name.SequenceEqual(Map) ? key[0] : -1;

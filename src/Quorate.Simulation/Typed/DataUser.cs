@@ -10,31 +10,22 @@ namespace Quorate.Simulation.Typed;
 /// A caller that uses a map and counters sequentially, and accesses every row once more at the end. It writes guarded rows on behalf of any
 /// current or former lock holder, because a fence can be passed in a message.
 /// </summary>
-internal sealed class DataUser : ITypedUser
+internal sealed class DataUser(ServedWorld world, TypedClient client, ulong seed) : ITypedUser
 {
     private const int FinalAdditions = DataRows.Counters, FinalWrites = FinalAdditions + DataRows.Plain, FinalSteps = FinalWrites
         + DataRows.All;
-    private readonly ServedWorld _world;
-    private readonly TypedClient _client;
     private readonly (long Value, long Version)[] _known = new (long, long)[DataRows.Entries];
-    private readonly long[] _stands = new long[DataRows.Guarded];
-    private Prng _prng;
+    private readonly long[] _markedTokens = new long[DataRows.Guarded];
+    private Prng _prng = new(seed);
     private bool _waits, _finishing;
     private int _nextFinal;
-
-    public DataUser(ServedWorld world, TypedClient client, ulong seed)
-    {
-        _world = world;
-        _client = client;
-        _prng = new Prng(seed);
-    }
 
     public long ActsAt { get; private set; }
     public bool Done => _finishing && !_waits && _nextFinal >= FinalSteps;
 
     public override string ToString() => Done ? "done" : _waits ? "waits for data" : "thinks of data";
 
-    /// <summary>Under which grant this is asked.</summary>
+    /// <summary>Returns the fence of an operation.</summary>
     public static FenceMark MarkFor(IMemberWorld world, SimDataOperation asked)
     {
         if (asked.Token == 0) return default;
@@ -49,27 +40,22 @@ internal sealed class DataUser : ITypedUser
         ActsAt = Instant.Never;
         if (_waits || Done) return;
         if (_finishing) SendFinalRequest();
-        else if (_world.Loaded) SendRandomRequest();
+        else if (world.Loaded) SendRandomRequest();
         else Think();
     }
 
     public void Finish()
     {
         _finishing = true;
-        if (!_waits) ActsAt = _client.Now.Micros;
-    }
-
-    public void Vanish()
-    {
-        // What it had asked for stays without an answer.
+        if (!_waits) ActsAt = client.Now.Micros;
     }
 
     public void Verify()
     {
-        if (!Done) throw new BreachException("SeesEnough", $"a user of client {_client.Number} has not seen all rows at the end: {this}");
+        if (!Done) throw new BreachException("SeesEnough", $"a user of client {client.Number} has not seen all rows at the end: {this}");
     }
 
-    /// <summary>What it asked for was answered, or came to nothing.</summary>
+    /// <summary>Called when an operation has completed or failed.</summary>
     public void Over(bool done, SimDataOperation asked, long version)
     {
         _waits = false;
@@ -78,38 +64,38 @@ internal sealed class DataUser : ITypedUser
         Think();
     }
 
-    /// <summary>The members know the grant, or refuse it.</summary>
-    public void Marked(SimDataOperation under, bool stands)
+    /// <summary>Called when a fence mark was accepted or refused.</summary>
+    public void Marked(SimDataOperation under, bool isMarked)
     {
         _waits = false;
-        if (stands)
+        if (isMarked)
         {
-            _stands[DataRows.LockOf(under.Row)] = under.Token;
+            _markedTokens[DataRows.LockOf(under.Row)] = under.Token;
             DoGuarded(under);
         }
         else Think();
     }
 
     private void Think() =>
-        ActsAt = Done ? Instant.Never : _client.Now.Micros + 1 + _prng.Below(_finishing ? 2_000 : _world.Plan.ThinkMicros);
+        ActsAt = Done ? Instant.Never : client.Now.Micros + 1 + _prng.Below(_finishing ? 2_000 : world.Plan.ThinkMicros);
 
     private void SendFinalRequest()
     {
         if (_nextFinal < FinalAdditions) Do(New(DataRows.Entries + _nextFinal, 1));
-        else if (_nextFinal < FinalWrites) Do(New(_nextFinal - FinalAdditions, _world.NextValue()));
+        else if (_nextFinal < FinalWrites) Do(New(_nextFinal - FinalAdditions, world.NextValue()));
         else Look(_nextFinal - FinalWrites, isLinearizable: true);
     }
 
     private void SendRandomRequest()
     {
         Think();
-        if (_client.Draw() is not { } own) return;
+        if (client.Draw() is not { } own) return;
         _prng = own;
         int row = (int)_prng.Below(DataRows.Plain);
         switch (_prng.Below(20))
         {
             case < 4:
-                Do(New(row, _world.NextValue()));
+                Do(New(row, world.NextValue()));
                 break;
             case < 6:
                 Replace(row);
@@ -118,7 +104,7 @@ internal sealed class DataUser : ITypedUser
                 Do(New(row, 0, EntryModel.Something));
                 break;
             case < 9:
-                Do(New(0, _world.NextValue()), New(1 + (int)_prng.Below(DataRows.Entries - DataRows.Guarded - 1), _world.NextValue()));
+                Do(New(0, world.NextValue()), New(1 + (int)_prng.Below(DataRows.Entries - DataRows.Guarded - 1), world.NextValue()));
                 break;
             case < 11:
                 Do(NewExpiring());
@@ -135,31 +121,31 @@ internal sealed class DataUser : ITypedUser
         }
     }
 
-    /// <summary>Only over what it has seen there; or only where nothing is.</summary>
+    /// <summary>Writes a row only if it is unchanged since this user last saw it, or still absent.</summary>
     private void Replace(int row)
     {
         var (value, version) = _known[row];
-        Do(New(row, _world.NextValue(), value, version));
+        Do(New(row, world.NextValue(), value, version));
     }
 
     private SimDataOperation NewExpiring()
     {
         int row = DataRows.Plain + (int)_prng.Below(DataRows.Expiring);
-        long life = _prng.Chance(0.5) ? _prng.Between(50, 2_000) : 0;
-        return New(row, _world.NextValue(), isOwned: _prng.Chance(0.5), lifeMillis: life);
+        long ttl = _prng.Chance(0.5) ? _prng.Between(50, 2_000) : 0;
+        return New(row, world.NextValue(), isOwned: _prng.Chance(0.5), ttlMillis: ttl);
     }
 
     private void BeginGuarded()
     {
         int line = (int)_prng.Below(DataRows.Guarded);
-        var tokens = _world.Holders.TokensOf(line);
+        var tokens = world.Holders.TokensOf(line);
         if (tokens.Count == 0) return;
         long token = tokens[^(1 + (int)_prng.Below(Math.Min(tokens.Count, _prng.Chance(0.6) ? 1 : 4)))];
         int row = DataRows.Plain + DataRows.Expiring + line;
         bool reads = _prng.Chance(0.25);
-        var asked = New(row, reads ? 0 : _world.NextValue(), token: token, isRead: reads);
-        if (_stands[line] == token) DoGuarded(asked);
-        else Send(new SimFenceRequest(_world, this, asked));
+        var asked = New(row, reads ? 0 : world.NextValue(), token: token, isRead: reads);
+        if (_markedTokens[line] == token) DoGuarded(asked);
+        else Send(new SimFenceRequest(world, this, asked));
     }
 
     private void DoGuarded(SimDataOperation asked)
@@ -170,19 +156,19 @@ internal sealed class DataUser : ITypedUser
 
     private void Do(params SimDataOperation[] asked)
     {
-        foreach (var one in asked) _world.Data.Asked(one);
-        Send(new SimChangeRequest(_world, _client, this, asked));
+        foreach (var one in asked) world.Data.Asked(one);
+        Send(new SimChangeRequest(world, client, this, asked));
     }
 
     private void Look(int row, bool isLinearizable) => Ask(New(row, 0, isRead: true), isLinearizable);
 
     private void Ask(SimDataOperation asked, bool isLinearizable)
     {
-        if (isLinearizable) _world.Data.Asked(asked);
+        if (isLinearizable) world.Data.Asked(asked);
         _waits = true;
         ActsAt = Instant.Never;
-        _client.Core.Queries.Submit(
-            new SimReadRequest(_world, _client, this, asked, isLinearizable) { WaitsIndefinitely = WaitsIndefinitely });
+        client.Core.Queries.Submit(
+            new SimReadRequest(world, client, this, asked, isLinearizable) { WaitsIndefinitely = WaitsIndefinitely });
     }
 
     private void Send(Command command)
@@ -190,16 +176,16 @@ internal sealed class DataUser : ITypedUser
         _waits = true;
         ActsAt = Instant.Never;
         command.WaitsIndefinitely = WaitsIndefinitely;
-        _client.Core.Commands.Submit(command);
+        client.Core.Commands.Submit(command);
     }
 
     private bool WaitsIndefinitely => _finishing || _prng.Chance(0.5);
 
     private SimDataOperation New(int row, long value, long expected = EntryModel.Whatever, long expectedVersion = 0, bool isOwned = false,
-        long lifeMillis = 0, long token = 0, bool isRead = false) => new()
+        long ttlMillis = 0, long token = 0, bool isRead = false) => new()
     {
-        Client = _client.Number, Row = row, Value = value, Expected = expected, ExpectedVersion = expectedVersion, IsOwned = isOwned,
-        TtlMillis = lifeMillis, Token = token, IsRead = isRead, IsFinal = _finishing, Called = _world.NextOrder(),
-        Micros = _world.Schedule.NowMicros,
+        Client = client.Number, Row = row, Value = value, Expected = expected, ExpectedVersion = expectedVersion, IsOwned = isOwned,
+        TtlMillis = ttlMillis, Token = token, IsRead = isRead, IsFinal = _finishing, Called = world.NextOrder(),
+        Micros = world.Schedule.NowMicros,
     };
 }

@@ -10,19 +10,18 @@ internal sealed class HolderChecker
     private readonly SortedDictionary<int, List<long>> _tokens = [];
     private readonly SortedDictionary<int, int> _lastClient = [];
 
-    /// <summary>Clients that were told that they hold a lock.</summary>
     public long Grants { get; private set; }
 
     /// <summary>Grants to another client than the one that held the lock before.</summary>
     public long HandOvers { get; private set; }
 
-    /// <summary>Of those who held it, the last one's at the end.</summary>
+    /// <summary>Returns the tokens of a lock's holders, oldest first.</summary>
     public IReadOnlyList<long> TokensOf(int line) => _tokens.TryGetValue(line, out var tokens) ? tokens : [];
 
-    /// <summary>A client was told that it holds this lock.</summary>
+    /// <summary>Records that a client was notified of a grant.</summary>
     public void Granted(int line, Holding holding)
     {
-        ThrowIfHeldByAnother(line, holding.Entry, $"{holding} is told that it holds");
+        ThrowIfHeldByAnother(line, holding.Entry, $"{holding} was granted");
         if (!_tokens.TryGetValue(line, out var tokens)) _tokens.Add(line, tokens = []);
         if (tokens.Count > 0 && holding.Token <= tokens[^1])
             throw new BreachException("FencingGrows", $"{holding} holds lock {line}, whose last holder had token 0x{tokens[^1]:x}");
@@ -33,10 +32,10 @@ internal sealed class HolderChecker
         _lastClient[line] = holding.Client;
     }
 
-    /// <summary>It gives the lock back, was told that it lost it, or its process is gone.</summary>
+    /// <summary>Records that a client released or lost the lock, or that its process ended.</summary>
     public void Over(int line, Holding holding) => HoldingsOf(line).Remove(holding);
 
-    /// <summary>The replicated state grants the lock to this entry, for the first time at any member.</summary>
+    /// <summary>Checks a grant when it first appears in the replicated state.</summary>
     public void Admit(int line, SimWaiterId entry) => ThrowIfHeldByAnother(line, entry, $"the entry of {entry} is granted");
 
     private void ThrowIfHeldByAnother(int line, SimWaiterId entry, string what)

@@ -1,13 +1,10 @@
 namespace Quorate.Simulation.Typed;
 
 /// <summary>A lock that a client was granted and has not yet released or lost.</summary>
-/// <param name="Client">The client's number in its world.</param>
-/// <param name="Entry">Its place in the line.</param>
-/// <param name="Token">Its fencing token.</param>
-/// <param name="IsHeld">What the client says when it is asked now, by its machine's clock; also while its process stands still.</param>
+/// <param name="IsHeld">Returns whether the client considers the lock held now by its own clock, even while it is paused.</param>
 internal sealed record Holding(int Client, SimWaiterId Entry, long Token, Func<bool> IsHeld)
 {
-    /// <summary>A reader's, beside which others may read.</summary>
+    /// <summary>Whether this is a read lock.</summary>
     public bool IsShared { get; init; }
 
     public override string ToString() => $"client {Client} ({Entry}, token 0x{Token:x})";

@@ -3,21 +3,20 @@ namespace Quorate.Simulation.Typed;
 /// <summary>A caller in the process of a <see cref="TypedClient"/>. It runs in the client's turns.</summary>
 internal interface ITypedUser
 {
-    /// <summary>When it will do something next, by its machine's monotone clock.</summary>
+    /// <summary>The time of its next action, by the machine's monotonic clock.</summary>
     long ActsAt { get; }
 
-    /// <summary>After healing it had whatever it was to have, and wants nothing.</summary>
+    /// <summary>Whether it has completed its final operations after healing.</summary>
     bool Done { get; }
 
-    /// <summary>Does what is due.</summary>
     void Act(Instant now);
 
-    /// <summary>From now on only what it is to have at the end, however long it takes.</summary>
+    /// <summary>Switches to the final operations, which have no timeout.</summary>
     void Finish();
 
-    /// <summary>Its process is gone.</summary>
-    void Vanish();
+    /// <summary>Called when its process has ended.</summary>
+    void Vanish() { }
 
-    /// <summary>At the very end, connected and quiet.</summary>
-    void Verify();
+    /// <summary>Runs the final checks, when the client is connected and idle.</summary>
+    void Verify() { }
 }

@@ -6,30 +6,18 @@ namespace Quorate.Simulation.Typed;
 /// A caller that performs one lock operation at a time: acquire with or without a timeout, try to acquire, or query the holder. It holds
 /// each granted lock for a while and then releases it.
 /// </summary>
-internal sealed class LockUser : ITypedUser
+internal sealed class LockUser(ServedWorld world, TypedClient client, ulong seed) : ITypedUser
 {
-    private readonly ServedWorld _world;
-    private readonly TypedClient _client;
-    private Prng _prng;
+    private Prng _prng = new(seed);
     private SimLockRequest? _wanted;
     private int _nextFinal = -1;
 
-    public LockUser(ServedWorld world, TypedClient client, ulong seed)
-    {
-        _world = world;
-        _client = client;
-        _prng = new Prng(seed);
-    }
-
-    /// <summary>After healing it had every lock once more, and wants nothing.</summary>
     public bool Done => _wanted is null && _nextFinal >= ServedPlan.Locks;
 
     public override string ToString() => _wanted?.ToString() ?? (Done ? "done" : "thinks");
 
-    /// <summary>When it will do something next, by its machine's monotone clock.</summary>
     public long ActsAt { get; private set; }
 
-    /// <summary>Does what is due.</summary>
     public void Act(Instant now)
     {
         if (now.Micros < ActsAt) return;
@@ -38,36 +26,29 @@ internal sealed class LockUser : ITypedUser
         else if (_nextFinal >= 0 && !Done)
         {
             Want(_nextFinal, Instant.Never, _prng.Below(2_000));
-            if (_prng.Chance(0.2)) ActsAt = now.Micros + _prng.Below(10_000); // it gives up once more, and nobody waits for that
+            if (_prng.Chance(0.2)) ActsAt = now.Micros + _prng.Below(10_000); // sometimes cancels and retries
         }
-        else if (_world.Loaded) Ask(now);
+        else if (world.Loaded) Ask(now);
         else Think();
     }
 
-    /// <summary>From now on each lock once, however long it takes.</summary>
+    /// <summary>Switches to acquiring each lock once more, without a timeout.</summary>
     public void Finish()
     {
         _nextFinal = 0;
-        if (_wanted is null or { IsHeld: true }) ActsAt = _client.Now.Micros;
+        if (_wanted is null or { IsHeld: true }) ActsAt = client.Now.Micros;
     }
 
-    /// <summary>Its process is gone.</summary>
     public void Vanish() => _wanted?.Vanish();
 
-    public void Verify()
-    {
-        // The world counts what everybody was given.
-    }
-
-    /// <summary>It was given what it wanted.</summary>
     public void Granted(SimLockRequest wanted)
     {
         if (wanted != _wanted) return;
-        ActsAt = _client.Now.Micros + (_nextFinal < 0 ? wanted.HoldMicros : Math.Min(wanted.HoldMicros, 10_000)); // many wait at the end
+        ActsAt = client.Now.Micros + (_nextFinal < 0 ? wanted.HoldMicros : Math.Min(wanted.HoldMicros, 10_000)); // many wait at the end
         if (_nextFinal >= 0) _nextFinal++;
     }
 
-    /// <summary>It came to nothing, or is lost: the next thing after a thought.</summary>
+    /// <summary>Called when a request has failed or its lock was lost.</summary>
     public void Over(SimLockRequest wanted)
     {
         if (wanted != _wanted) return;
@@ -84,15 +65,15 @@ internal sealed class LockUser : ITypedUser
     }
 
     private void Think() =>
-        ActsAt = Done ? Instant.Never : _client.Now.Micros + 1 + _prng.Below(_nextFinal >= 0 ? 2_000 : _world.Plan.ThinkMicros);
+        ActsAt = Done ? Instant.Never : client.Now.Micros + 1 + _prng.Below(_nextFinal >= 0 ? 2_000 : world.Plan.ThinkMicros);
 
     private void Ask(Instant now)
     {
         Think();
-        if (_client.Draw() is not { } own) return;
+        if (client.Draw() is not { } own) return;
         _prng = own;
         int line = (int)_prng.Below(ServedPlan.Locks);
-        long hold = _nextFinal < 0 && _prng.Chance(0.2) ? _prng.Below(_world.Plan.LongestRest) : _prng.Below(60_000);
+        long hold = _nextFinal < 0 && _prng.Chance(0.2) ? _prng.Below(world.Plan.LongestRest) : _prng.Below(60_000);
         switch (_prng.Below(10))
         {
             case < 4:
@@ -102,7 +83,7 @@ internal sealed class LockUser : ITypedUser
                 Want(line, now.Micros + 1 + _prng.Below(2_000_000), hold);
                 break;
             case < 7:
-                // Its caller cancels it at whatever moment: before the Join left, before it was answered, together with the grant.
+                // Cancel at a random moment: before the Join is sent, before it is answered, or together with the grant.
                 Want(line, Instant.Never, hold);
                 ActsAt = now.Micros + _prng.Below(_prng.Chance(0.5) ? 3_000 : 500_000);
                 break;
@@ -110,7 +91,7 @@ internal sealed class LockUser : ITypedUser
                 Want(line, 0, hold);
                 break;
             default:
-                _client.Core.Queries.Submit(new HolderQuery(_world, line));
+                client.Core.Queries.Submit(new HolderQuery(world, line));
                 break;
         }
     }
@@ -118,10 +99,10 @@ internal sealed class LockUser : ITypedUser
     private void Want(int line, long until, long hold)
     {
         ActsAt = Instant.Never;
-        _wanted = new SimLockRequest(_world, _client, this, line)
+        _wanted = new SimLockRequest(world, client, this, line)
         {
             WaitDeadline = until, HoldMicros = hold, WaitsIndefinitely = _nextFinal >= 0 || _prng.Chance(0.5),
         };
-        _client.Enter(_wanted);
+        client.Enter(_wanted);
     }
 }

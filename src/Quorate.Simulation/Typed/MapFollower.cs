@@ -40,18 +40,13 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
         ActsAt = 0;
     }
 
-    public void Vanish()
-    {
-        // It looks at nothing any more.
-    }
-
     public void Verify()
     {
         if (_follow!.Difference(long.MaxValue) is { } difference)
             throw new BreachException("FollowersSeeStates", $"client {client.Number} sees another map at the end: {difference}");
     }
 
-    /// <summary>Its client was shown this row by a reply.</summary>
+    /// <summary>Checks that the follower already knows a row that a reply has shown to its client.</summary>
     public void Saw(int row, long version)
     {
         if (_follow is { IsConfirmed: true, NextKeyToList: null, HasBegun: true } follow && !_isPaused && follow.VersionOf(row) < version)
@@ -80,12 +75,12 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
         private readonly ServedWorld _world = user.World;
         private long _last;
 
-        /// <summary>What was told so far is a state that there was.</summary>
+        /// <summary>Whether the changes received so far form a consistent state.</summary>
         public bool IsWhole { get; private set; }
 
         public long VersionOf(int row) => _rows[row].Version;
 
-        /// <summary>To what there was at this version; null: none.</summary>
+        /// <summary>Describes a difference from the true state at a version, or returns null if there is none.</summary>
         public string? Difference(long version)
         {
             for (int row = 0; row < _rows.Length; row++)
@@ -104,7 +99,7 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
             int row = DataRows.Find(Kind, Name, key);
             if (version <= _rows[row].Version || (HasBegun && version < _last))
                 throw new BreachException("FollowersSeeStates",
-                    $"client {user.Number} is told of row {row} at 0x{version:x} behind {_rows[row]} and 0x{_last:x}");
+                    $"client {user.Number} received row {row} at 0x{version:x} after {_rows[row]} and version 0x{_last:x}");
             _rows[row] = new RowState(version, isThere ? DataRows.Number(value) : 0);
             _last = Math.Max(_last, version);
         }
@@ -120,7 +115,7 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
         }
 
         protected internal override void OnRefused(string reason) =>
-            throw new BreachException("AnswersFit", $"client {user.Number} may not follow the map: {reason}");
+            throw new BreachException("AnswersFit", $"client {user.Number} was not allowed to follow the map: {reason}");
 
         protected internal override void OnUnavailable(string reason)
         {

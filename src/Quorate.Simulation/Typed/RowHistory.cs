@@ -10,7 +10,7 @@ internal sealed class RowHistory
 
     public RowState Last(int row) => _rows[row][^1];
 
-    /// <summary>What stood there at this version.</summary>
+    /// <summary>Returns the state of a row at a version.</summary>
     public RowState At(int row, long version)
     {
         var states = _rows[row];
@@ -19,7 +19,7 @@ internal sealed class RowHistory
         return states[i];
     }
 
-    /// <summary>False: another member has applied it before.</summary>
+    /// <summary>Adds a state. Returns false if another member has already reported it.</summary>
     public bool Add(int row, in RowState state)
     {
         if (state.Version <= Last(row).Version) return false;

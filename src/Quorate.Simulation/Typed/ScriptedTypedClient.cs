@@ -1,6 +1,5 @@
 using System.Globalization;
 using Quorate.Client.Core;
-using Quorate.Simulation.Network;
 using Quorate.Simulation.Scenarios;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
@@ -10,47 +9,45 @@ namespace Quorate.Simulation.Typed;
 /// <summary>
 /// A machine with the core of Quorate.Client that acquires and releases locks under script control and reports results to the transcript.
 /// </summary>
-internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
+internal sealed class ScriptedTypedClient : ClientTurns, IScriptedClient, IEventLog
 {
     private const long AnswerTimeout = 5_000_000;
     private readonly ScriptedWorld _world;
-    private readonly Turns _turns;
     private readonly SortedDictionary<string, ScriptedLock> _locks = new(StringComparer.Ordinal);
     private int _asking;
     private bool _gone;
 
     public ScriptedTypedClient(ScriptedWorld world, string name, SimClock clock, IReadOnlyList<string> servers, int timeoutMillis)
+        : base(world.Fabric, clock)
     {
         _world = world;
         Name = name;
-        _turns = new Turns(this, world.Fabric, clock);
         var settings = new ClientSettings { Servers = servers, Name = name, SessionTimeoutMillis = timeoutMillis };
-        Core = new ClientCore(_turns.Network, settings, this);
-        _turns.WakeAt(Now + 1);
+        Core = new ClientCore(Network, settings, this);
+        WakeSoon();
     }
 
     public string Name { get; }
     public ClientCore Core { get; }
-    public int Machine => _turns.Network.Number;
+    public int Machine => Network.Number;
     public bool Waits => !_gone
         && (_asking > 0 || _locks.Values.Any(static l => l.State is WaiterState.Joining or WaiterState.Waiting or WaiterState.Leaving));
     public bool IsConnected => Core.IsServed;
     public List<long> Sessions { get; } = [];
 
-    /// <summary>The last answer.</summary>
     public string LastAnswer { get; private set; } = "nothing";
 
     public ScriptedWorld World => _world;
-    public long OwnMicros => _turns.Now.Micros;
-    private long Now => _world.Schedule.NowMicros;
+    public long OwnMicros => Now.Micros;
 
-    public void PauseFor(long micros) => _turns.PausedUntil = Now + micros;
+    public void PauseFor(long micros) => PausedUntil = Micros + micros;
 
-    /// <summary>The clock that its core reads counts suspension (primitives.md §5).</summary>
+    /// <summary>Suspends the machine. This equals a pause, because the client's clock counts suspension (primitives.md §5).</summary>
     public void SleepFor(long micros) => PauseFor(micros);
 
     /// <summary>
-    /// <c>X lock build</c> waits until it is held, <c>X asks lock build</c> does not; <c>within 500ms</c>; <c>X try build</c>.
+    /// Runs a command such as <c>X lock build within 500ms</c> or <c>X try build</c>. With <c>X asks ...</c>, it does not wait for the
+    /// result.
     /// </summary>
     public void Do(CommandTokens tokens)
     {
@@ -67,28 +64,28 @@ internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
             case "unlock":
                 var held = LockOf(tokens.Next("a lock"));
                 held.Release();
-                _turns.WakeAt(Now + 1);
+                WakeSoon();
                 if (waits) Await(() => held.State == WaiterState.Leaving, $"waits for an answer: unlock {held.WaitQueue}");
                 break;
             case "who":
                 _asking++;
                 Core.Queries.Submit(new ScriptedQuery(this, tokens.Next("a lock")));
-                _turns.WakeAt(Now + 1);
+                WakeSoon();
                 if (waits) Await(() => _asking > 0, "waits for an answer");
                 break;
             case "close":
                 foreach (var mine in _locks.Values) mine.Forget();
                 Core.Close();
-                _turns.WakeAt(Now + 1);
+                WakeSoon();
                 _world.Run(100_000);
                 break;
             case "vanish":
                 foreach (var mine in _locks.Values) mine.Forget();
-                _turns.Network.PowerCut();
+                Network.PowerCut();
                 _gone = true;
                 break;
             default:
-                throw new ScenarioException($"a typed client cannot {verb}: {tokens.Line}");
+                throw new ScenarioException($"a typed client has no command '{verb}': {tokens.Line}");
         }
     }
 
@@ -117,7 +114,7 @@ internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
                 int count = int.Parse(tokens.Next("a number"), CultureInfo.InvariantCulture);
                 return () => Sessions.Count == count ? null : $"{Name} had {Sessions.Count} sessions";
             default:
-                throw new ScenarioException($"a typed client cannot be expected to be: {what}");
+                throw new ScenarioException($"a typed client has no condition '{what}'");
         }
     }
 
@@ -149,32 +146,28 @@ internal sealed class ScriptedTypedClient : IScriptedClient, IEventLog
     private void Enter(string name, long until)
     {
         if (_locks.TryGetValue(name, out var old) && old.State != WaiterState.Out)
-            throw new ScenarioException($"{Name} is in the line of {name}");
+            throw new ScenarioException($"{Name} already holds or waits for lock {name}");
         _ = _world.WaitQueueNumber(name);
         var wanted = _locks[name] = new ScriptedLock(this, name) { WaitDeadline = until, WaitsIndefinitely = true };
         Core.Waiters.Enter(wanted);
-        _turns.WakeAt(Now + 1);
+        WakeSoon();
     }
 
     private ScriptedLock LockOf(string name) =>
-        _locks.TryGetValue(name, out var found) ? found : throw new ScenarioException($"{Name} is in no line of {name}");
+        _locks.TryGetValue(name, out var found) ? found : throw new ScenarioException($"{Name} has not requested lock {name}");
 
     private void Await(Func<bool> waits, string what)
     {
-        long deadline = Now + AnswerTimeout;
-        while (waits() && Now < deadline) _world.Run(1_000);
+        long deadline = Micros + AnswerTimeout;
+        while (waits() && Micros < deadline) _world.Run(1_000);
         if (waits()) _world.Print($"{Name} {what}");
         else _world.Settles();
     }
 
-    /// <summary>Polls the client in its machine's turns.</summary>
-    private sealed class Turns(ScriptedTypedClient client, SimFabric fabric, SimClock clock) : ClientTurns(fabric, clock)
+    protected override void Begin(Instant now)
     {
-        protected override void Begin(Instant now)
-        {
-            if (!client._gone) client.Core.BeginTurn(now);
-        }
-
-        protected override long Poll(Instant now) => client._gone ? Instant.Never : client.Core.Poll(now);
+        if (!_gone) Core.BeginTurn(now);
     }
+
+    protected override long Poll(Instant now) => _gone ? Instant.Never : Core.Poll(now);
 }

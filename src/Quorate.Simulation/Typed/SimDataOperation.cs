@@ -5,14 +5,14 @@ namespace Quorate.Simulation.Typed;
 /// <summary>The outcome of a data operation, as far as its client knows.</summary>
 internal enum DataOutcome : byte
 {
-    /// <summary>Not answered: it may take effect at any time, or never.</summary>
+    /// <summary>The operation is unanswered. It may take effect at any time, or never.</summary>
     Open,
     Done,
 
-    /// <summary>Its condition did not hold.</summary>
+    /// <summary>The operation's condition was not met.</summary>
     No,
 
-    /// <summary>Its client was told that it takes no effect, now or later.</summary>
+    /// <summary>The operation had no effect and never will.</summary>
     Never,
 }
 
@@ -23,37 +23,37 @@ internal sealed class SimDataOperation
     public required int Row { get; init; }
     public bool IsRead { get; init; }
 
-    /// <summary>What is written, 0: the entry is removed. A counter grows by one, always.</summary>
+    /// <summary>The value to write, or 0 to remove the entry. A counter always increases by one.</summary>
     public long Value { get; init; }
 
-    /// <summary>What must stand there, as <see cref="EntryModel"/> has it.</summary>
+    /// <summary>The condition of the write, as <see cref="EntryModel"/> defines it.</summary>
     public long Expected { get; init; } = EntryModel.Whatever;
 
     public long ExpectedVersion { get; init; }
 
-    /// <summary>Among what each user asks at the end.</summary>
+    /// <summary>Whether this is one of the final operations after healing.</summary>
     public bool IsFinal { get; init; }
 
     public bool IsOwned { get; init; }
     public long TtlMillis { get; init; }
 
-    /// <summary>Of the grant under which it is done; 0: under none.</summary>
+    /// <summary>The fencing token, or 0 for none.</summary>
     public long Token { get; init; }
 
-    /// <summary>The world's order number, and its time.</summary>
+    /// <summary>The order number of the call. <see cref="Micros"/> is its simulated time.</summary>
     public required long Called { get; init; }
     public required long Micros { get; init; }
 
     public DataOutcome Outcome { get; set; }
     public long Returned { get; set; } = long.MaxValue;
 
-    /// <summary>What was read, what stood there instead, or the counter's new number.</summary>
+    /// <summary>The value that was read or that failed the condition, or the counter's new value.</summary>
     public long Seen { get; set; }
 
-    /// <summary>Whether the session that sent it last still lives by its client's clock.</summary>
+    /// <summary>Returns whether the session that last sent the operation is still alive by its client's clock.</summary>
     public Func<bool> IsSessionAlive { get; set; } = static () => false;
 
-    /// <summary>The version at which it took effect in the replicated state; 0: not yet.</summary>
+    /// <summary>The version at which the operation took effect, or 0 if it has not yet.</summary>
     public long Version { get; set; }
 
     public override string ToString() =>

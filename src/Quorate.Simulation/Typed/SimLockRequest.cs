@@ -12,10 +12,10 @@ internal sealed class SimLockRequest(ServedWorld world, TypedClient client, Lock
     private readonly long _asked = world.Schedule.NowMicros;
     private Holding? _holding;
 
-    /// <summary>How long it is kept when it is given.</summary>
+    /// <summary>How long the user holds the lock once it is granted.</summary>
     public long HoldMicros { get; init; }
 
-    /// <summary>What the client says, by its machine's clock.</summary>
+    /// <summary>Whether the client considers the lock held, by its own clock.</summary>
     public bool IsHeld => State == WaiterState.Held && client.Now.Micros < client.Core.LostAt;
 
     public static byte[] BytesOf(int line) => Encoding.UTF8.GetBytes(ServedPlan.LockNames[line]);
@@ -43,7 +43,7 @@ internal sealed class SimLockRequest(ServedWorld world, TypedClient client, Lock
     {
         client.TraceLine($"is not given lock {line}: {end} {reason}");
         if (end == WaitFailure.Invalid)
-            throw new BreachException("AnswersFit", $"client {client.Number} may not join line {line}: {reason}");
+            throw new BreachException("AnswersFit", $"the request of client {client.Number} for lock {line} was refused: {reason}");
         if (end == WaitFailure.Taken && WaitDeadline == 0) world.WaitQueues.OnTaken(line, _asked, world.Schedule.NowMicros);
         if (State == WaiterState.Out && JoinNumber != 0 && end != WaitFailure.Closed) world.WaitQueues.Refused(Entry);
         user.Over(this);
@@ -64,7 +64,7 @@ internal sealed class SimLockRequest(ServedWorld world, TypedClient client, Lock
         user.Over(this);
     }
 
-    /// <summary>Told by a member, and not because the session is lost.</summary>
+    /// <summary>Checks a release that a member has confirmed, as opposed to one caused by a lost session.</summary>
     protected internal override void OnLeft()
     {
         if (client.Core.LostAt != Instant.Never) world.WaitQueues.OnLeft(line, Entry);
@@ -87,7 +87,8 @@ internal sealed class HolderQuery(ServedWorld world, int line)
 
     protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
     {
-        if (code != AnswerCode.Done) throw new BreachException("AnswersFit", $"who holds lock {line} is answered {code}: {rest.Text()}");
+        if (code != AnswerCode.Done)
+            throw new BreachException("AnswersFit", $"the query for the holder of lock {line} was answered {code}: {rest.Text()}");
         int count = rest.Int32();
         var entry = count == 0 ? default : WaiterEntry.Read(ref rest);
         if (!rest.Ok || count > 1) throw new BreachException("AnswersFit", $"{count} holders of lock {line}");

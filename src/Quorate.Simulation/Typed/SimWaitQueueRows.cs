@@ -8,7 +8,7 @@ namespace Quorate.Simulation.Typed;
 /// <summary>Reads the wait queues of locks from a member's applied state.</summary>
 internal static class SimWaitQueueRows
 {
-    /// <summary>The line that counts somebody by this change; -1: none does.</summary>
+    /// <summary>Returns the lock whose wait queue this change shows to be in use, or -1 if there is none.</summary>
     public static int FindBusy(in RowChange change)
     {
         if (change is not { Kind: PrimitiveKind.Lock, Exists: true, Key.Length: 0 }) return -1;
@@ -17,11 +17,10 @@ internal static class SimWaitQueueRows
         return -1;
     }
 
-    /// <summary>Every entry of the lines that have these names; a line is known by its place among them.</summary>
-    /// <param name="member">Whose state.</param>
-    /// <param name="names">Of the lines.</param>
-    /// <param name="busy">Gets the lines that count somebody: an entry of an ended session counts until the line was told of its
-    /// end.</param>
+    /// <summary>
+    /// Returns all waiters of the named locks, which are numbered by their index in <paramref name="names"/>. Adds the locks in use to
+    /// <paramref name="busy"/>; a waiter whose session ended counts until its queue has processed that end.
+    /// </summary>
     public static List<SimWaiterRow> Of(SimMember member, IReadOnlyList<string> names, List<int> busy)
     {
         var found = new List<SimWaiterRow>();
@@ -41,7 +40,7 @@ internal static class SimWaitQueueRows
         return found;
     }
 
-    /// <summary>All rows of these lines, for people: why does nobody get in?</summary>
+    /// <summary>Describes the rows of the named locks, for failure messages.</summary>
     public static string Describe(SimMember member, IReadOnlyList<string> names)
     {
         if (member.Space is not { } space) return "";

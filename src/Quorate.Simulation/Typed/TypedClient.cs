@@ -1,5 +1,4 @@
 using Quorate.Client.Core;
-using Quorate.Simulation.Network;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
 using Quorate.Simulation.Typed.Messages;
@@ -13,24 +12,22 @@ namespace Quorate.Simulation.Typed;
 /// <see cref="MapFollower"/> and a user of a read-write lock. Callers may hold locks for longer than their session lives. All results go to
 /// the checkers.
 /// </summary>
-internal sealed class TypedClient : IServedClient, IEventLog
+internal sealed class TypedClient : ClientTurns, IServedClient, IEventLog
 {
     private readonly ServedWorld _world;
-    private readonly Turns _turns;
     private readonly List<ITypedUser> _users = [];
     private readonly MapFollower? _follower;
-    private readonly List<Waiter> _places = [];
+    private readonly List<Waiter> _waiters = [];
     private Prng _draws;
     private int _turn;
     private bool _gone, _finishing, _closed;
     private string _lastServer = "";
 
-    public TypedClient(ServedWorld world, int number, SimClock clock, ulong seed)
+    public TypedClient(ServedWorld world, int number, SimClock clock, ulong seed) : base(world.Fabric, clock)
     {
         _world = world;
         Number = number;
         _draws = new Prng(seed);
-        _turns = new Turns(this, world.Fabric, clock);
         Core = new ClientCore(Network, new ClientSettings
         {
             Servers = world.ClientAddresses, Name = "c" + Number, SessionTimeoutMillis = world.Plan.SessionMillis, Seed = seed,
@@ -51,26 +48,19 @@ internal sealed class TypedClient : IServedClient, IEventLog
 
     public int Number { get; }
     public ClientCore Core { get; }
-    public SimNetwork Network => _turns.Network;
 
-    /// <summary>That a member served.</summary>
+    /// <summary>The number of connections established so far.</summary>
     public long Connections { get; private set; }
-    public SimClock Clock => _turns.Clock;
     public string Server => Core.Server;
     public bool Done => _gone || (_finishing && Core.IsServed && _users.TrueForAll(static u => u.Done) && IsInNoWaitQueue);
     public string Status =>
         _gone ? "gone" : $"{(Core.IsServed ? "served" : $"not served ({Core.LastError})")}: {string.Join(", ", _users)}";
 
-    /// <summary>Its machine's clock, also while its process stands still.</summary>
-    public Instant Now => _turns.Now;
-
-    public void Begin() => _turns.WakeAt(_world.Schedule.NowMicros + 1);
-
     public void Finish()
     {
         _finishing = true;
         foreach (var user in _users) user.Finish();
-        _turns.WakeAt(_world.Schedule.NowMicros + 1);
+        WakeSoon();
     }
 
     public void Vanish()
@@ -84,7 +74,7 @@ internal sealed class TypedClient : IServedClient, IEventLog
     public bool Sleep(long micros)
     {
         if (_gone || Done || !Core.IsServed) return false;
-        _turns.PausedUntil = _world.Schedule.NowMicros + micros;
+        PausedUntil = _world.Schedule.NowMicros + micros;
         return true;
     }
 
@@ -100,20 +90,19 @@ internal sealed class TypedClient : IServedClient, IEventLog
         if (_gone) return;
         _closed = true;
         Core.Close();
-        _turns.WakeAt(_world.Schedule.NowMicros + 1);
+        WakeSoon();
     }
 
-    /// <summary>After a time in which everybody could say good-bye. Returns how many grants it saw at least.</summary>
+    /// <summary>Checks that a closed client has stopped. Returns the minimum number of grants that it must have received.</summary>
     public int CheckOver()
     {
-        if (_closed && !Core.IsStopped) throw new BreachException("Progress", $"client {Number} was closed, and is not over");
+        if (_closed && !Core.IsStopped) throw new BreachException("Progress", $"client {Number} was closed but has not stopped");
         return _gone ? 0 : _users.Count(static u => u is LockUser) * ServedPlan.Locks;
     }
 
-    /// <summary>A reply has shown this entry of the map.</summary>
     public void Saw(int row, long version) => _follower?.Saw(row, version);
 
-    /// <summary>Says later whether the session of this moment still lives by its own clock.</summary>
+    /// <summary>Returns a function that reports whether the current session is still alive by the client's clock.</summary>
     public Func<bool> SessionNow()
     {
         long session = Core.SessionId;
@@ -122,15 +111,14 @@ internal sealed class TypedClient : IServedClient, IEventLog
 
     public void Enter(Waiter wanted)
     {
-        _places.Add(wanted);
+        _waiters.Add(wanted);
         _world.Stats.Joins++;
         Core.Waiters.Enter(wanted);
     }
 
-    /// <summary>A writer becomes a reader.</summary>
     public void Share(Waiter writer, Waiter reader)
     {
-        _places.Add(reader);
+        _waiters.Add(reader);
         Core.Waiters.Share(writer, reader);
     }
 
@@ -145,7 +133,7 @@ internal sealed class TypedClient : IServedClient, IEventLog
         _users.Add(new TransferUser(_world, this, _draws.Next()));
     }
 
-    /// <summary>The chance of one more question; null when a script lets this one pass.</summary>
+    /// <summary>Returns the random stream for a user's next request, or null if the script skips this turn.</summary>
     public Prng? Draw()
     {
         var own = new Prng(_draws.Next());
@@ -169,31 +157,27 @@ internal sealed class TypedClient : IServedClient, IEventLog
         _lastServer = Core.Server;
     }
 
-    /// <summary>And members have confirmed it.</summary>
+    /// <summary>Whether the members have confirmed that all waiters have left their queues.</summary>
     private bool IsInNoWaitQueue
     {
         get
         {
-            _places.RemoveAll(static p => p.State == WaiterState.Out);
-            return _places.Count == 0;
+            _waiters.RemoveAll(static p => p.State == WaiterState.Out);
+            return _waiters.Count == 0;
         }
     }
 
-    /// <summary>Polls the client in its machine's turns.</summary>
-    private sealed class Turns(TypedClient client, SimFabric fabric, SimClock clock) : ClientTurns(fabric, clock)
+    protected override void Begin(Instant now)
     {
-        protected override void Begin(Instant now)
-        {
-            if (!client._gone) client.Core.BeginTurn(now);
-        }
+        if (!_gone) Core.BeginTurn(now);
+    }
 
-        protected override long Poll(Instant now)
-        {
-            if (client._gone) return Instant.Never;
-            foreach (var user in client._users) user.Act(now);
-            long wake = client.Core.Poll(now);
-            foreach (var user in client._users) wake = Math.Min(wake, user.ActsAt);
-            return wake;
-        }
+    protected override long Poll(Instant now)
+    {
+        if (_gone) return Instant.Never;
+        foreach (var user in _users) user.Act(now);
+        long wake = Core.Poll(now);
+        foreach (var user in _users) wake = Math.Min(wake, user.ActsAt);
+        return wake;
     }
 }

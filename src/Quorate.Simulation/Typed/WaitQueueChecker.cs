@@ -25,13 +25,13 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
     /// <summary>The holder, if any, from this simulated time until the next interval.</summary>
     private readonly record struct Span(long Micros, SimWaiterId Holder, bool IsEmpty);
 
-    /// <summary>The newest position that was looked at.</summary>
+    /// <summary>The highest position that was checked.</summary>
     public long Index { get; private set; }
 
-    /// <summary>Entries that were granted in the state.</summary>
+    /// <summary>The number of grants in the replicated state.</summary>
     public long Grants { get; private set; }
 
-    /// <summary>All entries of all lines at this position. Positions that somebody has applied before are passed over.</summary>
+    /// <summary>Checks all waiters at a position, unless another member has already reported it.</summary>
     public void Applied(long index, long micros, List<SimWaiterRow> rows, List<int> busy)
     {
         if (index <= Index) return;
@@ -48,8 +48,8 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
     }
 
     /// <summary>
-    /// This line counts somebody, by a change that was just applied. A position may hold several, and what stood between them is seen
-    /// nowhere else.
+    /// Records that a change has just made a queue nonempty. One position may hold several changes, and the states between them are not
+    /// visible otherwise.
     /// </summary>
     public void Busy(int line, long micros)
     {
@@ -59,23 +59,24 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
         spans.Add(spans[^2] with { Micros = micros });
     }
 
-    /// <summary>A client was told that its join was refused and never takes effect.</summary>
+    /// <summary>Records that a join was refused and will never take effect.</summary>
     public void Refused(SimWaiterId entry)
     {
         _refused.Add(entry);
         foreach (var (number, history) in _waitQueues)
             if (history.Present.ContainsKey(entry) || history.Left.Contains(entry))
-                throw new BreachException("ExactlyOnce", $"the join of {entry} is refused, and it was in line {number}");
+                throw new BreachException("ExactlyOnce", $"the join of {entry} was refused, but it entered the queue of lock {number}");
     }
 
-    /// <summary>A client was told that this entry has left its line.</summary>
+    /// <summary>Checks an acknowledged release.</summary>
     public void OnLeft(int line, SimWaiterId entry)
     {
         if (WaitQueueOf(line).Present.ContainsKey(entry))
-            throw new BreachException("AnswersFit", $"the entry of {entry} has left line {line} by the answer, and is there");
+            throw new BreachException("AnswersFit",
+                $"the release of {entry} was acknowledged, but it is still in the queue of lock {line}");
     }
 
-    /// <summary>A client was told that somebody else has the lock; it had asked at <paramref name="asked"/>.</summary>
+    /// <summary>Checks an answer that the lock is taken.</summary>
     public void OnTaken(int line, long asked, long answered)
     {
         if (Between(line, asked, answered).TrueForAll(static s => s.IsEmpty))
@@ -83,7 +84,7 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
                 "and a client is told that it is taken");
     }
 
-    /// <summary>A client was told that this entry holds the lock, or that nobody does.</summary>
+    /// <summary>Checks an answer that names the holder of a lock, or none.</summary>
     public void OnHolder(int line, SimWaiterId? entry, long asked, long answered)
     {
         if (!Between(line, asked, answered).Exists(s => s.Holder == (entry ?? default)))
@@ -91,21 +92,22 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
                 $"{(entry is null ? "nobody" : entry)} holds lock {line}, which was never so");
     }
 
-    /// <summary>At the end: a client that has left every line has no entry in any.</summary>
+    /// <summary>Checks at the end that a client that released everything has no waiter in any queue.</summary>
     public void CheckLeft(int client, long session)
     {
         foreach (var (number, history) in _waitQueues)
             foreach (var entry in history.Present.Keys)
                 if (entry.Session == session)
-                    throw new BreachException("ExactlyOnce", $"client {client} has left line {number}, and the entry of {entry} is there");
+                    throw new BreachException("ExactlyOnce",
+                        $"client {client} has released lock {number}, but {entry} is still in its queue");
     }
 
-    /// <summary>When no session lives any more.</summary>
+    /// <summary>Checks that all queues are empty after all sessions have ended.</summary>
     public void CheckEmpty()
     {
         foreach (var (number, history) in _waitQueues)
             foreach (var entry in history.Present.Keys)
-                throw new BreachException("SessionsEnd", $"the entry of {entry} is in line {number}, and no session lives");
+                throw new BreachException("SessionsEnd", $"{entry} is still in the queue of lock {number} after all sessions have ended");
     }
 
     private void Compare(int number, QueueHistory history, long micros, List<SimWaiterRow> rows, bool isEmpty)
@@ -114,13 +116,13 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
         foreach (var row in rows)
         {
             if (history.Left.Contains(row.Entry))
-                throw new BreachException("ExactlyOnce", $"the entry of {row.Entry} had left line {number}, and is there again");
+                throw new BreachException("ExactlyOnce", $"{row.Entry} left the queue of lock {number} and then reappeared");
             if (_refused.Contains(row.Entry))
-                throw new BreachException("ExactlyOnce", $"the join of {row.Entry} was refused, and it is in line {number}");
+                throw new BreachException("ExactlyOnce", $"the join of {row.Entry} was refused, but it is in the queue of lock {number}");
             long before = history.Present.GetValueOrDefault(row.Entry);
             if (before != 0 && row.Token != before)
                 throw new BreachException("FencingGrows",
-                    $"the token of {row.Entry} in line {number} was 0x{before:x} and is 0x{row.Token:x}");
+                    $"the token of {row.Entry} for lock {number} was 0x{before:x} and is 0x{row.Token:x}");
             if (row.Token == 0) continue;
             if (holder != default) throw new BreachException("OneHolder", $"lock {number} is granted to {holder} and to {row.Entry}");
             holder = row.Entry;
@@ -147,7 +149,7 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
         holders.Admit(number, row.Entry);
     }
 
-    /// <summary>Every state that the line had in this span of time, both ends included.</summary>
+    /// <summary>Returns every state that a queue had in an interval, including both ends.</summary>
     private List<Span> Between(int line, long from, long to)
     {
         var spans = WaitQueueOf(line).Spans;

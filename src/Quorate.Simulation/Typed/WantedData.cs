@@ -27,7 +27,7 @@ internal sealed class SimChangeRequest(ServedWorld world, TypedClient client, Da
 
     internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
     {
-        if (_isOver) return; // nobody waits for it any more
+        if (_isOver) return; // the user has already given up
         switch (code)
         {
             case AnswerCode.Done:
@@ -87,14 +87,14 @@ internal sealed class SimChangeRequest(ServedWorld world, TypedClient client, Da
         TtlMillis = one.TtlMillis, IsOwned = one.IsOwned,
     };
 
-    private void End(SimDataOperation one, DataOutcome fate) => (one.Outcome, one.Returned) = (fate, world.NextOrder());
+    private void End(SimDataOperation one, DataOutcome outcome) => (one.Outcome, one.Returned) = (outcome, world.NextOrder());
 
-    private void EndAll(DataOutcome fate)
+    private void EndAll(DataOutcome outcome)
     {
         foreach (var one in asked)
         {
-            if (one.Version != 0) throw new BreachException("ExactlyOnce", $"{one} is refused, and took effect at 0x{one.Version:x}");
-            End(one, fate);
+            if (one.Version != 0) throw new BreachException("ExactlyOnce", $"{one} was refused but took effect at 0x{one.Version:x}");
+            End(one, outcome);
         }
     }
 
@@ -135,10 +135,10 @@ internal sealed class SimFenceRequest(ServedWorld world, DataUser user, SimDataO
 
     protected internal override void OnOutcomeUnknown(string reason) => Over(false);
 
-    private void Over(bool stands)
+    private void Over(bool isMarked)
     {
         _isOver = true;
-        user.Marked(under, stands);
+        user.Marked(under, isMarked);
     }
 }
 

@@ -11,40 +11,40 @@ internal sealed class MessageChecker
     private readonly Dictionary<(int Listener, long At, int Publisher, long From), long> _last = [];
     private readonly HashSet<long> _asked = [];
 
-    /// <summary>Messages that were heard, and questions that were answered.</summary>
+    /// <summary>The number of messages received.</summary>
     public long Heard => _heard.Count;
     public long Replies { get; private set; }
 
-    /// <param name="listener">Who, and on which of his connections.</param>
-    /// <param name="publisher">Of whom, and on which of his.</param>
-    /// <param name="number">Which one.</param>
+    /// <summary>Checks a received message. The listener and the publisher are each identified by client and connection.</summary>
     public void Receive((int Client, long Connection) listener, (int Client, long Connection) publisher, long number)
     {
         if (!_heard.Add((listener.Client, publisher.Client, number)))
-            throw new BreachException("MessagesOnce", $"client {listener.Client} hears {number} of client {publisher.Client} again");
+            throw new BreachException("MessagesOnce",
+                $"client {listener.Client} received message {number} of client {publisher.Client} twice");
         var way = (listener.Client, listener.Connection, publisher.Client, publisher.Connection);
         if (_last.TryGetValue(way, out long last) && number <= last)
             throw new BreachException("MessagesInOrder",
-                $"client {listener.Client} hears message {number} of client {publisher.Client} behind {last}");
+                $"client {listener.Client} received message {number} of client {publisher.Client} after message {last}");
         _last[way] = number;
     }
 
-    /// <summary>Somebody is asked this.</summary>
+    /// <summary>Records that a responder received a request.</summary>
     public void Seen(long query)
     {
-        if (!_asked.Add(query)) throw new BreachException("MessagesOnce", $"question {query} is seen again");
+        if (!_asked.Add(query)) throw new BreachException("MessagesOnce", $"request {query} was delivered twice");
     }
 
     public void Replied(long query, long reply)
     {
         if (reply != -query || !_asked.Contains(query))
-            throw new BreachException("RepliesFit", $"question {query} is answered by {reply}");
+            throw new BreachException("RepliesFit", $"request {query} got the wrong reply {reply}");
         Replies++;
     }
 
     public void Check()
     {
         if (Heard < 10 || Replies == 0)
-            throw new BreachException("SeesEnough", $"{Heard} messages were heard, and {Replies} questions answered: that shows nothing");
+            throw new BreachException("SeesEnough",
+                $"only {Heard} messages and {Replies} replies were received, so this run proves nothing");
     }
 }

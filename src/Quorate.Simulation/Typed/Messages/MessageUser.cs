@@ -36,7 +36,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         if (!_listens) client.Core.Queries.Submit(new Take(this, TopicRole.Subscriber, now.Micros));
         if (!_answers) client.Core.Queries.Submit(new Take(this, TopicRole.Answerer, now.Micros));
         _listens = _answers = true;
-        if (Done) return; // it goes on answering the others
+        if (Done) return; // it keeps responding to the others
         if (_open < MaxOpen) client.Core.Queries.Submit(new Publish(this, ++_published));
         if (_open < MaxOpen && (_finishing || _prng.Chance(0.3))) client.Core.Queries.Submit(new RequestOperation(this, world.NextValue()));
     }
@@ -47,19 +47,9 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         ActsAt = 0;
     }
 
-    public void Vanish()
-    {
-        // It says nothing any more.
-    }
-
-    public void Verify()
-    {
-        // Whoever was done heard itself.
-    }
-
     private void Receive(ref ByteReader r)
     {
-        r.Int64(); // missed: it was slow, or others were
+        r.Int64(); // the number of missed messages
         r.Int64();
         ulong ticket = r.UInt64();
         bool isNew = _heard.IsNew(MessageId.Read(ref r));
@@ -100,7 +90,7 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         protected void Check(AnswerCode code, ref ByteReader rest)
         {
             if (code != AnswerCode.Done)
-                throw new BreachException("AnswersFit", $"client {User.Number} may not speak of the topic: {code} {rest.Text()}");
+                throw new BreachException("AnswersFit", $"an operation of client {User.Number} on the topic failed: {code} {rest.Text()}");
         }
 
         protected internal override void OnUnavailable(string reason) => User._open--;

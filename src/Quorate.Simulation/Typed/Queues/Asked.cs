@@ -8,14 +8,12 @@ internal enum Outcome
 {
     Answered,
 
-    /// <summary>It took no effect and never will.</summary>
+    /// <summary>The command had no effect and never will.</summary>
     Never,
     Unknown,
 }
 
-/// <param name="outcome">Only what was answered has the rest.</param>
-/// <param name="code">The answer's.</param>
-/// <param name="rest">What stands behind it.</param>
+/// <summary>Receives the outcome of a command. The code and the rest of the answer are valid only if it was answered.</summary>
 internal delegate void CommandCallback(Outcome outcome, AnswerCode code, ref ByteReader rest);
 
 /// <summary>A command with a completion callback.</summary>
@@ -62,7 +60,7 @@ internal sealed class CallbackQuery(PrimitiveKind kind, byte[] name, byte operat
     protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
     {
         if (code is not (AnswerCode.Done or AnswerCode.No))
-            throw new BreachException("AnswersFit", $"a question to {Kind} is answered {code}: {rest.Text()}");
+            throw new BreachException("AnswersFit", $"a query to {Kind} is answered {code}: {rest.Text()}");
         callback(Outcome.Answered, code, ref rest);
     }
 

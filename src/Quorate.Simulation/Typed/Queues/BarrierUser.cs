@@ -23,7 +23,7 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
 
     protected override void SendFinalRequest()
     {
-        // Who comes last would wait for ever.
+        // There is no final request, because the last participants would wait forever.
     }
 
     protected override void OnTimeout()
@@ -33,7 +33,7 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
         End(arrival);
     }
 
-    /// <summary>Nobody told it whether the others went on with it.</summary>
+    /// <summary>Ends an arrival whose outcome is unknown.</summary>
     private void End(Arrival arrival)
     {
         if (arrival != _arrival) return;
@@ -73,7 +73,7 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
 /// Checks Together for a barrier: everyone released in a phase arrived before the first was released, and their number equals the
 /// participant count, although some may not have been notified.
 /// </summary>
-internal sealed class BarrierChecker(WorkStats sights)
+internal sealed class BarrierChecker(WorkStats stats)
 {
     private readonly SortedDictionary<long, List<(long Called, long Returned)>> _phases = [];
 
@@ -81,18 +81,19 @@ internal sealed class BarrierChecker(WorkStats sights)
     {
         if (!_phases.TryGetValue(phase, out var those)) _phases.Add(phase, those = []);
         those.Add((called, returned));
-        sights.Together++;
+        stats.Together++;
         if (those.Count > BarrierUser.Participants || those.Exists(t => t.Returned < called))
-            throw new BreachException("Together", $"{those.Count} went on in phase 0x{phase:x}, the last one before it had arrived");
+            throw new BreachException("Together",
+                $"{those.Count} participants passed in phase 0x{phase:x}: too many, or one passed before the last arrived");
     }
 
-    /// <summary>Somebody gave up or lost its session. It may have been counted.</summary>
-    public void OnAbandoned() => sights.Alone++;
+    /// <summary>Records that a participant gave up or lost its session. The barrier may have counted it.</summary>
+    public void OnAbandoned() => stats.Alone++;
 
     public void Check()
     {
         long missing = _phases.Values.Sum(static those => BarrierUser.Participants - those.Count);
-        if (missing > sights.Alone)
-            throw new BreachException("Together", $"{missing} are missing in the phases of the barrier, and {sights.Alone} went away");
+        if (missing > stats.Alone)
+            throw new BreachException("Together", $"the barrier's phases lack {missing} participants, but only {stats.Alone} gave up");
     }
 }

@@ -6,16 +6,16 @@ namespace Quorate.Simulation.Typed.Queues;
 /// <summary>A signal or a reset of the countdown.</summary>
 internal sealed class SimCountdownOperation
 {
-    /// <summary>Null: it counts down by one. Else so many are left from then on.</summary>
+    /// <summary>The new count, or null for a signal, which decrements the count.</summary>
     public long? Reset { get; init; }
 
-    /// <summary>It took no effect and never will.</summary>
+    /// <summary>Whether the request had no effect and never will.</summary>
     public bool IsNever { get; set; }
 
-    /// <summary>How many were left, as its client was told; null: nobody was told.</summary>
+    /// <summary>The remaining count in the answer, or null if there was no answer.</summary>
     public long? Left { get; set; }
 
-    /// <summary>The version that its client was told belongs to it alone.</summary>
+    /// <summary>Whether the answer identified the exact version of its change.</summary>
     public bool IsFound { get; set; }
 
     public override string ToString() => Reset is { } count ? $"the reset to {count}" : "the signal";
@@ -30,7 +30,7 @@ internal sealed class CountdownChecker
     private readonly List<(long Version, long Left)> _states = [(0, CountdownUser.Initial)];
     private readonly List<SimCountdownOperation> _asked = [];
 
-    /// <summary>Changes whose request nobody was told yet: the number before, and after.</summary>
+    /// <summary>The changes that are not yet attributed to a request, by version.</summary>
     private readonly SortedDictionary<long, (long Before, long After)> _unexplained = [];
 
     public void Asked(SimCountdownOperation asked) => _asked.Add(asked);
@@ -43,10 +43,9 @@ internal sealed class CountdownChecker
         _states.Add((change.Version, left));
     }
 
-    /// <summary>Its client was told that so many are left.</summary>
-    /// <param name="asked">The signal or the reset.</param>
-    /// <param name="left">The answer.</param>
-    /// <param name="version">At which it took effect; below 0: at or before the version without the sign.</param>
+    /// <summary>
+    /// Checks an answer with the remaining count. A negative version means that the request took effect at or before its absolute value.
+    /// </summary>
     public void Told(SimCountdownOperation asked, long left, long version)
     {
         asked.Left = left;
@@ -62,33 +61,33 @@ internal sealed class CountdownChecker
             throw new BreachException("ExactlyOnce", $"{asked} left {left} at 0x{version:x}, and {change.Before} became {change.After}");
     }
 
-    /// <summary>Somebody who waits has heard all up to a version.</summary>
-    /// <param name="begun">The first such version since it began to wait.</param>
-    /// <param name="heard">The last one.</param>
-    /// <param name="goesOn">It waits no longer.</param>
+    /// <summary>
+    /// Checks a waiter that has seen the versions from <paramref name="begun"/> to <paramref name="heard"/>. <paramref name="goesOn"/> is
+    /// whether it was released.
+    /// </summary>
     public void Heard(long begun, long heard, bool goesOn)
     {
         bool wasZero = false;
         for (int i = 0; i < _states.Count && _states[i].Version <= heard; i++)
             wasZero |= _states[i].Left == 0 && (i + 1 == _states.Count || _states[i + 1].Version > begun);
         if (wasZero == goesOn) return;
-        throw new BreachException("WaitersHearZero", $"somebody waited from 0x{begun:x} to 0x{heard:x} for a countdown that was " +
-            (goesOn ? "never zero, and goes on" : "zero meanwhile, and still waits"));
+        throw new BreachException("WaitersHearZero", $"a client waited from 0x{begun:x} to 0x{heard:x} for a countdown that was " +
+            (goesOn ? "never zero, but was released" : "zero meanwhile, but was not released"));
     }
 
-    /// <summary>What nobody could say of each request must explain the changes that are left.</summary>
+    /// <summary>Checks that the requests without a known version explain the remaining changes.</summary>
     public void Check()
     {
         var open = _asked.FindAll(static a => !a.IsFound && !a.IsNever);
         int must = open.Count(static a => a.Left is not null && (a.Reset is not null || a.Left > 0));
         if (_unexplained.Count < must || _unexplained.Count > open.Count)
         {
-            throw new BreachException("ExactlyOnce", $"the countdown changed {_unexplained.Count} times by requests whose version nobody " +
-                $"knows; {must} of them were answered, and {open.Count} sent");
+            throw new BreachException("ExactlyOnce", $"the countdown changed {_unexplained.Count} times through requests with unknown " +
+                $"versions, but {open.Count} such requests were sent and {must} were answered");
         }
         foreach (var jumps in _unexplained.Values.Where(static c => c.After != c.Before - 1).GroupBy(static c => c.After))
             if (jumps.Count() > open.Count(a => a.Reset == jumps.Key))
-                throw new BreachException("ExactlyOnce", $"the countdown was set to {jumps.Key} more often than anybody asked for");
+                throw new BreachException("ExactlyOnce", $"the countdown was reset to {jumps.Key} more often than requested");
     }
 
     private long LeftAt(long version) => _states.FindLast(s => s.Version <= version).Left;

@@ -71,7 +71,7 @@ internal sealed class CountdownUser(ServedWorld world, TypedClient client, ulong
     /// <summary>One wait for the count to reach zero.</summary>
     private sealed class Waiting(CountdownUser user, long seen) : Follow(PrimitiveKind.Countdown, s_name, [], [])
     {
-        private readonly CountdownTracker _sight = new(Initial);
+        private readonly CountdownTracker _tracker = new(Initial);
         private readonly ByteWriter _news = new();
         private long _begun;
 
@@ -81,10 +81,12 @@ internal sealed class CountdownUser(ServedWorld world, TypedClient client, ulong
         protected internal override void OnConsistent(long version)
         {
             new RowEvent { Kind = RowEventKind.Complete }.Write(_news);
-            bool isZero = _sight.HasEnded(_news);
+            bool isZero = _tracker.HasEnded(_news);
             _news.Clear();
             if (_begun == 0) _begun = version;
-            if (version < seen) throw new BreachException("WaitersHearZero", $"who has seen 0x{seen:x} waits from 0x{version:x} on");
+            if (version < seen)
+                throw new BreachException("WaitersHearZero",
+                    $"a client that had seen 0x{seen:x} began to wait at the older version 0x{version:x}");
             user.Work.Countdown.Heard(_begun, version, isZero);
             if (!isZero) return;
             user.Client.Core.Follows.Pause(this);

@@ -4,7 +4,7 @@ namespace Quorate.Simulation.Typed.Queues;
 /// Checks queue items. LockExclusion and FencingGrows apply to each item as to a lock. ExactlyOnce: only one completion counts, and the
 /// item is never delivered after it. NothingAcknowledgedLost: an added item remains until it is completed.
 /// </summary>
-internal sealed class ItemChecker(WorkStats sights)
+internal sealed class ItemChecker(WorkStats stats)
 {
     private readonly SortedDictionary<long, Item> _items = [];
     private readonly HolderChecker _holders = new();
@@ -20,28 +20,28 @@ internal sealed class ItemChecker(WorkStats sights)
 
     public void Added(long value) => _items[value].IsAdded = true;
 
-    /// <summary>Its client was told that it is not in the queue, and never will be.</summary>
+    /// <summary>Records that an item was refused and will never be in the queue.</summary>
     public void Never(long value)
     {
         _items[value].IsNever = true;
-        if (_items[value].Token != 0) throw new BreachException("ExactlyOnce", $"item {value} is refused, and somebody had it");
+        if (_items[value].Token != 0) throw new BreachException("ExactlyOnce", $"item {value} was refused but also delivered");
     }
 
-    /// <summary>A client was told that it has this item.</summary>
+    /// <summary>Records that a client received an item.</summary>
     public void Given(long value, Holding holding)
     {
         if (!_items.TryGetValue(value, out var item) || item.IsNever)
-            throw new BreachException("ExactlyOnce", $"{holding} is given item {value}, which nobody added");
+            throw new BreachException("ExactlyOnce", $"{holding} received item {value}, which was never added");
         if (item.IsDone) throw new BreachException("ExactlyOnce", $"{holding} is given item {value}, which was completed");
         _holders.Granted((int)value, holding);
-        if (item.Token != 0) sights.TakenOver++;
+        if (item.Token != 0) stats.TakenOver++;
         item.Token = holding.Token;
-        sights.Given++;
+        stats.Given++;
     }
 
     public void Over(long value, Holding holding) => _holders.Over((int)value, holding);
 
-    /// <summary>A client was told that the item which it got by this token is completed.</summary>
+    /// <summary>Records that the completion of an item with this token was acknowledged.</summary>
     public void Completed(long value, long token)
     {
         var item = _items[value];
@@ -49,22 +49,22 @@ internal sealed class ItemChecker(WorkStats sights)
         if (item.Token != token)
             throw new BreachException("ExactlyOnce", $"item {value} is completed by 0x{token:x}, and 0x{item.Token:x} got it later");
         item.IsDone = true;
-        sights.Completed++;
+        stats.Completed++;
     }
 
     public void MayBeCompleted(long value) => _items[value].MayBeDone = true;
 
-    /// <summary>A completion was refused.</summary>
+    /// <summary>Checks a refused completion.</summary>
     public void Refused(long value, Holding holding)
     {
         if (holding.IsHeld() && !_items[value].MayBeDone)
-            throw new BreachException("AnswersFit", $"{holding} holds item {value}, and may not complete it");
+            throw new BreachException("AnswersFit", $"{holding} holds item {value}, but its completion was refused");
     }
 
     public void Check()
     {
         foreach (var (value, item) in _items)
             if (item is { IsAdded: true, IsDone: false, MayBeDone: false })
-                throw new BreachException("NothingAcknowledgedLost", $"item {value} was added, and nobody could complete it");
+                throw new BreachException("NothingAcknowledgedLost", $"item {value} was added but never completed");
     }
 }

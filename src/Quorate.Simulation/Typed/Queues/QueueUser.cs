@@ -27,14 +27,14 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
         _item?.Forget();
         if (_completing is null) return;
         _completing.Forget();
-        Work.Items.MayBeCompleted(_completing.Value); // and nobody hears of it
+        Work.Items.MayBeCompleted(_completing.Value); // its outcome will never be known
     }
 
-    /// <summary>The item is this caller's, for a while.</summary>
+    /// <summary>Called when this user has received an item.</summary>
     public void Granted(SimTakeRequest item)
     {
         if (item != _item) return;
-        if (item.IsLate) OnTimeout(); // little of its time may be left
+        if (item.IsLate) OnTimeout(); // its reservation may be nearly over
         else Wait(IsFinishing ? Random.Below(2_000) : Random.Below(Random.Chance(0.2) ? World.Plan.LongestRest : 50_000));
     }
 
@@ -76,11 +76,11 @@ internal sealed class QueueUser(ServedWorld world, TypedClient client, ulong see
         {
             if (outcome != Outcome.Answered) return;
             if (rest.Int64() == 0) _next++;
-            else Take(kind, Client.Now.Micros + 300_000); // somebody else may have the last one
+            else Take(kind, Client.Now.Micros + 300_000); // another client may hold the last item
         });
     }
 
-    /// <summary>Gives up waiting, or is done with its item.</summary>
+    /// <summary>Stops waiting, or completes or releases the item.</summary>
     protected override void OnTimeout()
     {
         if (_room is { } room)

@@ -5,12 +5,12 @@ internal sealed class SubmittedRecord
 {
     public required long Value { get; init; }
 
-    /// <summary>The world's order numbers.</summary>
+    /// <summary>The order number of the call.</summary>
     public required long Called { get; init; }
     public long Returned { get; set; } = long.MaxValue;
     public bool IsNever { get; set; }
 
-    /// <summary>0: nobody was told yet.</summary>
+    /// <summary>The position, or 0 if no client has seen it yet.</summary>
     public long Position { get; set; }
 }
 
@@ -22,7 +22,7 @@ internal sealed class RecordChecker(string what)
 {
     private readonly SortedDictionary<long, SubmittedRecord> _byValue = [], _byPosition = [];
 
-    /// <summary>The last position that a client was told.</summary>
+    /// <summary>The highest acknowledged position.</summary>
     public long LastTold { get; private set; }
 
     public SubmittedRecord Ask(long value, long order)
@@ -39,11 +39,11 @@ internal sealed class RecordChecker(string what)
         Seen(position, asked.Value);
     }
 
-    /// <summary>Somebody was shown this record at this position.</summary>
+    /// <summary>Records that a client saw a record at a position.</summary>
     public void Seen(long position, long value)
     {
         if (!_byValue.TryGetValue(value, out var asked) || asked.IsNever)
-            throw new BreachException("ExactlyOnce", $"the {what} has {value} at {position}, which nobody appended");
+            throw new BreachException("ExactlyOnce", $"the {what} has {value} at {position}, which was never appended");
         if (asked.Position == 0 && _byPosition.TryAdd(position, asked)) asked.Position = position;
         if (asked.Position != position)
         {
@@ -52,7 +52,7 @@ internal sealed class RecordChecker(string what)
         }
     }
 
-    /// <summary>A reader was shown everything up to this position, in its order.</summary>
+    /// <summary>Checks that a reader saw all positions in order, at least up to <paramref name="told"/>.</summary>
     public void SeenAll(IReadOnlyList<long> positions, long told)
     {
         for (int i = 0; i < positions.Count; i++)
@@ -67,7 +67,8 @@ internal sealed class RecordChecker(string what)
         foreach (var (position, asked) in _byPosition)
         {
             if (asked.Returned < latest)
-                throw new BreachException("Linearizable", $"the {what} has {asked.Value} at {position}, behind what was asked for later");
+                throw new BreachException("Linearizable",
+                    $"the {what} has {asked.Value} at {position}, after a record that was appended later");
             latest = Math.Max(latest, asked.Called);
         }
     }

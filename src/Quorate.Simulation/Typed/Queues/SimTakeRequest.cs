@@ -98,7 +98,7 @@ internal sealed class SimCapacityRequest(ServedWorld world, TypedClient client, 
     protected internal override void OnGranted()
     {
         world.Work.Items.Added(value);
-        if (_hasWaited) client.Core.Waiters.Leave(this); // its row goes
+        if (_hasWaited) client.Core.Waiters.Leave(this); // removes the waiter's row
         else client.Core.Waiters.Drop(this);
         user.Over(this);
     }

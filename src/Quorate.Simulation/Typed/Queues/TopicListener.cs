@@ -27,7 +27,7 @@ internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong
         ActsAt = _finishing ? Instant.Never : now.Micros + _prng.Below(2_000_000);
         if (_follow is null)
         {
-            (_isPaused, _hasMissed) = (false, true); // from now on
+            (_isPaused, _hasMissed) = (false, true); // a new subscription starts at the current position
             _follow = new Listening(this) { IsListable = false, WaitsIndefinitely = _finishing || _prng.Chance(0.7) };
             client.Core.Follows.Begin(_follow);
         }
@@ -45,11 +45,6 @@ internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong
         ActsAt = 0;
     }
 
-    public void Vanish()
-    {
-        // It listens to nothing any more.
-    }
-
     public void Verify()
     {
         if (!Done) throw new BreachException("SeesEnough", $"client {client.Number} {this} at the end");
@@ -60,7 +55,7 @@ internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong
         world.Work.Topic.Seen(position, value);
         world.Work.Stats.Messages++;
         if (position <= _last || (position > _last + 1 && !_hasMissed))
-            throw new BreachException("FollowersSeeStates", $"client {client.Number} hears message {position} behind {_last}");
+            throw new BreachException("FollowersSeeStates", $"client {client.Number} received message {position} after message {_last}");
         (_last, _hasMissed) = (position, false);
     }
 
@@ -72,7 +67,7 @@ internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong
 
         protected internal override void OnConsistent(long version)
         {
-            // One message a version: each is whole.
+            // Each version has one message, so there is nothing more to check.
         }
 
         protected internal override void OnMissed(long version) => user._hasMissed = true;

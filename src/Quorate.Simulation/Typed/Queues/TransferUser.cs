@@ -71,7 +71,7 @@ internal sealed class TransferUser(ServedWorld world, TypedClient client, ulong 
 /// Checks transfers. AllOrNothing: the total of the two maps is the same at every version, and each transaction moves one unit.
 /// ExactlyOnce: the number of transfers is at least the number acknowledged and at most the number requested.
 /// </summary>
-internal sealed class TransferChecker(WorkStats sights)
+internal sealed class TransferChecker(WorkStats stats)
 {
     public const long Each = 1_000;
     public static readonly byte[][] Names = ["bank:a"u8.ToArray(), "bank:b"u8.ToArray(), "bank:moves"u8.ToArray()];
@@ -83,8 +83,8 @@ internal sealed class TransferChecker(WorkStats sights)
 
     public void Told(bool done)
     {
-        if (done) sights.Moves++;
-        else (_asked, sights.Conflicts) = (_asked - 1, sights.Conflicts + 1);
+        if (done) stats.Moves++;
+        else (_asked, stats.Conflicts) = (_asked - 1, stats.Conflicts + 1);
     }
 
     public void Applied(in RowChange change)
@@ -103,7 +103,8 @@ internal sealed class TransferChecker(WorkStats sights)
         foreach (var (version, state) in _states)
             if (state[0] + state[1] != 2 * Each || state[2] != moves++)
                 throw new BreachException("AllOrNothing", $"at 0x{version:x} there are {state[0]} and {state[1]} after {state[2]} moves");
-        if (--moves < sights.Moves || moves > _asked)
-            throw new BreachException("ExactlyOnce", $"{moves} were moved, {sights.Moves} acknowledged and {_asked} asked for");
+        if (--moves < stats.Moves || moves > _asked)
+            throw new BreachException("ExactlyOnce",
+                $"{moves} transfers took effect, but {stats.Moves} were acknowledged and {_asked} requested");
     }
 }

@@ -23,14 +23,13 @@ internal sealed class WorkChecker
         Transfers = new TransferChecker(Stats);
     }
 
-    /// <summary>Some member has applied this.</summary>
     public void Applied(in RowChange change)
     {
         if (change.Kind == PrimitiveKind.Countdown) Countdown.Applied(change);
         else Transfers.Applied(change);
     }
 
-    /// <summary>What is left in the queues, for people: why does nobody get it?</summary>
+    /// <summary>Describes the rows that remain in the queues, for failure messages.</summary>
     public static string Describe(SimMember member)
     {
         var w = new System.Text.StringBuilder();
@@ -45,7 +44,7 @@ internal sealed class WorkChecker
         return w.Append(member.Machine.Store.HasDue(long.MaxValue) ? "; rows are due" : "; no row is due").ToString();
     }
 
-    /// <summary>At the end, when no session lives any more.</summary>
+    /// <summary>Runs the final checks, after all sessions have ended.</summary>
     public void Check(SimMember member)
     {
         Items.Check();

@@ -1,30 +1,27 @@
 namespace Quorate.Simulation.Typed.Queues;
 
-/// <summary>
-/// Statistics on queues, logs, topics, barriers, countdowns and transactions. Tests use them to verify that a run did enough to be
-/// meaningful.
-/// </summary>
+/// <summary>Statistics on queues and related primitives. Tests use them to verify that a run did enough to be meaningful.</summary>
 internal sealed record WorkStats
 {
-    /// <summary>Items that were given out, and those of them that were completed.</summary>
+    /// <summary>Delivered items.</summary>
     public long Given { get; set; }
     public long Completed { get; set; }
 
-    /// <summary>Items that came to somebody else after they were lost.</summary>
+    /// <summary>Items that were delivered again.</summary>
     public long TakenOver { get; set; }
 
-    /// <summary>Records that were appended or published, and messages that a listener heard.</summary>
+    /// <summary>Records that were appended or published. <see cref="Messages"/> counts those that listeners received.</summary>
     public long Records { get; set; }
     public long Messages { get; set; }
 
-    /// <summary>Whoever went on at a barrier, and who waited there in vain.</summary>
+    /// <summary>Participants that passed a barrier. <see cref="Alone"/> counts those that gave up.</summary>
     public long Together { get; set; }
     public long Alone { get; set; }
 
-    /// <summary>Who waited until a countdown was zero.</summary>
+    /// <summary>Waiters that a countdown released.</summary>
     public long Counted { get; set; }
 
-    /// <summary>Transactions that were done, and those that came too late.</summary>
+    /// <summary>Committed transactions. <see cref="Conflicts"/> counts those that failed.</summary>
     public long Moves { get; set; }
     public long Conflicts { get; set; }
 }

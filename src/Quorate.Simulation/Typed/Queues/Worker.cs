@@ -17,7 +17,7 @@ internal abstract class Worker(ServedWorld world, TypedClient client, ulong seed
     protected WorkChecker Work => world.Work;
     protected ref Prng Random => ref _prng;
 
-    /// <summary>The faults are over: from now on only what it is to have at the end.</summary>
+    /// <summary>Whether the faults have ended, so that only the final requests remain.</summary>
     protected bool IsFinishing { get; private set; }
     protected abstract bool HasFinished { get; }
 
@@ -48,29 +48,19 @@ internal abstract class Worker(ServedWorld world, TypedClient client, ulong seed
         ActsAt = client.Now.Micros;
     }
 
-    public virtual void Vanish()
-    {
-        // What it had asked for stays without an answer.
-    }
+    public virtual void Vanish() { }
 
-    public virtual void Verify()
-    {
-        // The world counts what everybody saw.
-    }
-
-    /// <summary>Something by chance.</summary>
+    /// <summary>Sends a random request.</summary>
     protected abstract void Ask();
 
-    /// <summary>The next thing that it is to have at the end.</summary>
     protected abstract void SendFinalRequest();
 
-    /// <summary>The time is over that <see cref="Wait"/> named, or the faults are.</summary>
-    protected virtual void OnTimeout()
-    {
-        // Whoever waits for an answer gets one, or hears that there is none.
-    }
+    /// <summary>
+    /// Called when the timeout of <see cref="Wait"/> expires or the faults end. Commands and queries keep waiting for their outcome.
+    /// </summary>
+    protected virtual void OnTimeout() { }
 
-    /// <summary>It does nothing else until <see cref="Over"/>.</summary>
+    /// <summary>Sends no other request until <see cref="Over"/> is called.</summary>
     protected void Wait(long timeoutMicros = Instant.Never)
     {
         _waits = true;

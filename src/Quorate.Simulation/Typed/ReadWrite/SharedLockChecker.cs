@@ -13,22 +13,21 @@ internal sealed class SharedLockChecker
     private readonly SharedWaitQueueModel _waitQueue;
     private long _highestTold;
 
-    public SharedLockChecker(LockStats sights)
+    public SharedLockChecker(LockStats stats)
     {
-        Stats = sights;
+        Stats = stats;
         _waitQueue = new SharedWaitQueueModel(Admit);
     }
 
     private LockStats Stats { get; }
 
-    /// <summary>Some member has applied this change of the line.</summary>
     public void Applied(in RowChange change) => _waitQueue.Applied(change);
 
     public void Granted(Holding holding)
     {
         Admit(holding.Entry, holding.IsShared);
         if (holding.Token <= _highestTold && !holding.IsShared)
-            throw new BreachException("FencingGrows", $"{holding} writes, and 0x{_highestTold:x} was told before");
+            throw new BreachException("FencingGrows", $"{holding} got a write lock, but token 0x{_highestTold:x} was issued earlier");
         _highestTold = Math.Max(_highestTold, holding.Token);
         ThrowIfOtherwise(holding);
         _holdings.Add(holding);
@@ -36,7 +35,7 @@ internal sealed class SharedLockChecker
         else Stats.Writes++;
     }
 
-    /// <summary>A writer asks to be a reader. Until it gives that back, or its session is lost, no writer may be let in.</summary>
+    /// <summary>Records a requested downgrade. No writer may be granted until the reader releases the lock or loses its session.</summary>
     public void Became(Holding writer, Holding reader)
     {
         if (writer.Token != reader.Token) throw new BreachException("FencingGrows", $"{writer} became {reader}");
@@ -44,7 +43,7 @@ internal sealed class SharedLockChecker
         _holdings.Add(reader);
     }
 
-    /// <summary>A member has answered that.</summary>
+    /// <summary>Checks an acknowledged downgrade.</summary>
     public void OnShared(Holding reader)
     {
         ThrowIfOtherwise(reader);
@@ -53,13 +52,14 @@ internal sealed class SharedLockChecker
 
     public void Over(Holding holding) => _holdings.Remove(holding);
 
-    /// <summary>When no session lives any more.</summary>
+    /// <summary>Checks that the wait queue is empty after all sessions have ended.</summary>
     public void CheckEmpty() => _waitQueue.CheckEmpty();
 
     private void ThrowIfOtherwise(Holding told)
     {
         if (_waitQueue.Find(told.Entry) is { } entry && (entry.Token != told.Token || entry.IsShared != told.IsShared))
-            throw new BreachException("AnswersFit", $"{told} {(told.IsShared ? "reads" : "writes")} as it is told; its entry is {entry}");
+            throw new BreachException("AnswersFit",
+                $"{told} was granted a {(told.IsShared ? "read" : "write")} lock, but its waiter is {entry}");
     }
 
     private void Admit(SimWaiterId entry, bool isShared)

@@ -23,14 +23,14 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
 
     protected override void SendFinalRequest() => Enter(isShared: false);
 
-    /// <summary>It waited long enough, or held it long enough.</summary>
+    /// <summary>Stops waiting, or downgrades or releases the lock.</summary>
     protected override void OnTimeout()
     {
         if (_waiter is not { } place) return;
         if (place is { IsHeld: true, IsShared: false } && (IsFinishing || Random.Chance(0.7)))
         {
             _waiter = new SharedWaiter(this, isShared: true) { IsUnrepeatable = true, WaitsIndefinitely = true };
-            // Its caller may give it back before a member has answered.
+            // The user may release the lock before the downgrade is acknowledged.
             Wait(IsFinishing ? Instant.Never : Random.Chance(0.3) ? Random.Below(3_000) : HoldMicros());
             place.Become(_waiter);
             return;
@@ -77,15 +77,17 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
             IsShared = isShared;
         }
 
-        /// <summary>It took the place of a writer over.</summary>
+        /// <summary>Whether this waiter resulted from a downgrade.</summary>
         public bool WasWriter { get; private set; }
 
-        /// <summary>What the client says, by its machine's clock.</summary>
+        /// <summary>Whether the client considers the lock held, by its own clock.</summary>
         public bool IsHeld => State == WaiterState.Held && _user.Client.Now.Micros < _user.Client.Core.LostAt;
 
         private SimWaiterId Entry => new(_user.Client.Core.SessionId, JoinNumber);
 
-        /// <summary>From now on the reader holds it, though no member has said so: no writer may come in between.</summary>
+        /// <summary>
+        /// Downgrades to a reader, which holds the lock even before the acknowledgment, because no writer may come in between.
+        /// </summary>
         public void Become(SharedWaiter reader)
         {
             reader.WasWriter = true;

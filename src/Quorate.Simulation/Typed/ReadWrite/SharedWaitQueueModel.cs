@@ -14,16 +14,16 @@ internal readonly record struct SharedEntry(long Token, bool IsShared);
 /// </summary>
 internal sealed class SharedWaitQueueModel(Action<SimWaiterId, bool> letIn)
 {
-    // By the versions at which they came. An entry whose session ended counts until the line was told, and keeps its place so long.
+    // Ordered by arrival version. A waiter whose session ended keeps its position until the queue has processed that end.
     private readonly SortedDictionary<long, SimWaiterId> _places = [];
     private readonly SortedDictionary<SimWaiterId, SharedEntry> _known = [];
     private readonly HashSet<SimWaiterId> _gone = [];
     private long _version;
 
-    /// <summary>What the entry was last; null: nobody has seen it.</summary>
+    /// <summary>Returns the last known state of a waiter, or null if it was never seen.</summary>
     public SharedEntry? Find(SimWaiterId entry) => _known.TryGetValue(entry, out var found) ? found : null;
 
-    /// <summary>Changes that another member applied before are passed over.</summary>
+    /// <summary>Applies a change, unless another member has already reported it.</summary>
     public void Applied(in RowChange change)
     {
         if (change.Version < _version) return;
@@ -41,12 +41,12 @@ internal sealed class SharedWaitQueueModel(Action<SimWaiterId, bool> letIn)
         else _gone.Add(name);
     }
 
-    /// <summary>When no session lives any more.</summary>
+    /// <summary>Checks that the queue is empty after all sessions have ended.</summary>
     public void CheckEmpty()
     {
         Check();
         foreach (var name in _places.Values)
-            throw new BreachException("SessionsEnd", $"{name} stands in the read-write lock's line, and no session lives");
+            throw new BreachException("SessionsEnd", $"{name} still waits for the read-write lock after all sessions have ended");
     }
 
     private void Change(SimWaiterId name, in RowChange change)
@@ -61,11 +61,11 @@ internal sealed class SharedWaitQueueModel(Action<SimWaiterId, bool> letIn)
         _known[name] = entry;
         if (before.Token != 0 || entry.Token == 0) return;
         if (entry.Token != change.Version)
-            throw new BreachException("FencingGrows", $"{name} is let in at 0x{change.Version:x} with token 0x{entry.Token:x}");
+            throw new BreachException("FencingGrows", $"{name} was granted at 0x{change.Version:x} with token 0x{entry.Token:x}");
         letIn(name, entry.IsShared);
     }
 
-    /// <summary>The transaction is whole.</summary>
+    /// <summary>Checks the queue at the end of a transaction.</summary>
     private void Check()
     {
         SimWaiterId? writer = null, reader = null, next = null;
@@ -73,15 +73,17 @@ internal sealed class SharedWaitQueueModel(Action<SimWaiterId, bool> letIn)
         {
             var entry = _known[name];
             if (entry.Token == 0) next ??= name;
-            else if (next is not null) throw new BreachException("InTurn", $"{name} was let in before {next}, which waits in front of it");
+            else if (next is not null)
+                throw new BreachException("InTurn", $"{name} was granted before {next}, which is ahead of it in the queue");
             else if (writer is not null || (reader is not null && !entry.IsShared))
-                throw new BreachException("OneHolder", $"at 0x{_version:x} {writer ?? reader} and {name} hold a lock in which one writes");
+                throw new BreachException("OneHolder",
+                    $"at 0x{_version:x}, {writer ?? reader} and {name} both hold the lock, and one is a writer");
             else if (entry.IsShared) reader = name;
             else writer = name;
         }
-        if (next is not { } first || _gone.Contains(first)) return; // the line goes on when it hears of that end
+        if (next is not { } first || _gone.Contains(first)) return; // the queue advances when it processes the session's end
         if (writer is null && (reader is null || _known[first].IsShared))
-            throw new BreachException("InTurn", $"at 0x{_version:x} {first} waits, is next and fits");
+            throw new BreachException("InTurn", $"at 0x{_version:x}, {first} is next and could be granted, but still waits");
     }
 
     private static SimWaiterId NameOf(ReadOnlySpan<byte> key)
