@@ -24,9 +24,7 @@ public enum WorldKind
     /// <summary><see cref="Typed"/>, with callers that use queues, logs, topics, barriers, countdowns and transactions.</summary>
     Queues,
 
-    /// <summary>
-    /// The typed world, whose clients are in the partition of a group; another group of three partitions stands beside it.
-    /// </summary>
+    /// <summary><see cref="Typed"/>, with the clients in a group's partition and with other groups on the same members.</summary>
     Groups,
 
     /// <summary><see cref="Typed"/>, plus presence tracking and a constant stream of false presence updates.</summary>
@@ -38,7 +36,7 @@ public enum WorldKind
     /// <summary>PBFT with real cores and storage, and Byzantine members and clients.</summary>
     Pbft,
 
-    /// <summary>The failure detector of members and clients, 2 to 200 of them.</summary>
+    /// <summary>The SWIM failure detector, with 2 to 200 members and clients.</summary>
     Swim,
 
     /// <summary>Two-phase or three-phase commit, as selected by <see cref="SimOptions.Protocol"/>.</summary>
@@ -95,16 +93,11 @@ internal sealed record SimOptions
 }
 
 /// <summary>The result of a run.</summary>
-/// <param name="Seed">Its seed.</param>
-/// <param name="Hash">The trace's hash: the same seed and options give the same one.</param>
-/// <param name="Broken">The broken promise's name, or null.</param>
-/// <param name="Detail">What was seen.</param>
-/// <param name="SimulatedMicros">World time at its end.</param>
-/// <param name="Steps">Events.</param>
-/// <param name="Operations">Operations of clients that were checked.</param>
-/// <param name="Undecided">Histories that the linearizability search gave up on.</param>
-/// <param name="Faults">Faults that struck, of the kinds that FaultTally.IsInTotal counts.</param>
-/// <param name="FaultsByKind">All of them, by kind and by what went on.</param>
+/// <param name="Hash">The trace hash. The same seed and options always give the same hash.</param>
+/// <param name="Broken">The name of the violated invariant, or null.</param>
+/// <param name="Operations">The number of client operations that were checked.</param>
+/// <param name="Undecided">The number of histories for which the linearizability search exceeded its budget.</param>
+/// <param name="Faults">The number of faults, of the kinds that <see cref="FaultTally.IsInTotal"/> counts.</param>
 internal sealed record SimOutcome(ulong Seed, ulong Hash, string? Broken, string Detail, long SimulatedMicros, long Steps, long Operations, int Undecided, long Faults, FaultTally FaultsByKind)
 {
     /// <summary>Lock statistics, or null if the run had no typed clients.</summary>
@@ -123,7 +116,7 @@ internal sealed record SimOutcome(ulong Seed, ulong Hash, string? Broken, string
     public MessageCoverage? Seen { get; init; }
 
 #if MUTANTS
-    /// <summary>The numbered rules that were reached (<see cref="Rule"/>), a bit each.</summary>
+    /// <summary>The numbered rules that were reached, with one bit per <see cref="Rule"/>.</summary>
     public IReadOnlyList<ulong> Rules { get; init; } = [];
 #endif
 }

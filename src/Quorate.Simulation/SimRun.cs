@@ -3,9 +3,12 @@ using Quorate.Simulation.Broadcast;
 using Quorate.Simulation.Cas;
 using Quorate.Simulation.Convergent;
 using Quorate.Simulation.Core;
+using Quorate.Simulation.Faults;
 using Quorate.Simulation.Pbft;
+using Quorate.Simulation.Picture;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Swim;
+using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation;
 
@@ -39,69 +42,56 @@ internal static class SimRun
     private static SimOutcome RunCore(ulong seed, SimOptions options)
     {
         var world = new CoreWorld(seed, options);
-        var (broken, detail) = Watch(world.Run);
-        if (broken is not null) options.Timeline?.Happens("faults", Picture.TimelineMarkKind.Breach, world.Schedule.NowMicros, detail);
-        return new SimOutcome(seed, world.Trace.Hash, broken, detail, world.Schedule.NowMicros, world.Schedule.Steps, world.Operations, 0, world.Faults.Total, world.Faults) { Seen = world.Seen };
+        return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, options.Timeline)
+            with { Operations = world.Operations, Seen = world.Seen };
     }
 
     private static SimOutcome RunCas(ulong seed, SimOptions options)
     {
         var world = new CasWorld(seed, options);
-        var (broken, detail) = Watch(world.Run);
-        if (broken is not null) options.Timeline?.Happens("faults", Picture.TimelineMarkKind.Breach, world.Schedule.NowMicros, detail);
-        return new SimOutcome(seed, world.Trace.Hash, broken, detail, world.Schedule.NowMicros, world.Schedule.Steps, world.Operations, world.Undecided, world.Faults.Total, world.Faults);
+        return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, options.Timeline)
+            with { Operations = world.Operations, Undecided = world.Undecided };
     }
 
     private static SimOutcome RunPbft(ulong seed, SimOptions options)
     {
         var world = new PbftWorld(seed, options);
-        var (broken, detail) = Watch(world.Run);
-        if (broken is not null) options.Timeline?.Happens("faults", Picture.TimelineMarkKind.Breach, world.Schedule.NowMicros, detail);
-        return new SimOutcome(seed, world.Trace.Hash, broken, detail, world.Schedule.NowMicros, world.Schedule.Steps, world.Answers + world.FastReads, 0, world.Faults.Total, world.Faults);
+        return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, options.Timeline)
+            with { Operations = world.Answers + world.FastReads };
     }
 
     private static SimOutcome RunSwim(ulong seed, SimOptions options)
     {
         var world = new SwimWorld(seed, options);
-        var (broken, detail) = Watch(world.Run);
-        if (broken is not null) options.Timeline?.Happens("faults", Picture.TimelineMarkKind.Breach, world.Schedule.NowMicros, detail);
-        return new SimOutcome(seed, world.Trace.Hash, broken, detail, world.Schedule.NowMicros, world.Schedule.Steps, world.Events, 0,
-            world.Faults.Total, world.Faults);
+        return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, options.Timeline) with { Operations = world.Events };
     }
 
     private static SimOutcome RunCommit(ulong seed, SimOptions options)
     {
         var world = new CommitWorld(seed, options);
-        var (broken, detail) = Watch(world.Run);
-        return new SimOutcome(seed, world.Trace.Hash, broken, detail, world.Schedule.NowMicros, world.Schedule.Steps, world.Operations, 0,
-            world.Faults.Total, world.Faults);
+        return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, null) with { Operations = world.Operations };
     }
 
     private static SimOutcome RunConvergent(ulong seed, SimOptions options)
     {
         var world = new ConvergentWorld(seed, options);
-        var (broken, detail) = Watch(world.Run);
-        return new SimOutcome(seed, world.Trace.Hash, broken, detail, world.Schedule.NowMicros, world.Schedule.Steps,
-            world.Oracle.Operations, 0,
-            world.Faults.Total, world.Faults);
+        return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, null) with { Operations = world.Oracle.Operations };
     }
 
     private static SimOutcome RunTree(ulong seed, SimOptions options)
     {
         var world = new TreeWorld(seed, options);
-        var (broken, detail) = Watch(world.Run);
-        if (broken is not null) options.Timeline?.Happens("faults", Picture.TimelineMarkKind.Breach, world.Schedule.NowMicros, detail);
-        return new SimOutcome(seed, world.Trace.Hash, broken, detail, world.Schedule.NowMicros, world.Schedule.Steps,
-            world.Oracle.Deliveries, 0, world.Faults.Total, world.Faults);
+        return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, options.Timeline)
+            with { Operations = world.Oracle.Deliveries };
     }
 
     private static SimOutcome RunServed(ulong seed, SimOptions options)
     {
         var world = new ServedWorld(seed, options);
-        var (broken, detail) = Watch(world.Run);
-        if (broken is not null) options.Timeline?.Happens("faults", Picture.TimelineMarkKind.Breach, world.Schedule.NowMicros, detail);
-        return new SimOutcome(seed, world.Trace.Hash, broken, detail, world.Schedule.NowMicros, world.Schedule.Steps, world.Operations, world.Data.Stats.Undecided, world.Faults.Total, world.Faults)
+        return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, options.Timeline) with
         {
+            Operations = world.Operations,
+            Undecided = world.Data.Stats.Undecided,
             Reached = world.Limits?.Reached ?? default,
             Locks = world.IsTyped ? world.Stats : null,
             Work = options.World == WorldKind.Queues ? world.Work.Stats : null,
@@ -109,8 +99,15 @@ internal static class SimRun
         };
     }
 
-    /// <summary>Runs a simulation and converts a violation into the name of the invariant.</summary>
-    private static (string? Broken, string Detail) Watch(Action world)
+    /// <summary>Runs a simulation and returns its outcome, without the operation counts.</summary>
+    private static SimOutcome Watch(ulong seed, Action run, Schedule schedule, Trace trace, FaultTally faults, RunTimeline? timeline)
+    {
+        var (broken, detail) = CatchViolation(run);
+        if (broken is not null) timeline?.Happens("faults", TimelineMarkKind.Breach, schedule.NowMicros, detail);
+        return new SimOutcome(seed, trace.Hash, broken, detail, schedule.NowMicros, schedule.Steps, 0, 0, faults.Total, faults);
+    }
+
+    private static (string? Broken, string Detail) CatchViolation(Action world)
     {
         try
         {
@@ -125,7 +122,7 @@ internal static class SimRun
         {
             return (e.Name, e.Message);
         }
-#pragma warning disable CA1031 // Whatever the code under test throws ends this world and is its outcome: a member would have stopped.
+#pragma warning disable CA1031 // Any exception would have stopped a real member, so it is the outcome of the run.
         catch (Exception e)
 #pragma warning restore CA1031
         {

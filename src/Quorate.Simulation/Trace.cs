@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Quorate.Simulation;
 
 /// <summary>
@@ -7,21 +9,17 @@ namespace Quorate.Simulation;
 internal sealed class Trace(Action<string>? line)
 {
     private Fingerprint _fingerprint;
-    private readonly Action<string>? _line = line;
 
-    /// <summary>What a picture is made of, when one is wanted.</summary>
+    /// <summary>The timeline, if one is being recorded.</summary>
     public Picture.RunTimeline? Timeline { get; init; }
 
-    public bool Verbose => _line is not null;
+    public bool Verbose => line is not null;
 
     public ulong Hash => _fingerprint.Value;
 
-    /// <summary>Lines of the last moments before a breach are worth more than none: kept when not verbose, too, is nothing; replay the seed instead.</summary>
-    public void Add(long micros, byte kind, long a, long b)
-    {
-        _fingerprint.Add(micros * 256 + kind, a, b);
-    }
+    /// <summary>Adds an event to the hash. The event itself is not kept; replay the seed to see it.</summary>
+    public void Add(long micros, byte kind, long a, long b) => _fingerprint.Add(micros * 256 + kind, a, b);
 
     public void Line(long micros, string who, string what) =>
-        _line?.Invoke(string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{micros / 1_000_000}.{micros % 1_000_000:D6}  {who,-4} {what}"));
+        line?.Invoke(string.Create(CultureInfo.InvariantCulture, $"{micros / 1_000_000}.{micros % 1_000_000:D6}  {who,-4} {what}"));
 }

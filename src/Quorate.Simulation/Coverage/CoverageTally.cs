@@ -6,19 +6,18 @@ namespace Quorate.Simulation.Coverage;
 internal sealed class CoverageTally
 {
     private readonly int[] _faults = new int[FaultTally.Kinds.Count];
-    private int[] _pairs = [], _answers = []; // made for the first seed's messages: a tally is of one protocol
+    private int[] _pairs = [], _answers = []; // sized for the first seed, because a tally covers one protocol
 
-    /// <summary>Pairs of (message, role) that came up so far, and how many there are: what the plain build can see of the rules, for a line of progress.</summary>
+    /// <summary>The number of (message, role) pairs seen so far. Builds without rule coverage show it as their progress.</summary>
     public int Reached { get; private set; }
 
     public int Pairs => Classifier is null ? 0 : (Classifier.Names.Count - 1) * MessageCoverage.Roles;
 
-    /// <summary>Whose messages were seen; null for nobody's.</summary>
+    /// <summary>The classifier of the protocol, or null if no messages were recorded.</summary>
     public MessageClassifier? Classifier { get; private set; }
 
     public long Seeds { get; private set; }
 
-    /// <summary>Faults of all seeds together.</summary>
     public FaultTally Faults { get; } = new();
 
     public int SeedsOf(FaultKind kind) => _faults[(int)kind];

@@ -12,18 +12,18 @@ internal abstract class MessageClassifier(IReadOnlyList<string> names)
 /// A bit set that records, for one simulation, which messages were received in which role and which responses the same step produced. It
 /// observes cores from outside, so it adds no cost to the product.
 /// </summary>
-internal sealed class MessageCoverage(MessageClassifier book) : IEquatable<MessageCoverage>
+internal sealed class MessageCoverage(MessageClassifier classifier) : IEquatable<MessageCoverage>
 {
     private static readonly Role[] s_roles = Enum.GetValues<Role>();
-    private readonly ulong[] _bits = new ulong[(book.Names.Count * s_roles.Length * book.Names.Count + 63) / 64];
+    private readonly ulong[] _bits = new ulong[(classifier.Names.Count * Roles * classifier.Names.Count + 63) / 64];
 
     public static int Roles => s_roles.Length;
 
-    public MessageClassifier Classifier { get; } = book;
+    public MessageClassifier Classifier { get; } = classifier;
 
     private int Kinds => Classifier.Names.Count;
 
-    /// <summary>A message was handed to a core in this role; what stands in its outbox is what it says to that.</summary>
+    /// <summary>Records a message that a core received in this role, and the first response to the sender in its outbox.</summary>
     public void Add(ProtocolMessage message, Role role, ReplicaId from, Outbox outbox)
     {
         int answer = 0;

@@ -15,18 +15,18 @@ internal static class RuleCatalog
         using var stream = Assembly.GetExecutingAssembly().GetManifestResourceStream("coverage/rules.txt") ?? throw new FileNotFoundException("rules.txt");
         using var reader = new StreamReader(stream);
         var rules = new List<NumberedRule>();
-        string room = "";
+        string section = "";
         int number = 0;
         while (reader.ReadLine() is { } line)
         {
             if (line.StartsWith("//", StringComparison.Ordinal) || line.Length == 0) continue;
             if (line[0] == '#')
             {
-                (room, number) = (line[1..].Trim(), 0);
+                (section, number) = (line[1..].Trim(), 0);
                 continue;
             }
             string[] cells = line.Split(" | ");
-            rules.Add(new NumberedRule(Enum.Parse<Rule>(cells[0]), room, ++number, cells[1]));
+            rules.Add(new NumberedRule(Enum.Parse<Rule>(cells[0]), section, ++number, cells[1]));
         }
         return rules;
     }

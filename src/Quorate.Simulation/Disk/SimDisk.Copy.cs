@@ -3,16 +3,15 @@ namespace Quorate.Simulation;
 /// <summary>Backups: copies the currently visible contents to another disk of the same machine.</summary>
 internal sealed partial class SimDisk
 {
-    /// <summary>Everything on it is durable.</summary>
+    /// <summary>Creates a copy on which all contents are durable.</summary>
     public SimDisk Copy(ulong seed)
     {
         var copy = new SimDisk(seed) { BootId = BootId, _boots = _boots, JournalMicros = JournalMicros,
             BackgroundMicros = BackgroundMicros };
         foreach (string directory in _directories.Keys) copy._directories.Add(directory, true);
-        foreach (var (path, file) in _names)
+        foreach (string path in _names.Keys)
         {
-            var bytes = new byte[file.Length];
-            file.Read(0, bytes, pastCache: false);
+            byte[] bytes = Peek(path);
             var same = new SimFile();
             same.SetLength(bytes.Length);
             same.Write(0, bytes, 0);

@@ -10,7 +10,7 @@ internal enum SimDiskOp
     Sync = 4,
     Name = 8,
 
-    /// <summary>Said with Name where a name appears, goes or changes.</summary>
+    /// <summary>Combined with <see cref="Name"/> if the operation creates, deletes or renames a file.</summary>
     Change = 16,
 }
 
@@ -18,7 +18,7 @@ internal enum SimDiskOp
 internal sealed partial class SimDisk
 {
     private long _budget = long.MaxValue; // operations until SimCrash
-    private bool _stopped; // SimCrash was thrown: nothing runs any more
+    private bool _stopped; // set after SimCrash was thrown
     private SimDiskOp _failOps;
     private string _failPath = "";
     private long _failAfter;
@@ -29,16 +29,16 @@ internal sealed partial class SimDisk
     private string _strayPart = "";
     private long _strayAfter = -1, _strayBy;
 
-    /// <summary>Operations so far: what <see cref="CrashAfter"/> counts.</summary>
+    /// <summary>The number of operations so far, as <see cref="CrashAfter"/> counts them.</summary>
     public long Operations { get; private set; }
 
-    /// <summary>Told of each fault that changed something here.</summary>
+    /// <summary>Called for each fault that had an effect.</summary>
     public Action<Faults.FaultKind>? Struck { get; set; }
 
-    /// <summary>Told of every operation, before it is done.</summary>
+    /// <summary>Called before every operation.</summary>
     public Action<string>? Trace { get; set; }
 
-    /// <summary>Bytes that all files together may take; writes that would extend a file past it fail with Full.</summary>
+    /// <summary>The maximum total size of all files in bytes. A write that would exceed it fails with Full.</summary>
     public long Capacity
     {
         get => _capacity;
@@ -50,9 +50,8 @@ internal sealed partial class SimDisk
     }
 
     private long _capacity = long.MaxValue;
-    private bool _refusedSince; // a write found no room since the capacity was set
+    private bool _refusedSince; // whether a write has failed since the capacity was set
 
-    /// <summary>Bytes that all files take.</summary>
     public long UsedBytes
     {
         get
@@ -63,10 +62,15 @@ internal sealed partial class SimDisk
         }
     }
 
-    /// <summary>After so many more operations the machine stops, with <see cref="SimCrash"/>: also in the middle of a synchronous start-up. <see cref="Crash"/> or <see cref="Kill"/> must follow.</summary>
+    /// <summary>
+    /// Throws <see cref="SimCrash"/> after this many more operations, even during startup. The caller must then call <see cref="Crash"/> or
+    /// <see cref="Kill"/>.
+    /// </summary>
     public void CrashAfter(long operations) => _budget = operations;
 
-    /// <summary>One operation of these kinds, the <paramref name="after"/>-th from now on a path that contains this, fails. A failed sync loses what it was to save and calls it clean.</summary>
+    /// <summary>
+    /// Fails one matching operation, after skipping <paramref name="after"/> of them. A failed sync loses data but marks its pages clean.
+    /// </summary>
     public void FailOnce(SimDiskOp operations, long after, DiskFailure failure, string pathPart = "")
     {
         _failOps = operations;
@@ -75,7 +79,10 @@ internal sealed partial class SimDisk
         _failPath = pathPart;
     }
 
-    /// <summary>The machine stops, with <see cref="SimCrash"/>, before the <paramref name="after"/>-th operation from now on that is one of these on a path that contains one of the parts. <see cref="Crash"/> or <see cref="Kill"/> must follow.</summary>
+    /// <summary>
+    /// Throws <see cref="SimCrash"/> before a matching operation, after skipping <paramref name="after"/> of them. The caller must then
+    /// call <see cref="Crash"/> or <see cref="Kill"/>.
+    /// </summary>
     public void CrashAt(SimDiskOp operations, long after, params string[] pathParts)
     {
         _trapOps = operations;
@@ -83,7 +90,10 @@ internal sealed partial class SimDisk
         _trapParts = pathParts;
     }
 
-    /// <summary>The <paramref name="after"/>-th write from now on to a path that contains this is called done and lands so many bytes off, or, with 0, nowhere. Readers see what was written until their pages are gone.</summary>
+    /// <summary>
+    /// Misdirects one matching write by <paramref name="landsOffBy"/> bytes, or drops it if that is 0. The write reports success, and
+    /// readers see it until the page cache is lost.
+    /// </summary>
     public void LoseWriteOnce(long after, string pathPart, long landsOffBy = 0)
     {
         _strayAfter = after;
@@ -91,7 +101,7 @@ internal sealed partial class SimDisk
         _strayBy = landsOffBy;
     }
 
-    /// <summary>Room again, no failure in waiting, no stall: what was written badly stays as it is.</summary>
+    /// <summary>Removes the capacity limit, pending faults and stalls. Damaged data remains.</summary>
     public void Repair()
     {
         Capacity = long.MaxValue;
@@ -101,35 +111,34 @@ internal sealed partial class SimDisk
         SeeNext();
     }
 
-    /// <summary>Flips one bit of what is on the device, and of what readers see.</summary>
+    /// <summary>Flips one bit, both on the device and in the page cache.</summary>
     public void FlipBit(string path, long offset, int bit = 0)
     {
         if (Find(path).Flip(offset, bit)) Struck?.Invoke(Faults.FaultKind.BitFlipped);
     }
 
-    /// <summary>A 4 KiB block reads as EIO from now on.</summary>
+    /// <summary>Makes reads of a 4 KiB block fail with EIO.</summary>
     public void MakeUnreadable(string path, long offset)
     {
         Find(path).Unreadable.Add(offset & -Limits.BlockBytes);
         Struck?.Invoke(Faults.FaultKind.BlockUnreadable);
     }
 
-    /// <summary>A write that was called done never was, or stands elsewhere: here are the bytes that it should have overwritten.</summary>
+    /// <summary>Replaces durable bytes, to simulate a lost or misdirected write.</summary>
     public void Overwrite(string path, long offset, ReadOnlySpan<byte> bytes) => Find(path).Overwrite(offset, bytes);
 
     public long LengthOf(string path) => Find(path).Length;
 
-    /// <summary>Some file lies in a folder whose path contains this.</summary>
     public bool HasFolder(string part) => _names.Keys.Any(path => path.Contains(part, StringComparison.Ordinal));
 
-    /// <summary>Somebody deletes its files, while no process runs here.</summary>
+    /// <summary>Deletes all files whose path contains <paramref name="part"/>. No process may be running.</summary>
     public void RemoveFolder(string part)
     {
         foreach (string path in _names.Keys.Where(path => path.Contains(part, StringComparison.Ordinal)).ToArray())
             Change(new NameChange(Directory(path), path, null, null));
     }
 
-    /// <summary>What readers see now.</summary>
+    /// <summary>Returns the visible contents of a file, without counting as an operation.</summary>
     public byte[] Peek(string path)
     {
         var file = Find(path);
@@ -138,7 +147,7 @@ internal sealed partial class SimDisk
         return bytes;
     }
 
-    // Where the device puts a write; less than 0: nowhere.
+    // Returns the offset at which the device stores a write, or -1 if it drops the write.
     private long LandingOf(string path, long offset)
     {
         if (_strayAfter < 0 || !path.Contains(_strayPart, StringComparison.Ordinal) || _strayAfter-- > 0) return offset;
@@ -148,7 +157,7 @@ internal sealed partial class SimDisk
 
     private SimFile Find(string path) => _names.TryGetValue(path, out var file) ? file : throw new ArgumentException($"no file {path}");
 
-    /// <summary>Some directory right below this one has no file with such an ending. To look is no operation of the disk.</summary>
+    /// <summary>Returns whether a subdirectory has no file with this extension, without counting as an operation.</summary>
     public bool HasBareDirectory(string parent, string ending) => _directories.Keys.Any(directory =>
         Path.GetDirectoryName(directory) == parent
         && !_names.Keys.Any(path => Path.GetDirectoryName(path) == directory && path.EndsWith(ending, StringComparison.Ordinal)));

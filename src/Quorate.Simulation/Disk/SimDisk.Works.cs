@@ -16,22 +16,20 @@ internal sealed partial class SimDisk
     private readonly Queue<DiskWork> _done = new();
     private long _now;
 
-    /// <summary>Microseconds that a journal's work takes, at least and at most.</summary>
+    /// <summary>The range of durations of journal work.</summary>
     public (long Least, long Most) JournalMicros { get; set; } = (50, 400);
 
-    /// <summary>The same for the background's.</summary>
     public (long Least, long Most) BackgroundMicros { get; set; } = (200, 5_000);
 
-    /// <summary>The same for what a serving member reads.</summary>
     public (long Least, long Most) ReadMicros { get; set; } = (20, 1_000);
 
-    /// <summary>When the next work is due; <see cref="Instant.Never"/> when none waits.</summary>
+    /// <summary>The time at which the next work is due, or <see cref="Instant.Never"/> if none is queued.</summary>
     public long NextDue { get; private set; } = Instant.Never;
 
-    /// <summary>A finished work waits to be taken by <see cref="TryComplete"/>: the member's bell has rung.</summary>
+    /// <summary>Whether <see cref="TryComplete"/> has completed work to return.</summary>
     public bool HasCompleted => _done.Count > 0;
 
-    /// <summary>Told of each work that is asked for, from when to when it takes; a stall that comes later is not in it.</summary>
+    /// <summary>Called with the submission time and due time of each work item. Later stalls are not reflected.</summary>
     public Action<DiskQueue, long, long>? Submitted { get; set; }
 
     public void Submit(DiskQueue queue, DiskWork work)
@@ -49,7 +47,7 @@ internal sealed partial class SimDisk
 
     public bool TryComplete(out DiskWork work) => _done.TryDequeue(out work!);
 
-    /// <summary>Moves simulated time on and runs every work that is due by then, in the order of their times.</summary>
+    /// <summary>Advances simulated time and runs all work that is due, in time order.</summary>
     public void RunDue(long nowMicros)
     {
         while (NextDue <= nowMicros)
@@ -63,7 +61,7 @@ internal sealed partial class SimDisk
         _now = Math.Max(_now, nowMicros);
     }
 
-    /// <summary>Nothing of the queue runs before this time.</summary>
+    /// <summary>Delays all work of a queue until the given time.</summary>
     public void Stall(DiskQueue queue, long untilMicros)
     {
         var q = Of(queue);
@@ -73,7 +71,7 @@ internal sealed partial class SimDisk
         SeeNext();
     }
 
-    // Once a stall, when a work waits for its end.
+    // Counts a stall once, and only if it delays some work.
     private void CountStall(Queue q)
     {
         if (q.StallSeen || q.StalledUntil <= _now) return;
@@ -94,7 +92,7 @@ internal sealed partial class SimDisk
         return DueOf(first) <= DueOf(_reads) ? first : _reads;
     }
 
-    // Asked for at every turn, and changed by works and stalls alone.
+    // NextDue is cached because it is read on every turn.
     private void SeeNext() => NextDue = DueOf(Next());
 
     private void Run(DiskWork work)
@@ -105,13 +103,13 @@ internal sealed partial class SimDisk
 
     private static long DueOf(Queue q) => q.Works.TryPeek(out var first) ? Math.Max(first.Due, q.StalledUntil) : Instant.Never;
 
-    /// <summary>At a crash what waits may have run, to any point: a work stops after some of its operations, and those behind it in its queue did not begin.</summary>
+    /// <summary>Runs queued work up to a random operation, as if a crash had interrupted it there.</summary>
     private void StopWorks()
     {
         bool journalFirst = _random.Chance(0.5);
         StopQueue(journalFirst ? _journal : _background);
         StopQueue(journalFirst ? _background : _journal);
-        _reads.Works.Clear(); // a read leaves nothing behind
+        _reads.Works.Clear(); // reads have no lasting effect
         _reads.LastDue = _reads.StalledUntil = 0;
         _done.Clear();
         SeeNext();
@@ -119,7 +117,7 @@ internal sealed partial class SimDisk
 
     private void StopQueue(Queue q)
     {
-        bool stopped = _stopped; // in the middle of a work: those behind it do not begin
+        bool stopped = _stopped; // if a crash has already interrupted some work, no later work starts
         _budget = _random.Below(3) == 0 ? 0 : _random.Below(8);
         try
         {
@@ -131,7 +129,7 @@ internal sealed partial class SimDisk
         }
         catch (SimCrash)
         {
-            q.Works.Clear();
+            // The work stops here, and the rest of the queue never starts.
         }
         q.Works.Clear();
         q.LastDue = q.StalledUntil = 0;

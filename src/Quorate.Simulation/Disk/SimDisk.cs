@@ -2,7 +2,7 @@ using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation;
 
-#pragma warning disable CA1710 // a crash is a crash
+#pragma warning disable CA1710 // the name reads better without the Exception suffix
 /// <summary>Interrupts a disk operation to simulate a crash. Only the simulation may catch it.</summary>
 internal sealed class SimCrash() : Exception("the simulated machine stopped here");
 #pragma warning restore CA1710
@@ -13,29 +13,25 @@ internal sealed class SimCrash() : Exception("the simulated machine stopped here
 /// (<see cref="Kill"/>) loses nothing. Queued work runs at simulated times and may be cut short by a crash. Tests can also inject a full
 /// disk, I/O errors, bit flips and stalls.
 /// </summary>
-internal sealed partial class SimDisk : IDisk
+internal sealed partial class SimDisk(ulong seed) : IDisk
 {
     /// <summary>A directory change that has not been synced.</summary>
     private readonly record struct NameChange(string Directory, string? Removed, string? Added, SimFile? File);
 
-    private readonly SortedDictionary<string, SimFile> _names = new(StringComparer.Ordinal);        // as every process sees them
-    private readonly SortedDictionary<string, SimFile> _durableNames = new(StringComparer.Ordinal); // as a power cut leaves them
+    private readonly SortedDictionary<string, SimFile> _names = new(StringComparer.Ordinal);        // the visible names
+    // The names that survive a power failure.
+    private readonly SortedDictionary<string, SimFile> _durableNames = new(StringComparer.Ordinal);
     private readonly List<NameChange> _unsyncedNames = [];
-    private readonly SortedDictionary<string, bool> _directories = new(StringComparer.Ordinal);     // and whether its name is durable
+    private readonly SortedDictionary<string, bool> _directories = new(StringComparer.Ordinal);     // the value is whether it is durable
     private readonly SortedSet<string> _locks = new(StringComparer.Ordinal);
-    private Prng _random, _readRandom; // how long a read takes moves nothing else that the seed draws
-    private long _generation; // raised at a crash: handles of before are dead
-
-    public SimDisk(ulong seed)
-    {
-        _random = new Prng(seed);
-        _readRandom = new Prng(~seed);
-    }
+    private Prng _random = new(seed), _readRandom = new(~seed); // separate, so that reads do not affect other random choices
+    private long _generation; // incremented at a crash, which invalidates all handles
+    private int _boots = 1;
 
     /// <summary>Changes at <see cref="Crash"/>, as a machine's boot id does.</summary>
     public string BootId { get; private set; } = "boot-1";
 
-    /// <summary>Every file that is seen now, by path.</summary>
+    /// <summary>The paths of all visible files.</summary>
     public IEnumerable<string> Paths => _names.Keys;
 
     public string[] List(string directory)
@@ -108,11 +104,11 @@ internal sealed partial class SimDisk : IDisk
         return new HeldLock(this, directory, _generation);
     }
 
-    /// <summary>The power goes: works stop half-run, what was not synced is lost in any subset, names from the end backwards; another boot follows.</summary>
+    /// <summary>Simulates a power failure and reboot. It interrupts queued work and loses unsynced writes and names.</summary>
     public void Crash()
     {
         StopWorks();
-        // Each file once, in the order of its names; a file without any name is gone.
+        // Visit each file once, in name order. A file without any name is lost.
         var files = new List<SimFile>();
         foreach (var file in _names.Values.Concat(_durableNames.Values).Concat(_unsyncedNames.Where(c => c.File is not null).Select(c => c.File!)))
             if (!files.Contains(file)) files.Add(file);
@@ -125,17 +121,18 @@ internal sealed partial class SimDisk : IDisk
         LoseNames();
         _boots++;
         BootId = FormattableString.Invariant($"boot-{_boots}");
-        _generation++;
-        _locks.Clear();
-        _budget = long.MaxValue;
-        _stopped = false;
-        _trapOps = SimDiskOp.None;
+        ResetProcessState();
     }
 
-    /// <summary>The process is killed: works stop half-run, but everything written stays in the page cache, synced or not.</summary>
+    /// <summary>Simulates killing the process. It interrupts queued work, but all writes stay in the page cache.</summary>
     public void Kill()
     {
         StopWorks();
+        ResetProcessState();
+    }
+
+    private void ResetProcessState()
+    {
         _generation++;
         _locks.Clear();
         _budget = long.MaxValue;
@@ -145,12 +142,12 @@ internal sealed partial class SimDisk : IDisk
 
     private void LoseNames()
     {
-        var cut = new SortedDictionary<string, bool>(StringComparer.Ordinal); // directories whose further changes are lost
+        var cut = new SortedSet<string>(StringComparer.Ordinal); // directories whose further changes are lost
         foreach (var change in _unsyncedNames)
         {
-            if (cut.ContainsKey(change.Directory)) continue;
+            if (cut.Contains(change.Directory)) continue;
             if (_random.Chance(0.5)) Apply(_durableNames, change);
-            else cut.Add(change.Directory, true);
+            else cut.Add(change.Directory);
         }
         if (cut.Count > 0) Struck?.Invoke(FaultKind.NameLost);
         _unsyncedNames.Clear();
@@ -186,8 +183,6 @@ internal sealed partial class SimDisk : IDisk
 
     private static string Directory(string path) => Path.GetDirectoryName(path) ?? "";
 
-    private int _boots = 1;
-
     /// <summary>A file lock that a process holds.</summary>
     private sealed class HeldLock(SimDisk disk, string directory, long generation) : IDisposable
     {
@@ -213,7 +208,8 @@ internal sealed partial class SimDisk : IDisk
 
         public int ReadPastCache(long offset, Span<byte> into)
         {
-            if (offset % Limits.BlockBytes != 0 || into.Length % Limits.BlockBytes != 0) throw new ArgumentException("reads past the cache are of whole blocks");
+            if (offset % Limits.BlockBytes != 0 || into.Length % Limits.BlockBytes != 0)
+                throw new ArgumentException("a read that bypasses the cache must cover whole blocks");
             Check(SimDiskOp.Read);
             CheckReadable(offset, into.Length);
             return file.Read(offset, into, pastCache: true);
@@ -256,7 +252,7 @@ internal sealed partial class SimDisk : IDisk
 
         public void Dispose()
         {
-            // a handle holds nothing
+            // A simulated handle has no resources to release.
         }
 
         private void Check(SimDiskOp op)

@@ -7,14 +7,16 @@ namespace Quorate.Simulation;
 internal sealed class SimFile
 {
     private const int SectorBytes = 512, PageBytes = SimPage.Bytes;
-    private readonly List<(long Offset, int Bytes, long Length, byte[]? Astray)> _unsynced = []; // no bytes: a change of length; what went astray brings its own
-    private readonly List<(int Write, int Page, SimPage? Held)> _older = [];     // what a page held before that unsynced write, where an earlier unsynced one had touched it
+    // An entry without bytes changes the length; a misdirected write keeps its own data in Astray.
+    private readonly List<(long Offset, int Bytes, long Length, byte[]? Astray)> _unsynced = [];
+    // The previous contents of pages that several unsynced writes changed.
+    private readonly List<(int Write, int Page, SimPage? Held)> _older = [];
     private SimPage? _free;
-    private SimPage?[] _seen = [], _device = []; // no page: zeros
+    private SimPage?[] _seen = [], _device = []; // a null page reads as zeros
     private int[] _touchedIn = [];              // the epoch of the last write to the page
-    private int _epoch = 1;                     // between two syncs
-    private bool _apart;                        // some page that is called clean differs on the device: a sync failed
-    private bool _shrunk;                       // by a change that was not synced yet
+    private int _epoch = 1;                     // incremented at each sync
+    private bool _apart;                        // whether a clean page differs from the device, after a failed sync or a stray write
+    private bool _shrunk;                       // whether an unsynced change shortened the file
 
     public long Length { get; private set; }
     public long DurableLength { get; private set; }
@@ -25,27 +27,29 @@ internal sealed class SimFile
 
     public int Read(long offset, Span<byte> into, bool pastCache)
     {
-        // Past the cache a reader sees what reached the device; writing back what is dirty before it is what O_DIRECT does as well.
+        // A direct read sees the device. As with O_DIRECT, dirty pages are written back first, so it also sees those.
         if (pastCache && !HasUnsynced) return Copy(_device, DurableLength, offset, into);
         return Copy(_seen, Length, offset, into);
     }
 
-    /// <param name="offset">Where readers see it.</param>
-    /// <param name="bytes">What is written.</param>
-    /// <param name="landsAt">Where the device puts it; the same offset on a sound one, less than 0: nowhere. Readers see it all the same until their pages are gone.</param>
+    /// <summary>
+    /// Writes bytes that readers see at <paramref name="offset"/>. The device stores them at <paramref name="landsAt"/>, which is the same
+    /// offset on a healthy disk and negative for a dropped write.
+    /// </summary>
     public void Write(long offset, ReadOnlySpan<byte> bytes, long landsAt)
     {
         if (bytes.IsEmpty) return;
         long end = offset + bytes.Length;
         Change(offset, end, bytes);
         Length = Math.Max(Length, end);
-        if (Unreadable.Count > 0) Unreadable.RemoveAll(b => b >= offset && b + Limits.BlockBytes <= end); // a device writes a bad block elsewhere
+        // The device remaps a bad block when it is overwritten.
+        if (Unreadable.Count > 0) Unreadable.RemoveAll(b => b >= offset && b + Limits.BlockBytes <= end);
         if (landsAt != offset) _apart = true;
         if (landsAt < 0) _unsynced.Add((0, 0, Length, null));
         else _unsynced.Add((landsAt, bytes.Length, 0, landsAt == offset ? null : bytes.ToArray()));
     }
 
-    /// <summary>Other bytes stand on the device than were written, and readers see them.</summary>
+    /// <summary>Replaces bytes both on the device and in the page cache.</summary>
     public void Overwrite(long offset, ReadOnlySpan<byte> bytes)
     {
         Reach((int)((offset + bytes.Length + PageBytes - 1) / PageBytes));
@@ -83,8 +87,10 @@ internal sealed class SimFile
         Forget();
     }
 
-    /// <summary>A sync that failed: some of it reached the device, and the pages are called clean, so that no later sync writes them (raft.md §15.2).</summary>
-    /// <returns>Something is not on the device that readers see.</returns>
+    /// <summary>
+    /// Fails a sync: only some data reaches the device, but all pages are marked clean, so no later sync writes them (raft.md §15.2).
+    /// Returns whether any data was lost.
+    /// </summary>
     public bool FailSync(ref Prng chance)
     {
         bool lost = Lose(ref chance).Lost;
@@ -92,8 +98,7 @@ internal sealed class SimFile
         return lost;
     }
 
-    /// <summary>The power went: any subset of the sectors that were not synced is there, and the readers' view is what is left.</summary>
-    /// <returns>Whether anything was lost, and whether a part of one write was and another was not.</returns>
+    /// <summary>Keeps a random subset of the unsynced sectors. Returns whether any were lost, and whether a write was torn.</summary>
     public (bool Lost, bool Torn) CutPower(ref Prng chance)
     {
         var what = Lose(ref chance);
@@ -103,7 +108,7 @@ internal sealed class SimFile
         return what;
     }
 
-    /// <returns>False where the file has no such byte.</returns>
+    /// <summary>Flips a bit. Returns false if the offset is beyond the end of the file.</summary>
     public bool Flip(long offset, int bit)
     {
         int page = (int)(offset / PageBytes), at = (int)(offset % PageBytes);
@@ -152,14 +157,17 @@ internal sealed class SimFile
     private void Forget()
     {
         foreach (var (_, _, held) in _older)
-            if (held is not null) LetGo(held);
+            if (held is not null) Recycle(held);
         _older.Clear();
         _unsynced.Clear();
         _shrunk = false;
         _epoch++;
     }
 
-    /// <summary>Readers see these bytes, or zeros where there are none; what they saw before is kept as long as a power cut may still bring it back.</summary>
+    /// <summary>
+    /// Changes the visible bytes, to zeros if <paramref name="bytes"/> is empty. It keeps the old contents that a power failure could
+    /// restore.
+    /// </summary>
     private void Change(long offset, long end, ReadOnlySpan<byte> bytes)
     {
         Reach((int)((end + PageBytes - 1) / PageBytes));
@@ -183,10 +191,10 @@ internal sealed class SimFile
         }
     }
 
-    /// <summary>What an unsynced write put there reaches the device.</summary>
+    /// <summary>Copies a range of an unsynced write to the device.</summary>
     private void Apply(int write, long offset, int bytes)
     {
-        Reach((int)((offset + bytes + PageBytes - 1) / PageBytes)); // what went astray may land anywhere
+        Reach((int)((offset + bytes + PageBytes - 1) / PageBytes)); // a misdirected write may extend the file
         for (long at = offset; at < offset + bytes;)
         {
             int page = (int)(at / PageBytes), from = (int)(at % PageBytes), count = (int)Math.Min(PageBytes - from, offset + bytes - at);
@@ -198,7 +206,7 @@ internal sealed class SimFile
             }
             at += count;
             var source = AsOf(write, page);
-            if (source is null && _device[page] is null) continue; // zeros on zeros
+            if (source is null && _device[page] is null) continue;
             var target = OwnedDevice(page);
             if (source is null) target.Clear(from, count);
             else target.Write(from, count, source);
@@ -206,7 +214,7 @@ internal sealed class SimFile
         DurableLength = Math.Max(DurableLength, offset + bytes);
     }
 
-    // The page as that write left it.
+    // Returns the contents of a page immediately after the given write.
     private SimPage? AsOf(int write, int page)
     {
         foreach (var (later, p, held) in _older)
@@ -214,14 +222,14 @@ internal sealed class SimFile
         return _seen[page];
     }
 
-    /// <summary>Everything that was written there reached the device: from now on both are the same pages.</summary>
+    /// <summary>Makes a range durable by sharing its visible pages with the device.</summary>
     private void Share(long offset, long end)
     {
         for (int page = (int)(offset / PageBytes); (long)page * PageBytes < end; page++)
         {
             var old = _device[page];
             if (ReferenceEquals(old, _seen[page])) continue;
-            if (old is not null) LetGo(old);
+            if (old is not null) Recycle(old);
             _device[page] = _seen[page];
         }
         DurableLength = Math.Max(DurableLength, end);
@@ -238,7 +246,7 @@ internal sealed class SimFile
         DurableLength = length;
     }
 
-    /// <summary>The device's page, for changes that readers do not see.</summary>
+    /// <summary>Returns the device's page, after copying it if readers share it.</summary>
     private SimPage OwnedDevice(int page)
     {
         var own = _device[page];
@@ -255,7 +263,7 @@ internal sealed class SimFile
         return page;
     }
 
-    private void LetGo(SimPage page)
+    private void Recycle(SimPage page)
     {
         page.NextFree = _free;
         _free = page;

@@ -12,10 +12,10 @@ internal sealed class SimPage
     private const int MinCapacity = 256;
     private byte[] _bytes = [];
 
-    /// <summary>The next page that its file has no use for; a file keeps those.</summary>
+    /// <summary>The next page in the file's free list.</summary>
     public SimPage? NextFree { get; set; }
 
-    private int _end; // what stands from here on is no content: it reads as zeros
+    private int _end; // bytes from this offset on read as zeros
 
     public void Write(int from, ReadOnlySpan<byte> bytes)
     {
@@ -51,14 +51,14 @@ internal sealed class SimPage
         _bytes[at] ^= mask;
     }
 
-    /// <summary>The same bytes as another page's; zeros where there is none.</summary>
+    /// <summary>Copies the contents of another page, or clears this page if it is null.</summary>
     public void Be(SimPage? other)
     {
         _end = 0;
         if (other is not null) Write(0, other._bytes.AsSpan(0, other._end));
     }
 
-    /// <summary>As the other page has it there.</summary>
+    /// <summary>Copies a range from another page.</summary>
     public void Write(int from, int count, SimPage other)
     {
         int filled = Math.Clamp(other._end - from, 0, count);
@@ -66,7 +66,9 @@ internal sealed class SimPage
         if (filled < count) Clear(from + filled, count - filled);
     }
 
-    /// <summary>The content goes up to <paramref name="end"/> from now on; what stood behind the old end is made the zeros that it reads as, up to <paramref name="from"/>.</summary>
+    /// <summary>
+    /// Extends the contents to <paramref name="end"/>, and zeroes the gap between the old end and <paramref name="from"/>.
+    /// </summary>
     private void Reach(int from, int end)
     {
         if (end > _bytes.Length) Array.Resize(ref _bytes, Math.Max(MinCapacity, (int)BitOperations.RoundUpToPowerOf2((uint)end)));

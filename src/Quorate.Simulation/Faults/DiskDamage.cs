@@ -14,7 +14,7 @@ internal static class DiskDamage
     /// <summary>The location of a batch in a journal file.</summary>
     private readonly record struct Found(string File, long Front, long Back, int HeaderLength, long Region, int RegionLength, ulong Number, ulong Needed);
 
-    /// <summary>Strikes once, as chance has it; <see cref="Harm.None"/> when there was nothing to strike.</summary>
+    /// <summary>Injects one random kind of damage. Returns <see cref="Harm.None"/> if there was nothing to damage.</summary>
     public static Harm Inject(SimDisk disk, ulong directory, ref Prng chance)
     {
         string folder = FolderOf(directory);
@@ -31,7 +31,10 @@ internal static class DiskDamage
         };
     }
 
-    /// <summary>Strikes entries, the newest rather than any others, for what only some may have is there; at times the newest snapshot as well. False when there are none.</summary>
+    /// <summary>
+    /// Damages entries, preferably the newest ones because not all members have those, and sometimes also the newest snapshot. Returns
+    /// false if nothing was damaged.
+    /// </summary>
     public static bool InjectIntoNewest(SimDisk disk, ulong directory, ref Prng chance)
     {
         bool struck = chance.Chance(0.2) && InSnapshot(disk, FolderOf(directory), ref chance) != Harm.None;
@@ -46,7 +49,10 @@ internal static class DiskDamage
         return true;
     }
 
-    /// <summary>Flips the bit that a number draws, of the newest snapshot or of the batches that are still needed, the highest one too; returns which.</summary>
+    /// <summary>
+    /// Flips one bit in the newest snapshot or in a needed batch, including the last one, and returns its location. <paramref
+    /// name="number"/> is the random seed.
+    /// </summary>
     public static (string Path, long Offset, int Bit) FlipAny(SimDisk disk, ulong directory, bool snapshot, ulong number)
     {
         var chance = new Prng(number);
@@ -60,7 +66,7 @@ internal static class DiskDamage
         }
         else
         {
-            // Half of them in what was written, half in the headers before and behind it and in what fills the blocks.
+            // Half of the flips hit entries; the others hit any part of a batch, including its headers and padding.
             var all = All(disk, folder).Values.ToList();
             ulong needed = all.Max(b => b.Needed);
             all.RemoveAll(b => b.Number < needed);
@@ -107,7 +113,8 @@ internal static class DiskDamage
         return Harm.Headers;
     }
 
-    // A batch that was called durable is not there; astray, it stands over something else of its segment. Only below the highest one: a disk that drops that leaves nothing that could tell (docs/faults.md).
+    // Erases a durable batch and, if it went astray, writes it elsewhere in its segment. The last batch is spared, because its loss cannot
+    // be detected (docs/faults.md).
     private static Harm LostWrite(SimDisk disk, string folder, ref Prng chance, bool astray)
     {
         var batches = Below(disk, folder);
@@ -150,7 +157,7 @@ internal static class DiskDamage
         else disk.MakeUnreadable(file, at);
     }
 
-    // Batches that are still needed, the highest one left out.
+    // Returns the batches that are still needed, except the last one.
     private static List<Found> Below(SimDisk disk, string folder)
     {
         var all = All(disk, folder);

@@ -7,48 +7,48 @@ namespace Quorate.Simulation.Faults;
 internal enum FaultKind
 {
     // ---- Network
-    /// <summary>A single message is lost.</summary>
     MessageLost,
 
-    /// <summary>A single message takes its time; others overtake it.</summary>
+    /// <summary>A message is delayed, so that others overtake it.</summary>
     MessageDelayed,
 
-    /// <summary>A single message arrives twice.</summary>
     MessageDoubled,
 
-    /// <summary>A message arrives behind one that was sent after it.</summary>
+    /// <summary>A message arrives after one that was sent later.</summary>
     MessageReordered,
 
-    /// <summary>A message reaches, or comes from, a later life of a process than it was meant for, or was sent by.</summary>
+    /// <summary>The sender or the receiver of a message restarted while it was in flight.</summary>
     MessageOfEarlierLife,
 
-    /// <summary>Two sides that do not hear each other.</summary>
+    /// <summary>The network splits into two sides.</summary>
     Partition,
 
-    /// <summary>One direction of one link is silent.</summary>
+    /// <summary>One direction of one link is blocked.</summary>
     OneWay,
 
-    /// <summary>A partition that is not transitive: two do not hear each other, a third hears and is heard by both.</summary>
+    /// <summary>Two members cannot reach each other, but a third can reach both.</summary>
     PartialPartition,
 
     SlowLink,
 
-    /// <summary>A link that goes and comes many times.</summary>
+    /// <summary>A link fails and recovers repeatedly.</summary>
     FlappingLink,
 
-    /// <summary>A random set of links clogs one after the other, and is freed in another order.</summary>
+    /// <summary>Random links are blocked one by one and released in another order.</summary>
     Swizzle,
 
-    /// <summary>A connection is lost with what is in flight.</summary>
+    /// <summary>A connection is reset, and the data in flight is lost.</summary>
     ConnectionCut,
 
-    /// <summary>A member hears its own clients and nobody else until healing.</summary>
+    /// <summary>A member can reach only its own clients until healing.</summary>
     Isolation,
 
-    /// <summary>A member hears nothing for a little less than it takes to hang up, while the others forget their logs.</summary>
+    /// <summary>
+    /// A member receives nothing, for slightly less than it takes to disconnect its clients, while the others truncate their logs.
+    /// </summary>
     Lag,
 
-    /// <summary>A link's end is told that is none, or at the wrong time.</summary>
+    /// <summary>A link failure is reported falsely or at the wrong time.</summary>
     LyingHint,
 
     // ---- Process
@@ -60,46 +60,45 @@ internal enum FaultKind
     /// <summary>SIGTERM.</summary>
     Retire,
 
-    /// <summary>The power goes, or the process is killed, at a disk operation on a snapshot that is being written, published or taken over.</summary>
+    /// <summary>A power failure or kill interrupts the writing, publishing or installing of a snapshot.</summary>
     CrashInSnapshot,
 
-    /// <summary>The same while a segment of the journal is made, named or begun.</summary>
+    /// <summary>A power failure or kill interrupts the creation, naming or opening of a journal segment.</summary>
     CrashInSegmentChange,
 
-    /// <summary>The same just before a name changes: a rename, a new file, a deletion.</summary>
+    /// <summary>A power failure or kill occurs just before a file is created, renamed or deleted.</summary>
     CrashInRename,
 
-    /// <summary>The same in the middle of a start's recovery.</summary>
+    /// <summary>A power failure or kill interrupts the recovery at startup.</summary>
     CrashInRecovery,
 
-    /// <summary>A member changes from the formats of v0.1.0 to today's.</summary>
+    /// <summary>A member upgrades from the formats of v0.1.0 to the current ones.</summary>
     Upgrade,
 
     // ---- Disk
-    /// <summary>A power cut takes a write that no sync covered.</summary>
+    /// <summary>A power failure loses an unsynced write.</summary>
     UnsyncedLost,
 
-    /// <summary>A power cut leaves some sectors of a write and takes others.</summary>
+    /// <summary>A power failure loses only some sectors of a write.</summary>
     WriteTorn,
 
-    /// <summary>A power cut takes a name (a file, a rename) that no sync of its directory covered.</summary>
+    /// <summary>A power failure loses an unsynced directory change.</summary>
     NameLost,
 
-    /// <summary>A write lands at another place of its file, and what it should have overwritten stays.</summary>
+    /// <summary>A write goes to the wrong offset of its file.</summary>
     WriteMisdirected,
 
-    /// <summary>A write that the device calls done and never did.</summary>
+    /// <summary>The device acknowledges a write but does not store it.</summary>
     WriteDropped,
 
-    /// <summary>A block that cannot be read any more.</summary>
     BlockUnreadable,
 
     BitFlipped,
 
-    /// <summary>A sync failed and called clean what it did not write.</summary>
+    /// <summary>A sync fails and marks unwritten pages as clean.</summary>
     StaleAfterFailedSync,
 
-    /// <summary>A device that takes many times longer for everything.</summary>
+    /// <summary>All operations of a disk are many times slower.</summary>
     DiskSlow,
     DiskStalled,
     DiskFull,
@@ -107,14 +106,14 @@ internal enum FaultKind
     /// <summary>An operation fails (EIO).</summary>
     DiskError,
 
-    /// <summary>The whole disk is gone; an empty one is in its place.</summary>
+    /// <summary>The disk is replaced with an empty one.</summary>
     DiskLost,
 
-    /// <summary>An older copy of a member's directory is put back.</summary>
+    /// <summary>An older copy of a member's directory is restored.</summary>
     OlderCopy,
 
     // ---- Clock
-    /// <summary>A machine's clock begins elsewhere than the others'.</summary>
+    /// <summary>A machine's clock starts at a different time from the others.</summary>
     ClockSkew,
 
     /// <summary>A machine's clock goes faster or slower than true time.</summary>
@@ -125,48 +124,47 @@ internal enum FaultKind
     ClocksJump,
 
     // ---- Clients
-    /// <summary>A client comes back through another member with requests that it has no answer to.</summary>
+    /// <summary>A client with unanswered requests reconnects to another member.</summary>
     ClientRetriesElsewhere,
     ClientVanishes,
 
-    /// <summary>A client is silent for about as long as its session lives.</summary>
+    /// <summary>A client is silent for about one session timeout.</summary>
     ExpiryRace,
 
-    /// <summary>Somebody takes up another's session by its password.</summary>
+    /// <summary>A client attaches to another client's session with its password.</summary>
     SessionBorrowed,
 
-    /// <summary>A client of a crowd with a session and a watch each.</summary>
+    /// <summary>One of many additional clients, each with a session and a watch.</summary>
     CrowdOfWatches,
 
     // ---- Operators
     MembershipChange,
     Transfer,
 
-    /// <summary>A snapshot is asked for.</summary>
     SnapshotAsked,
 
-    /// <summary>A member is told to stop and is started again in a restart of all, one after the other.</summary>
+    /// <summary>All members are stopped gracefully and restarted, one at a time.</summary>
     RollingRestart,
 }
 
 /// <summary>The activities in progress when a fault occurred. Several can apply at once.</summary>
 internal enum FaultPhase
 {
-    /// <summary>Before the members are a cluster.</summary>
+    /// <summary>The cluster is bootstrapping.</summary>
     Forming,
 
-    /// <summary>Nothing but clients' work.</summary>
+    /// <summary>Only client requests are in progress.</summary>
     Load,
 
-    /// <summary>A snapshot is being written or installed somewhere.</summary>
+    /// <summary>A member is writing or installing a snapshot.</summary>
     Snapshot,
 
-    /// <summary>Somebody started, and is not where the others were then, or has a mark.</summary>
+    /// <summary>A restarted member has not caught up yet, or has a loss mark.</summary>
     Recovery,
 
-    /// <summary>A configuration is on its way.</summary>
+    /// <summary>A configuration change is in progress.</summary>
     Membership,
 
-    /// <summary>A quorum is whole for good, and everything outstanding must complete.</summary>
+    /// <summary>A quorum has been restored permanently, and all outstanding requests must complete.</summary>
     Healing,
 }

@@ -6,7 +6,7 @@ namespace Quorate.Simulation.Faults;
 /// </summary>
 internal abstract class FaultPlan
 {
-    private readonly int _rarity; // how many times seldomer than usual anything strikes
+    private readonly int _rarity; // the factor by which faults are rarer than usual
 
     private protected FaultPlan(ref Prng prng, int pace, int rarity = 1)
     {
@@ -27,7 +27,7 @@ internal abstract class FaultPlan
         DiskFails = Rate(ref prng, 0.25);
         Damage = Rate(ref prng, 0.3);
         Wipe = Rate(ref prng, 0.15);
-        var aside = prng; // what else is drawn stays what it is
+        var aside = prng; // a separate stream, so that these draws do not affect the others
         aside = new Prng(aside.Next() ^ 0xFA01);
         PartialPartition = Rate(ref aside, 0.2);
         Flap = Rate(ref aside, 0.15);
@@ -60,9 +60,7 @@ internal abstract class FaultPlan
     /// <summary>A machine crashes before a directory change.</summary>
     public long CrashInRename { get; }
 
-    /// <summary>
-    /// A snapshot write is reported as successful but is lost or misdirected. The read-back detects it (storage.md §4.3).
-    /// </summary>
+    /// <summary>A snapshot write reports success but is lost or misdirected. The read-back detects it (storage.md §4.3).</summary>
     public long SnapshotWriteLost { get; }
 
     /// <summary>The factor by which fault intervals and durations are stretched relative to the core simulation.</summary>

@@ -13,7 +13,7 @@ internal abstract partial class FaultSchedule<TMachine>
         Every(plan.Swizzle, FaultKind.Swizzle, Swizzle);
     }
 
-    // With a third that hears both, each of the two may believe that the other is gone, and everybody else that all is well.
+    // Each of the two may consider the other one failed, while all other members see no problem.
     private bool SplitTwo()
     {
         var (a, b) = (EndpointOf(AnyMachine()), EndpointOf(AnyMachine()));
@@ -27,7 +27,7 @@ internal abstract partial class FaultSchedule<TMachine>
         return true;
     }
 
-    // Up and down for times about as long as a beat or an election.
+    // The link stays up or down for about one heartbeat interval or election timeout at a time.
     private bool Flap()
     {
         int from = AnyEndpoint(), to = AnyEndpoint(), times = 4 + (int)Random.Below(16);

@@ -13,7 +13,7 @@ internal abstract partial class FaultSchedule<TMachine>
         Every(plan.SnapshotWriteLost, FaultKind.WriteDropped, LoseSnapshotWrite, "snapshot write lost");
     }
 
-    // It is counted when the machine stops there.
+    // Returns false, because the fault is counted when the machine crashes.
     private bool SetTrap(FaultKind kind, SimDiskOp operations, int within, params string[] pathParts)
     {
         var machine = AnyMachine();
@@ -28,7 +28,7 @@ internal abstract partial class FaultSchedule<TMachine>
         With(seed ^ (ulong)(machine.Number * 7_000_003 + machine.Incarnation), () => EndFor(machine, power: Random.Chance(0.6), 1_000 + Random.Below(plan.Pace * 200_000)));
     }
 
-    // It is counted by the disk. Nobody is harmed: such a file is never stored.
+    // Returns false, because the disk counts the fault. It causes no damage, because such a snapshot is never published.
     private bool LoseSnapshotWrite()
     {
         AnyMachine().Disk.LoseWriteOnce(Random.Below(4), ".snapshot", Random.Chance(0.5) ? 0 : Limits.BlockBytes * (1 + Random.Below(3)));

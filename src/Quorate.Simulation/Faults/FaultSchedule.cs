@@ -12,12 +12,12 @@ namespace Quorate.Simulation.Faults;
 /// </summary>
 internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule schedule, Trace trace, List<TMachine> machines, ulong seed) where TMachine : SimMachine
 {
-#pragma warning disable CA1051 // a generator is a struct: a property would hand out copies
+#pragma warning disable CA1051 // Prng is a struct, so a property would return copies
     protected Prng Random = new(seed);
 #pragma warning restore CA1051
     private Prng _times = new(seed ^ 0x71_4E5);
     private FaultTarget? _target;
-    private readonly SortedSet<string> _known = new(StringComparer.Ordinal) { "pause-of-a-minority" }; // the one that is arranged at healing alone
+    private readonly SortedSet<string> _known = new(StringComparer.Ordinal) { "pause-of-a-minority" }; // scheduled only at healing
 
     /// <summary>The explicit faults to inject, or null to select them randomly.</summary>
     public WorldScript? Script { get; init; }
@@ -73,7 +73,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         ArrangeMore();
         if (Script is null) return;
         foreach (var fault in Script.Faults)
-            if (!_known.Contains(fault.Name)) throw new Scenarios.ScenarioException($"no fault of this world is called {fault.Name}");
+            if (!_known.Contains(fault.Name)) throw new Scenarios.ScenarioException($"this simulation has no fault named '{fault.Name}'");
     }
 
     /// <summary>Starts counting the faults of the machines' disks and clocks.</summary>
@@ -113,7 +113,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
             }
             else Restart(machine);
         }
-        // What breaks no quorum stays: everything outstanding must complete all the same.
+        // Faults that break no quorum continue, and all outstanding requests must complete despite them.
         WhileLingering(plan.WallJump, FaultKind.ClockJump, JumpWall);
         WhileLingering(plan.AllWallJump, FaultKind.ClocksJump, JumpAllWalls);
         WhileLingering(plan.Pause, FaultKind.Pause, PauseOne, "pause of a minority");
@@ -170,18 +170,14 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     /// <summary>Whether any majority can make progress without the other members.</summary>
     protected virtual bool MajoritiesDecide => true;
 
-    protected virtual void Ended(TMachine machine, bool power)
-    {
-    }
+    protected virtual void Ended(TMachine machine, bool power) { }
 
-    protected virtual void Started(TMachine machine)
-    {
-    }
+    protected virtual void Started(TMachine machine) { }
 
-    /// <param name="mean">Mean time between two; 0: never.</param>
-    /// <param name="kind">What it is.</param>
-    /// <param name="strike">Does it; false when it changed nothing, or counts by itself later.</param>
-    /// <param name="name">Its name in a script (Shrink/), where a kind strikes in more than one way.</param>
+    /// <summary>Schedules a recurring fault.</summary>
+    /// <param name="mean">The mean interval in microseconds, or 0 for never.</param>
+    /// <param name="strike">Injects the fault. It returns false if it had no effect, or if the fault is counted elsewhere.</param>
+    /// <param name="name">The name in scripts (Shrink/), if several faults have the same kind.</param>
     protected void Every(long mean, FaultKind kind, Func<bool> strike, string? name = null)
     {
         name ??= FaultTally.NameOf(kind);
@@ -230,7 +226,8 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         Schedule.After(micros, () => With(own, then));
     }
 
-    // Each is asked for when the one before has struck, as those that are drawn are: what happens in the same microsecond keeps its order.
+    // Like random faults, each scripted fault is scheduled when the previous one occurs, so events in the same microsecond keep their
+    // order.
     private void Follow(List<ScriptedFault> faults, int at, FaultKind kind, string name, Func<bool> strike, Func<bool> over)
     {
         if (at == faults.Count) return;
@@ -318,7 +315,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         }
     }
 
-    // A bit for each FaultPhase that goes on. Single messages ask often, so it is looked at once a millisecond.
+    // One bit per active FaultPhase. Every message fault reads this, so it is computed at most once per millisecond.
     private int Phases
     {
         get
@@ -363,7 +360,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         foreach (var machine in Machines) Restart(machine);
     }
 
-    // Recovery itself may be cut short, at any operation of the disk.
+    // A crash may interrupt the recovery at any disk operation.
     private void Restart(TMachine machine)
     {
         machine.Clock.Restart(Random.Below(1L << 40));
@@ -388,7 +385,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         }
         catch (StorageRefusal e)
         {
-            // One clear line; then an operator replaces the disk.
+            // The member refuses to start, so an operator replaces the disk.
             StartChecker.Refused($"n{machine.Number}", machine.DamageLevel, e.Message);
             ReplaceDisk(machine);
             EndStart(machine, e.Message, power: false);
@@ -400,8 +397,8 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         Started(machine);
     }
 
-    // A directory that was emptied, or set aside as an older copy, needs room for its first segment. One that holds a log starts on a
-    // full disk.
+    // A directory that was emptied, or set aside as an older copy, needs space for its first segment. One with a log can start on a full
+    // disk.
     private static bool StartsEmpty(SimDisk disk) => disk.HasBareDirectory("/data/disk", ".segment");
 
     private void EndStart(TMachine machine, string reason, bool power)
@@ -412,7 +409,6 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         RestartAfter(machine, 1_000 + Random.Below(100_000));
     }
 
-    // Everybody is on one of two sides.
     private bool Partition()
     {
         ulong sides = Random.Next();
@@ -434,14 +430,14 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         return machine.Alive;
     }
 
-    // It is counted when something waits for its end.
+    // The disk counts the fault when it delays some work.
     private bool StallDisk()
     {
         AnyMachine().Disk.Stall(Random.Chance(0.7) ? DiskQueue.Journal : DiskQueue.Background, Schedule.NowMicros + 5_000 + Random.Below(plan.Pace * 400_000));
         return false;
     }
 
-    // It is counted when an operation fails.
+    // The disk counts the fault when an operation fails.
     private bool FailDisk()
     {
         AnyMachine().Disk.FailOnce(Random.Chance(0.5) ? SimDiskOp.Write : SimDiskOp.Sync, Random.Below(30), DiskFailure.Broken, Random.Chance(0.7) ? ".segment" : "");
@@ -454,7 +450,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         return true;
     }
 
-    // By one leap, as a wrong time server would have it, and each a little beside it.
+    // All clocks jump by nearly the same amount, as with a faulty time server.
     protected virtual bool JumpAllWalls()
     {
         long leap = Random.Between(-100_000_000, 100_000_000);
@@ -462,7 +458,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         return true;
     }
 
-    // The rest is a majority of all.
+    // Pauses a member only if the others form a majority.
     private bool PauseOne()
     {
         var machine = AnyMachine();
@@ -472,7 +468,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         return MajoritiesDecide && others > Machines.Count / 2 && PauseFor(machine, 20_000 + Random.Below(plan.Pace * 200_000));
     }
 
-    // It is counted when a write finds no room.
+    // The disk counts the fault when a write fails.
     private bool FillDisk()
     {
         var machine = AnyMachine();
@@ -497,10 +493,10 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         machine.DamageLevel = Harm.Disk;
     }
 
-    // The disk counts what struck it.
+    // The disk counts the faults.
     private void Damage(TMachine machine)
     {
-        // The power first: what the page cache alone held is no evidence of anything, and a flip in it is a flip in the highest batch.
+        // Cut the power first, so that only durable data is damaged. Damage to cached data would look like damage to the last batch.
         EndFor(machine, power: true, 1_000 + Random.Below(plan.Pace * 300_000));
         for (int tries = 0; tries < 4 && machine.DamageLevel == Harm.None; tries++) machine.DamageLevel = DiskDamage.Inject(machine.Disk, machine.Directory, ref Random);
         machine.Note(1, $"has damage: {machine.DamageLevel}");
@@ -515,8 +511,8 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     }
 
     /// <summary>
-    /// All the others take part and nobody's disk is harmed: then what is durable on a majority is on the others, or comes back by them, once who is down among them is up again. More is no fault that anybody promises to survive.
-    /// It waits a little for such a moment; what it does counts itself.
+    /// Waits briefly until all other members participate and no disk is damaged, and then injects a fault. Only then is everything that is
+    /// durable on a majority also on the others. Returns false, because the fault counts itself.
     /// </summary>
     protected bool WhenOthersAreHealthy(TMachine machine, Action<TMachine> strike, int tries = 20)
     {
@@ -527,7 +523,8 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         return false;
     }
 
-    // Mended: it took part, without a mark, at two looks with time for its disk to finish between them, and neither died nor slept meanwhile.
+    // A member counts as repaired if it participates without a loss mark at two consecutive checks, and neither restarted nor paused
+    // between them. The interval lets its disk finish its writes.
     private void WatchRepair(TMachine machine, int seenIn = -1)
     {
         Schedule.After(plan.Pace * 450_000, () =>

@@ -9,34 +9,24 @@ internal sealed class FaultTally : IEquatable<FaultTally>
     private readonly long[] _kinds = new long[Enum.GetValues<FaultKind>().Length];
     private readonly long[] _phases = new long[Enum.GetValues<FaultKind>().Length * PhaseCount];
 
-    /// <summary>All kinds, in their order.</summary>
     public static IReadOnlyList<FaultKind> Kinds { get; } = Enum.GetValues<FaultKind>();
 
-    /// <summary>Those of the kinds that count here (<see cref="IsInTotal"/>).</summary>
-    public long Total
-    {
-        get
-        {
-            long total = 0;
-            foreach (var kind in Kinds)
-                if (IsInTotal(kind)) total += Of(kind);
-            return total;
-        }
-    }
+    /// <summary>The number of faults of the kinds that <see cref="IsInTotal"/> selects.</summary>
+    public long Total => Kinds.Where(IsInTotal).Sum(kind => Of(kind));
 
     public long this[FaultKind kind] => Of(kind);
 
-    /// <summary>Not what befell single messages, which would drown the rest, and not what a machine or a client is from its beginning: those are counted by kind alone.</summary>
+    /// <summary>Excludes faults of single messages, which would dominate the total, and permanent traits of a machine or client.</summary>
     public static bool IsInTotal(FaultKind kind) =>
         kind is not (FaultKind.MessageLost or FaultKind.MessageDelayed or FaultKind.MessageDoubled or FaultKind.MessageReordered or FaultKind.MessageOfEarlierLife
             or FaultKind.DiskSlow or FaultKind.ClockSkew or FaultKind.ClockDrift or FaultKind.CrowdOfWatches);
 
     public long Of(FaultKind kind) => _kinds[(int)kind];
 
-    /// <summary>How often it struck while this went on; a fault that struck in two phases at once counts in both.</summary>
+    /// <summary>Returns the count in one phase. A fault counts in every phase that was active.</summary>
     public long Of(FaultKind kind, FaultPhase phase) => _phases[(int)kind * PhaseCount + (int)phase];
 
-    /// <summary>"PowerCutOfAll" is "power cut of all".</summary>
+    /// <summary>Converts a kind to words, for example "PowerCutOfAll" to "power cut of all".</summary>
     public static string NameOf(FaultKind kind)
     {
         var name = new StringBuilder();
@@ -60,8 +50,7 @@ internal sealed class FaultTally : IEquatable<FaultTally>
 
     public override int GetHashCode() => (int)Total;
 
-    /// <param name="kind">What struck.</param>
-    /// <param name="phases">A bit for each <see cref="FaultPhase"/> that went on.</param>
+    /// <summary>Counts a fault. <paramref name="phases"/> has one bit per active <see cref="FaultPhase"/>.</summary>
     internal void Struck(FaultKind kind, int phases)
     {
         _kinds[(int)kind]++;

@@ -29,9 +29,7 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
     /// <summary>The last position that the state machine has applied, or 0 while the process is down.</summary>
     public abstract long AppliedIndex { get; }
 
-    /// <summary>
-    /// The highest position applied by any member when this one last started. It counts as recovering until it gets there.
-    /// </summary>
+    /// <summary>The highest position that any member had applied when this one started. It is recovering until it gets there.</summary>
     public long RecoversUpTo { get; set; }
 
     /// <summary>The disk damage that has not been repaired yet.</summary>
@@ -144,7 +142,7 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
         _freeAt = schedule.NowMicros + TurnMicros;
         try
         {
-            Disk.RunDue(schedule.NowMicros); // what is asked of it now takes its time from now
+            Disk.RunDue(schedule.NowMicros); // advances the disk's clock, so that new work starts now
             Turn();
         }
         catch (SimCrash) when (Stopped is not null)

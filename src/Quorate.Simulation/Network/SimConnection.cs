@@ -1,26 +1,24 @@
 namespace Quorate.Simulation.Network;
 
 /// <summary>One end of a simulated connection, held by a member or a client.</summary>
-internal sealed class SimConnection : Connection
+internal sealed class SimConnection(SimNetwork home) : Connection
 {
     private bool _reading = true;
 
-    internal SimConnection(SimNetwork home) => Home = home;
-
-    internal SimNetwork Home { get; }
+    internal SimNetwork Home { get; } = home;
     internal Pipe? Out { get; set; }
     internal Pipe? In { get; set; }
     internal ByteWriter Unread { get; } = new();
 
-    /// <summary>Bytes of <see cref="Unread"/> that the door has not taken from the kernel yet: they fill TCP's window.</summary>
+    /// <summary>The bytes of <see cref="Unread"/> that the process has not read from the kernel yet. They fill the TCP window.</summary>
     internal int InKernel { get; set; }
 
     internal bool Over { get; set; }
 
-    /// <summary>The handshake of the connection itself is done; a dialler's bytes wait for it.</summary>
+    /// <summary>Whether the TCP handshake is complete. The connecting end receives no data before that.</summary>
     internal bool Stands { get; set; }
 
-    // News for the owner, told in its next turn.
+    // Pending notifications and actions for the owner's next turn.
     internal bool Marked, Connected, NewBytes, Asked, Flushed, Closing;
     internal string? Ended;
 

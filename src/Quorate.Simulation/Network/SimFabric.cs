@@ -2,9 +2,7 @@ using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Network;
 
-/// <summary>The delay in one direction between two machines.</summary>
-/// <param name="MinMicros">The least one-way delay.</param>
-/// <param name="SpreadMicros">Width of its random part.</param>
+/// <summary>The delay in one direction between two machines: a minimum plus a random part below the spread.</summary>
 internal readonly record struct Delay(long MinMicros, long SpreadMicros);
 
 /// <summary>
@@ -14,6 +12,7 @@ internal readonly record struct Delay(long MinMicros, long SpreadMicros);
 /// </summary>
 internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
 {
+    private const long ConnectTimeoutMicros = 3_000_000;
     private readonly List<SimNetwork> _machines = [];
     private readonly List<Wire> _wires = [];
     private readonly List<(int From, int To)> _blocked = [];
@@ -23,23 +22,20 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
     public Schedule Schedule { get; } = schedule;
     public Trace Trace { get; } = trace;
 
-    /// <summary>A machine's lane in a picture; null: it has none.</summary>
+    /// <summary>Returns the timeline lane of a machine, or null if it has none.</summary>
     public Func<int, string?>? NameOf { get; set; }
 
-    /// <summary>Whose messages the members' frames hold, for a picture.</summary>
+    /// <summary>The protocol by which the timeline decodes the members' frames.</summary>
     public string Protocol { get; set; } = "raft";
 
     /// <summary>The delay of a link that is not slow.</summary>
     public Delay Usual { get; set; } = new(40, 60);
 
-    /// <summary>Chance that a send arrives in several pieces.</summary>
+    /// <summary>The probability that a send arrives in several pieces.</summary>
     public double Chop { get; set; } = 0.1;
 
-    /// <summary>Bytes that may be under way or unread in one direction of a connection, as TCP's window.</summary>
+    /// <summary>The TCP window: the maximum bytes in flight or unread in one direction of a connection.</summary>
     public int WindowBytes { get; set; } = 256 * 1024;
-
-    /// <summary>How long a connect to a machine that does not answer takes to fail.</summary>
-    public long ConnectTimeoutMicros { get; set; } = 3_000_000;
 
     public SimNetwork AddMachine(Action wake)
     {
@@ -50,7 +46,10 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
 
     public bool IsBlocked(int from, int to) => _blocked.Contains((from, to));
 
-    /// <summary>Holds back everything from one machine to another, until as many <see cref="Unblock"/> or a <see cref="Heal"/>: faults that overlap do not mend one another.</summary>
+    /// <summary>
+    /// Holds back all data from one machine to another. Blocks are counted, so each needs its own <see cref="Unblock"/>, unless <see
+    /// cref="Heal"/> removes them all.
+    /// </summary>
     public void Block(int from, int to) => _blocked.Add((from, to));
 
     public void Slow(int from, int to, Delay delay)
@@ -65,7 +64,7 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
         Resume();
     }
 
-    /// <summary>All links as new: nothing blocked, nothing slow.</summary>
+    /// <summary>Removes all blocks and added delays.</summary>
     public void Heal()
     {
         _blocked.Clear();
@@ -73,8 +72,7 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
         Resume();
     }
 
-    /// <summary>Breaks every connection between two machines: what is in flight is lost, both ends hear of it (each when its news can reach it).</summary>
-    /// <returns>There was one.</returns>
+    /// <summary>Resets all connections between two machines and loses their data in flight. Returns false if there was none.</summary>
     public bool Cut(int a, int b)
     {
         bool any = false;
@@ -96,50 +94,50 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
         return d.MinMicros + _prng.Below(d.SpreadMicros);
     }
 
-    /// <summary>How many of <paramref name="bytes"/> arrive together.</summary>
+    /// <summary>Chooses how many of the bytes arrive together.</summary>
     internal int Piece(int bytes) => bytes > 1 && _prng.Chance(Chop) ? 1 + (int)_prng.Below(bytes - 1) : bytes;
 
-    internal void Connect(SimConnection dialler, string address)
+    internal void Connect(SimConnection dialer, string address)
     {
         long began = Schedule.NowMicros;
         if (!TryParse(address, out int to) || to >= _machines.Count)
         {
-            dialler.Home.ClosedLater(dialler, "no such host", 1);
+            dialer.Home.ClosedLater(dialer, "no such host", 1);
             return;
         }
-        Knock(dialler, to, address, began);
+        SendSyn(dialer, to, address, began);
     }
 
-    // A SYN that meets a blocked link or a dark machine is sent again, as TCP's is.
-    private void Knock(SimConnection dialler, int to, string address, long began)
+    // As in TCP, a SYN is retransmitted if the link is blocked or the machine has no power.
+    private void SendSyn(SimConnection dialer, int to, string address, long began)
     {
-        int from = dialler.Home.Number;
+        int from = dialer.Home.Number;
         Schedule.After(DelayOf(from, to), () =>
         {
-            if (dialler.Over) return;
+            if (dialer.Over) return;
             var target = _machines[to];
             if (IsBlocked(from, to) || IsBlocked(to, from) || !target.Powered)
             {
-                if (Schedule.NowMicros - began >= ConnectTimeoutMicros) dialler.Home.ClosedLater(dialler, "timed out", 0);
-                else Schedule.After(200_000, () => Knock(dialler, to, address, began));
+                if (Schedule.NowMicros - began >= ConnectTimeoutMicros) dialer.Home.ClosedLater(dialer, "timed out", 0);
+                else Schedule.After(200_000, () => SendSyn(dialer, to, address, began));
                 return;
             }
             if (!target.Accepts(address))
             {
-                dialler.Home.ClosedLater(dialler, "connection refused", DelayOf(to, from));
+                dialer.Home.ClosedLater(dialer, "connection refused", DelayOf(to, from));
                 return;
             }
-            var wire = new Wire(this, dialler, target, address);
+            var wire = new Wire(this, dialer, target, address);
             _wires.Add(wire);
             target.Arrived(wire);
-            Schedule.After(DelayOf(to, from), () => dialler.Home.Connected(dialler));
+            Schedule.After(DelayOf(to, from), () => dialer.Home.Connected(dialer));
         });
     }
 
-    /// <summary>A machine that was dark has power again: what others still send to its dead connections is answered by a reset.</summary>
+    /// <summary>Resumes delivery to a machine that has power again. It answers data for its old connections with a reset.</summary>
     internal void PoweredUp() => Resume();
 
-    /// <summary>The ends that die with a process; the kernel resets what it held when the machine stays up.</summary>
+    /// <summary>Closes the connections of a process that ended. Unless the machine lost power, its kernel resets them.</summary>
     internal void ProcessEnds(SimNetwork machine, bool silent)
     {
         foreach (var wire in _wires.ToArray())
@@ -155,7 +153,7 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
         Sweep();
     }
 
-    /// <summary>ADDRESS:PORT of a machine.</summary>
+    /// <summary>Returns the address of a machine as HOST:PORT.</summary>
     public static string AddressOf(int machine, int port) => string.Create(System.Globalization.CultureInfo.InvariantCulture, $"10.0.0.{machine + 1}:{port}");
 
     private static bool TryParse(string address, out int machine)

@@ -4,10 +4,8 @@ namespace Quorate.Simulation.Network;
 /// One machine's network interface for peers and clients. As in the real event loop, a turn calls <see cref="Dispatch"/> to deliver input,
 /// polls the process, and calls <see cref="Collect"/> to send flushed output.
 /// </summary>
-internal sealed class SimNetwork : INetwork
+internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : INetwork
 {
-    private readonly SimFabric _fabric;
-    private readonly Action _wake;
     private readonly List<(string Address, Func<Connection, IConnectionOwner?> Accept)> _listeners = [];
     private readonly List<Wire> _arrived = [];
     private readonly List<SimConnection> _dialing = [];
@@ -16,16 +14,9 @@ internal sealed class SimNetwork : INetwork
     private long _numbers;
     private int _ephemeral = 40_000;
 
-    internal SimNetwork(SimFabric fabric, int number, Action wake)
-    {
-        _fabric = fabric;
-        _wake = wake;
-        Number = number;
-    }
+    public int Number { get; } = number;
 
-    public int Number { get; }
-
-    /// <summary>The machine has power; a dark one answers nobody.</summary>
+    /// <summary>Whether the machine has power. Without it, the machine sends nothing, not even resets.</summary>
     public bool Powered { get; private set; } = true;
 
     public Connection Connect(string address, IConnectionOwner owner)
@@ -33,22 +24,21 @@ internal sealed class SimNetwork : INetwork
         var end = new SimConnection(this) { Number = ++_numbers, RemoteAddress = address, Owner = owner };
         _dialing.RemoveAll(d => d.Over || d.Out is not null);
         _dialing.Add(end);
-        _fabric.Connect(end, address);
+        fabric.Connect(end, address);
         return end;
     }
 
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept)
     {
-        foreach (var l in _listeners)
-            if (l.Address == address) throw new NetworkException($"{address} is in use");
+        if (Accepts(address)) throw new NetworkException($"{address} is in use");
         _listeners.Add((address, accept));
         return address;
     }
 
-    /// <summary>The process ends by a signal: its kernel resets what it held.</summary>
+    /// <summary>Ends the process. The kernel resets its connections.</summary>
     public void Kill() => Ends(silent: false);
 
-    /// <summary>The power goes: nobody is told.</summary>
+    /// <summary>Cuts the power. Peers are not notified.</summary>
     public void PowerCut()
     {
         Powered = false;
@@ -58,10 +48,10 @@ internal sealed class SimNetwork : INetwork
     public void PowerOn()
     {
         Powered = true;
-        _fabric.PoweredUp();
+        fabric.PoweredUp();
     }
 
-    /// <summary>Tells the owners what came since the last turn.</summary>
+    /// <summary>Delivers the input that arrived since the last turn.</summary>
     public void Dispatch()
     {
         foreach (var wire in _arrived.ToArray())
@@ -88,19 +78,14 @@ internal sealed class SimNetwork : INetwork
         _spareFlushed.Clear();
     }
 
-    /// <summary>Urgent connections leave before the turn's end.</summary>
+    /// <summary>Sends the output of urgent connections before the turn ends.</summary>
     public void FlushPeers()
     {
         foreach (var end in _flushed)
             if (end.Urgent) Send(end);
     }
 
-    internal bool Accepts(string address)
-    {
-        foreach (var l in _listeners)
-            if (l.Address == address) return true;
-        return false;
-    }
+    internal bool Accepts(string address) => _listeners.Exists(l => l.Address == address);
 
     internal SimConnection NewEnd(SimNetwork dialler) => new(this) { Number = ++_numbers, RemoteAddress = SimFabric.AddressOf(dialler.Number, dialler._ephemeral++), Stands = true };
 
@@ -109,19 +94,19 @@ internal sealed class SimNetwork : INetwork
         if (end.Marked || end.Over) return;
         end.Marked = true;
         _marked.Add(end);
-        _wake();
+        wake();
     }
 
     internal void MarkFlush(SimConnection end)
     {
         _flushed.Add(end);
-        _wake();
+        wake();
     }
 
     internal void Arrived(Wire wire)
     {
         _arrived.Add(wire);
-        _wake();
+        wake();
     }
 
     internal void Connected(SimConnection end)
@@ -146,7 +131,7 @@ internal sealed class SimNetwork : INetwork
         Mark(end);
     }
 
-    internal void ClosedLater(SimConnection end, string reason, long delay) => _fabric.Schedule.After(delay, () => Closed(end, reason));
+    internal void ClosedLater(SimConnection end, string reason, long delay) => fabric.Schedule.After(delay, () => Closed(end, reason));
 
     internal void OnCapacityAvailable(SimConnection end)
     {
@@ -171,7 +156,7 @@ internal sealed class SimNetwork : INetwork
             end.Owner.OnConnected(end);
         }
         if (end.Over) return;
-        // Who asked for another turn has it, also while nothing new is read from its socket.
+        // An owner that requested another turn gets it even while reading is suspended.
         if (end.Asked || (end.Reading && end.NewBytes))
         {
             bool asked = end.Asked;
@@ -179,7 +164,8 @@ internal sealed class SimNetwork : INetwork
             if (end.Reading)
             {
                 end.NewBytes = false;
-                // The door reads what the kernel holds into its own memory, whatever the owner makes of it: a frame may be larger than TCP's window.
+                // The process reads everything from the kernel, even if the owner consumes nothing, because a frame may exceed the TCP
+                // window.
                 int read = end.InKernel;
                 end.InKernel = 0;
                 if (read > 0) end.In?.Consumed(read);
@@ -212,7 +198,7 @@ internal sealed class SimNetwork : INetwork
 
     private void Ends(bool silent)
     {
-        _fabric.ProcessEnds(this, silent);
+        fabric.ProcessEnds(this, silent);
         foreach (var end in _dialing) end.Over = true;
         _dialing.Clear();
         _listeners.Clear();

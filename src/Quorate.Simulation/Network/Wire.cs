@@ -6,17 +6,17 @@ internal sealed class Wire
     private readonly SimFabric _fabric;
     private readonly Pipe _there, _back;
 
-    public Wire(SimFabric fabric, SimConnection dialler, SimNetwork target, string address)
+    public Wire(SimFabric fabric, SimConnection dialer, SimNetwork target, string address)
     {
         _fabric = fabric;
-        Dialer = dialler;
+        Dialer = dialer;
         Target = target;
         Address = address;
-        Acceptor = target.NewEnd(dialler.Home);
-        _there = new Pipe(fabric, dialler, Acceptor);
-        _back = new Pipe(fabric, Acceptor, dialler);
-        dialler.Out = _there;
-        dialler.In = _back;
+        Acceptor = target.NewEnd(dialer.Home);
+        _there = new Pipe(fabric, dialer, Acceptor);
+        _back = new Pipe(fabric, Acceptor, dialer);
+        dialer.Out = _there;
+        dialer.In = _back;
         Acceptor.Out = _back;
         Acceptor.In = _there;
     }
@@ -39,7 +39,7 @@ internal sealed class Wire
         _back.Resume();
     }
 
-    /// <summary>A middle box resets it: bytes in flight are lost.</summary>
+    /// <summary>Resets the connection as a middlebox would. Data in flight is lost.</summary>
     public void Break(string reason)
     {
         _there.Lose();
@@ -48,7 +48,9 @@ internal sealed class Wire
         Acceptor.Home.ClosedLater(Acceptor, reason, _fabric.DelayOf(Dialer.Home.Number, Acceptor.Home.Number));
     }
 
-    /// <summary>A process ends. Its kernel tells the other side behind what it had sent (<paramref name="silent"/>: the power went, nobody tells anybody).</summary>
+    /// <summary>
+    /// Closes the end of a process that exited. Unless it is <paramref name="silent"/>, the peer gets a reset after the data already sent.
+    /// </summary>
     public void EndDies(SimNetwork machine, bool silent)
     {
         if (Dialer.Home == machine) Dies(Dialer, _there, silent);
@@ -70,7 +72,7 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
     private long _lastArrival;
     private bool _lost, _finished;
 
-    /// <summary>Bytes under way or not yet read at the other end.</summary>
+    /// <summary>The bytes in flight or not yet read by the receiver.</summary>
     public int Outstanding { get; private set; }
 
     public int Capacity => fabric.WindowBytes - Outstanding;
@@ -86,7 +88,7 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
         }
     }
 
-    /// <summary>The end of the stream, behind everything sent.</summary>
+    /// <summary>Ends the stream after all data sent so far.</summary>
     public void Finish(string reason)
     {
         if (_finished) return;
@@ -100,7 +102,7 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
         _stalled.Clear();
     }
 
-    /// <summary>The receiver took bytes; a sender that waits for room goes on.</summary>
+    /// <summary>Frees window space that the receiver has read, and wakes a sender that was waiting for it.</summary>
     public void Consumed(int bytes)
     {
         bool full = Capacity <= 0;
@@ -119,7 +121,7 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
         });
     }
 
-    // A dark machine does not even refuse; its sender goes on sending again.
+    // A machine without power sends no reset, so the sender keeps retransmitting.
     private bool Held => fabric.IsBlocked(from.Home.Number, to.Home.Number) || (to.Over && !to.Home.Powered);
 
     private void Launch(Piece piece)
@@ -135,7 +137,7 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
         });
     }
 
-    // Its number in the picture, or nothing when there is none.
+    // Adds a piece to the timeline and returns its number there, or -1 if it is not recorded.
     private long Draw(in Piece piece)
     {
         if (fabric.Trace.Timeline is not { } timeline || fabric.NameOf?.Invoke(from.Home.Number) is not { } sender || fabric.NameOf(to.Home.Number) is not { } receiver) return -1;
@@ -149,7 +151,7 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
         if (piece.Drawn >= 0) fabric.Trace.Timeline?.Arrived(piece.Drawn, fabric.Schedule.NowMicros);
         if (to.Over)
         {
-            // Nobody is there any more: a reset comes back.
+            // The receiver has closed, so the sender gets a reset.
             if (!from.Over && piece.Reason is null) from.Home.ClosedLater(from, "connection reset by peer", fabric.DelayOf(to.Home.Number, from.Home.Number));
             return;
         }

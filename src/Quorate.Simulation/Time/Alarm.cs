@@ -6,19 +6,19 @@ namespace Quorate.Simulation.Time;
 /// </summary>
 internal sealed class Alarm(Schedule schedule, Action ring) : ScheduledEvent
 {
-    private long[] _asked = new long[4]; // times of its events in the schedule, the earliest last
+    private long[] _scheduled = new long[4]; // the times of its scheduled events, with the earliest last
     private int _count;
 
-    /// <summary>When it rings; <see cref="Instant.Never"/>: not at all.</summary>
+    /// <summary>The time at which the timer fires, or <see cref="Instant.Never"/>.</summary>
     public long At { get; private set; } = Instant.Never;
 
     public void Set(long micros)
     {
         At = Math.Max(micros, schedule.NowMicros);
-        Ask();
+        Reschedule();
     }
 
-    /// <summary>Sets it unless it rings by then anyway.</summary>
+    /// <summary>Sets the timer unless it already fires by then.</summary>
     public void SetEarlier(long micros)
     {
         if (micros < At) Set(micros);
@@ -31,18 +31,18 @@ internal sealed class Alarm(Schedule schedule, Action ring) : ScheduledEvent
         _count--;
         if (At > schedule.NowMicros)
         {
-            Ask();
+            Reschedule();
             return;
         }
         At = Instant.Never;
         ring();
     }
 
-    private void Ask()
+    private void Reschedule()
     {
-        if (At == Instant.Never || (_count > 0 && _asked[_count - 1] <= At)) return;
-        if (_count == _asked.Length) Array.Resize(ref _asked, _count * 2);
-        _asked[_count++] = At;
+        if (At == Instant.Never || (_count > 0 && _scheduled[_count - 1] <= At)) return;
+        if (_count == _scheduled.Length) Array.Resize(ref _scheduled, _count * 2);
+        _scheduled[_count++] = At;
         schedule.At(At, this, 0);
     }
 }

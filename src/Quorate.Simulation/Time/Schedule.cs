@@ -5,7 +5,7 @@ namespace Quorate.Simulation.Time;
 /// <summary>An event that can be scheduled. Recurring events reuse one instance to avoid allocations.</summary>
 internal abstract class ScheduledEvent
 {
-    /// <summary>The time has come; <paramref name="detail"/> is what was given when it was arranged.</summary>
+    /// <summary>Runs the event, with the <paramref name="detail"/> that it was scheduled with.</summary>
     public abstract void Due(long detail);
 }
 
@@ -18,27 +18,26 @@ internal sealed class Schedule
 {
     private const int RingMicros = 1024, Words = RingMicros / 64;
 
-    private Event[] _events = new Event[256];                   // a free one names the next free one; 0 is none
+    private Event[] _events = new Event[256];                   // unused slots form a free list, which ends at 0
     private int _free, _used = 1;
     private readonly (int First, int Last)[] _ring = new (int, int)[RingMicros];
     private readonly ulong[] _taken = new ulong[Words];         // a bit for each microsecond that has a list
-    private Far[] _far = new Far[64];                           // a heap
-    private int _farCount;
-    private long _farAsked;
+    private readonly PriorityQueue<int, (long Micros, long Order)> _far = new();
+    private long _farOrder;
 
     public long NowMicros { get; private set; }
 
     /// <summary>Events run so far.</summary>
     public long Steps { get; private set; }
 
-    /// <summary>Asks for an event at a world time; one that is past happens now, behind what is due.</summary>
+    /// <summary>Schedules an action. If the time is in the past, it runs after the events that are already due.</summary>
     public void At(long micros, Action what) => At(micros, new Once(what), 0);
 
     public void After(long micros, Action what) => At(NowMicros + micros, new Once(what), 0);
 
     public void After(long micros, ScheduledEvent what, long detail) => At(NowMicros + micros, what, detail);
 
-    /// <summary>The same without an object of its own.</summary>
+    /// <summary>Schedules a reusable event, without allocating.</summary>
     public void At(long micros, ScheduledEvent what, long detail)
     {
         int number = _free;
@@ -51,7 +50,7 @@ internal sealed class Schedule
         _events[number] = new Event { What = what, Detail = detail };
         if (micros < NowMicros) micros = NowMicros;
         if (micros - NowMicros < RingMicros) PutInRing(micros, number);
-        else PutFar(new Far(micros, _farAsked++, number));
+        else _far.Enqueue(number, (micros, _farOrder++));
     }
 
     /// <summary>Runs all events up to a time, and moves the clock there.</summary>
@@ -62,11 +61,11 @@ internal sealed class Schedule
 
     public void RunFor(long micros) => RunUntil(NowMicros + micros);
 
-    /// <summary>Runs the next event when it is due at or before <paramref name="until"/>; else moves time there and returns false.</summary>
+    /// <summary>Runs the next event if it is due by <paramref name="until"/>. Otherwise, advances time and returns false.</summary>
     public bool Step(long until)
     {
         long next = NextInRing();
-        if (next == Instant.Never && _farCount > 0) next = _far[0].Micros;
+        if (next == Instant.Never && _far.TryPeek(out _, out var far)) next = far.Micros;
         if (next > until)
         {
             MoveTo(Math.Max(NowMicros, until));
@@ -90,11 +89,7 @@ internal sealed class Schedule
     private void MoveTo(long micros)
     {
         NowMicros = micros;
-        while (_farCount > 0 && _far[0].Micros - micros < RingMicros)
-        {
-            var near = TakeFar();
-            PutInRing(near.Micros, near.Event);
-        }
+        while (_far.TryPeek(out _, out var far) && far.Micros - micros < RingMicros) PutInRing(far.Micros, _far.Dequeue());
     }
 
     private void PutInRing(long micros, int number)
@@ -111,7 +106,7 @@ internal sealed class Schedule
         list.Last = number;
     }
 
-    // Once round, from now on: the bits before now are of the ring's far end.
+    // Searches the ring once, starting now. The bits before the current position belong to its far end.
     private long NextInRing()
     {
         int at = (int)NowMicros & (RingMicros - 1), word = at >> 6;
@@ -126,49 +121,12 @@ internal sealed class Schedule
         return Instant.Never;
     }
 
-    private void PutFar(Far item)
-    {
-        if (_farCount == _far.Length) Array.Resize(ref _far, _farCount * 2);
-        int at = _farCount++;
-        while (at > 0)
-        {
-            int parent = (at - 1) / 2;
-            if (!item.Before(_far[parent])) break;
-            _far[at] = _far[parent];
-            at = parent;
-        }
-        _far[at] = item;
-    }
-
-    private Far TakeFar()
-    {
-        var (heap, top, last) = (_far, _far[0], _far[--_farCount]);
-        int at = 0;
-        while (true)
-        {
-            int child = at * 2 + 1;
-            if (child >= _farCount) break;
-            if (child + 1 < _farCount && heap[child + 1].Before(heap[child])) child++;
-            if (!heap[child].Before(last)) break;
-            heap[at] = heap[child];
-            at = child;
-        }
-        heap[at] = last;
-        return top;
-    }
-
     /// <summary>An entry in the queue.</summary>
     private struct Event
     {
         public ScheduledEvent? What;
         public long Detail;
-        public int Next; // of the same microsecond, in the order of asking
-    }
-
-    /// <summary>An event beyond the range of the ring.</summary>
-    private readonly record struct Far(long Micros, long Asked, int Event)
-    {
-        public bool Before(in Far other) => Micros != other.Micros ? Micros < other.Micros : Asked < other.Asked;
+        public int Next; // the next event in the same microsecond
     }
 
     /// <summary>An event that runs an action once.</summary>

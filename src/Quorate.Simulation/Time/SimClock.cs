@@ -9,29 +9,29 @@ internal sealed class SimClock(long offsetMicros, int driftPerMillion, long wall
     private const long Million = 1_000_000;
     private long _offset = offsetMicros, _askedFor, _shown;
 
-    /// <summary>Wall clock minus true time; a jump sets it.</summary>
+    /// <summary>The wall clock minus true time.</summary>
     public long WallOffsetMillis { get; set; } = wallMillis;
 
     public int DriftPerMillion { get; } = driftPerMillion;
 
-    /// <summary>A new run's monotone clock may begin anywhere: only within a run it never decreases.</summary>
+    /// <summary>Sets a new origin for the monotonic clock, which is comparable only within one process.</summary>
     public void Restart(long offsetMicros) => _offset = offsetMicros;
 
     public Instant At(long worldMicros) => new(Local(worldMicros), WallOffsetMillis + worldMicros / Instant.MicrosPerMilli);
 
-    /// <summary>The first world time at which this clock shows at least <paramref name="localMicros"/>; Never for never.</summary>
+    /// <summary>Returns the first true time at which this clock shows at least <paramref name="localMicros"/>.</summary>
     public long WorldOf(long localMicros)
     {
         if (localMicros == Instant.Never) return Instant.Never;
         long elapsed = localMicros - _offset;
         if (elapsed <= 0) return 0;
-        long rate = Million + DriftPerMillion; // divided in two parts: no product overflows, and the result is the whole one's
+        long rate = Million + DriftPerMillion; // the division is split to avoid overflow; the result is the same
         long world = elapsed / rate * Million + elapsed % rate * Million / rate;
         while (Local(world) < localMicros) world++;
         return world;
     }
 
-    // Asked several times for each moment.
+    // Caches the last result, because the same moment is converted several times.
     private long Local(long worldMicros)
     {
         if (worldMicros != _askedFor) (_askedFor, _shown) = (worldMicros, Drifted(worldMicros));

@@ -5,7 +5,7 @@ namespace Quorate.Simulation.ZooKeeperClients;
 /// <summary>The options of a <see cref="ZooKeeperClient"/>.</summary>
 internal sealed class ClientOptions
 {
-    /// <summary>HOST:PORT each; tried in an order of the seed's choosing, one after the other, round and round.</summary>
+    /// <summary>The servers as HOST:PORT. The client tries them in rotation, in an order that the seed chooses.</summary>
     public required IReadOnlyList<string> Servers { get; init; }
 
     public int SessionTimeoutMillis { get; init; } = 10_000;
@@ -13,19 +13,19 @@ internal sealed class ClientOptions
     /// <summary>Chooses the order of servers and the pauses between rounds.</summary>
     public ulong Seed { get; init; } = 1;
 
-    /// <summary>Try the servers as they are listed, the first one first.</summary>
+    /// <summary>Whether to try the servers in the listed order.</summary>
     public bool KeepOrder { get; init; }
 
-    /// <summary>After an expiry begin a new session by itself, as kazoo and Curator do.</summary>
+    /// <summary>Whether to start a new session automatically after an expiry, as kazoo and Curator do.</summary>
     public bool NewSessionAfterExpiry { get; init; } = true;
 
-    /// <summary>Bring watches along to the next server, as Java's client and Curator do; else they are forgotten with their connection, and whoever set them sets them again, as kazoo's recipes do.</summary>
+    /// <summary>Whether to restore watches after a reconnect, as the Java client does. Otherwise they are dropped, as in kazoo.</summary>
     public bool KeepWatches { get; init; } = true;
 
-    /// <summary>Milliseconds of the longest pause after a round in which no server answered; the first pause is a sixteenth of it. Between two servers of a round there is none.</summary>
+    /// <summary>The longest pause after a round in which no server answered. The first pause is one sixteenth of it.</summary>
     public int LongestPauseMillis { get; init; } = 1000;
 
-    /// <summary>Milliseconds until an attempt to connect and shake hands is given up; 0: the session time-out over the number of servers.</summary>
+    /// <summary>The timeout for connecting and the handshake, or 0 for the session timeout divided by the number of servers.</summary>
     public int ConnectMillis { get; init; }
 }
 
@@ -35,11 +35,11 @@ internal enum ClientState : byte
     /// <summary>Not started.</summary>
     New,
 
-    /// <summary>Looking for a server; the session, if there is one, may live on.</summary>
+    /// <summary>Looking for a server. The session, if any, may still be alive.</summary>
     Disconnected,
     Connected,
 
-    /// <summary>The session is over: its ephemeral nodes are gone, and every watch.</summary>
+    /// <summary>The session has ended, along with its ephemeral nodes and watches.</summary>
     Expired,
     Closed,
 }
@@ -65,15 +65,15 @@ internal readonly ref struct ClientReply
 {
     public int Op { get; init; }
 
-    /// <summary>What the request was given to be known by.</summary>
+    /// <summary>The tag that the caller passed with the request.</summary>
     public long Tag { get; init; }
 
-    /// <summary>0 when nothing was heard.</summary>
+    /// <summary>The zxid of the reply, or 0 if none arrived.</summary>
     public long Zxid { get; init; }
 
     public int Error { get; init; }
 
-    /// <summary>The response record as it came.</summary>
+    /// <summary>The undecoded response record.</summary>
     public ReadOnlySpan<byte> Body { get; init; }
 
     public bool Ok => Error == ErrorCode.Ok;

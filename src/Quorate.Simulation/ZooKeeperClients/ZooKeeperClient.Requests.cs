@@ -17,12 +17,12 @@ internal sealed partial class ZooKeeperClient
     }
 
     private readonly Queue<Waiting> _pending = new();
-    private readonly ByteWriter _held = new(); // frames made while there was no connection
+    private readonly ByteWriter _held = new(); // frames created while disconnected
     private readonly ByteWriter _body = new(256);
     private readonly List<(string Scheme, byte[] Proof)> _auths = [];
     private int _xid;
 
-    /// <summary>world:anyone, everything: what a create gets that names no list.</summary>
+    /// <summary>The default ACL of a create, which grants all permissions to world:anyone.</summary>
     public static IReadOnlyList<WireAcl> OpenAcl { get; } = [new(31, "world", "anyone")];
 
     public int Create(ReadOnlySpan<byte> path, ReadOnlySpan<byte> data, int flags = 0, long tag = 0, IReadOnlyList<WireAcl>? acls = null, int op = OpCode.Create, long ttl = -1)
@@ -62,7 +62,7 @@ internal sealed partial class ZooKeeperClient
         return Send(OpCode.Sync, tag, _body.Written);
     }
 
-    /// <summary>Mode 0: persistent; 1: persistent and recursive.</summary>
+    /// <summary>Adds a persistent watch. Mode 1 makes it recursive; mode 0 does not.</summary>
     public int AddWatch(ReadOnlySpan<byte> path, int mode, long tag = 0)
     {
         Body().JuteBuffer(path);
@@ -70,7 +70,7 @@ internal sealed partial class ZooKeeperClient
         return Send(OpCode.AddWatch, tag, _body.Written, mode == 0 ? Watched.Persistent : Watched.Recursive, Encoding.UTF8.GetString(path));
     }
 
-    /// <summary>Shows an identity now and at every later connection.</summary>
+    /// <summary>Authenticates now and after every reconnect.</summary>
     public void AddAuth(string scheme, ReadOnlySpan<byte> proof)
     {
         _auths.Add((scheme, proof.ToArray()));
@@ -116,7 +116,7 @@ internal sealed partial class ZooKeeperClient
         w.Bytes(body);
     }
 
-    /// <summary>What was asked while there was no connection goes out now.</summary>
+    /// <summary>Sends the requests that were made while disconnected.</summary>
     private void SendHeld()
     {
         if (!_handshakeDone || _held.Length == 0) return;
@@ -182,7 +182,7 @@ internal sealed partial class ZooKeeperClient
         Shut();
     }
 
-    /// <summary>Sent and unanswered: the outcome is unknown. What was not sent keeps waiting.</summary>
+    /// <summary>Fails the sent requests, whose outcome is unknown. Unsent requests keep waiting.</summary>
     private void FailSent(int error)
     {
         var lost = new List<Waiting>();

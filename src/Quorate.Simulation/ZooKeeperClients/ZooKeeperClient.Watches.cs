@@ -9,12 +9,12 @@ internal enum Watched : byte { None, Data, Exist, Child, Persistent, Recursive }
 /// <summary>Watches belong to a connection, so the client tracks them and restores them after a reconnect (zookeeper.md §1.7).</summary>
 internal sealed partial class ZooKeeperClient
 {
-    /// <summary>Bytes of one setWatches, as Java splits them.</summary>
+    /// <summary>The size at which a setWatches request is split, as in the Java client.</summary>
     private const int SetWatchesBytes = 128 * 1024;
 
     private readonly SortedSet<string>[] _watches = [new(StringComparer.Ordinal), new(StringComparer.Ordinal), new(StringComparer.Ordinal), new(StringComparer.Ordinal), new(StringComparer.Ordinal)];
 
-    /// <summary>Watches that stand, all kinds.</summary>
+    /// <summary>The number of active watches of all kinds.</summary>
     public int WatchCount => _watches.Sum(w => w.Count);
 
     private void Keep(Watched kind, string path, int error)
@@ -42,7 +42,10 @@ internal sealed partial class ZooKeeperClient
         foreach (var set in _watches) set.Clear();
     }
 
-    /// <summary>Auths, then every watch with the last zxid seen, in pieces; setWatches2 only when there are persistent ones, so that old servers are spared it.</summary>
+    /// <summary>
+    /// Authenticates again and restores all watches. It uses setWatches2 only for persistent watches, because old servers do not support
+    /// it.
+    /// </summary>
     private void RestoreWatches()
     {
         foreach (var (scheme, proof) in _auths) SendAuth(scheme, proof);

@@ -41,7 +41,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
 
     public ClientState State { get; private set; }
 
-    /// <summary>0 before the first handshake and after an expiry.</summary>
+    /// <summary>The session id, or 0 before the first handshake and after an expiry.</summary>
     public long Session { get; private set; }
 
     public ReadOnlySpan<byte> Password => _password;
@@ -51,21 +51,21 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
     /// <summary>The highest zxid in any reply.</summary>
     public long LastZxid { get; private set; }
 
-    /// <summary>Where it is connected, or was last.</summary>
+    /// <summary>The current or last server.</summary>
     public string Server { get; private set; } = "";
 
-    /// <summary>Connections that stood and were lost.</summary>
+    /// <summary>The number of established connections that were lost.</summary>
     public long Losses { get; private set; }
 
-    /// <summary>Replies that no request fits, or that cannot be read: such a connection is dropped.</summary>
+    /// <summary>The number of replies that were malformed or matched no request. Each one drops the connection.</summary>
     public long ProtocolErrors { get; private set; }
 
-    /// <summary>Requests whose answer is not there yet.</summary>
+    /// <summary>The number of unanswered requests.</summary>
     public int Pending => _pending.Count;
 
     public long NextWake { get; private set; } = Instant.Never;
 
-    /// <summary>Begins. A session and its password may be given to go on with them.</summary>
+    /// <summary>Starts connecting. Pass a session id and its password to resume that session.</summary>
     public void Start(Instant now, long session = 0, ReadOnlySpan<byte> password = default)
     {
         _now = now;
@@ -76,7 +76,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         Poll(now);
     }
 
-    /// <summary>Ends the session: everything before is answered first. State Closed follows.</summary>
+    /// <summary>Closes the session after all earlier requests are answered. The state then becomes Closed.</summary>
     public void Close()
     {
         if (State is ClientState.Closed or ClientState.New || _closing) return;
@@ -85,7 +85,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         else Shut();
     }
 
-    /// <summary>Drops the connection as a network would; the session lives on and is taken up at the next server.</summary>
+    /// <summary>Drops the connection as a network failure would. The session is resumed on the next server.</summary>
     public void Drop()
     {
         if (_connection is not { } connection) return;
@@ -93,7 +93,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         Lost();
     }
 
-    /// <summary>Walks away without a word: the session dies of its time-out.</summary>
+    /// <summary>Disconnects without closing the session, which then expires.</summary>
     public void Abandon() => Shut();
 
     public void Poll(Instant now)
@@ -139,7 +139,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
             var frame = bytes.Slice(used + 4, length);
             used += 4 + length;
             if (_handshakeDone) Receive(frame);
-            else SendHandshake(frame);
+            else ReceiveHandshake(frame);
         }
         return ReferenceEquals(connection, _connection) ? used : bytes.Length;
     }
@@ -165,7 +165,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         _connection ??= _dialAt == Instant.Never ? connection : null;
     }
 
-    private void SendHandshake(ReadOnlySpan<byte> frame)
+    private void ReceiveHandshake(ReadOnlySpan<byte> frame)
     {
         var r = new JuteReader(frame);
         r.Int();
@@ -190,11 +190,11 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         _giveUpAt = Instant.Never;
         _lastReceived = _lastSent = _now.Micros;
         RestoreWatches();
-        SendHeld(); // before anybody hears of it and asks more
+        SendHeld(); // before the listener can send newer requests
         Become(ClientState.Connected);
     }
 
-    /// <summary>The session is gone: nobody's requests will be answered any more, no watch fires, and a new session begins if that is wanted.</summary>
+    /// <summary>Handles an expired session: fails all requests, drops all watches, and starts a new session if configured.</summary>
     private void Expire()
     {
         var connection = _connection;
@@ -213,17 +213,17 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         if (!_options.NewSessionAfterExpiry) return;
         Become(ClientState.Disconnected);
         _failures = 0;
-        _dialAt = NextWake = _now.Micros; // a server lives: no pause
+        _dialAt = NextWake = _now.Micros; // no pause, because a server has just answered
     }
 
     private void Lost()
     {
-        bool stood = _handshakeDone;
+        bool wasConnected = _handshakeDone;
         _connection = null;
         _handshakeDone = false;
         _giveUpAt = Instant.Never;
         if (State is ClientState.Closed or ClientState.New) return;
-        if (stood) Losses++;
+        if (wasConnected) Losses++;
         if (!_options.KeepWatches) ForgetWatches();
         if (_closing)
         {
@@ -232,11 +232,11 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         }
         FailSent(ErrorCode.ConnectionLoss);
         if (State == ClientState.Connected) Become(ClientState.Disconnected);
-        Again();
+        ScheduleReconnect();
     }
 
-    /// <summary>The next server at once; after a whole round in vain a pause that doubles, with a random part.</summary>
-    private void Again()
+    /// <summary>Tries the next server at once, or after an exponential backoff with jitter if a whole round has failed.</summary>
+    private void ScheduleReconnect()
     {
         int round = _failures++ / _servers.Length;
         long pause = _failures % _servers.Length != 0 ? 0 : (long)_options.LongestPauseMillis * Instant.MicrosPerMilli >> Math.Max(0, 4 - round);
