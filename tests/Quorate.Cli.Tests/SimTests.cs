@@ -90,7 +90,7 @@ public class SimTests
         File.AppendAllText(file, "expect breach Linearizable\n");
         var (wrong, text, error) = Command.Run("sim", "--scenario", file);
         Assert.Equal(1, wrong);
-        Assert.Contains("BROKEN: Linearizable was expected to break, and everything held", text, StringComparison.Ordinal);
+        Assert.Contains("BROKEN: expected a violation of Linearizable, but the run passed", text, StringComparison.Ordinal);
         Assert.Contains("small.txt failed", error, StringComparison.Ordinal);
     }
 }

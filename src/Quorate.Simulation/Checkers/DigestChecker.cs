@@ -8,7 +8,7 @@ internal sealed class DigestChecker
     private readonly Dictionary<long, (ulong Digest, int Member)> _seen = [];
     private readonly Dictionary<long, (ulong Term, uint Checksum, int Member)> _entries = [];
 
-    /// <summary>StateMachineSafety: no two replicas apply different entries at one index.</summary>
+    /// <summary>Checks StateMachineSafety: no two replicas apply different entries at the same index.</summary>
     public void Applied(long index, ulong term, uint checksum, int member)
     {
         ref var other = ref CollectionsMarshal.GetValueRefOrAddDefault(_entries, index, out bool isKnown);
@@ -17,7 +17,7 @@ internal sealed class DigestChecker
             throw new BreachException("StateMachineSafety", $"n{member} applies ({term}, {checksum:x8}) at {index}, where n{other.Member} applied ({other.Term}, {other.Checksum:x8})");
     }
 
-    /// <summary>A new cluster begins: what another one had at these positions is nothing to it.</summary>
+    /// <summary>Discards the history, because a new cluster reuses the same indexes.</summary>
     public void Reset()
     {
         _seen.Clear();

@@ -6,12 +6,12 @@ namespace Quorate.Simulation.Checkers;
 internal sealed class EntryModel : ISequentialModel
 {
     /// <summary>
-    /// Read: Output the value. Write: Input the value, or 0 to remove; Input2 the value that must stand there, or one of the two below;
-    /// Output 1, or 0 and Output2 the value that stood there instead.
+    /// A read returns the value in Output. A write takes the new value in Input (0 removes the entry) and its condition in Input2. Its
+    /// Output is 1 on success, or 0 with the actual value in Output2.
     /// </summary>
     public const int Read = 0, Write = 1;
 
-    /// <summary>In Input2: whatever stands there; any value, but not none.</summary>
+    /// <summary>Special conditions in Input2: no condition, or that the entry exists.</summary>
     public const long Whatever = -1, Something = -2;
 
     public (long A, long B) Initial => default;

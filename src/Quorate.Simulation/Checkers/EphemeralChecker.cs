@@ -20,36 +20,37 @@ internal sealed class EphemeralChecker
         public long Until = long.MaxValue;
     }
 
-    /// <summary>Looks that were judged.</summary>
+    /// <summary>The number of reads that were checked.</summary>
     public long Looks { get; private set; }
 
-    /// <summary>Its creator was told so at this moment.</summary>
+    /// <summary>Records that the creation of a node was acknowledged.</summary>
     public void Made(string path, long session, long order)
     {
         if (!_holdings.TryGetValue(path, out var list)) _holdings.Add(path, list = []);
         if (list.Count == 0 || list[^1].Session != session || list[^1].Until != long.MaxValue) list.Add(new Holding(session, order));
     }
 
-    /// <summary>From this moment its deletion is asked for.</summary>
+    /// <summary>Records that the deletion of a node was requested.</summary>
     public void Leaving(string path, long session, long order)
     {
         if (_holdings.TryGetValue(path, out var list) && list[^1].Session == session) list[^1].Until = Math.Min(list[^1].Until, order);
     }
 
-    /// <summary>A request asked at this moment was answered in this session: it lived then.</summary>
+    /// <summary>Records that a request was answered, which proves that its session was alive when it was sent.</summary>
     public void Proved(long session, long called)
     {
         if (session != 0 && (!_proved.TryGetValue(session, out long before) || before < called)) _proved[session] = called;
     }
 
-    /// <summary>Its owner was told that it is over, or that its close is done.</summary>
+    /// <summary>Records that a client was notified that its session expired or was closed.</summary>
     public void Ended(long session, long order) => _ended.TryAdd(session, order);
 
     public void SawOwner(string path, int client, long owner, long called)
     {
         Looks++;
         if (_ended.TryGetValue(owner, out long end) && end < called)
-            throw new BreachException("EphemeralGone", $"client {client} is shown {path} of session 0x{owner:x} at {called}, which was over at {end}");
+            throw new BreachException("EphemeralGone",
+                $"client {client} read {path} of session 0x{owner:x} at {called}, but that session had ended at {end}");
     }
 
     public void SawNone(string path, int client, long called, long returned)
@@ -58,7 +59,7 @@ internal sealed class EphemeralChecker
         _absences.Add((path, client, called, returned));
     }
 
-    /// <summary>At the end, when every proof is in.</summary>
+    /// <summary>Checks EphemeralLives. Call it at the end of the run.</summary>
     public void Check()
     {
         foreach (var (path, client, called, returned) in _absences)
@@ -68,7 +69,10 @@ internal sealed class EphemeralChecker
             {
                 if (holding.From >= called) break;
                 long until = Math.Min(holding.Until, _proved.GetValueOrDefault(holding.Session));
-                if (returned < until) throw new BreachException("EphemeralLives", $"client {client} is told at {called}..{returned} that there is no {path}, which session 0x{holding.Session:x} held from {holding.From} to {until}");
+                if (returned < until)
+                    throw new BreachException("EphemeralLives",
+                        $"client {client} did not find {path} at {called}..{returned}, but session 0x{holding.Session:x} owned it from " +
+                        $"{holding.From} to {until}");
             }
         }
     }

@@ -7,10 +7,10 @@ namespace Quorate.Simulation.Checkers;
 /// </summary>
 internal static class Linearizability
 {
-    /// <summary>Steps of the search a key before it gives up.</summary>
+    /// <summary>The maximum number of search steps per key.</summary>
     public const long Budget = 2_000_000;
 
-    /// <summary>Checks every key's history; <paramref name="broken"/> is the first that cannot be explained.</summary>
+    /// <summary>Checks the history of every key. <paramref name="broken"/> receives the first one that is not linearizable.</summary>
     public static LinearizabilityResult Check(ISequentialModel model, List<Operation> all, out List<Operation> broken, long budget = Budget)
     {
         broken = [];
@@ -51,7 +51,8 @@ internal static class Linearizability
     {
         private readonly ISequentialModel _model;
         private readonly Operation[] _operations;
-        private readonly int[] _next, _previous; // calls (2i) and returns (2i+1) in order of time, linked, taken ones lifted out; the head is the last slot
+        // A linked list of the remaining calls (2i) and returns (2i+1) in time order; the last slot is its head.
+        private readonly int[] _next, _previous;
         private readonly int _head;
         private readonly ulong[] _taken;
         private readonly HashSet<Seen> _memory = [];
@@ -93,7 +94,7 @@ internal static class Linearizability
                 else if (call) at = _next[at];
                 else if (at != _head && !_operations[at / 2].Unknown || at == _head)
                 {
-                    // A return that was not taken stands in the way: the last choice was wrong.
+                    // The search reached the return of an operation that is not linearized yet, so it undoes the last choice.
                     if (_path.Count == 0) return LinearizabilityResult.Broken;
                     (int operation, state) = _path[^1];
                     _path.RemoveAt(_path.Count - 1);
@@ -101,7 +102,7 @@ internal static class Linearizability
                     PutBack(operation);
                     at = _next[2 * operation];
                 }
-                else return LinearizabilityResult.Linearizable; // only operations without an answer are left: they may never have happened
+                else return LinearizabilityResult.Linearizable; // the remaining operations are unanswered and may have had no effect
             }
             return LinearizabilityResult.Linearizable;
         }

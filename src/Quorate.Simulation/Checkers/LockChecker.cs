@@ -11,14 +11,16 @@ internal sealed class LockChecker(int locks)
     private readonly long[] _session = new long[locks];
     private readonly long[] _token = new long[locks];
 
-    /// <summary>Ownerships that were judged.</summary>
+    /// <summary>The number of ownerships that were checked.</summary>
     public long Owned { get; private set; }
 
-    /// <summary>It was told so, or it came back with the session that made it.</summary>
+    /// <summary>Records that a client was granted the lock, or reconnected with the session that holds it.</summary>
     public void AssumeHeld(int number, int client, long session, long token)
     {
         if (_owner[number] != 0 && _owner[number] != client)
-            throw new BreachException("LockExclusion", $"client {client} (session 0x{session:x}) owns lock {number}, which client {_owner[number]} (session 0x{_session[number]:x}) owns as well");
+            throw new BreachException("LockExclusion",
+                $"client {client} (session 0x{session:x}) and client {_owner[number]} (session 0x{_session[number]:x}) both own lock " +
+                $"{number}");
         if (token < _token[number] || (token == _token[number] && session != _session[number]))
             throw new BreachException("FencingGrows", $"client {client} (session 0x{session:x}) owns lock {number} with token 0x{token:x}, after session 0x{_session[number]:x} with 0x{_token[number]:x}");
         Owned++;
@@ -27,7 +29,7 @@ internal sealed class LockChecker(int locks)
         _token[number] = token;
     }
 
-    /// <summary>It gave it back, or lost its connection and does not know.</summary>
+    /// <summary>Records that a client released the lock or lost its connection.</summary>
     public void StopAssumingHeld(int number, int client)
     {
         if (_owner[number] == client) _owner[number] = 0;

@@ -9,10 +9,13 @@ internal sealed class Operation
     public long Input { get; init; }
     public long Input2 { get; init; }
 
-    /// <summary>When the client asked: order numbers of the world, no two are equal.</summary>
+    /// <summary>The time of the call, as a unique order number of the simulation.</summary>
     public required long Called { get; init; }
 
-    /// <summary>When it was answered; <see cref="long.MaxValue"/>: never, its outcome is unknown and it may take effect at any later time, or never.</summary>
+    /// <summary>
+    /// The time of the response, or <see cref="long.MaxValue"/> if there was none. An unanswered operation may take effect at any later
+    /// time, or never.
+    /// </summary>
     public long Returned { get; set; } = long.MaxValue;
 
     public long Output { get; set; }
@@ -32,10 +35,13 @@ internal interface ISequentialModel
 {
     (long A, long B) Initial { get; }
 
-    /// <summary>False when the operation's answer does not fit; an unknown one fits anywhere.</summary>
+    /// <summary>Applies an operation. Returns false if its result is impossible in this state; an unknown result always fits.</summary>
     bool Step((long A, long B) state, Operation operation, out (long A, long B) next);
 
-    /// <summary>True when, with its outcome unknown and nobody having seen it, leaving the operation out can only make the history harder to explain by nothing: tried first, because it is cheap.</summary>
+    /// <summary>
+    /// Returns whether no other operation observed this unanswered one. The search first tries the history without such operations, because
+    /// that is cheaper.
+    /// </summary>
     bool MayLeaveOut(Operation unknown, List<Operation> history);
 }
 
@@ -45,6 +51,6 @@ internal enum LinearizabilityResult
     Linearizable,
     Broken,
 
-    /// <summary>The search's budget was used up; counted, never taken for either.</summary>
+    /// <summary>The search exceeded its budget. This counts as neither a pass nor a failure.</summary>
     Undecided,
 }

@@ -3,7 +3,7 @@ namespace Quorate.Simulation.Checkers;
 /// <summary>Models whether a node exists. A create succeeds only if it is absent, and a delete only if it is present.</summary>
 internal sealed class PresenceModel : ISequentialModel
 {
-    /// <summary>Output 1: done, or there; 0: it was there already, or is not there.</summary>
+    /// <summary>Output is 1 if a create or delete succeeded or a read found the node, and 0 otherwise.</summary>
     public const int Look = 0, Create = 1, Delete = 2;
 
     public (long A, long B) Initial => default;

@@ -17,33 +17,38 @@ internal sealed class SessionChecker(int client, int nodes)
         _zxid = zxid;
     }
 
-    /// <summary>A reply showed this version of a node.</summary>
+    /// <summary>Records that a reply showed this version of a node.</summary>
     public void Saw(int node, int version, bool own)
     {
         Grow(node);
         if (version < _version[node]) throw new BreachException(own ? "VersionMonotone" : "ReadsAfterOwnWrites", $"client {client} saw version {_version[node]} of node {node} and then {version}");
-        if (_armedAt[node] >= 0 && version > _armedAt[node]) throw new BreachException("EventBeforeReply", $"client {client} watched node {node} at version {_armedAt[node]} and reads version {version} without having heard of it");
+        if (_armedAt[node] >= 0 && version > _armedAt[node])
+            throw new BreachException("EventBeforeReply",
+                $"client {client} watched node {node} at version {_armedAt[node]} and read version {version} before receiving the event");
         _version[node] = version;
     }
 
     public bool IsArmed(int node) => _armedAt[node] >= 0;
 
-    /// <summary>A watch stands since this version was read.</summary>
     public void Armed(int node, int version) => _armedAt[node] = version;
 
     public void Fired(int node)
     {
-        if (_armedAt[node] < 0) throw new BreachException("EventOnce", $"client {client} hears of node {node}, which it does not watch");
+        if (_armedAt[node] < 0)
+            throw new BreachException("EventOnce", $"client {client} received an event for node {node}, which it does not watch");
         _armedAt[node] = -1;
     }
 
-    /// <summary>The session is over: its watches are gone, what it saw is not.</summary>
+    /// <summary>Discards the watches of an expired session. The versions that the client has seen still apply.</summary>
     public void Expired() => Array.Fill(_armedAt, -1);
 
-    /// <summary>At the end, connected and quiet: no watch may still wait for a change that was made.</summary>
+    /// <summary>Checks at the end of the run that no watch has missed a change.</summary>
     public void Check(int node, int version)
     {
-        if (_armedAt[node] >= 0 && version > _armedAt[node]) throw new BreachException("EventNotLost", $"client {client} watched node {node} at version {_armedAt[node]}, it is at {version}, and nothing was heard");
+        if (_armedAt[node] >= 0 && version > _armedAt[node])
+            throw new BreachException("EventNotLost",
+                $"client {client} watched node {node} at version {_armedAt[node]} and received no event, but the node is at version " +
+                $"{version}");
     }
 
     private void Grow(int node)

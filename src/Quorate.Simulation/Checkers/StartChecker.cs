@@ -15,11 +15,10 @@ internal static class StartChecker
         if (harm is not (Harm.Headers or Harm.Identity)) throw new BreachException("RefusesOnlyDamage", $"{who} ({harm}) refuses to start: {reason}");
     }
 
-    /// <param name="who">The member.</param>
-    /// <param name="harm">What was done to its disk.</param>
-    /// <param name="damage">What its recovery names.</param>
-    /// <param name="fresh">It drew a new directory id.</param>
-    /// <param name="full">Its disk had no room when it started.</param>
+    /// <summary>
+    /// Checks a successful start. <paramref name="fresh"/> means that the member created a new directory id, and <paramref name="full"/>
+    /// that its disk was full.
+    /// </summary>
     public static void Started(string who, Harm harm, IReadOnlyList<StorageDamage> damage, bool fresh, bool full)
     {
         if (harm <= Harm.OneCopy && damage.Count > 0) throw new BreachException("DamageIsNamed", $"{who} ({harm}) finds damage: {damage[0]}");

@@ -8,10 +8,9 @@ internal sealed class TreeChecker
     private SortedDictionary<string, string>? _first;
     private int _member;
 
-    /// <summary>Nodes of the first member's tree.</summary>
+    /// <summary>The number of nodes in the first member's tree.</summary>
     public int Nodes => _first?.Count ?? 0;
 
-    /// <summary>What a member shows of each path.</summary>
     public void Saw(int member, SortedDictionary<string, string> tree)
     {
         if (_first is null)

@@ -4,10 +4,13 @@ namespace Quorate.Simulation.Checkers;
 /// Models a versioned register, such as a znode under setData and getData. Each successful write increments the version, and a conditional
 /// write succeeds only at the expected version.
 /// </summary>
-/// <param name="refusalsShowVersion">A write that did not fit is answered with the version that stood there (Output2).</param>
+/// <param name="refusalsShowVersion">Whether a refused write returns the current version in Output2.</param>
 internal sealed class VersionedModel(bool refusalsShowVersion = false) : ISequentialModel
 {
-    /// <summary>Read: Output value, Output2 version. Write: Input value, Input2 expected version or -1; Output 1 or 0 (bad version), Output2 the new version.</summary>
+    /// <summary>
+    /// A read returns the value in Output and the version in Output2. A write takes the value in Input and the expected version (or -1) in
+    /// Input2. Its Output is 1 with the new version in Output2, or 0 for a wrong version.
+    /// </summary>
     public const int Read = 0, Write = 1;
 
     public (long A, long B) Initial => default;

@@ -3,14 +3,10 @@ using System.Globalization;
 namespace Quorate.Simulation.Checkers;
 
 /// <summary>An <see cref="Operation"/> of a <see cref="VersionedModel"/> in a form that needs no allocation.</summary>
-/// <param name="Client">Who.</param>
-/// <param name="Writes">A write; else a read.</param>
-/// <param name="Value">What it wrote, or read.</param>
-/// <param name="Expected">The version that a write was to fit; -1: any.</param>
-/// <param name="Called">When it was asked for: order numbers of the world, from 1.</param>
-/// <param name="Returned">When it was answered; <see cref="long.MaxValue"/>: never, and what follows means nothing.</param>
-/// <param name="Done">False: a write that did not fit.</param>
-/// <param name="Version">The version that the write made, or that was seen.</param>
+/// <param name="Expected">The version that a write requires, or -1 for any.</param>
+/// <param name="Returned">The order number of the response, or <see cref="long.MaxValue"/> if there was none.</param>
+/// <param name="Done">False for a write that was refused.</param>
+/// <param name="Version">The version that the operation created or observed.</param>
 internal readonly record struct VersionedOperation(int Client, bool Writes, long Value, long Expected, long Called, long Returned, bool Done, long Version)
 {
     public bool Unknown => Returned == long.MaxValue;
@@ -45,18 +41,19 @@ internal readonly record struct VersionedOperation(int Client, bool Writes, long
 /// <param name="valued">False for a counter.</param>
 internal sealed class VersionedRegister(bool valued = true)
 {
-    private const int MaxAhead = 1 << 20; // a version that is so far above all others is no version
-    private Row[] _rows = [new Row { Returned = long.MaxValue, FirstReturn = long.MaxValue, IsWritten = true }]; // the begin, which nobody wrote
+    private const int MaxAhead = 1 << 20; // a version this far above all others must be garbage
+    // The initial state, which needs no write.
+    private Row[] _rows = [new Row { Returned = long.MaxValue, FirstReturn = long.MaxValue, IsWritten = true }];
     private int _count = 1;
-    private long _first;  // the version of the first row: what stood below is settled
-    private long _before; // the last call of everybody who made or saw a settled one
+    private long _first;  // the version of the first row; lower versions are settled
+    private long _before; // the latest call of any operation on a settled version
     private readonly List<VersionedOperation> _unanswered = []; // writes
     private long _writes;
     private string? _broken;
 
     private long Newest => _first + _count - 1;
 
-    /// <summary>Takes an operation that ended, or that nobody waits for any more.</summary>
+    /// <summary>Adds an operation that has completed or was abandoned.</summary>
     public void Add(in VersionedOperation o)
     {
         if (o.Writes) _writes++;
@@ -65,9 +62,9 @@ internal sealed class VersionedRegister(bool valued = true)
             if (o.Writes) _unanswered.Add(o);
             return;
         }
-        if (o.Version < 0 || !Fits(o)) Break($"{o} cannot be true by itself");
-        else if (o.Version < _first) Break($"{o} saw an older version than somebody who had returned before it was called");
-        else if (o.Version > Newest + MaxAhead) Break($"{o} saw a version that nobody can have made");
+        if (o.Version < 0 || !Fits(o)) Break($"{o} has an impossible result");
+        else if (o.Version < _first) Break($"{o} saw an older version than an operation that returned before it was called");
+        else if (o.Version > Newest + MaxAhead) Break($"{o} saw a version that no write can have created");
         else
         {
             if (o.Version > Newest) Reach(o.Version);
@@ -75,17 +72,17 @@ internal sealed class VersionedRegister(bool valued = true)
         }
     }
 
-    /// <summary>Why no order explains what was added; null when one does. To be asked once, at the end.</summary>
+    /// <summary>Returns why the history is not linearizable, or null if it is. Call it once, at the end.</summary>
     public string? Check()
     {
-        if (Newest > _writes) Break($"version {Newest} was seen, and {_writes} writes were asked for");
+        if (Newest > _writes) Break($"version {Newest} was seen, but only {_writes} writes were requested");
         Check(_count);
         return _broken;
     }
 
     /// <summary>
-    /// Judges the versions to which nothing can be added any more, and forgets them. Every operation that was called before this moment was added; so these are all below the newest one that somebody had
-    /// returned with by then, for whoever is still to come was called later, and must see no older one.
+    /// Checks and discards the versions below the newest one that an operation returned before <paramref name="called"/>. All operations
+    /// called before then must have been added. Later ones cannot legally see those versions.
     /// </summary>
     public void Settle(long called)
     {
@@ -108,7 +105,7 @@ internal sealed class VersionedRegister(bool valued = true)
         if (_broken is null) Follow(rows);
     }
 
-    // What an answer alone must keep to.
+    // Checks the rules that apply to a single response.
     private bool Fits(in VersionedOperation o)
     {
         if (!o.Writes) return !valued || o.Version > 0 || o.Value == 0;
@@ -121,7 +118,7 @@ internal sealed class VersionedRegister(bool valued = true)
         bool makes = o.Writes && o.Done;
         if (valued && o.Version > 0 && (makes || !o.Writes))
         {
-            if (row.HasValue && row.Value != o.Value) Break($"version {o.Version} is {row.Value} and {o.Value}");
+            if (row.HasValue && row.Value != o.Value) Break($"version {o.Version} has both the values {row.Value} and {o.Value}");
             (row.Value, row.HasValue) = (o.Value, true);
         }
         if (makes)
@@ -134,7 +131,7 @@ internal sealed class VersionedRegister(bool valued = true)
         row.FirstReturn = Math.Min(row.FirstReturn, o.Returned);
     }
 
-    /// <summary>Who of those without an answer made a version, by the value that a reader saw there.</summary>
+    /// <summary>Attributes versions to unanswered writes, using the values that readers saw.</summary>
     private void FindSeen(Span<Row> rows)
     {
         var unknown = new SortedDictionary<long, VersionedOperation>();
@@ -145,7 +142,7 @@ internal sealed class VersionedRegister(bool valued = true)
             if (row.IsWritten || !row.HasValue) continue;
             if (!unknown.Remove(row.Value, out var o) || (o.Expected >= 0 && o.Expected + 1 != _first + i))
             {
-                Break($"nobody wrote {row.Value} as version {_first + i}, or it stands at another one as well");
+                Break($"no write can have stored {row.Value} as version {_first + i}, or another version has the same value");
                 return;
             }
             (row.Called, row.IsWritten) = (o.Called, true);
@@ -154,8 +151,8 @@ internal sealed class VersionedRegister(bool valued = true)
     }
 
     /// <summary>
-    /// Versions that nobody was told of and nobody read were made by writes without an answer: each by one that was called before anybody of its own or of a later version returned.
-    /// A conditional one fits its own version only; of the others the first called fits wherever any later one does.
+    /// Attributes the remaining versions to unanswered writes. Such a write must have been called before any operation on its version or a
+    /// later one returned. A conditional write fits only one version; among the others, the earliest is always the best choice.
     /// </summary>
     private void FillGaps(Span<Row> rows)
     {
@@ -172,7 +169,7 @@ internal sealed class VersionedRegister(bool valued = true)
             if (row.IsWritten) continue;
             if ((!conditional.TryGetValue(_first + i, out var o) || o.Called >= deadlines[i]) && (!free.TryDequeue(out o) || o.Called >= deadlines[i]))
             {
-                Break($"nobody can have made version {_first + i}");
+                Break($"no write can have created version {_first + i}");
                 return;
             }
             (row.Called, row.IsWritten) = (o.Called, true);
@@ -180,7 +177,7 @@ internal sealed class VersionedRegister(bool valued = true)
         }
     }
 
-    // By row: when the first of those who saw its version or a later one had returned.
+    // Returns, for each row, the earliest return of any operation on that version or a later one.
     private long[] Deadlines()
     {
         var first = new long[_count];
@@ -194,9 +191,11 @@ internal sealed class VersionedRegister(bool valued = true)
         for (int i = 0; i < rows.Length && _broken is null; i++)
         {
             ref readonly var row = ref rows[i];
-            if (row.Returned < _before) Break($"the write of version {_first + i} had returned at {row.Returned}, before somebody who saw an older one was called, at {_before}");
+            if (row.Returned < _before)
+                Break($"version {_first + i} was written by {row.Returned}, but an operation called at {_before} saw an older one");
             _before = Math.Max(_before, row.Called);
-            if (row.FirstReturn < _before) Break($"somebody who saw version {_first + i} had returned at {row.FirstReturn}, before its write, or somebody who saw an older one, was called, at {_before}");
+            if (row.FirstReturn < _before)
+                Break($"version {_first + i} was seen by {row.FirstReturn}, but its write or an older read was called at {_before}");
             _before = Math.Max(_before, row.LastCall);
         }
     }

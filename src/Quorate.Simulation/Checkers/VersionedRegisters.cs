@@ -1,15 +1,12 @@
 namespace Quorate.Simulation.Checkers;
 
-/// <summary>
-/// Checks complete histories of <see cref="VersionedModel"/> and counters with <see cref="VersionedRegister"/>, in linear
-/// time and space.
-/// </summary>
+/// <summary>Checks complete histories of <see cref="VersionedModel"/> and counters with <see cref="VersionedRegister"/>.</summary>
 internal static class VersionedRegisters
 {
-    /// <summary>Checks every key's history; <paramref name="broken"/> is the first that cannot be explained.</summary>
-    /// <param name="all">Operations, in any order.</param>
-    /// <param name="broken">One key's.</param>
-    /// <param name="refusalsShowVersion">False where a write that did not fit is told no more than that, as setData is.</param>
+    /// <summary>
+    /// Checks the history of every key. <paramref name="broken"/> receives the first one that is not linearizable. Set <paramref
+    /// name="refusalsShowVersion"/> to false if a refused write does not return the version, as with setData.
+    /// </summary>
     public static LinearizabilityResult Check(List<Operation> all, out List<Operation> broken, bool refusalsShowVersion = true)
     {
         broken = [];
@@ -29,14 +26,14 @@ internal static class VersionedRegisters
     }
 
     /// <summary>
-    /// The history with a version for each refusal that shows none: the least that it can have met, for whatever explains a higher one explains that, too. Somebody had returned with an older one before it was called
-    /// (it met that at least), and if that is the very version it was to fit, it met the next.
+    /// Gives each refused write the lowest version that it can have met: the highest one returned before its call, or the next one if that
+    /// was its expected version. An order that explains a higher version also explains the lowest.
     /// </summary>
     public static List<Operation> WithVersions(List<Operation> history)
     {
         var shown = new List<Operation>(history);
         shown.Sort(static (a, b) => a.Called.CompareTo(b.Called));
-        var ended = new PriorityQueue<long, long>(); // versions, by when somebody returned with them
+        var ended = new PriorityQueue<long, long>(); // versions, ordered by the time at which they were returned
         long min = 0;
         for (int i = 0; i < shown.Count; i++)
         {
@@ -54,10 +51,10 @@ internal static class VersionedRegisters
         return shown;
     }
 
-    /// <summary>One key's history, in any order.</summary>
+    /// <summary>Checks the history of one key. The operations may be in any order.</summary>
     public static bool IsLinearizable(List<Operation> history) => IsLinearizable(history, new VersionedRegister());
 
-    /// <summary>The same for increments and reads of one counter.</summary>
+    /// <summary>Checks the increments and reads of one counter.</summary>
     public static bool IsLinearizableCounter(List<Operation> history) => IsLinearizable(history, new VersionedRegister(valued: false));
 
     private static bool IsLinearizable(List<Operation> history, VersionedRegister register)

@@ -43,12 +43,12 @@ internal sealed class ConvergentOracle
         if (counter == Rising) _risen += amount;
     }
 
-    /// <summary>Returns null if all hold the same, byte for byte.</summary>
+    /// <summary>Describes a difference between the members, or returns null if their states are identical.</summary>
     public string? Difference(IReadOnlyList<ConvergentNode> nodes)
     {
         foreach (var node in nodes)
         {
-            if (node.State.Tree.Sum != nodes[0].State.Tree.Sum) return $"n{node.Number} holds something else than n1";
+            if (node.State.Tree.Sum != nodes[0].State.Tree.Sum) return $"n{node.Number} has different data from n1";
             foreach (byte[] key in Counters.Concat(Entries))
                 if (!node.State.Find(key).SequenceEqual(nodes[0].State.Find(key)))
                     throw new BreachException("SumsAreOfTheData", $"n{node.Number} and n1 differ in {Convert.ToHexString(key)}");
@@ -92,7 +92,7 @@ internal sealed class ConvergentOracle
                 throw new BreachException(promise, $"n{node.Number} lacks {dot}, which n{by.Node.Number} wrote and no user replaced");
     }
 
-    /// <summary>Takes the converged state as the new beginning: from now on all of it must stay.</summary>
+    /// <summary>Makes the converged state the new baseline, none of which may be lost afterwards.</summary>
     public void Settle(ConvergentNode node)
     {
         var author = new Author(node, node.Kills);

@@ -16,7 +16,7 @@ internal sealed class ConvergentWorld
 {
     private const long Second = 1_000_000, AgreeWithin = 30 * Second, LongestDelay = 3 * Second, LongestRetry = 4 * Second;
 
-    /// <summary>What a message may have beyond its limits: the sums of all branches, or one value, and its own fields.</summary>
+    /// <summary>The bytes by which a message may exceed its limits: the hashes of all branches or one value, plus its header.</summary>
     private const int SlackBytes = HashTree.Width * sizeof(ulong) + 128;
 
     private readonly SimOptions _options;
@@ -150,7 +150,7 @@ internal sealed class ConvergentWorld
         }
     }
 
-    /// <summary>Runs until nothing is missing any more, which must happen in time.</summary>
+    /// <summary>Runs until <paramref name="missing"/> returns null, and reports a violation after a timeout.</summary>
     private void RunUntil(string promise, long stepMicros, Func<string?> missing)
     {
         for (long until = Schedule.NowMicros + AgreeWithin; missing() is { } what; Schedule.RunFor(stepMicros))

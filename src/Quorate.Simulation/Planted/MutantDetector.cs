@@ -6,12 +6,11 @@ using Quorate.Simulation.Scenarios;
 namespace Quorate.Simulation.Planted;
 
 /// <summary>The result of trying to detect a planted bug.</summary>
-/// <param name="Bug">Which.</param>
-/// <param name="By">The way that caught it, or null.</param>
-/// <param name="Broken">The promise that broke, or what a play said.</param>
-/// <param name="Seed">The seed that caught it; 0 for a play.</param>
-/// <param name="Seeds">Seeds that were needed; 1 for a play.</param>
-/// <param name="Honest">What the true code broke in the very same world: null, or the hunt says nothing.</param>
+/// <param name="By">The method that detected the bug, or null.</param>
+/// <param name="Broken">The violated invariant, or the failure of the scenario.</param>
+/// <param name="Seed">The seed that detected the bug, or 0 for a scenario.</param>
+/// <param name="Seeds">The number of seeds that were tried, or 1 for a scenario.</param>
+/// <param name="Honest">What fails in the same run without the bug. Unless this is null, the detection proves nothing.</param>
 internal sealed record DetectionResult(PlantedBug Bug, DetectionMethod? By, string? Broken, ulong Seed, int Seeds, string? Honest);
 
 /// <summary>Verifies that a planted bug is detected: a simulation or scenario must fail with the bug and pass without it.</summary>
@@ -21,7 +20,7 @@ internal static class MutantDetector
     public static SimOptions Options { get; } = new();
 
     /// <summary>
-    /// Tries the detection methods in order until one succeeds. With <paramref name="seenFirst"/>, the recorded seed is tried first.
+    /// Tries the detection methods in order until one succeeds. <paramref name="seenFirst"/> tries the recorded seed first.
     /// </summary>
     public static DetectionResult Run(PlantedBug bug, bool seenFirst, Func<bool> stopped)
     {
@@ -74,10 +73,7 @@ internal static class MutantDetector
         return null;
     }
 
-    /// <summary>
-    /// Returns the invariant that fails without the planted bug, if any. Recorded seeds skip this check, because they have already passed
-    /// it.
-    /// </summary>
+    /// <summary>Returns the violation that occurs without the planted bug, if any. Recorded seeds have already passed this check.</summary>
     private static string? Honest(ulong seed, SimOptions options)
     {
         var honest = SimRun.Run(seed, options);

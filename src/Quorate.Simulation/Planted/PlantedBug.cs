@@ -1,42 +1,23 @@
 namespace Quorate.Simulation.Planted;
 
-/// <summary>The simulation or tool that detects a planted bug.</summary>
+/// <summary>
+/// The simulation or tool that detects a planted bug. Values without a comment run seeds of the <see cref="WorldKind"/> with the same name.
+/// </summary>
 internal enum DetectionTool
 {
-    /// <summary>Seeds of the core world.</summary>
     Core,
-
-    /// <summary>Seeds of the served world.</summary>
     Served,
-
-    /// <summary>Seeds of the served world with clients of typed primitives.</summary>
     Typed,
-
-    /// <summary>Seeds of the simulation of queues, countdowns and related primitives.</summary>
     Queues,
-
-    /// <summary>Seeds of the simulation with typed clients in a group partition.</summary>
     Groups,
-
-    /// <summary>Seeds of the CASPaxos simulation.</summary>
     Cas,
-
-    /// <summary>Seeds of the PBFT simulation.</summary>
     Pbft,
 
-    /// <summary>Seeds of the core world of primary-backup.</summary>
+    /// <summary>Seeds of the core simulation with primary-backup.</summary>
     Backup,
-
-    /// <summary>Seeds of the SWIM simulation.</summary>
     Swim,
-
-    /// <summary>Seeds of the world of atomic commit.</summary>
     Commit,
-
-    /// <summary>Seeds of the world of convergent data.</summary>
     Convergent,
-
-    /// <summary>Seeds of the world of broadcast trees.</summary>
     Tree,
 
     /// <summary>A scenario file (tests/Quorate.Simulation.Tests/Scenarios) that passes without the bug.</summary>
@@ -50,10 +31,9 @@ internal enum DetectionTool
 }
 
 /// <summary>One way to detect a planted bug.</summary>
-/// <param name="Tool">In which world.</param>
-/// <param name="Name">The play or the story; for seeds the protocol, or nothing where it is the usual one.</param>
-/// <param name="Bound">Seeds within which it must be caught; the explorer's number of proposals.</param>
-/// <param name="Seen">A seed that was seen to catch it, or 0: CI begins with it.</param>
+/// <param name="Name">The name of the scenario or test. For seeds, it is the protocol, or empty for the default.</param>
+/// <param name="Bound">The number of seeds within which the bug must be detected, or the explorer's number of proposals.</param>
+/// <param name="Seen">A seed known to detect the bug, which CI tries first, or 0. For the explorer, the number of timeouts.</param>
 internal sealed record DetectionMethod(DetectionTool Tool, string Name, int Bound, int Seen)
 {
     /// <summary>Whether the method uses seeds, a scenario or the explorer, rather than a separate test.</summary>
@@ -80,12 +60,10 @@ internal sealed record DetectionMethod(DetectionTool Tool, string Name, int Boun
 }
 
 /// <summary>A known bug that is injected deliberately for mutation testing (src/Quorate.Kernel/Mutants.cs).</summary>
-/// <param name="Name">As the enum has it.</param>
-/// <param name="Section">Whose rule it leaves out: a protocol, or a page of rules.</param>
-/// <param name="Rule">The rule.</param>
-/// <param name="Origin">Whose bug it was; "no report is known" where the rule comes from our own attacks on the design.</param>
-/// <param name="Promise">The promise that is expected to break first.</param>
-/// <param name="Methods">How it is caught, the ways of the simulator first.</param>
+/// <param name="Section">The protocol or specification that contains the violated rule.</param>
+/// <param name="Origin">Where the bug has occurred, or "no report is known" if it comes from a review of the design.</param>
+/// <param name="Promise">The invariant that is expected to fail first.</param>
+/// <param name="Methods">The ways to detect the bug, starting with those that the simulator runs.</param>
 internal sealed record PlantedBug(string Name, string Section, string Rule, string Origin, string Promise,
     IReadOnlyList<DetectionMethod> Methods)
 {

@@ -10,28 +10,25 @@ internal static class PlantedBugCatalog
     /// <summary>All planted bugs, in file order.</summary>
     public static IReadOnlyList<PlantedBug> All { get; } = Parse(Text("catalogue.txt"));
 
-    public static PlantedBug? Find(string name)
-    {
-        foreach (var bug in All)
-            if (string.Equals(bug.Name, name, StringComparison.OrdinalIgnoreCase)) return bug;
-        return null;
-    }
+    public static PlantedBug? Find(string name) =>
+        All.FirstOrDefault(bug => string.Equals(bug.Name, name, StringComparison.OrdinalIgnoreCase));
 
     public static IReadOnlyList<PlantedBug> Parse(string text)
     {
         var bugs = new List<PlantedBug>();
-        string room = "";
+        string section = "";
         foreach (string line in text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {
             if (line.StartsWith("//", StringComparison.Ordinal)) continue;
             if (line[0] == '#')
             {
-                room = line[1..].Trim();
+                section = line[1..].Trim();
                 continue;
             }
             string[] cells = line.Split(" | ", StringSplitOptions.TrimEntries);
-            if (cells.Length != 5) throw new FormatException($"a row of the catalogue has five cells: {line}");
-            bugs.Add(new PlantedBug(cells[0], room, cells[1], cells[2], cells[3], Array.ConvertAll(cells[4].Split(';', StringSplitOptions.TrimEntries), ParseMethod)));
+            if (cells.Length != 5) throw new FormatException($"a row of catalogue.txt must have five cells: {line}");
+            var methods = Array.ConvertAll(cells[4].Split(';', StringSplitOptions.TrimEntries), ParseMethod);
+            bugs.Add(new PlantedBug(cells[0], section, cells[1], cells[2], cells[3], methods));
         }
         return bugs;
     }
@@ -60,14 +57,20 @@ internal static class PlantedBugCatalog
         };
     }
 
-    /// <summary>The table of docs/evidence/mutants.md.</summary>
+    /// <summary>Generates the tables of docs/evidence/mutants.md.</summary>
     public static string Table()
     {
         var page = new StringBuilder();
-        string room = "";
+        string section = "";
         foreach (var bug in All)
         {
-            if (bug.Section != room) page.Append(CultureInfo.InvariantCulture, $"\n### {room = bug.Section}\n\n| planted bug | the rule that it leaves out | whose bug it was | what breaks | caught by |\n|---|---|---|---|---|\n");
+            if (bug.Section != section)
+            {
+                section = bug.Section;
+                page.Append(CultureInfo.InvariantCulture, $"\n### {section}\n\n")
+                    .Append("| planted bug | the rule that it leaves out | whose bug it was | what breaks | caught by |\n")
+                    .Append("|---|---|---|---|---|\n");
+            }
             page.Append(CultureInfo.InvariantCulture, $"| {bug.Name} | {bug.Rule} | {bug.Origin} | {bug.Promise} | {string.Join("; ", bug.Methods)} |\n");
         }
         return page.ToString();

@@ -6,9 +6,10 @@ namespace Quorate.Simulation.Shrink;
 /// </summary>
 internal static class DeltaDebugger
 {
-    /// <param name="all">What shows it.</param>
-    /// <param name="shows">Whether a part still does; what it answered to a part is the truth for it.</param>
-    /// <param name="enough">True to end the search with the smallest so far.</param>
+    /// <summary>
+    /// Minimizes a list. <paramref name="shows"/> tests whether a sublist reproduces the failure, and <paramref name="enough"/> ends the
+    /// search early.
+    /// </summary>
     public static List<T> Min<T>(List<T> all, Func<List<T>, bool> shows, Func<bool> enough)
     {
         if (all.Count == 0 || enough()) return all;
@@ -17,7 +18,7 @@ internal static class DeltaDebugger
         for (int size = (min.Count + 1) / 2; size >= 1;)
         {
             int before = min.Count;
-            // From the end: what comes late in a world can mostly go.
+            // Start at the end, because late events are usually unnecessary.
             for (int at = (min.Count - 1) / size * size; at >= 0; at -= size)
             {
                 if (enough()) return min;

@@ -9,7 +9,10 @@ internal sealed class FaultTarget(IReadOnlyList<string> scripted)
 
     public IReadOnlyList<string> Hit => _hit;
 
-    /// <summary>The number of a member (<c>n</c>) or client (<c>c</c>): the script's next word if it is one of these and exists, else what was drawn.</summary>
+    /// <summary>
+    /// Returns the number of a member (<c>n</c>) or client (<c>c</c>): the script's next target if it is valid, and otherwise the random
+    /// one.
+    /// </summary>
     public int At(char kind, int drawn, Func<int, bool> exists)
     {
         int number = drawn;
@@ -18,7 +21,10 @@ internal sealed class FaultTarget(IReadOnlyList<string> scripted)
         return number;
     }
 
-    /// <summary>Two sides, a bit a place: those of the script's next word (<c>{n1|n2 n3}</c>, the first side's named), or what was drawn.</summary>
+    /// <summary>
+    /// Returns the sides of a partition, with one bit per endpoint: those of the script's next target (<c>{n1|n2 n3}</c>), or otherwise the
+    /// random ones.
+    /// </summary>
     public ulong Sides(ulong drawn, int first, int places, Func<int, string> nameOf)
     {
         ulong sides = drawn;

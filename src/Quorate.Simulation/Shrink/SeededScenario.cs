@@ -8,20 +8,18 @@ namespace Quorate.Simulation.Shrink;
 /// A seeded run as a scenario file, with the commands <c>world</c>, <c>client</c>, <c>at</c> and <c>expect</c> of Scenarios/README.md. The
 /// seed determines everything that the file omits.
 /// </summary>
-/// <param name="Seed">The world's seed.</param>
-/// <param name="Options">With the script.</param>
-/// <param name="Promise">The promise that is expected to break; null: none.</param>
+/// <param name="Promise">The invariant that is expected to fail, or null if all must hold.</param>
 internal sealed record SeededScenario(ulong Seed, SimOptions Options, string? Promise)
 {
-    /// <summary>Only with this planted bug (Mutants.cs) is it expected to break; in a build without planted bugs nothing may. Null: in any.</summary>
+    /// <summary>The planted bug that the failure requires, or null. In a build without planted bugs, the run must then pass.</summary>
     public string? Mutant { get; init; }
 
-    /// <summary>Whether a file is one of these.</summary>
+    /// <summary>Returns whether a scenario file describes a seeded run.</summary>
     public static bool Is(string text) => text.Split('\n').FirstOrDefault(l => l.Length > 0 && l[0] != '#')?.StartsWith("world ", StringComparison.Ordinal) == true;
 
     public string Write(string headline)
     {
-        var script = Options.Script ?? throw new InvalidOperationException("a world without a script is its seed");
+        var script = Options.Script ?? throw new InvalidOperationException("a run without a script cannot be written as a scenario");
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"# {headline}\n");
         text.Append(CultureInfo.InvariantCulture, $"world {Options.World.ToString().ToLowerInvariant()} seed={Seed} faults={Duration(Options.FaultMicros)}");
@@ -52,11 +50,22 @@ internal sealed record SeededScenario(ulong Seed, SimOptions Options, string? Pr
             switch (tokens.Next())
             {
                 case "world":
-                    if (!Enum.TryParse<WorldKind>(tokens.Next("a world"), ignoreCase: true, out var kind)) throw new ScenarioException($"no such world: {command}");
+                    if (!Enum.TryParse<WorldKind>(tokens.Next("a world"), ignoreCase: true, out var kind))
+                        throw new ScenarioException($"unknown kind of world: {command}");
                     seed = Number(tokens.Setting("seed") ?? throw new ScenarioException($"seed= is missing: {command}"), NumberStyles.None, command);
                     options = options with { World = kind, FaultMicros = CommandTokens.MicrosOf(tokens.Setting("faults") ?? throw new ScenarioException($"faults= is missing: {command}")) };
-                    if (tokens.Setting("protocol") is { } protocol) options = options with { Protocol = Core.ProtocolUnderTest.Names.Contains(protocol) || (protocol == "pbft" && kind == WorldKind.Served) ? protocol : throw new ScenarioException($"no such world of '{protocol}' is there: {command}") };
-                    calm = tokens.Setting("network") switch { null => false, "calm" => true, _ => throw new ScenarioException($"network=calm or nothing: {command}") };
+                    if (tokens.Setting("protocol") is { } protocol)
+                    {
+                        if (!Core.ProtocolUnderTest.Names.Contains(protocol) && !(protocol == "pbft" && kind == WorldKind.Served))
+                            throw new ScenarioException($"this world does not support protocol '{protocol}': {command}");
+                        options = options with { Protocol = protocol };
+                    }
+                    calm = tokens.Setting("network") switch
+                    {
+                        null => false,
+                        "calm" => true,
+                        _ => throw new ScenarioException($"the only valid value of network= is 'calm': {command}"),
+                    };
                     salt = tokens.Setting("salt") is { } said ? Number(said, NumberStyles.None, command) : 0;
                     break;
                 case "client":
@@ -68,20 +77,21 @@ internal sealed record SeededScenario(ulong Seed, SimOptions Options, string? Pr
                 case "expect":
                     expected = true;
                     if (tokens.Take("breach")) promise = tokens.Next("a promise");
-                    else if (!tokens.Take("holds")) throw new ScenarioException($"a world is expected to break a promise or to hold them all: {command}");
+                    else if (!tokens.Take("holds"))
+                        throw new ScenarioException($"'expect' must be followed by 'breach' or 'holds': {command}");
                     if (tokens.Take("of")) mutant = tokens.Next("a planted bug");
                     break;
                 default:
-                    throw new ScenarioException($"no such command of a seeded world: {command}");
+                    throw new ScenarioException($"unknown command; a seeded scenario accepts world, client, at and expect: {command}");
             }
             tokens.End();
         }
-        if (!expected) throw new ScenarioException("the file expects nothing");
+        if (!expected) throw new ScenarioException("the scenario has no 'expect' line");
         faults.Sort((a, b) => a.Micros.CompareTo(b.Micros));
         return new SeededScenario(seed, options with { Script = new WorldScript { Faults = faults, Clients = clients, CalmNetwork = calm, Salt = salt } }, promise) { Mutant = mutant };
     }
 
-    /// <summary>Runs it; what is wrong, or null when it came as the file expects.</summary>
+    /// <summary>Runs the scenario. Returns null if the outcome is as expected, and otherwise describes the difference.</summary>
     public string? Run(Action<string>? trace, out SimOutcome outcome)
     {
         var options = Options with { Line = trace };
@@ -89,7 +99,7 @@ internal sealed record SeededScenario(ulong Seed, SimOptions Options, string? Pr
 #if MUTANTS
         if (Mutant is not null)
         {
-            if (!Enum.TryParse<Mutant>(Mutant, out var planted)) throw new ScenarioException($"no planted bug is called {Mutant}");
+            if (!Enum.TryParse<Mutant>(Mutant, out var planted)) throw new ScenarioException($"there is no planted bug named '{Mutant}'");
             options = options with { Mutant = planted };
         }
 #else
@@ -97,21 +107,23 @@ internal sealed record SeededScenario(ulong Seed, SimOptions Options, string? Pr
 #endif
         outcome = SimRun.Run(Seed, options);
         if (outcome.Broken == promise) return null;
-        if (outcome.Broken is null) return $"{promise} was expected to break, and everything held";
-        return promise is null ? outcome.Detail : $"{promise} was expected to break, and it was {outcome.Detail}";
+        if (outcome.Broken is null) return $"expected a violation of {promise}, but the run passed";
+        return promise is null ? outcome.Detail : $"expected a violation of {promise}, but got {outcome.Detail}";
     }
 
     private static ScriptedFault Fault(CommandTokens tokens, string command)
     {
         string at = tokens.Next("a time");
-        if (!decimal.TryParse(at, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out decimal seconds)) throw new ScenarioException($"'{at}' is no time in seconds: {command}");
+        if (!decimal.TryParse(at, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out decimal seconds))
+            throw new ScenarioException($"'{at}' is not a time in seconds: {command}");
         string name = tokens.Next("a fault");
         return new ScriptedFault((long)(seconds * 1_000_000), name, tokens.Rest(), tokens.Setting("chance") is { } chance ? Number(chance, NumberStyles.AllowHexSpecifier, command) : 0);
     }
 
     private static SortedSet<int> Turns(CommandTokens tokens, string command)
     {
-        if (!tokens.Take("asks")) throw new ScenarioException($"asks and its turns, or nothing: {command}");
+        if (!tokens.Take("asks"))
+            throw new ScenarioException($"the client must be followed by 'asks' and either its turns or 'nothing': {command}");
         var turns = new SortedSet<int>();
         if (tokens.Take("nothing")) return turns;
         foreach (string range in tokens.Rest())
@@ -124,7 +136,8 @@ internal sealed record SeededScenario(ulong Seed, SimOptions Options, string? Pr
     }
 
     private static ulong Number(string text, NumberStyles style, string command) =>
-        ulong.TryParse(text, style, CultureInfo.InvariantCulture, out ulong number) ? number : throw new ScenarioException($"'{text}' is no number: {command}");
+        ulong.TryParse(text, style, CultureInfo.InvariantCulture, out ulong number)
+            ? number : throw new ScenarioException($"'{text}' is not a number: {command}");
 
     private static string Duration(long micros) => micros % 1_000 == 0 ? string.Create(CultureInfo.InvariantCulture, $"{micros / 1_000}ms") : string.Create(CultureInfo.InvariantCulture, $"{micros}us");
 

@@ -1,12 +1,9 @@
 namespace Quorate.Simulation.Shrink;
 
 /// <summary>The result of shrinking a failing run.</summary>
-/// <param name="Scenario">What it is now; it breaks the same promise.</param>
-/// <param name="Outcome">What comes of it.</param>
-/// <param name="Before">What there was to read.</param>
-/// <param name="After">What there is left.</param>
-/// <param name="Tries">Worlds that were run for it.</param>
-/// <param name="Whole">False: it was ended before nothing more could go.</param>
+/// <param name="Scenario">The smallest scenario found that violates the same invariant.</param>
+/// <param name="Tries">The number of simulations that were run.</param>
+/// <param name="Whole">False if the search was stopped while further reductions were possible.</param>
 internal sealed record ShrinkResult(SeededScenario Scenario, SimOutcome Outcome, WorldSize Before, WorldSize After, int Tries, bool Whole);
 
 /// <summary>
@@ -31,19 +28,17 @@ internal sealed class Shrinker
         _seed = broken.Seed;
         _options = options with { Line = null, Timeline = null, Record = null };
         _outcome = broken;
-        _promise = broken.Broken ?? throw new ArgumentException("nothing broke", nameof(broken));
+        _promise = broken.Broken ?? throw new ArgumentException("only a failed run can be shrunk", nameof(broken));
         _kind = KindOf(broken);
         _faultMicros = options.FaultMicros;
         _enough = () => _tries >= tries || enough();
         _progress = progress;
     }
 
-    /// <summary>Null when what was drawn, said outright, does not break the same promise: then there is the seed, and no less.</summary>
-    /// <param name="broken">What came of the seed.</param>
-    /// <param name="options">With which options.</param>
-    /// <param name="tries">Worlds that may be run.</param>
-    /// <param name="enough">True to end it with the smallest so far (its time is over, somebody lost patience).</param>
-    /// <param name="progress">Told whenever it became smaller, with the number of worlds so far.</param>
+    /// <summary>Shrinks a failing run. Returns null if the recorded script does not reproduce the failure.</summary>
+    /// <param name="tries">The maximum number of simulations to run.</param>
+    /// <param name="enough">Returns true to stop with the smallest run so far.</param>
+    /// <param name="progress">Called after each reduction, with the number of simulations so far.</param>
     public static ShrinkResult? Shrink(SimOutcome broken, SimOptions options, int tries, Func<bool> enough, Action<WorldSize, int>? progress = null)
     {
         var shrinker = new Shrinker(broken, options, tries, enough, progress);
@@ -72,7 +67,7 @@ internal sealed class Shrinker
             LeaveOutTurns();
             CalmTheNetwork();
             MakeItShorter();
-            _salts = 3; // what goes without luck went
+            _salts = 3; // the first pass has removed everything that needs no other salt
         }
         while (!_enough() && (Size != size || _tries < 60));
         bool whole = !_enough();
@@ -101,7 +96,7 @@ internal sealed class Shrinker
         if (!_script.CalmNetwork && !_enough()) Shows(_script with { CalmNetwork = true }, _faultMicros);
     }
 
-    // The faults draw together, and the healing follows the last of them.
+    // Moves the faults closer together, or else starts the healing right after the last one.
     private void MakeItShorter()
     {
         foreach (double by in (double[])[0.25, 0.5, 0.75])
@@ -127,7 +122,7 @@ internal sealed class Shrinker
         return kept;
     }
 
-    // A client that asks for nothing goes by another rule.
+    // Keeps clients without turns, because LeaveOutClients removes those.
     private SortedDictionary<int, SortedSet<int>> Of(List<(int Client, int Turn)> turns)
     {
         var kept = new SortedDictionary<int, SortedSet<int>>();
@@ -136,7 +131,7 @@ internal sealed class Shrinker
         return kept;
     }
 
-    /// <summary>Whether the same promise breaks; then this is the world from now on.</summary>
+    /// <summary>Returns whether a candidate violates the same invariant, and if so makes it the current run.</summary>
     private bool Shows(WorldScript script, long faultMicros)
     {
         for (ulong salt = 0; salt <= (ulong)_salts && (salt == 0 || !_enough()); salt++)
@@ -152,10 +147,10 @@ internal sealed class Shrinker
         return false;
     }
 
-    // What would come after the breach is nothing that anybody has to read.
+    // Removes the faults after the violation.
     private static WorldScript Tidy(WorldScript script, SimOutcome outcome) => script with { Faults = [.. script.Faults.Where(f => f.Micros <= outcome.SimulatedMicros)] };
 
-    // Everything that the code throws has one name; what was thrown tells them apart.
+    // All exceptions are reported as NothingThrows, so their types distinguish them.
     private static string KindOf(SimOutcome outcome)
     {
         if (outcome.Broken != "NothingThrows") return "";

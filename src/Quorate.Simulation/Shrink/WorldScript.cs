@@ -1,10 +1,9 @@
 namespace Quorate.Simulation.Shrink;
 
 /// <summary>A fault with an explicit time and target.</summary>
-/// <param name="Micros">World time at which it strikes.</param>
-/// <param name="Name">Which fault; one word.</param>
-/// <param name="On">Whom it hits, in the order in which the fault asks for somebody: members <c>n2</c>, clients <c>c1</c>.</param>
-/// <param name="Random">The seed of everything else that this fault draws (how long, which bit).</param>
+/// <param name="Name">The name of the fault, as one word.</param>
+/// <param name="On">The targets, in the order in which the fault selects them: members (<c>n2</c>) and clients (<c>c1</c>).</param>
+/// <param name="Random">The seed of the fault's other random choices, such as its duration.</param>
 internal sealed record ScriptedFault(long Micros, string Name, IReadOnlyList<string> On, ulong Random);
 
 /// <summary>
@@ -13,30 +12,23 @@ internal sealed record ScriptedFault(long Micros, string Name, IReadOnlyList<str
 /// </summary>
 internal sealed record WorldScript
 {
-    /// <summary>By time.</summary>
+    /// <summary>The faults in time order.</summary>
     public required IReadOnlyList<ScriptedFault> Faults { get; init; }
 
-    /// <summary>The clients that exist, each with the turns in which it asks; it lets the others pass. Null: all, always.</summary>
+    /// <summary>The clients that exist, each with the turns in which it sends requests, or null for all clients and turns.</summary>
     public SortedDictionary<int, SortedSet<int>>? Clients { get; init; }
 
-    /// <summary>No message is lost, doubled, late or cut into pieces by chance.</summary>
+    /// <summary>Whether random message loss, duplication, delay and fragmentation are disabled.</summary>
     public bool CalmNetwork { get; init; }
 
-    /// <summary>Goes into the network's chance, so that another schedule of the same faults can be tried; 0: the seed's own.</summary>
+    /// <summary>Changes the network's random choices, to try another schedule of the same faults. 0 keeps those of the seed.</summary>
     public ulong Salt { get; init; }
 
     public bool Has(int client) => Clients is null || Clients.ContainsKey(client);
 
     public bool Asks(int client, int turn) => Clients is null || Clients.TryGetValue(client, out var turns) && turns.Contains(turn);
 
-    /// <summary>Faults of one name, from a time on.</summary>
-    public List<ScriptedFault> Of(string name, long fromMicros = 0)
-    {
-        var found = new List<ScriptedFault>();
-        foreach (var fault in Faults)
-            if (fault.Name == name && fault.Micros >= fromMicros) found.Add(fault);
-        return found;
-    }
+    public List<ScriptedFault> Of(string name, long fromMicros = 0) => [.. Faults.Where(f => f.Name == name && f.Micros >= fromMicros)];
 }
 
 /// <summary>Records the faults and client turns of a run so that they can be written as a script.</summary>
@@ -52,7 +44,7 @@ internal sealed class WorldRecord
         turns.Add(turn);
     }
 
-    /// <summary>A client that exists, whether it comes to ask or not.</summary>
+    /// <summary>Records a client, even if it never sends a request.</summary>
     public void Client(int client) => _clients.TryAdd(client, []);
 
     public WorldScript Script() => new() { Faults = [.. Faults.OrderBy(f => f.Micros)], Clients = _clients };

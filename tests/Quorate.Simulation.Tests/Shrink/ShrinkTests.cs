@@ -44,12 +44,12 @@ public class ShrinkTests
     }
 
     [Theory]
-    [InlineData("world core seed=1 faults=10ms\nclient c1 asks nothing", "the file expects nothing")]
-    [InlineData("world core seed=1 faults=10ms\nexpect breach Linearizable", "Linearizable was expected to break, and everything held")]
-    [InlineData("world moon seed=1 faults=10ms\nexpect holds", "no such world")]
+    [InlineData("world core seed=1 faults=10ms\nclient c1 asks nothing", "the scenario has no 'expect' line")]
+    [InlineData("world core seed=1 faults=10ms\nexpect breach Linearizable", "expected a violation of Linearizable, but the run passed")]
+    [InlineData("world moon seed=1 faults=10ms\nexpect holds", "unknown kind of world")]
     [InlineData("world core faults=10ms\nexpect holds", "seed= is missing")]
-    [InlineData("world core seed=1 faults=10ms\nat noon crash n1\nexpect holds", "'noon' is no time in seconds")]
-    [InlineData("world core seed=1 faults=10ms\nkill n1\nexpect holds", "no such command of a seeded world")]
+    [InlineData("world core seed=1 faults=10ms\nat noon crash n1\nexpect holds", "'noon' is not a time in seconds")]
+    [InlineData("world core seed=1 faults=10ms\nkill n1\nexpect holds", "unknown command")]
     public void What_a_file_says_wrong_is_said(string script, string wrong)
     {
         var (text, broken) = Scenario.Run(script + "\n");
