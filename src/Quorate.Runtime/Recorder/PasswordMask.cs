@@ -12,14 +12,14 @@ internal struct PasswordMask
     private const int Auth = 100, Sasl = 102;
     private const byte MaskByte = (byte)'*';
 
-    /// <summary>Bytes of a frame before what is its operation's own: length, xid, operation.</summary>
+    /// <summary>The size of a frame's header: length, xid and operation.</summary>
     private const int HeadBytes = 12;
 
     private bool _handshaken, _lost;
     private int _length, _at, _operation, _proofAt;
     private uint _number; // the four bytes that were read last, big-endian
 
-    /// <summary>At the beginning of a frame; <paramref name="handshaken"/>: the first one has passed.</summary>
+    /// <summary>Creates a mask at the start of a frame, before or after the handshake.</summary>
     public static PasswordMask At(bool handshaken) => new() { _handshaken = handshaken };
 
     public void Apply(Span<byte> bytes)
@@ -39,7 +39,7 @@ internal struct PasswordMask
         }
     }
 
-    /// <summary>A whole frame that proves nothing goes by at a glance: nearly all do.</summary>
+    /// <summary>Skips a complete frame without credentials, which is the common case.</summary>
     private readonly bool TryPass(ReadOnlySpan<byte> bytes, out int frame)
     {
         frame = 0;

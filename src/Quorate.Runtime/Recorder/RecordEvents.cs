@@ -8,7 +8,7 @@ internal enum RecordEvent : byte
 {
     None,
 
-    /// <summary>A turn begins at a monotone and a wall time.</summary>
+    /// <summary>A turn begins. It carries the monotonic and the wall-clock time.</summary>
     Turn,
 
     /// <summary>The input has been read, and the member is polled.</summary>
@@ -34,7 +34,7 @@ internal enum RecordEvent : byte
     /// <summary>The result of a disk call on the event loop.</summary>
     Disk,
 
-    /// <summary>A work of the disk was handed back, with what its calls gave.</summary>
+    /// <summary>A disk work item has completed. It carries the results of its calls.</summary>
     Completed,
 
     /// <summary>A request from an operator, from HTTP or from the process itself.</summary>
@@ -46,10 +46,10 @@ internal enum RecordEvent : byte
     /// <summary>A process metric that a client requested.</summary>
     Figure,
 
-    /// <summary>The record goes on in the next segment.</summary>
+    /// <summary>The record continues in the next segment.</summary>
     SegmentEnd,
 
-    /// <summary>The member ended, and why.</summary>
+    /// <summary>The member has stopped. It carries the reason.</summary>
     End,
 }
 

@@ -20,7 +20,7 @@ internal enum ImageRef : byte
     /// <summary>An open file, by its path.</summary>
     File = 9,
 
-    /// <summary>A handle that holds nothing but itself (a lock).</summary>
+    /// <summary>A handle without state, such as a lock.</summary>
     Handle = 10,
     TypeOf = 11,
 }
@@ -30,7 +30,7 @@ internal enum ImageField : byte
 {
     Reference = 0,
 
-    /// <summary>Bytes without references, as they lie.</summary>
+    /// <summary>A value without references, copied as raw bytes.</summary>
     Raw = 1,
 
     /// <summary>A struct with references in it, field by field.</summary>
@@ -41,7 +41,11 @@ internal enum ImageField : byte
 /// The exception that is thrown when a member's state cannot be captured or restored, because it contains an object that is neither plain
 /// data nor known by name.
 /// </summary>
-internal sealed class ImageException(string message) : Exception(message);
+internal sealed class ImageException(string message) : Exception(message)
+{
+    public static ImageException Missing(string what) =>
+        new($"the flight record refers to {what}, which this build does not have. Replay it with the build that recorded it");
+}
 
 /// <summary>
 /// The objects that a state image names instead of copying: the I/O interfaces, and the static read-only objects of the deterministic
@@ -73,10 +77,10 @@ internal sealed class ImageExternals
     public ImageExternals()
     {
         string here = Path.GetDirectoryName(typeof(ImageExternals).Assembly.Location)!;
-        foreach (string room in s_assemblies)
+        foreach (string assembly in s_assemblies)
         {
-            if (!File.Exists(Path.Join(here, room + ".dll"))) continue; // this program does not include the assembly
-            foreach (var type in Assembly.Load(room).GetTypes())
+            if (!File.Exists(Path.Join(here, assembly + ".dll"))) continue; // this program does not include the assembly
+            foreach (var type in Assembly.Load(assembly).GetTypes())
             {
                 if (type.ContainsGenericParameters || IsIO(type)) continue;
                 if (type is { IsClass: true, IsAbstract: false } && !type.IsAssignableTo(typeof(Delegate)) && !type.IsAssignableTo(typeof(Exception)) && !type.IsAssignableTo(typeof(Attribute))) Classes.Add(type);
@@ -97,7 +101,8 @@ internal sealed class ImageExternals
 
     public bool TryName(object value, out string name) => _names.TryGetValue(value, out name!);
 
-    public object Find(string name) => _objects.TryGetValue(name, out var value) ? value : throw new ImageException($"the record names {name}, which this build does not have");
+    public object Find(string name) =>
+        _objects.TryGetValue(name, out var value) ? value : throw ImageException.Missing($"the object {name}");
 
     /// <summary>Determines whether a type belongs to the I/O side, which an image never contains.</summary>
     public bool IsForeign(Type type)
@@ -133,9 +138,9 @@ internal static class ImageNames
     {
         if (name.EndsWith("[]", StringComparison.Ordinal)) return Find(name[..^2]).MakeArrayType();
         int open = name.IndexOf('{', StringComparison.Ordinal);
-        if (open < 0) return Type.GetType(name) ?? throw new ImageException($"the record holds a {name}, which this build does not have");
+        if (open < 0) return Type.GetType(name) ?? throw ImageException.Missing($"the type {name}");
         int close = name.LastIndexOf('}');
-        var definition = Type.GetType(name[..open] + name[(close + 1)..]) ?? throw new ImageException($"the record holds a {name}, which this build does not have");
+        var definition = Type.GetType(name[..open] + name[(close + 1)..]) ?? throw ImageException.Missing($"the type {name}");
         var arguments = new List<Type>();
         for (int at = open + 1, depth = 0, from = at; at < close; at++)
         {

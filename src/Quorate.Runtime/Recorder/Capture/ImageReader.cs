@@ -12,7 +12,7 @@ namespace Quorate.Runtime.Recorder.Capture;
 internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternals externals, Func<long, string, bool, Connection> connection, Func<string?, object> handle)
 {
     private readonly List<object?> _objects = [];
-    private readonly List<object> _pending = [];
+    private readonly List<(object Value, Shape Shape)> _pending = [];
     private readonly List<Shape> _shapes = [];
     private ReadOnlyMemory<byte> _piece;
     private int _at;
@@ -28,7 +28,7 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
         public Shape? Inner;
     }
 
-    public byte Byte() => Take(1)[0];
+    public byte Byte() => _at < _piece.Length ? _piece.Span[_at++] : Bytes(1)[0];
 
     public long Var()
     {
@@ -55,14 +55,11 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
     {
         for (int i = 0; i < _pending.Count; i++)
         {
-            object o = _pending[i];
-            var shape = _known[i];
+            var (o, shape) = _pending[i];
             if (o is Array array) Elements(array, shape);
             else Fields(o, shape);
         }
     }
-
-    private readonly List<Shape> _known = []; // of each pending object
 
     public object? Ref()
     {
@@ -101,8 +98,7 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
     {
         var shape = TypeRef();
         var array = Array.CreateInstance(shape.Element!, checked((int)Var()));
-        _pending.Add(array);
-        _known.Add(shape);
+        _pending.Add((array, shape));
         return array;
     }
 
@@ -110,8 +106,7 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
     {
         var shape = TypeRef();
         object o = RuntimeHelpers.GetUninitializedObject(shape.Type);
-        _pending.Add(o);
-        _known.Add(shape);
+        _pending.Add((o, shape));
         return o;
     }
 
@@ -123,7 +118,7 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
         object? target = Ref();
         var signature = type.GetMethod("Invoke")!.GetParameters().Select(p => p.ParameterType).ToArray();
         var flags = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly | (target is null ? BindingFlags.Static : BindingFlags.Instance | BindingFlags.Static);
-        var method = declaring.GetMethod(name, flags, signature) ?? throw new ImageException($"the record calls {declaring}.{name}, which this build does not have");
+        var method = declaring.GetMethod(name, flags, signature) ?? throw ImageException.Missing($"the method {declaring}.{name}");
         return method.IsStatic ? Delegate.CreateDelegate(type, method) : Delegate.CreateDelegate(type, target, method);
     }
 
@@ -155,7 +150,7 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
         {
             string key = Text();
             var kind = (ImageField)Byte();
-            if (!own.Remove(key, out var field)) throw new ImageException($"the record has {type.Name}'s field {key}, which this build does not have");
+            if (!own.Remove(key, out var field)) throw ImageException.Missing($"the field {key} of {type.Name}");
             int size = kind == ImageField.Raw ? Sized(field.FieldType, (int)Var()) : 0;
             shape.Fields.Add((field, kind, size, kind == ImageField.Struct ? TypeRef() : null));
         }
@@ -166,7 +161,8 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
     private static int Sized(Type type, int size)
     {
         int own = (int)typeof(Unsafe).GetMethod(nameof(Unsafe.SizeOf))!.MakeGenericMethod(type).Invoke(null, null)!;
-        return own == size ? size : throw new ImageException($"{type} has {own} bytes in this build and {size} in the record: they are of different builds");
+        return own == size ? size : throw new ImageException(
+            $"{type} has {own} bytes in this build, but {size} in the flight record. Replay it with the build that recorded it");
     }
 
     private void Fields(object o, Shape shape)
@@ -220,18 +216,6 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
                 for (int i = 0; i < array.Length; i++) array.SetValue(Value(shape.Element!, ImageField.Struct, 0, shape.Inner), i);
                 break;
         }
-    }
-
-    private ReadOnlySpan<byte> Take(int count)
-    {
-        if (_piece.Length - _at >= count)
-        {
-            _at += count;
-            return _piece.Span.Slice(_at - count, count);
-        }
-        var bytes = new byte[count];
-        Fill(bytes);
-        return bytes;
     }
 
     private void Fill(Span<byte> into)

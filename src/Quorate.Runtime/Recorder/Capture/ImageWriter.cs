@@ -19,12 +19,10 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
     private readonly Dictionary<Type, int> _named = [];
     private Func<ByteWriter, ByteWriter> _full = static w => w;
     private ByteWriter _out = new();
-    private int _next;
     private Type? _owner; // whose content is being written
 
     private sealed class Shape
     {
-        public required Type Type;
         public required string Name;
         public (string Key, ImageField Kind, Type FieldType, int Size)[] Fields = [];
         public Action<ImageWriter, object>? Write;
@@ -40,7 +38,7 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         _known.Clear();
         _named.Clear();
         _pending.Clear();
-        (_out, _full, _next) = (into, full, 0);
+        (_out, _full) = (into, full);
     }
 
     public ByteWriter Out => _out;
@@ -48,9 +46,9 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
     /// <summary>Writes the contents of everything that was referred to. Returns the last piece.</summary>
     public ByteWriter End()
     {
-        for (; _next < _pending.Count; _next++)
+        for (int i = 0; i < _pending.Count; i++)
         {
-            var o = _pending[_next];
+            var o = _pending[i];
             var shape = ShapeOf(_owner = o.GetType());
             if (shape.Element is not null) shape.WriteElements!(this, (Array)o);
             else shape.Write!(this, o);
@@ -94,10 +92,7 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         else Object(o);
     }
 
-    internal void Raw<T>(T value)
-    {
-        Unsafe.WriteUnaligned(ref MemoryMarshal.GetReference(_out.Take(Unsafe.SizeOf<T>())), value);
-    }
+    internal void Raw<T>(T value) => Unsafe.WriteUnaligned(ref MemoryMarshal.GetReference(_out.Take(Unsafe.SizeOf<T>())), value);
 
     private void Named(ImageRef kind, string text)
     {
@@ -177,7 +172,7 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
 
     private void RawBytes(ReadOnlySpan<byte> bytes)
     {
-        // What is zero at the end need not be written: buffers that are used in part.
+        // Trailing zeros are omitted, because many buffers are only partly used.
         int used = bytes.LastIndexOfAnyExcept((byte)0) + 1;
         _out.Var(used);
         for (int at = 0; at < used; at += PieceBytes)
@@ -190,7 +185,11 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
     private Shape ShapeOf(Type type)
     {
         if (_shapes.TryGetValue(type, out var shape)) return shape;
-        shape = type.IsArray ? ArrayShape(type) : new Shape { Type = type, Name = ImageNames.Of(type), Fields = [.. ImageNames.FieldsOf(type).Select(f => (ImageNames.Key(f), KindOf(f.FieldType, out int size), f.FieldType, size))] };
+        shape = type.IsArray ? ArrayShape(type) : new Shape
+        {
+            Name = ImageNames.Of(type),
+            Fields = [.. ImageNames.FieldsOf(type).Select(f => (ImageNames.Key(f), KindOf(f.FieldType, out int size), f.FieldType, size))],
+        };
         _shapes.Add(type, shape);
         if (!type.IsArray && !type.IsValueType) shape.Write = WriterOf(type);
         return shape;
@@ -198,9 +197,10 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
 
     private static Shape ArrayShape(Type type)
     {
-        if (type.GetArrayRank() != 1) throw new ImageException($"{type} has more than one dimension");
+        if (type.GetArrayRank() != 1) throw new ImageException($"{type} is a multidimensional array, which cannot be recorded");
         var element = type.GetElementType()!;
-        var shape = new Shape { Type = type, Name = ImageNames.Of(type), Element = element, ElementKind = KindOf(element, out int size), ElementSize = size };
+        var shape = new Shape { Name = ImageNames.Of(type), Element = element, ElementKind = KindOf(element, out int size) };
+        shape.ElementSize = size;
         shape.WriteElements = shape.ElementKind switch
         {
             ImageField.Raw => (w, a) => w.RawBytes(MemoryMarshal.CreateReadOnlySpan(ref MemoryMarshal.GetArrayDataReference(a), checked(a.Length * size))),

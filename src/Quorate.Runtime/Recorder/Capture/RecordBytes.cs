@@ -1,6 +1,6 @@
 namespace Quorate.Runtime.Recorder.Capture;
 
-/// <summary>Reads and writes variable-length integers, with seven bits per byte and the lowest bits first.</summary>
+/// <summary>Writes variable-length integers, with seven bits per byte and the lowest bits first.</summary>
 internal static class RecordBytes
 {
     public static void Var(this ByteWriter w, long value)
@@ -18,18 +18,5 @@ internal static class RecordBytes
     {
         w.Var(bytes.Length);
         w.Bytes(bytes);
-    }
-
-    public static long Var(this ref ByteReader r)
-    {
-        ulong value = 0;
-        for (int shift = 0; shift < 64; shift += 7)
-        {
-            byte b = r.Byte();
-            value |= (ulong)(b & 0x7f) << shift;
-            if (b < 0x80) return (long)value;
-        }
-        r.Fail();
-        return 0;
     }
 }

@@ -31,11 +31,11 @@ internal static class RecordKeys
         {
             byte[] key = File.ReadAllBytes(file);
             return key.Length == RecordFormat.KeyBytes ? key : throw new RecordException(
-                $"{file} is not a record key: it has {key.Length} bytes, not {RecordFormat.KeyBytes}");
+                $"{file} is not the key of a flight record: it has {key.Length} bytes, not {RecordFormat.KeyBytes}");
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
-            throw new RecordException($"the record's key cannot be read: {no.Message}", no);
+            throw new RecordException($"cannot read the key of the flight record: {no.Message}", no);
         }
     }
 

@@ -29,22 +29,21 @@ internal sealed class RecordReader : IDisposable
         NextSegment();
     }
 
-    /// <summary>The version that wrote the segment that is read now.</summary>
+    /// <summary>Gets the software version that wrote the current segment.</summary>
     public string Version => _segment.Version;
 
-    /// <summary>Segments that the chain has.</summary>
     public int Segments => _segments.Count;
 
-    /// <summary>The file that is read now.</summary>
+    /// <summary>Gets the path of the current segment.</summary>
     public string File => _segment.Path;
 
-    /// <summary>Where in it the present piece begins.</summary>
+    /// <summary>Gets the offset of the current chunk.</summary>
     public long Offset => _pieceAt;
 
-    /// <summary>Bytes of a last piece that was not written whole.</summary>
+    /// <summary>Gets the size of an incomplete last chunk.</summary>
     public long Torn { get; private set; }
 
-    /// <summary>The next event; None at the end of the record. It stays until it is taken.</summary>
+    /// <summary>Returns the kind of the next event without consuming it, or None at the end of the segment.</summary>
     public RecordEvent Peek()
     {
         while (_at == _events.Length)
@@ -56,7 +55,7 @@ internal sealed class RecordReader : IDisposable
         return (RecordEvent)_events[_at];
     }
 
-    /// <summary>Takes the kind that was looked at; its fields follow.</summary>
+    /// <summary>Consumes the kind of the next event. Its fields follow.</summary>
     public RecordEvent Take()
     {
         var kind = Peek();
@@ -74,7 +73,7 @@ internal sealed class RecordReader : IDisposable
         return default;
     }
 
-    /// <summary>The number that follows the kind that <see cref="Peek"/> showed.</summary>
+    /// <summary>Returns the first field of the event that <see cref="Peek"/> returned, without consuming it.</summary>
     public long PeekVar()
     {
         int at = _at++;
@@ -88,7 +87,7 @@ internal sealed class RecordReader : IDisposable
         }
     }
 
-    /// <summary>The next part of the opening.</summary>
+    /// <summary>Reads the next chunk of the state image.</summary>
     public ReadOnlyMemory<byte> Opening() =>
         TryPiece(out var piece, out byte[] bytes) && piece == RecordPiece.Opening ? bytes
             : throw new RecordException($"{File} has an incomplete state image; it ends at offset {_pieceAt}");
@@ -155,18 +154,18 @@ internal sealed class RecordReader : IDisposable
             using (var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete))
             {
                 int read = file.ReadAtLeast(head, head.Length, throwOnEndOfStream: false);
-                if (read < head.Length && chain.Count > 0) continue; // begun when the process ended
+                if (read < head.Length && chain.Count > 0) continue; // the process ended while creating it
                 if (!RecordFormat.TryHead(head.AsSpan(0, read), out long number, out bool continues, out string version))
                     throw new RecordException($"{path}, offset 0: the segment header is incomplete or damaged");
                 if (chain.Count > 0 && (!continues || number != chain[^1].Number + 1)) chain.Clear();
                 chain.Add(new RecordSegment(path, number, version));
             }
         }
-        return chain.Count > 0 ? chain : throw new RecordException($"{directory} contains no recording");
+        return chain.Count > 0 ? chain : throw new RecordException($"{directory} contains no flight record");
     }
 
     private RecordException Bad() => new(string.Create(CultureInfo.InvariantCulture,
-        $"{File}, chunk at offset {_pieceAt}: an event cannot be parsed; the record was written by another build"));
+        $"{File}, chunk at offset {_pieceAt}: an event cannot be parsed, because another build wrote the flight record"));
 
     private bool TryPiece(out RecordPiece piece, out byte[] bytes)
     {

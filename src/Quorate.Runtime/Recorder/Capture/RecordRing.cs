@@ -41,7 +41,7 @@ internal sealed class RecordRing : IDisposable
         Segment,
         Piece,
 
-        /// <summary>Nothing came for a while: what was gathered is written.</summary>
+        /// <summary>Writes the buffered chunks, because no more have arrived for a while.</summary>
         Flush,
     }
 
@@ -63,10 +63,9 @@ internal sealed class RecordRing : IDisposable
         _thread.Start();
     }
 
-    /// <summary>Bytes given and not yet written.</summary>
+    /// <summary>Gets the bytes that are queued but not written yet.</summary>
     public long Waiting => Interlocked.Read(ref _waiting);
 
-    /// <summary>Bytes written since the start.</summary>
     public long Written => Interlocked.Read(ref _written);
 
     /// <summary>Gets a value indicating whether writing has failed. The error was logged.</summary>
@@ -98,7 +97,7 @@ internal sealed class RecordRing : IDisposable
 
     public void Give(ByteWriter bytes, RecordPiece piece) => Enqueue(new Given(What.Piece, bytes, piece));
 
-    /// <summary>Writes what was given and ends the thread.</summary>
+    /// <summary>Writes the queued chunks and stops the thread.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -139,7 +138,7 @@ internal sealed class RecordRing : IDisposable
         catch (Exception no) when (no is IOException or UnauthorizedAccessException or CryptographicException)
         {
             _failed = true;
-            _log(2, $"the record cannot be written: {no.Message}; recording has stopped, and the member continues without it");
+            _log(2, $"cannot write the flight record: {no.Message}. Recording has stopped, but the member keeps running");
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Quorate.Transport.Sockets;
 
 namespace Quorate.Runtime.Recorder.Capture;
@@ -8,12 +9,12 @@ internal sealed class RecordingOptions
     public required string Directory { get; init; }
     public required string KeyFile { get; init; }
 
-    /// <summary>Bytes of all segments together.</summary>
+    /// <summary>Gets the size limit of all segments together.</summary>
     public required long Bytes { get; init; }
 
     public required string Version { get; init; }
 
-    /// <summary>From any thread: level and text.</summary>
+    /// <summary>Gets the callback that logs a level and a text. It may be called on any thread.</summary>
     public required Action<int, string> Log { get; init; }
 }
 
@@ -32,7 +33,7 @@ internal sealed class Recording : NetworkTap, IDisposable
     /// </summary>
     private const long FlushMicros = 40_000;
 
-    /// <summary>Bytes that may wait for the thread, the opening's own not counted.</summary>
+    /// <summary>The bytes that may wait for the writer thread, not counting the state image.</summary>
     private const long WaitingBytes = 64L * 1024 * 1024;
 
     /// <summary>The delay before a failed state image is retried.</summary>
@@ -42,7 +43,7 @@ internal sealed class Recording : NetworkTap, IDisposable
     private readonly RecordingOptions _options;
     private readonly RecordRing _ring;
     private readonly List<Func<Connection, IConnectionOwner?>> _listeners = [];
-    private readonly Dictionary<Connection, MaskedClient> _connections = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<Connection, PasswordMask> _connections = new(ReferenceEqualityComparer.Instance);
     private readonly List<(long Number, Connection Connection)> _open = [];
     private readonly ByteWriter _discarded = new();
     private readonly ImageExternals _externals;
@@ -53,13 +54,8 @@ internal sealed class Recording : NetworkTap, IDisposable
     private ByteWriter _events = new();
     private OutputChecksum _checksum;
     private long _now, _handedAt, _segmentBytes, _openingBytes, _retryAt, _openedAt;
-    private int _sends; // in this turn: which of them left something
+    private int _sends; // counts the sends of this turn, to identify a partial one
     private bool _on, _continues, _ended;
-
-    private sealed class MaskedClient(PasswordMask mask)
-    {
-        public PasswordMask Mask = mask;
-    }
 
     public Recording(RecordingOptions options)
     {
@@ -70,7 +66,6 @@ internal sealed class Recording : NetworkTap, IDisposable
         _image = new ImageWriter(_externals, static c => SocketNetwork.TryState(c, out _));
     }
 
-    /// <summary>Bytes of record written since the start.</summary>
     public long Written => _ring.Written;
 
     /// <summary>Segments that ended early because the thread did not keep up.</summary>
@@ -119,7 +114,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         }
         catch (ImageException no)
         {
-            throw new RecordException("record: cannot capture the member's state: " + no.Message, no);
+            throw new RecordException("cannot capture the member's state for the flight record: " + no.Message, no);
         }
     }
 
@@ -238,7 +233,7 @@ internal sealed class Recording : NetworkTap, IDisposable
             _checksum.Write(Begin(RecordEvent.TurnEnd)!.Take(OutputChecksum.Bytes));
             if (_events.Length >= PieceBytes || _now - _handedAt >= FlushMicros) FlushEvents();
             if (_ring.Waiting > WaitingBytes + _openingBytes) Gap($"the disk of {_options.Directory} is too slow: {_ring.Waiting >> 20} "
-                + "MiB of the record are pending. This segment ends here, and recording pauses until they are written");
+                + "MiB of the flight record are pending. This segment ends here, and recording pauses until they are written");
         }
         if (_ring.Failed) _on = false;
         if (_root is null || _ring.Failed || _now < _retryAt || !_disk!.IsQuiet) return;
@@ -246,7 +241,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         Open();
     }
 
-    /// <summary>A record of an event begins; its fields follow. Null while nothing is kept.</summary>
+    /// <summary>Begins an event, whose fields the caller appends. Returns null while recording is paused.</summary>
     internal ByteWriter? Begin(RecordEvent kind)
     {
         if (!_on) return null;
@@ -290,7 +285,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         _open.RemoveAll(static o => !SocketNetwork.TryState(o.Connection, out _));
     }
 
-    /// <summary>Copies what a connection was sent. A client's goes through its mask first, which follows the frames from the first byte on.</summary>
+    /// <summary>Copies a connection's input, and masks a client's passwords. The mask must see every byte, even during a pause.</summary>
     private void Follow(Connection connection, ReadOnlySpan<byte> fresh, ByteWriter into)
     {
         if (into == _discarded) into.Clear();
@@ -298,9 +293,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         if (!client && into == _discarded) return;
         var copy = into.Take(fresh.Length);
         fresh.CopyTo(copy);
-        if (!client) return;
-        if (!_connections.TryGetValue(connection, out var masked)) _connections.Add(connection, masked = new MaskedClient(default));
-        masked.Mask.Apply(copy);
+        if (client) CollectionsMarshal.GetValueRefOrAddDefault(_connections, connection, out _).Apply(copy);
     }
 
     private void FlushEvents()
@@ -340,7 +333,8 @@ internal sealed class Recording : NetworkTap, IDisposable
             _image.Begin(first, piece =>
             {
                 _openingBytes += piece.Length;
-                if (_openingBytes > _options.Bytes / 2) throw new ImageException($"the member's state is larger than half of {_options.Bytes} bytes (--record-size)");
+                if (_openingBytes > _options.Bytes / 2)
+                    throw new ImageException($"the member's state is larger than half of {_options.Bytes} bytes: raise --record-size");
                 _ring.Give(piece, RecordPiece.Opening);
                 return _ring.Take();
             });
@@ -353,7 +347,8 @@ internal sealed class Recording : NetworkTap, IDisposable
         {
             _on = _continues = false;
             _retryAt = _now + RetryMicros;
-            _options.Log(2, $"cannot capture the member's state for the record: {no.Message}; retrying in {RetryMicros / 1_000_000} s");
+            _options.Log(2,
+                $"cannot capture the member's state for the flight record: {no.Message}. Retrying in {RetryMicros / 1_000_000} s");
             return;
         }
         _checksum = default;

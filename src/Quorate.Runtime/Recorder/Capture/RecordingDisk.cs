@@ -12,7 +12,7 @@ internal sealed class RecordingDisk(IDisk disk, Recording recording) : IDisk
     private readonly List<RecordedWork> _outstanding = [];
     private long _works;
 
-    /// <summary>Counts openings: a file forgets what it was given before.</summary>
+    /// <summary>The number of state images. A file forgets the blocks that were written before the latest one.</summary>
     public volatile int Opening;
 
     public string BootId => disk.BootId;
@@ -23,15 +23,13 @@ internal sealed class RecordingDisk(IDisk disk, Recording recording) : IDisk
     /// </summary>
     public int Misses { get; set; }
 
-    /// <summary>Works that it was ever given.</summary>
+    /// <summary>Gets the number of work items that were submitted.</summary>
     public long Given => _works;
 
-    /// <summary>Works under way, in the order in which they were given.</summary>
+    /// <summary>Gets the work items in progress, in submission order.</summary>
     public IReadOnlyList<RecordedWork> Outstanding => _outstanding;
 
-    /// <summary>
-    /// Gets a value indicating whether only journal writes are in progress. Unlike other work, they change no captured state.
-    /// </summary>
+    /// <summary>Gets whether only journal writes are in progress. Unlike other work, they change no captured state.</summary>
     public bool IsQuiet
     {
         get
@@ -68,7 +66,7 @@ internal sealed class RecordingDisk(IDisk disk, Recording recording) : IDisk
 
     public void SyncDirectory(string directory) => Do(DiskCall.SyncDirectory, directory, disk.SyncDirectory);
 
-    /// <summary>Only at a start, which is before any opening.</summary>
+    /// <summary>Not recorded, because it is called only at startup, before the first image.</summary>
     public IDisposable Lock(string directory) => new RecordingLock(disk.Lock(directory));
 
     public void Submit(DiskQueue queue, DiskWork work)
@@ -102,28 +100,24 @@ internal sealed class RecordingDisk(IDisk disk, Recording recording) : IDisk
     /// Starts the record of a call, or returns <see langword="null"/> if recording is paused. Work items always log their calls, because
     /// they may complete after the next image.
     /// </summary>
-    internal ByteWriter? Log(DiskCall call, string? path)
+    internal ByteWriter? Log(DiskCall call, string? path, bool failed = false)
     {
         var log = t_work ?? recording.Begin(RecordEvent.Disk);
         if (log is null) return null;
         log.Byte((byte)call);
         if (path is not null) log.Text(path);
-        log.Byte(0);
+        log.Bool(failed);
         return log;
     }
 
     internal void LogFailure(DiskCall call, string? path, DiskException failure)
     {
-        var log = t_work ?? recording.Begin(RecordEvent.Disk);
-        if (log is null) return;
-        log.Byte((byte)call);
-        if (path is not null) log.Text(path);
-        log.Byte(1);
+        if (Log(call, path, failed: true) is not { } log) return;
         log.Byte((byte)failure.Failure);
         log.Text(failure.Message);
     }
 
-    private void Do(DiskCall call, string path, Action<string> action)
+    private ByteWriter? Do(DiskCall call, string path, Action<string> action)
     {
         try
         {
@@ -134,28 +128,19 @@ internal sealed class RecordingDisk(IDisk disk, Recording recording) : IDisk
             LogFailure(call, path, failure);
             throw;
         }
-        Log(call, path);
+        return Log(call, path);
     }
 
     private string[] Names(DiskCall call, string directory, Func<string, string[]> list)
     {
         string[] names = [];
-        try
-        {
-            names = list(directory);
-        }
-        catch (DiskException failure)
-        {
-            LogFailure(call, directory, failure);
-            throw;
-        }
-        if (Log(call, directory) is not { } log) return names;
+        if (Do(call, directory, d => names = list(d)) is not { } log) return names;
         log.Var(names.Length);
         foreach (string name in names) log.Text(name);
         return names;
     }
 
-    /// <summary>A work with the log of its calls.</summary>
+    /// <summary>A work item with the log of its disk calls.</summary>
     internal sealed class RecordedWork(RecordingDisk owner) : DiskWork
     {
         public long Number { get; private set; }
@@ -210,7 +195,7 @@ internal sealed class RecordingFile(RecordingDisk disk, string path, IDiskFile f
 
     public string? Path => path;
 
-    /// <summary>The journal's segments are never read back as they were written, and are written all day.</summary>
+    /// <summary>Determines whether a block is remembered. Journal segments are not, because they are never read back as written.</summary>
     public static bool Remembers(string path, int length) => length >= LargeBytes && !path.EndsWith(".segment", StringComparison.Ordinal);
 
     public long Length

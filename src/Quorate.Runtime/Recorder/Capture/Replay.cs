@@ -72,7 +72,7 @@ internal sealed class Replay
     private Instant _now;
     private bool _ended, _flushed;
 
-    /// <summary>Reads the opening. Throws <see cref="RecordException"/> or <see cref="ImageException"/> when it cannot.</summary>
+    /// <summary>Loads the state image. Throws <see cref="RecordException"/> or <see cref="ImageException"/> if it cannot.</summary>
     public Replay(RecordReader record, ReplayOptions options)
     {
         (_record, _options) = (record, options);
@@ -195,7 +195,7 @@ internal sealed class Replay
             case RecordEvent.Ask: Ask(); break;
             case RecordEvent.SegmentEnd:
                 Trace("the next segment");
-                _member.TrimCaches(); // as its recorder did before the opening
+                _member.TrimCaches(); // as the recorder did before the image
                 if (!_record.NextSegment()) _ended = true;
                 else _network.Checksum = default;
                 break;
@@ -204,7 +204,7 @@ internal sealed class Replay
                 Trace("ended: " + _outcome.Ended);
                 _ended = true;
                 break;
-            default: throw new ReplayDifference($"the recording has {kind}, but the member requested nothing");
+            default: throw new ReplayDifference($"the flight record has a {kind} event that the member did not cause");
         }
     }
 
@@ -237,7 +237,8 @@ internal sealed class Replay
         string remote = _record.Text();
         int listener = (int)_record.Var();
         Trace($"accepted c{number} from {remote}");
-        if ((uint)listener >= (uint)_network.Listeners.Count) throw new ReplayDifference("a connection came through a listener that the member does not have");
+        if ((uint)listener >= (uint)_network.Listeners.Count)
+            throw new ReplayDifference("the flight record has a connection on a listener that the member does not have");
         var connection = _network.Add(number, remote);
         connection.Owner = _network.Listeners[listener](connection);
         if (connection.Owner is null) connection.Abort();
@@ -300,7 +301,7 @@ internal sealed class Replay
                 int busy = (int)numbers.ElementAtOrDefault(3); // older records do not have it
                 _member.Measured(new MeasuredLoad(numbers[0], numbers[1], numbers[2], text) { BusyPercent = busy });
                 break;
-            default: throw new ReplayDifference($"the record contains a request of unknown kind {(byte)ask}");
+            default: throw new ReplayDifference($"the flight record contains a request of unknown kind {(byte)ask}");
         }
     }
 

@@ -26,7 +26,7 @@ internal static class ReplayChecks
     public static void Expect(RecordReader record, RecordEvent kind, string what)
     {
         if (record.Take() is var found && found != kind)
-            throw new ReplayDifference($"the member requests {what}, but the recording has {found}");
+            throw new ReplayDifference($"the member requests {what}, but the flight record has {found}");
     }
 }
 
@@ -34,7 +34,7 @@ internal static class ReplayChecks
 /// Returns the recorded results of disk calls. A work item runs when the record completes it, and writes are compared by checksum. Large
 /// written blocks are kept, because reads of them are recorded only as a checksum.
 /// </summary>
-internal sealed class ReplayDisk(RecordReader record, Action<string> say) : IDisk
+internal sealed class ReplayDisk(RecordReader record, Action<string> trace) : IDisk
 {
     private readonly List<(long Number, DiskWork Work)> _outstanding = [];
     private long _works;
@@ -43,17 +43,17 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> say) : IDis
 
     public string BootId => "";
 
-    /// <summary>How often the member looked in vain since the last work, or since the turn began.</summary>
+    /// <summary>Gets or sets the number of empty polls since the last completion or the start of the turn.</summary>
     public int Misses { get; set; }
 
-    /// <summary>A work that was under way when the segment opened.</summary>
+    /// <summary>Adds a work item that was in progress when the image was taken.</summary>
     public void Resume(long number, DiskWork work)
     {
         _outstanding.Add((number, work));
         _works = number;
     }
 
-    /// <summary>The number that the last work before the opening had.</summary>
+    /// <summary>Sets the number of the last work item before the image.</summary>
     public void CountFrom(long works) => _works = works;
 
     public string[] List(string directory) => Names(DiskCall.List, directory);
@@ -80,7 +80,8 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> say) : IDis
 
     public void SyncDirectory(string directory) => Call(DiskCall.SyncDirectory, directory);
 
-    public IDisposable Lock(string directory) => throw new ReplayDifference("a directory is locked in the middle of a record");
+    public IDisposable Lock(string directory) =>
+        throw new ReplayDifference("the member locks a directory, which it may do only at startup");
 
     public void Submit(DiskQueue queue, DiskWork work) => _outstanding.Add((++_works, work));
 
@@ -99,12 +100,12 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> say) : IDis
         var failure = record.Bool() ? new DiskException((DiskFailure)record.Byte(), record.Text()) : null;
         byte[] log = record.Sized().ToArray();
         int at = _outstanding.FindIndex(o => o.Number == number);
-        if (at < 0) throw new ReplayDifference($"the record completes disk operation {number}, which the member has not submitted");
+        if (at < 0) throw new ReplayDifference($"the flight record completes disk operation {number}, which the member has not submitted");
         work = _outstanding[at].Work;
         _outstanding.RemoveAt(at);
         Run(work, log);
         work.Failure = failure;
-        say($"disk: {work.GetType().Name} {number} is done{(failure is null ? "" : ", it failed: " + failure.Message)}");
+        trace($"disk: {work.GetType().Name} {number} is done{(failure is null ? "" : ", it failed: " + failure.Message)}");
         return true;
     }
 
@@ -121,10 +122,10 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> say) : IDis
     internal void Call(DiskCall call, string? path)
     {
         if (_log is null) ReplayChecks.Expect(record, RecordEvent.Disk, $"the disk ({call} {path})");
-        var said = (DiskCall)Byte();
-        string? there = path is null || said != call ? null : Text();
-        if (said != call || there != path)
-            throw new ReplayDifference($"the member requests {call} {path}, but the recording has {said} {there}");
+        var recorded = (DiskCall)Byte();
+        string? there = path is null || recorded != call ? null : Text();
+        if (recorded != call || there != path)
+            throw new ReplayDifference($"the member requests {call} {path}, but the flight record has {recorded} {there}");
         if (Byte() == 0) return;
         var failure = (DiskFailure)Byte();
         throw new DiskException(failure, Text());
@@ -223,8 +224,5 @@ internal sealed class ReplayFile(ReplayDisk disk, string path) : IDiskFile
 /// <summary>A handle that holds no resource.</summary>
 internal sealed class ReplayHandle : IDisposable
 {
-    public void Dispose()
-    {
-        // nothing was held
-    }
+    public void Dispose() { }
 }

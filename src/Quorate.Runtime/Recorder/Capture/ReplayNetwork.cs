@@ -4,7 +4,7 @@ namespace Quorate.Runtime.Recorder.Capture;
 /// Replays the recorded network: the connections, their input, and how much output each socket accepted. It flushes in the same order as
 /// <c>SocketNetwork</c>, so that the output is identical.
 /// </summary>
-internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : INetwork
+internal sealed class ReplayNetwork(RecordReader record, Action<string> trace) : INetwork
 {
     private readonly Dictionary<long, ReplayConnection> _connections = [];
     private readonly List<ReplayConnection> _dirty = [], _urgent = [];
@@ -12,19 +12,20 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : I
 
     public List<Func<Connection, IConnectionOwner?>> Listeners { get; } = [];
 
-    /// <summary>Bytes that were sent.</summary>
+    /// <summary>Gets the number of bytes sent.</summary>
     public long Sent { get; private set; }
 
-    /// <summary>Sends of this turn.</summary>
+    /// <summary>Gets or sets the number of sends in this turn.</summary>
     public int Sends { get; set; }
 
     public ref OutputChecksum Checksum => ref _checksum;
 
     public ReplayConnection this[long number] => _connections.TryGetValue(number, out var connection)
         ? connection
-        : throw new ReplayDifference($"the record refers to connection {number}, which the member does not have");
+        : throw new ReplayDifference($"the flight record refers to connection {number}, which the member does not have");
 
-    public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => throw new ReplayDifference($"the member listens on {address} in the middle of a record");
+    public string Listen(string address, Func<Connection, IConnectionOwner?> accept) =>
+        throw new ReplayDifference($"the member starts to listen on {address}, which it may do only at startup");
 
     public Connection Connect(string address, IConnectionOwner owner)
     {
@@ -32,7 +33,7 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : I
         var connection = Add(record.Var(), record.Text());
         connection.Connecting = true;
         connection.Owner = owner;
-        say($"dialled {address}: c{connection.Number}");
+        trace($"dialled {address}: c{connection.Number}");
         return connection;
     }
 
@@ -43,7 +44,7 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : I
         return connection;
     }
 
-    /// <summary>One that an opening names.</summary>
+    /// <summary>Gets or creates a connection that the state image refers to.</summary>
     public Connection Named(long number, string remote, bool open)
     {
         if (_connections.TryGetValue(number, out var known)) return known;
@@ -85,7 +86,7 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> say) : I
                 record.Var();
                 if (record.Var() is var number && number != connection.Number)
                     throw new ReplayDifference(
-                        $"the recording has a send on connection {number}, but the member sends on {connection.Number}");
+                        $"the flight record has a send on connection {number}, but the member sends on {connection.Number}");
                 connection.Left((int)record.Var(), (int)record.Var());
             }
             else connection.AllSent();
@@ -106,14 +107,14 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
 
     public override bool Reading { get; set; } = true;
 
-    /// <summary>Output that the print has not seen.</summary>
+    /// <summary>Gets the output that is not in the checksum yet.</summary>
     public ReadOnlySpan<byte> Fresh => Output.Written[_hashed..];
 
     /// <summary>Restores the connection's buffers from a state image.</summary>
-    public void Resume(byte[] output, int sent, int heard, byte[] held)
+    public void Resume(byte[] output, int sent, int hashed, byte[] held)
     {
         Output.Bytes(output);
-        (_sent, _hashed, _held) = (sent, heard, held);
+        (_sent, _hashed, _held) = (sent, hashed, held);
     }
 
     public override void Flush()
@@ -123,10 +124,7 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
         network.MarkDirty(this);
     }
 
-    public override void Again()
-    {
-        // the record says when
-    }
+    public override void Again() { } // the record says when
 
     public override void Close()
     {
@@ -173,7 +171,8 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
     public void Left(int length, int unsent)
     {
         if (Closed) return;
-        if (length > Output.Length) throw new ReplayDifference($"connection {Number} holds {Output.Length} bytes of output; it held {length}");
+        if (length > Output.Length)
+            throw new ReplayDifference($"connection {Number} holds {Output.Length} bytes of output, but {length} were recorded");
         Output.Consume(Output.Length - length);
         _sent = length - unsent;
         _hashed = length;
@@ -182,8 +181,7 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
 
     public void AllSent()
     {
-        if (Closed || Connecting) return;
-        Left(0, 0);
+        if (!Connecting) Left(0, 0);
     }
 
     private void Shut()
