@@ -15,7 +15,6 @@ internal interface IFrontendFactory
     /// <summary>Creates the host of gossip groups, or returns <see langword="null"/> if they are not supported.</summary>
     Groups.IGossipGroups? GossipOf(Member member, Groups.ICatalog catalog) => null;
 
-    /// <summary>Creates the state machine of a group's partition.</summary>
     IStateMachine CreatePartitionMachine() => throw new InvariantException("PartitionsNeedACatalogue", "this member has none");
 
     /// <summary>Creates the frontend of a group's partition. Its clients connect through <see cref="PartitionPort"/>.</summary>
@@ -25,10 +24,7 @@ internal interface IFrontendFactory
     /// <summary>
     /// Reports an exception that closed a partition at this member (<see cref="Bulkhead"/>). Simulations treat it as a violation.
     /// </summary>
-    void OnBroken(int partition, Exception broken)
-    {
-        // In production, the failure is only logged.
-    }
+    void OnBroken(int partition, Exception broken) { }
 
     /// <summary>Gets the features that this member announces (<see cref="Membership.MemberFeatures"/>).</summary>
     ulong Features => 0;

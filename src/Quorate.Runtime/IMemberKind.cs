@@ -19,7 +19,6 @@ internal interface IMemberKind
     /// <summary>Gets the state that the root's core replicates.</summary>
     IReplicaState State { get; }
 
-    /// <summary>Gets a value indicating whether clients are being served.</summary>
     bool Serving { get; }
 
     /// <summary>Gets a value indicating whether everything beside the root has caught up since the start.</summary>
@@ -37,22 +36,18 @@ internal interface IMemberKind
     /// <summary>Returns why a member cannot start with these options, or <see langword="null"/> if it can.</summary>
     string? Validate(MemberOptions options) => null;
 
-    /// <summary>The newest configuration that the data directory of a formed member knows.</summary>
+    /// <summary>Returns the newest configuration in the data directory of a formed member.</summary>
     ClusterConfiguration? Recorded(MemberStore store, BootstrapRecord? stored) => stored?.Configuration;
 
     /// <summary>
     /// Initializes the kind after the store and mesh are open and before any peer is dialed. Throws <see cref="StorageRefusal"/> if the
     /// data directory belongs to another kind of member.
     /// </summary>
-    /// <param name="now">The current time.</param>
-    /// <param name="member">The member that owns this root.</param>
     /// <param name="stored">The directory's bootstrap record, or <see langword="null"/> before bootstrap.</param>
     /// <param name="ownAddress">The address at which peers dial this member.</param>
     void Open(Instant now, Member member, BootstrapRecord? stored, string ownAddress);
 
     /// <summary>Starts the replica once the members are known.</summary>
-    /// <param name="now">The current time.</param>
-    /// <param name="host">The replica.</param>
     /// <param name="seed">The seed for the core's random choices.</param>
     /// <param name="formed">The configuration at index 0.</param>
     void Begin(Instant now, ReplicaHost host, ulong seed, ClusterConfiguration formed);
@@ -61,31 +56,19 @@ internal interface IMemberKind
     PeerFact Listen(ulong life) => new(life, "", 0);
 
     /// <summary>Performs the last step of startup.</summary>
-    void Start(Instant now)
-    {
-        // Most kinds have nothing more to start.
-    }
+    void Start(Instant now) { }
 
     /// <summary>Runs before any input is read in a turn, even before bootstrap.</summary>
-    void BeginReading(Instant now)
-    {
-        // Only kinds with clients have a lease to check.
-    }
+    void BeginReading(Instant now) { }
 
     /// <summary>Runs after all input of the turn has been read.</summary>
-    void BeginTurn(Instant now)
-    {
-        // Most kinds do all their work when they are polled.
-    }
+    void BeginTurn(Instant now) { }
 
     /// <summary>Polls the replica and everything that depends on it.</summary>
     void Poll(Instant now);
 
     /// <summary>Handles client timeouts, even before bootstrap.</summary>
-    void PollClients(Instant now)
-    {
-        // Most kinds have no client connections.
-    }
+    void PollClients(Instant now) { }
 
     /// <summary>Gets the next deadline of the replica and its dependents, in monotonic microseconds.</summary>
     long NextWake => Host?.NextWake ?? Instant.Never;
@@ -94,11 +77,7 @@ internal interface IMemberKind
 
     void OnLinkDown(Instant now, ReplicaId peer);
 
-    /// <summary>Handles a peer's announcement of its facts.</summary>
-    void OnFacts(ReplicaId peer, in PeerFact fact)
-    {
-        // Most kinds do not depend on the features of peers.
-    }
+    void OnFacts(ReplicaId peer, in PeerFact fact) { }
 
     /// <summary>Handles a frame that <see cref="Member"/> does not handle itself. Returns false if it is malformed.</summary>
     bool OnFrame(Instant now, in Sender from, FrameKind kind, ReadOnlySpan<byte> body);
@@ -110,10 +89,7 @@ internal interface IMemberKind
     bool Admits(ReplicaId peer, ulong directory) => true;
 
     /// <summary>Starts to transfer this member's leaderships.</summary>
-    void Retire(Instant now)
-    {
-        // Leaderless kinds have nothing to transfer.
-    }
+    void Retire(Instant now) { }
 
     /// <summary>Gets a value indicating whether the member can stop without waiting for a transfer.</summary>
     bool Retired => true;

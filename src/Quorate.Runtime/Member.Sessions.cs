@@ -1,5 +1,6 @@
 using Quorate.Runtime.Certified;
 using Quorate.Runtime.Membership;
+using Quorate.Runtime.Memory;
 using Quorate.Runtime.Sessions;
 
 namespace Quorate.Runtime;
@@ -9,6 +10,7 @@ internal sealed partial class Member
 {
     private RulesMonitor? _rules;
     private Health.HealthMonitor? _health;
+    private MemoryMonitor? _memory;
 
     private SessionMember Root => (SessionMember)_kind;
 
@@ -21,7 +23,6 @@ internal sealed partial class Member
     /// <summary>Gets the lookups of locks in other partitions, or <see langword="null"/> where groups cannot exist.</summary>
     public Fencing.FenceLookups? Fences => Root.Fences;
 
-    /// <summary>Gets the load and disk space that members have reported.</summary>
     public PeerLoads Loads => Root.Loads;
 
     /// <summary>Gets the level of replicated rules that this member may use.</summary>
@@ -30,8 +31,16 @@ internal sealed partial class Member
     /// <summary>Gets the readiness of this member and its view of the cluster's redundancy.</summary>
     public Health.HealthMonitor Health => _health ??= new Health.HealthMonitor(this);
 
-    /// <summary>Gets the monitor that tracks which members have full disks.</summary>
     public DiskSpaceMonitor DiskSpace => Root.DiskSpace;
+    public MemoryMonitor Memory => _memory!;
+    public PartitionLimits PartitionLimits => new(_options.Memory.Data);
+
+    private void StartMemory()
+    {
+        if (_kind is not SessionMember root) return;
+        _memory = new MemoryMonitor(this);
+        root.Messages?.QueueBudget = _options.Memory.Messages;
+    }
 
     /// <summary>Sends this member's load to its peers. It is called about once per second.</summary>
     public void Measured(in MeasuredLoad load)
@@ -46,12 +55,10 @@ internal sealed partial class Member
     /// <summary>Gets the router of client messages, or <see langword="null"/> if it is disabled.</summary>
     public Messages.Messenger? Messages => Root.Messages;
 
-    /// <summary>
-    /// This member was removed from the cluster, and its log has no later configuration that could have brought it back.
-    /// </summary>
+    /// <summary>Gets whether this member was removed from the cluster, and no later configuration in its log adds it again.</summary>
     public bool Removed => Root.Farewell.RemovedAt is > 0 and var at && at >= Status.ConfigurationIndex;
 
-    /// <summary>Where clients connect, with the port that was bound.</summary>
+    /// <summary>Gets the bound address of the client port.</summary>
     public string ClientAddress => Root.ClientAddress;
 
     /// <summary>Gets the bound address of the TLS client port.</summary>

@@ -26,7 +26,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     private PeerRuns? _linked;
 
     // These are null in a member that needs no bootstrap, because it keeps no history either.
-    private Bootstrap.ClusterBootstrap? _bootstrap;
+    private ClusterBootstrap? _bootstrap;
     private PeerFacts? _facts;
     private StaleDirectoryDetector? _staleDirectories;
     private Instant _now;
@@ -34,10 +34,8 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     private DiskException? _unsaved;
     private bool _stopping, _closing, _wasFormed;
 
-    public Member(MemberOptions options, IDisk disk, INetwork network, IRandomSource source, IEventLog eventLog, IMemberKind kind)
-    {
+    public Member(MemberOptions options, IDisk disk, INetwork network, IRandomSource source, IEventLog eventLog, IMemberKind kind) =>
         (_options, Disk, Network, Seed, Notes, _kind) = (options, disk, network, source, eventLog, kind);
-    }
 
     /// <summary>Creates a member that serves clients.</summary>
     public Member(MemberOptions options, IDisk disk, INetwork network, IRandomSource source, IEventLog eventLog, IFrontendFactory frontends)
@@ -53,13 +51,10 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     public MemberStore Store => _store!;
     public Mesh Mesh => _mesh!;
 
-    /// <summary>Gets the directory and run of each linked peer.</summary>
     public PeerRuns Linked => _linked!;
 
-    /// <summary>Gets the facts that peers have announced.</summary>
     public PeerFacts Facts => _facts!;
 
-    /// <summary>Gets the detector of data directories that were restored from an older copy.</summary>
     public StaleDirectoryDetector StaleDirectories => _staleDirectories!;
 
     /// <summary>Gets the root's replica, or <see langword="null"/> before bootstrap.</summary>
@@ -69,7 +64,6 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     public ulong ClusterId => Formed ? Store.Identity.ClusterId : 0;
     public bool Formed => _bootstrap is null ? _kind.UnformedCluster != 0 : _bootstrap.Formed is not null;
 
-    /// <summary>Gets a value indicating whether the member is serving clients.</summary>
     public bool Serving => !_closing && Formed && _kind.Serving;
 
     /// <summary>Gets a value indicating whether the member has caught up since it started (partitions.md §9.3).</summary>
@@ -77,10 +71,10 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     public string PeerAddress { get; private set; } = "";
 
-    /// <summary>The members that the settings list.</summary>
+    /// <summary>Gets the members that the settings list.</summary>
     public ClusterConfiguration Listed => new([.. _options.Members.Select(m => new ConfiguredMember(m.Id, 0, true, m.Address))]);
 
-    /// <summary>A write of the journal or of the identity failed: the member must stop (storage.md §2.5, §6.1).</summary>
+    /// <summary>Gets the failed write of the journal or identity file that must stop the member (storage.md §2.5, §6.1).</summary>
     public DiskException? Failed => _unsaved ?? _store?.Failed;
 
     /// <summary>
@@ -117,8 +111,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     private void StartBootstrap(BootstrapRecord? stored)
     {
-        _bootstrap = new Bootstrap.ClusterBootstrap(_options.Self, _store!.Identity.Directory, _options.ClusterName, _options.Members,
-            _options.FormWithQuorum, _mesh!, this, Notes, _options.Protocol.Name, _options.Quorums);
+        _bootstrap = new ClusterBootstrap(_options, _store!.Identity.Directory, _mesh!, this, Notes);
         _bootstrap.Start(stored, _wasFormed, _options.Group?.Formed);
         if (_unsaved is { } unsaved) throw unsaved;
     }

@@ -13,10 +13,10 @@ internal sealed class MemberOptions
     /// <summary>Gets the peer address of every member, including this one. After bootstrap, the list is used only for dialing.</summary>
     public required IReadOnlyList<(ReplicaId Id, string Address)> Members { get; init; }
 
-    /// <summary>Where the mesh listens; null when this member is alone.</summary>
+    /// <summary>Gets the listen address for peers, or null if this member is alone.</summary>
     public string? PeerAddress { get; init; }
 
-    /// <summary>Where clients connect; null for none.</summary>
+    /// <summary>Gets the listen address for clients, or null if there is none.</summary>
     public string? ClientAddress { get; init; }
 
     /// <summary>Gets the address and network of the TLS client port, or <see langword="null"/> if there is none.</summary>
@@ -62,7 +62,9 @@ internal sealed class MemberOptions
 
     public Memory.MemoryLimits Memory { get; init; } = Runtime.Memory.MemoryLimits.Unlimited;
 
-    /// <summary>The hash of the password with which its HTTP side logs in at other members; empty without users (access.md §4).</summary>
+    /// <summary>
+    /// Gets the password hash with which its HTTP API logs in at other members. It is empty without users (access.md §4).
+    /// </summary>
     public string HttpLogin { get; init; } = "";
 
     /// <summary>Gets the member's labels, such as its zone and rack, which groups use for placement.</summary>

@@ -3,8 +3,6 @@ using Quorate.Transport;
 namespace Quorate.Runtime;
 
 /// <summary>The header or a chunk of an incoming snapshot.</summary>
-/// <param name="from">The sender.</param>
-/// <param name="bytes">The header, or the next bytes.</param>
 internal readonly ref struct BodyPart(Sender from, ReadOnlySpan<byte> bytes)
 {
     public Sender From { get; } = from;
@@ -16,8 +14,6 @@ internal readonly ref struct BodyPart(Sender from, ReadOnlySpan<byte> bytes)
 }
 
 /// <summary>A frame from another member that is addressed to one partition.</summary>
-/// <param name="now">The time at which it was read.</param>
-/// <param name="from">The sender.</param>
 /// <param name="kind">The kind that the frame would have in the root.</param>
 /// <param name="body">The bytes after the partition number.</param>
 internal readonly ref struct PeerFrame(Instant now, Sender from, FrameKind kind, ReadOnlySpan<byte> body)
@@ -60,7 +56,7 @@ internal sealed partial class Partition
 
     public bool OnBulkBegin(BodyPart header)
     {
-        Host?.OnBulkBegin(header.Now, Named(header.From), header.Bytes, header.Length);
+        Host?.OnBulkBegin(header.Now, linked.Named(header.From), header.Bytes, header.Length);
         return true;
     }
 

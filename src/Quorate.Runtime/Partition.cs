@@ -33,15 +33,12 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     public PeerRuns Linked => linked;
     public Membership.Membership Membership => membership;
 
-    /// <summary>Null before the root is formed.</summary>
+    /// <summary>Gets the replica, or null before bootstrap.</summary>
     public ReplicaHost? Host { get; private set; }
 
     public ReplicaStatus Status => Host?.Status ?? default;
 
     /// <summary>Starts the replica.</summary>
-    /// <param name="now">The current time.</param>
-    /// <param name="host">The replica.</param>
-    /// <param name="seed">The seed for the core's random choices.</param>
     /// <param name="formed">The configuration at index 0.</param>
     public void Begin(Instant now, ReplicaHost host, ulong seed, ClusterConfiguration formed)
     {
@@ -57,11 +54,11 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     public bool BeginReading(Instant now)
     {
         if (Host is null) return false;
-        bool speaks = sessions.BeginReading(now, Host.Status);
-        return Host.BeginTurn(now) || speaks;
+        bool mustFlush = sessions.BeginReading(now, Host.Status);
+        return Host.BeginTurn(now) || mustFlush;
     }
 
-    /// <summary>After everything was read.</summary>
+    /// <summary>Runs after all input of the turn has been read.</summary>
     public void BeginTurn(Instant now)
     {
         if (Host is not null) sessions.BeginTurn(now, Host.Status);
@@ -71,8 +68,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     public void Release(Instant now)
     {
         if (Host is not { Held: true }) return;
-        Host.Held = false;
-        Host.BeginNow(now);
+        Host.Release(now);
         _needsPoll = true;
     }
 
@@ -85,7 +81,6 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     /// <summary>
     /// Determines whether the partition has work or a deadline. Idle partitions therefore add nothing to the cost of a turn.
     /// </summary>
-    /// <param name="now">The current time.</param>
     /// <param name="pauseMicros">The minimum time between two turns. With many busy partitions, it makes batches larger and so cheaper per
     /// entry.</param>
     public bool IsDue(Instant now, long pauseMicros) =>
@@ -151,7 +146,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
         Link(now, peer, linked.DirectoryOf(peer), run);
     }
 
-    /// <summary>Without this, a leader would take a silent replica that its member took back for one whose disk was replaced.</summary>
+    /// <summary>Adopts the incarnations in the configuration. Otherwise a leader would mistake a returned replica for a new disk.</summary>
     private void FollowIncarnations(Instant now)
     {
         foreach (var m in sessions.Configuration.Members)
@@ -177,15 +172,12 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
         LinkChanged(now, peer);
     }
 
-    /// <summary>Returns the sender with its directory id at this partition's storage level.</summary>
-    public Sender Named(in Sender sender) => linked.Named(sender);
-
     /// <summary>Handles a frame. Returns false if it is malformed.</summary>
     public bool OnFrame(Instant now, in Sender sender, FrameKind kind, ReadOnlySpan<byte> body)
     {
         if (Host is null) return true;
         bool isRead = true;
-        var from = Named(sender);
+        var from = linked.Named(sender);
         if (kind == FrameKind.Protocol) isRead = Host.OnFrame(now, from, body);
         else if (kind == FrameKind.Session)
         {
@@ -197,9 +189,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
         return isRead;
     }
 
-    /// <summary>
-    /// Gets a value indicating whether this is an idle leader. Most frames then only acknowledge a heartbeat and need no turn.
-    /// </summary>
+    /// <summary>Gets whether this is an idle leader. Most frames then only acknowledge a heartbeat and need no turn.</summary>
     private bool IsSettled => sessions.IsIdleLeader && Host is { Status.Role: Role.Leader, HasPendingWork: false };
 
     /// <summary>

@@ -1,3 +1,4 @@
+using Quorate.Wire;
 using Quorate.Runtime.Replica;
 using Quorate.Storage;
 using Quorate.Transport;
@@ -27,6 +28,9 @@ internal sealed class PeerRuns
 
     /// <summary>Gets the view for storage level memory. It is <see langword="null"/> in a derived view.</summary>
     public PeerRuns? InMemory { get; }
+
+    public PeerRuns AtLevelOf(GroupRow group) =>
+        group.Storage switch { GroupRow.Memory => InMemory!, GroupRow.Mapped => Mapped!, _ => this };
 
     public void Set(ReplicaId peer, ulong directory, ulong run) => _runs[peer.Value] = (directory, run);
 

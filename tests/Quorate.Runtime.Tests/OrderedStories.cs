@@ -205,7 +205,8 @@ public class OrderedStories
         var stage = Begin(3, id => new SessionOptions { MaxEntryBytes = id == 2 ? 1024 * 1024 : 2 * 1024 * 1024 });
         stage.Street.Run(1_000);
         Assert.Equal(stage[1].Sessions.Table.Settings, stage[2].Sessions.Table.Settings);
-        Assert.Equal(1, stage.Nodes.Sum(n => n.Notes.Count(t => t.Contains("settings for the tree differ", StringComparison.Ordinal))) % 2); // one member's, or the two others'
+        // one member's, or the two others'
+        Assert.Equal(1, stage.Nodes.Sum(n => n.Notes.Count(t => t.Contains("ZooKeeper tree differ", StringComparison.Ordinal))) % 2);
         Assert.Single(stage[3].Notes, t => t.Contains("now uses the settings", StringComparison.Ordinal));
     }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using Quorate.Transport;
 
 namespace Quorate.Runtime.Bootstrap;
@@ -6,9 +7,6 @@ namespace Quorate.Runtime.Bootstrap;
 /// The bootstrap record in the identity file: the initial members with their directory ids, the quorum rule and the protocol. Until
 /// bootstrap completes, it is only an offer.
 /// </summary>
-/// <param name="Number">The number of the offer.</param>
-/// <param name="Configuration">The members and their quorum rule.</param>
-/// <param name="Protocol">The consensus protocol.</param>
 /// <param name="Rules">The <see cref="Signatures.GroupRules"/>, one per line; usually empty.</param>
 internal sealed record BootstrapRecord(long Number, ClusterConfiguration Configuration, string Protocol = BootstrapRecord.Raft,
     string Rules = "")
@@ -81,22 +79,14 @@ internal interface IBootstrapStore
 /// all directory ids, and every listed member syncs it. A member is permanently formed once it knows that all have done so. Until then, no
 /// member votes, and a later offer may replace the list. An unformed member adopts the record of a formed one.
 /// </summary>
-internal sealed class ClusterBootstrap
+internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory, Mesh mesh, IBootstrapStore store, IEventLog eventLog)
 {
-    private readonly ReplicaId _self;
-    private readonly ulong _directory;
-    private readonly (ReplicaId Id, string Address)[] _listed;
-    private readonly ulong _listHash;
-    private readonly bool _withQuorum;
-    private readonly string _protocol;
-    private readonly QuorumChoice _quorums;
-    private readonly Mesh _mesh;
-    private readonly IBootstrapStore _store;
-    private readonly IEventLog _eventLog;
+    private readonly ReplicaId _self = options.Self;
+    private readonly string _protocol = options.Protocol.Name;
+    private readonly (ReplicaId Id, string Address)[] _listed = [.. options.Members.OrderBy(m => m.Id)];
     private readonly PeerState[] _peers = new PeerState[256];
     private BootstrapRecord? _offer;
     private long _next;
-    private readonly string[] _settings;
     private string _missing = "";
     private bool _mismatchLogged;
     private int _polls;
@@ -107,30 +97,26 @@ internal sealed class ClusterBootstrap
         public ulong Directory;
     }
 
-    public ClusterBootstrap(ReplicaId self, ulong directory, string name, IReadOnlyList<(ReplicaId Id, string Address)> listed, bool withQuorum, Mesh mesh, IBootstrapStore store, IEventLog eventLog, string protocol = BootstrapRecord.Raft, QuorumChoice? quorums = null)
+    /// <summary>Gets the hash of the settings that must be equal at all members.</summary>
+    private ulong ListHash
     {
-        _quorums = quorums ?? QuorumChoice.Majority;
-        _protocol = protocol;
-        _self = self;
-        _directory = directory;
-        _listed = [.. listed.OrderBy(m => m.Id)];
-        _withQuorum = withQuorum;
-        _mesh = mesh;
-        _store = store;
-        _eventLog = eventLog;
-        var print = new Fingerprint();
-        print.Add(System.Text.Encoding.UTF8.GetBytes(protocol == BootstrapRecord.Raft ? name : name + "/" + protocol));
-        foreach (var (id, address) in _listed)
+        get
         {
-            print.Add((ulong)id.Value);
-            print.Add(System.Text.Encoding.UTF8.GetBytes(address));
+            var print = new Fingerprint();
+            print.Add(Encoding.UTF8.GetBytes(options.ClusterName + (_protocol == BootstrapRecord.Raft ? "" : "/" + _protocol)));
+            foreach (var (id, address) in _listed)
+            {
+                print.Add((ulong)id.Value);
+                print.Add(Encoding.UTF8.GetBytes(address));
+            }
+            if (options.Quorums.Rule != default) print.Add(Encoding.UTF8.GetBytes(options.Quorums.Text));
+            return print.Value;
         }
-        if (_quorums.Rule != default) print.Add(System.Text.Encoding.UTF8.GetBytes(_quorums.Text));
-        _listHash = print.Value;
-        _settings =
-            ["members " + string.Join(",", _listed.Select(m => $"{m.Id.Value}={m.Address}")), "protocol " + protocol,
-            "quorums " + _quorums.Text];
     }
+
+    private string[] Settings =>
+        ["members " + string.Join(",", _listed.Select(m => $"{m.Id.Value}={m.Address}")), "protocol " + _protocol,
+            "quorums " + options.Quorums.Text];
 
     /// <summary>Gets the final record, or <see langword="null"/> until this member knows that all members have synced it.</summary>
     public BootstrapRecord? Formed { get; private set; }
@@ -146,7 +132,8 @@ internal sealed class ClusterBootstrap
         if (formed) Formed = stored;
         else if (given is not null) Complete(given);
         else if (stored?.Protocol == _protocol) _offer = stored;
-        if (Formed is null && _listed.Length == 1 && _listed[0].Id == _self) Complete(new BootstrapRecord((_offer?.Number ?? 0) + 1, _quorums.ApplyTo([new ConfiguredMember(_self, _directory, true, _listed[0].Address)]), _protocol));
+        if (Formed is null && _listed.Length == 1 && _listed[0].Id == _self)
+            Complete(NextOffer(options.Quorums.ApplyTo([new ConfiguredMember(_self, ownDirectory, true, _listed[0].Address)])));
     }
 
     public void OnLinkUp(ReplicaId peer, ulong directory)
@@ -176,11 +163,11 @@ internal sealed class ClusterBootstrap
     /// </summary>
     private void LogMissingMembers()
     {
-        string[] missing = [.. _listed.Where(m => m.Id != _self && !_peers[m.Id.Value].Up).Select(m => _mesh.Describe(m.Id))];
+        string[] missing = [.. _listed.Where(m => m.Id != _self && !_peers[m.Id.Value].Up).Select(m => mesh.Describe(m.Id))];
         string text = missing.Length < 2 ? string.Concat(missing) : $"{string.Join(", ", missing[..^1])} and {missing[^1]}";
         if (text == _missing) return;
         _missing = text;
-        if (text.Length > 0) _eventLog.Log(LogEvent.Waiting, 1,
+        if (text.Length > 0) eventLog.Log(LogEvent.Waiting, 1,
             $"waiting for {text}: a new cluster needs {(WithQuorum ? "a majority" : "all")} of its members to form");
     }
 
@@ -213,27 +200,27 @@ internal sealed class ClusterBootstrap
         ref var h = ref _peers[from.Id.Value];
         h.Up = true;
         h.Directory = from.Directory;
-        h.SameList = listHash == _listHash;
+        h.SameList = listHash == ListHash;
         if (h.SameList || _mismatchLogged) return;
         _mismatchLogged = true;
-        _eventLog.Log(LogEvent.Waiting, 2,
+        eventLog.Log(LogEvent.Waiting, 2,
             $"member {from.Id.Value} was started with {DescribeMismatch(settings)}. The cluster cannot form until these settings match");
     }
 
     private string DescribeMismatch(string[] theirs)
     {
-        if (theirs.Length == 0) return $"different settings from this member, which has {string.Join("; ", _settings)}";
-        var (there, here) = (theirs.Except(_settings), _settings.Except(theirs));
-        return $"{string.Join("; ", there)}, this one with {string.Join("; ", here)}";
+        if (theirs.Length == 0) return $"different settings from this member, which has {string.Join("; ", Settings)}";
+        var (there, here) = (theirs.Except(Settings), Settings.Except(theirs));
+        return $"{string.Join("; ", there)}, but this member with {string.Join("; ", here)}";
     }
 
-    private bool WithQuorum => _withQuorum
+    private bool WithQuorum => options.FormWithQuorum
 #if MUTANTS
         || Mutants.On(Mutant.FormedByQuorum)
 #endif
         ;
 
-    private static Func<ConfiguredMember, bool> IsSender(Sender from) => m => m.Id == from.Id;
+    private BootstrapRecord NextOffer(ClusterConfiguration configuration) => new((_offer?.Number ?? 0) + 1, configuration, _protocol);
 
     /// <summary>Sends an offer once all members are linked and have the same list. Only the lowest id calls it.</summary>
     private void Propose()
@@ -246,18 +233,18 @@ internal sealed class ClusterBootstrap
             ref var h = ref _peers[id.Value];
             bool here = id == _self || (h.Up && h.SameList);
             if (id != _self && here) present++;
-            members[i] = new ConfiguredMember(id, id == _self ? _directory : here ? h.Directory : 0, true, address);
+            members[i] = new ConfiguredMember(id, id == _self ? ownDirectory : here ? h.Directory : 0, true, address);
         }
         if (present < (WithQuorum ? _listed.Length / 2 + 1 : _listed.Length)) return;
-        var configuration = _quorums.ApplyTo(members);
-        if ((_offer is null || !_offer.Members.SequenceEqual(configuration.Members)) && !Offer(new BootstrapRecord((_offer?.Number ?? 0) + 1, configuration, _protocol))) return;
+        var configuration = options.Quorums.ApplyTo(members);
+        if ((_offer is null || !_offer.Members.SequenceEqual(configuration.Members)) && !Offer(NextOffer(configuration))) return;
         foreach (var (id, _) in _listed)
             if (id != _self && !_peers[id.Value].Accepted) SendList(id, BootstrapFrame.Offer, _offer!);
     }
 
     private bool Offer(BootstrapRecord offer)
     {
-        if (!_store.Save(0, offer.Encode(), false)) return false;
+        if (!store.Save(0, offer.Encode(), false)) return false;
         _offer = offer;
         for (int i = 0; i < _peers.Length; i++) _peers[i].Accepted = false;
         return true;
@@ -266,7 +253,7 @@ internal sealed class ClusterBootstrap
     /// <summary>Sends the record to a peer, but only if the record or the configuration lists it (storage.md §6.4).</summary>
     private void SendFormedList(in Sender from, BootstrapRecord formed, ClusterConfiguration present)
     {
-        if (formed.Members.Any(IsSender(from)) || present.Find(from.Id) is not null) SendList(from.Id, BootstrapFrame.Formed, formed);
+        if ((formed.Configuration.Find(from.Id) ?? present.Find(from.Id)) is not null) SendList(from.Id, BootstrapFrame.Formed, formed);
     }
 
     private void OnOffer(in Sender from, ReadOnlySpan<byte> bytes, ClusterConfiguration present)
@@ -277,17 +264,17 @@ internal sealed class ClusterBootstrap
             SendFormedList(from, Formed, present);
             return;
         }
-        if (_listed.Length == 0 || from.Id != _listed[0].Id || from.Id == _self || !offer.Contains(_self, _directory) || !offer.Contains(from.Id, from.Directory)) return;
+        if (_listed.Length == 0 || from.Id != _listed[0].Id || from.Id == _self) return;
+        if (!offer.Contains(_self, ownDirectory) || !offer.Contains(from.Id, from.Directory)) return;
         if (_offer is null || offer.Number != _offer.Number || !offer.Members.SequenceEqual(_offer.Members))
         {
-            if (!_store.Save(0, offer.Encode(), false)) return;
+            if (!store.Save(0, offer.Encode(), false)) return;
             _offer = offer;
         }
-        var w = _mesh.Begin(from.Id, FrameKind.Formation);
-        if (w is null) return;
+        if (mesh.Begin(from.Id, FrameKind.Formation) is not { } w) return;
         w.Byte((byte)BootstrapFrame.Accept);
         w.Int64(offer.Number);
-        _mesh.End(from.Id);
+        mesh.End(from.Id);
     }
 
     private void OnAccept(in Sender from, long number)
@@ -308,39 +295,40 @@ internal sealed class ClusterBootstrap
         if (Formed is not null || BootstrapRecord.Decode(bytes) is not { } list) return;
         if (list.ValidateProtocol(_protocol) is not null)
         {
-            if (!_mismatchLogged) _eventLog.Log(LogEvent.Setting, 2, $"member {from.Id.Value} belongs to a cluster that was formed with the protocol {list.Protocol}; this member was started with {_protocol}");
+            if (!_mismatchLogged) eventLog.Log(LogEvent.Setting, 2, $"member {from.Id.Value} belongs to a cluster that was formed with "
+                + $"the protocol {list.Protocol}; this member was started with {_protocol}. Restart it with --protocol {list.Protocol}");
             _mismatchLogged = true;
             return;
         }
-        _eventLog.Log(LogEvent.Formed, 1, $"member {from.Id.Value} belongs to a formed cluster: joining it");
+        eventLog.Log(LogEvent.Formed, 1, $"member {from.Id.Value} belongs to a formed cluster: joining it");
         Complete(list);
     }
 
     private bool Complete(BootstrapRecord list)
     {
-        if (!_store.Save(list.ClusterId, list.Encode(), true)) return false;
+        if (!store.Save(list.ClusterId, list.Encode(), true)) return false;
         Formed = list;
-        _mesh.Formed(list.ClusterId);
-        _eventLog.Log(LogEvent.Formed, 1, $"cluster 0x{list.ClusterId:x} formed: {list.Configuration}");
+        mesh.Formed(list.ClusterId);
+        eventLog.Log(LogEvent.Formed, 1, $"cluster 0x{list.ClusterId:x} formed: {list.Configuration}");
         return true;
     }
 
     private void Announce(ReplicaId to)
     {
-        var w = _mesh.Begin(to, FrameKind.Formation);
+        var w = mesh.Begin(to, FrameKind.Formation);
         if (w is null) return;
         w.Byte((byte)BootstrapFrame.Announce);
-        w.UInt64(_listHash);
-        foreach (string setting in _settings) w.Text(setting);
-        _mesh.End(to);
+        w.UInt64(ListHash);
+        foreach (string setting in Settings) w.Text(setting);
+        mesh.End(to);
     }
 
     private void SendList(ReplicaId to, BootstrapFrame frame, BootstrapRecord list)
     {
-        var w = _mesh.Begin(to, FrameKind.Formation);
+        var w = mesh.Begin(to, FrameKind.Formation);
         if (w is null) return;
         w.Byte((byte)frame);
         w.Sized(list.Encode());
-        _mesh.End(to);
+        mesh.End(to);
     }
 }

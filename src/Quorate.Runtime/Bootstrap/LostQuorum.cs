@@ -13,16 +13,17 @@ internal static class LostQuorum
     /// <summary>Returns why the partition must not be recovered at this member, or null if it may be.</summary>
     public static string? Validate(Survivor survivor, SurvivingPartition partition)
     {
-        if (partition.Copy is not { } copy) return "this member has no copy of it";
+        if (partition.Copy is not { } copy) return "this member has no copy of the partition";
         if (survivor.Groups!.MayBeIncomplete(partition) || partition.Row.Present.Find(survivor.Self) is null)
-            return "this member has no vote in it, so its copy may be incomplete";
+            return "this member has no vote in the partition, so its copy may be incomplete";
         // Either may be the newer one: the catalog learns of changes late, and this copy may have fallen behind.
         var excluded = IsInForce(copy, partition) ? ReplicaId.None : survivor.Self;
         if (HasQuorum(copy.Latest, survivor.Configuration, excluded) || HasQuorum(partition.Row.Present, survivor.Configuration))
             return "a quorum of its voters still has data, as far as this member knows";
         return Recoverer(partition.Row.Present, copy.Latest, survivor.Configuration) is { } other && other != survivor.Self
-            ? $"member {other.Value} has a copy too, and only that member may recover it, so that it cannot be recovered twice. Run this "
-                + $"command there. To use this copy instead, first remove member {other.Value} or start it with an empty data directory"
+            ? $"member {other.Value} has a copy too, and only that member may recover the partition, so that it is not recovered twice. "
+                + $"Run this command there. To use this copy instead, first remove member {other.Value} or start it with an empty data "
+                + "directory"
             : null;
     }
 
@@ -42,7 +43,6 @@ internal static class LostQuorum
     /// </summary>
     /// <param name="listed">The partition's configuration in the catalog.</param>
     /// <param name="latest">The newest configuration in this member's copy.</param>
-    /// <param name="root">The root's configuration.</param>
     internal static ReplicaId? Recoverer(ClusterConfiguration listed, ClusterConfiguration latest, ClusterConfiguration root) =>
         FirstSurvivor(listed, root) ?? FirstSurvivor(latest, root);
 

@@ -25,9 +25,6 @@ internal sealed class NewCluster : IDisposable
     /// Starts the recovery. If it throws <see cref="StorageRefusal"/> or <see cref="DiskException"/>, the old data is unchanged.
     /// </summary>
     /// <param name="survivor">The surviving member. Its state is modified to become that of the new cluster.</param>
-    /// <param name="disk">The real disk.</param>
-    /// <param name="source">The source of the new directory's id and key.</param>
-    /// <param name="eventLog">Receives the log events of the new store.</param>
     /// <param name="above">Every token and version of the new cluster, in every partition of every group, is greater than this.</param>
     public NewCluster(Survivor survivor, IDisk disk, IRandomSource source, IEventLog eventLog, long above = 0)
     {
@@ -65,7 +62,7 @@ internal sealed class NewCluster : IDisposable
     /// </summary>
     public ClusterConfiguration Configuration { get; }
 
-    /// <summary>The file that keeps what the directory was before; empty until it is done.</summary>
+    /// <summary>Gets the path of the file that preserves the old data, or an empty string until the recovery is complete.</summary>
     public string Former { get; private set; } = "";
 
     /// <summary>
@@ -105,10 +102,10 @@ internal sealed class NewCluster : IDisposable
     {
         _store.UsesGroups = true;
         var catalog = new OfflineCatalog(_survivor.Sessions);
-        var all = groups.All.ToArray(); // as they were
+        var all = groups.All.ToArray(); // before the catalog changes
         uint highest = _usedEpoch;
         foreach (var p in all) highest = Math.Max(highest, p.Copy?.Sessions.Table.Epoch ?? 0);
-        // Every partition continues above the epochs of all groups: its own may have been deleted and created again up there.
+        // Every partition continues above the epochs of all groups: its own may have been deleted and recreated with a higher epoch.
         uint skipped = RecoveryEpochs.GroupJump + (uint)RandomOffset;
         var jump = new EpochJump(catalog.SkipNumbers(1_000 + RandomOffset / 256, highest, skipped), skipped);
         foreach (var group in groups.Catalog.Groups.ToArray())

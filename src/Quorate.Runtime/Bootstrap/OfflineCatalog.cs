@@ -23,9 +23,7 @@ internal sealed class OfflineCatalog(SessionHost root)
         w.UInt32(epochsLeftOut);
     }).UInt32();
 
-    /// <summary>Records the recovery of a group.</summary>
-    /// <param name="group">The name of the group.</param>
-    /// <param name="kept">The partitions that continue with their state.</param>
+    /// <summary>Records the recovery of a group, and the partitions that keep their state.</summary>
     public void RecoverGroup(string group, IReadOnlyCollection<(int Partition, ClusterConfiguration Formed, ulong Term)> kept) =>
         Execute(w =>
     {

@@ -4,18 +4,15 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Bootstrap;
 
 /// <summary>Stub I/O for working on a state while no member is running. It has no peers, no network and no randomness.</summary>
-internal sealed class OfflineEnvironment : INetwork, IMeshHandler, IRandomSource, IApplySink
+internal sealed class OfflineEnvironment : INetwork, IMeshHandler, IRandomSource, IApplySink, IEventLog
 {
     public static OfflineEnvironment Instance { get; } = new();
 
     public static Mesh MeshOf(IdentityFile identity) =>
-        new(Instance, NullEventLog.Instance, new MeshIdentity(identity.Self, identity.Directory, identity.Run, identity.ClusterId),
-            Instance);
+        new(Instance, Instance, new MeshIdentity(identity.Self, identity.Directory, identity.Run, identity.ClusterId), Instance);
 
-    public Connection Connect(string address, IConnectionOwner owner) => throw new NetworkException(
-        "the network is not available during offline recovery");
-    public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => throw new NetworkException(
-        "the network is not available during offline recovery");
+    public Connection Connect(string address, IConnectionOwner owner) => throw NoNetwork();
+    public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => throw NoNetwork();
     public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link) { }
     public void OnLinkDown(ReplicaId peer) { }
     public bool OnFrame(Sender from, FrameKind kind, ReadOnlySpan<byte> body) => true;
@@ -24,11 +21,7 @@ internal sealed class OfflineEnvironment : INetwork, IMeshHandler, IRandomSource
     public void OnBulkEnd(Sender from, bool whole) { }
     public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
     public void Fill(Span<byte> bytes) => bytes.Fill(1);
+    public void Log(LogEvent kind, int level, string text) { }
 
-    private sealed class NullEventLog : IEventLog
-    {
-        public static readonly NullEventLog Instance = new();
-
-        public void Log(LogEvent kind, int level, string text) { }
-    }
+    private static NetworkException NoNetwork() => new("the network is not available during offline recovery");
 }

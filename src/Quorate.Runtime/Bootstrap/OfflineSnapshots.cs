@@ -9,8 +9,8 @@ internal sealed class OfflineSnapshots
     private const int SliceBytes = 1024 * 1024;
     private readonly Queue<(SurvivingReplica Replica, MemberStore Into)> _waiting = [];
     private readonly ByteWriter _slice = new(), _second = new();
-    private SurvivingReplica? _current; // whose state is being written
-    private MemberStore _into = null!;  // and where
+    private SurvivingReplica? _current; // the replica being written
+    private MemberStore _into = null!;
     private SnapshotWriter _writer = null!;
     private bool _finished;
 

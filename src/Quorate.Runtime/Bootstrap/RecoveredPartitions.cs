@@ -17,13 +17,10 @@ internal sealed class RecoveredPartitions : IDisposable
     private readonly List<(int Partition, Ticket Ticket)> _promises = [];
     private bool _closing;
 
-    /// <summary>Begins. Throws <see cref="StorageRefusal"/> or <see cref="DiskException"/>.</summary>
+    /// <summary>Starts the recovery. Throws <see cref="StorageRefusal"/> or <see cref="DiskException"/> if it cannot.</summary>
     /// <param name="survivor">The member. The caller holds its directory.</param>
     /// <param name="partitions">Partitions that <see cref="LostQuorum"/> allows.</param>
     /// <param name="above">Every new token of these partitions is greater than this.</param>
-    /// <param name="disk">The real disk.</param>
-    /// <param name="source">For the store.</param>
-    /// <param name="eventLog">Receives the store's warnings.</param>
     public RecoveredPartitions(Survivor survivor, IEnumerable<SurvivingPartition> partitions, long above, IDisk disk, IRandomSource source,
         IEventLog eventLog)
     {
@@ -31,7 +28,7 @@ internal sealed class RecoveredPartitions : IDisposable
         foreach (var (group, row, copy) in partitions)
         {
             var configuration = NewCluster.WithOnlyVoter(copy!.Latest, survivor.Self, copy.Owner.Directory);
-            ulong term = copy.Recover(configuration, RecoveryEpochs.OfPartition(group, row, above), drawn: 0);
+            ulong term = copy.Recover(configuration, RecoveryEpochs.OfPartition(group, row, above), randomOffset: 0);
             long index = copy.Sessions.AppliedIndex + IndexJump;
             copy.Sessions.EndInstall(new SnapshotIdentity(index, copy.Sessions.AppliedTerm, 0), new ConfigurationAt(index, configuration));
             _promises.Add((row.Number, _snapshots.Add(copy, _store, term)));

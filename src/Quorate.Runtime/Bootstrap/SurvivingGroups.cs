@@ -11,8 +11,6 @@ namespace Quorate.Runtime.Bootstrap;
 internal sealed record GroupReader(Func<IStateMachine, ICatalog> CatalogOf, Func<IStateMachine> MakeMachine);
 
 /// <summary>A partition that was serving, and the copy from which it is recovered.</summary>
-/// <param name="Group">Its group.</param>
-/// <param name="Row">Its row in the catalog.</param>
 /// <param name="Copy">The surviving copy, or <see langword="null"/> if there is none.</param>
 internal sealed record SurvivingPartition(GroupRow Group, GroupPartition Row, SurvivingReplica? Copy)
 {

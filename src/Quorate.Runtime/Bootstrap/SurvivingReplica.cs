@@ -16,12 +16,9 @@ internal sealed class SurvivingReplica
     private bool _skipped;
 
     /// <summary>Loads the replica. Throws <see cref="StorageRefusal"/> if its data is unusable.</summary>
-    /// <param name="store">The member's store.</param>
     /// <param name="number">The partition number; 0 for the root.</param>
-    /// <param name="machine">An empty state machine.</param>
     /// <param name="formed">The configuration at index 0.</param>
     /// <param name="begun">The epoch in which the partition's versions begin.</param>
-    /// <param name="eventLog">The event log.</param>
     public SurvivingReplica(MemberStore store, int number, IStateMachine machine, ClusterConfiguration formed, uint begun,
         IEventLog eventLog)
     {
@@ -40,7 +37,7 @@ internal sealed class SurvivingReplica
     /// <summary>Gets the member and directory that hold this copy.</summary>
     public (ReplicaId Id, ulong Directory) Owner => (_store.Identity.Self, _store.DirectoryOf(Number));
 
-    /// <summary>The members, as the newest configuration in its log has them.</summary>
+    /// <summary>Gets the newest configuration in the log.</summary>
     public ClusterConfiguration Latest => _store.LatestConfiguration(Number) ?? Sessions.Configuration;
 
     /// <summary>Gets the number of entries that are discarded because they are damaged or depend on a damaged entry.</summary>
@@ -51,12 +48,9 @@ internal sealed class SurvivingReplica
 
     /// <summary>
     /// Adopts the configuration of the recovered cluster, and moves all counters above anything that the lost members may have issued, plus
-    /// <paramref name="drawn"/>. Returns the lowest term in which votes are allowed.
+    /// <paramref name="randomOffset"/>. Returns the lowest term in which votes are allowed.
     /// </summary>
-    /// <param name="configuration">The first configuration in the new cluster.</param>
-    /// <param name="jump">Where its epochs continue.</param>
-    /// <param name="drawn">A random number.</param>
-    public ulong Recover(ClusterConfiguration configuration, EpochJump jump, int drawn)
+    public ulong Recover(ClusterConfiguration configuration, EpochJump jump, int randomOffset)
     {
         ulong term = jump.TermAfter(_firstEpoch, HighestTerm);
         Sessions.BeginEntry(Sessions.AppliedIndex + 1, Sessions.AppliedTerm); // the position of the new configuration
@@ -64,8 +58,8 @@ internal sealed class SurvivingReplica
 #if MUTANTS
         if (Mutants.On(Mutant.NewClusterCountsOn)) return term;
 #endif
-        Sessions.Table.BeginRecovery(_firstEpoch + (uint)term, NewCluster.Jump + drawn);
-        (Sessions.Machine as INumberingMachine)?.SkipNumbers(NewCluster.Jump + drawn);
+        Sessions.Table.BeginRecovery(_firstEpoch + (uint)term, NewCluster.Jump + randomOffset);
+        (Sessions.Machine as INumberingMachine)?.SkipNumbers(NewCluster.Jump + randomOffset);
         (Sessions.Machine as IIdIssuingMachine)?.RecordRecovery(Sessions.Table.Epoch);
         if (Number != 0) Sessions.Table.CloseTerm(); // shows that this state has had no leader yet (RecoveryHoldBack)
         return term;
@@ -99,8 +93,8 @@ internal sealed class SurvivingReplica
         while (whole && reader.ReadSlice(out var slice)) whole = state.RestoreSlice(slice, ref configuration);
         if (!whole || !state.EndRestore() || configuration is null || state.Digest != body.Snapshot.Digest)
         {
-            throw new StorageRefusal($"the snapshot at {body.Snapshot.Index} of {PartitionLog.NameOf(Number)} does not restore to the "
-                + "state that it was taken from");
+            throw new StorageRefusal($"the snapshot at index {body.Snapshot.Index} of {PartitionLog.NameOf(Number)} does not restore to "
+                + "the state that it was taken from. Try the directory of another member");
         }
         state.EndInstall(body.Snapshot, configuration);
     }
@@ -124,9 +118,7 @@ internal sealed class SurvivingReplica
         var command = Command.Read(entry.Payload);
         if (command.Kind >= CommandKind.Request) return true; // validated at apply time, so earlier entries do not matter
         bool counts = command.Term == Sessions.Table.OpenedTerm;
-#if MUTANTS
-        if (Mutants.On(Mutant.NewClusterTakesAnyVote)) return true;
-#endif
+        Mutants.Swap(Mutant.NewClusterTakesAnyVote, ref counts, true);
         if (counts && _skipped) return false;
         _skipped |= !counts;
         return true;

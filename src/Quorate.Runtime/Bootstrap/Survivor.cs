@@ -27,7 +27,7 @@ internal sealed class Survivor : IDisposable
     public ulong ClusterId => _store.Identity.ClusterId;
     public string Protocol => Formed.Protocol;
 
-    /// <summary>The members, as the newest configuration in its directory has them.</summary>
+    /// <summary>Gets the newest configuration in the directory.</summary>
     public ClusterConfiguration Configuration { get; private init; } = ClusterConfiguration.None;
 
     /// <summary>Gets the index of the last entry in the state.</summary>
@@ -44,7 +44,6 @@ internal sealed class Survivor : IDisposable
     /// <summary>Gets the number of entries after <see cref="Position"/> that are discarded because of damage.</summary>
     public long DiscardedEntries => Root.DiscardedEntries;
 
-    /// <summary>What is damaged, by file and offset.</summary>
     public IReadOnlyList<StorageDamage> Damage => _store.Damage;
 
     internal BootstrapRecord Formed { get; }
@@ -120,8 +119,8 @@ internal sealed class Survivor : IDisposable
     private static string? ValidateProtocol(string protocol) => protocol switch
     {
         "pbft" => "with the protocol pbft, the data of a single member is not trusted. Replace lost members with `quorate members "
-            + "approve`. If less than a quorum remains, create new keys for all members (`quorate keys new`) and "
-            + "copy the tree from a backup",
+            + "approve`. If fewer members than a quorum remain, create new keys for all members (`quorate keys new`). "
+            + "Then restore the data from a backup",
         Registers.RegisterMember.Protocol => "with the protocol caspaxos a member knows only its own votes, not which values were "
             + "decided. Restart the other members, or start with empty directories and write the registers again",
         _ => null,

@@ -60,7 +60,8 @@ internal sealed partial class CertifiedHost
                 Mutants.Swap(Mutant.PbftAnswersWhoAskedLast, ref isFirst, true);
                 if (isFirst) _askers[envelope.Origin] = new Asker(work.From, asked.Sequence, request.InFull);
             }
-            else if (asked.Sequence == known.Sequence) Answer(work.From, request.InFull, envelope.Origin, known.Sequence, _state.Clients.Again(known, asked)); // again, and not ordered again (C99 §4.1)
+            else if (asked.Sequence == known.Sequence) // a retry is not ordered again (C99 §4.1)
+                Answer(work.From, request.InFull, envelope.Origin, known.Sequence, _state.Clients.Again(known, asked));
         }
         if (fresh.Count > 0 && Status.MayPropose > 0) Receive(Sender.Host, new Request([.. fresh]));
     }
@@ -86,7 +87,6 @@ internal sealed partial class CertifiedHost
     }
 
     /// <summary>Answers an unordered read from the local state immediately, or declines it (pbft.md §7.5).</summary>
-    /// <param name="read">The unauthenticated request.</param>
     /// <param name="bytes">The number of bytes that were examined.</param>
     internal Reply Read(ClientRead read, out int bytes)
     {

@@ -11,12 +11,9 @@ namespace Quorate.Runtime.Certified;
 /// </summary>
 internal sealed partial class CertifiedHost
 {
-    /// <summary>Encoded bytes a turn: well under a millisecond.</summary>
-    private const int SliceBytes = 128 * 1024;
-
-    private readonly Queue<HostMessage> _notifications = new(); // for the core, when it may be stepped
+    private readonly Queue<HostMessage> _notifications = new(); // passed to the core at the next poll
     private SnapshotWriter? _writer;
-    private Ticket _writingBehind; // the log up to the snapshot is durable with this
+    private Ticket _writingBehind; // makes the log durable up to the snapshot
     private Stored _writing, _stored;
     private bool _finished;
 
@@ -30,7 +27,7 @@ internal sealed partial class CertifiedHost
     public override void AskSnapshot(Action<string> answer) => answer(
         "snapshots cannot be requested in this group: all members take them at the same positions, when the log has grown enough");
 
-    // ---- Own ones
+    // ---- Writing
 
     private void BeginSnapshot()
     {
@@ -125,7 +122,7 @@ internal sealed partial class CertifiedHost
         return configuration;
     }
 
-    // ---- Giving parts
+    // ---- Serving parts
 
     private protected override bool SendBody(ReplicaId to, BodyMessage message)
     {
@@ -155,8 +152,6 @@ internal sealed partial class CertifiedHost
             return count;
         }
 
-        public void Done(bool delivered)
-        {
-        }
+        public void Done(bool delivered) { }
     }
 }

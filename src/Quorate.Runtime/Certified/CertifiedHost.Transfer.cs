@@ -99,7 +99,7 @@ internal sealed partial class CertifiedHost
     {
         taken.WhenStored!(body);
         if (_sessions.AppliedIndex < taken.Identity.Index || _core.State.Stored.Index >= taken.Identity.Index) return;
-        // The core came there by itself meanwhile: it is a snapshot of its own now.
+        // The core has reached that slot by itself meanwhile, so the snapshot counts as its own.
         NotifyStored(new Stored(taken.Identity, taken.List, taken.Extents, body));
     }
 }

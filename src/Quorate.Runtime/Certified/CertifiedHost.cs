@@ -22,13 +22,13 @@ internal sealed partial class CertifiedHost : ReplicaHost
     private readonly Sender _self;
     private readonly SessionHost _sessions;
     private readonly KeyedGroup _group;
-    private readonly Queue<ProtocolMessage> _messagesToSelf = new(); // that need no signature
+    private readonly Queue<ProtocolMessage> _messagesToSelf = new(); // already signed, or needing no signature
     private readonly int[] _unverified = new int[256]; // by member: messages awaiting verification
-    private readonly int[] _undecided = new int[256];          // and how many decisions are in that
+    private readonly int[] _undecided = new int[256];          // by member: the decisions in those messages
     private readonly (long Since, long Bytes)[] _forwarded = new (long, long)[256];
-    private readonly ByteWriter _commands = new(1024); // that no envelope holds yet
-    private readonly Queue<long> _sealed = new();      // own envelopes that are not applied: since when
-    private readonly ConditionalWeakTable<ProtocolMessage, SignWork> _signing = []; // for as long as the core or a held send knows the message
+    private readonly ByteWriter _commands = new(1024); // commands for the next envelope
+    private readonly Queue<long> _sealed = new();      // when each unapplied envelope of this member was sealed
+    private readonly ConditionalWeakTable<ProtocolMessage, SignWork> _signing = []; // kept while the message is referenced
 
     /// <summary>The maximum number of this member's envelopes in flight, and the time after which one no longer counts.</summary>
     private const int MaxSealed = 4;
@@ -40,9 +40,9 @@ internal sealed partial class CertifiedHost : ReplicaHost
     private const int MaxUnverified = 4096;
 
     public CertifiedHost(PbftCore core, IProtocolCodec codec, INetwork network, PeerFrames mesh, MemberStore store, SessionHost sessions,
-        IEventLog eventLog, ISignatures door, KeyedGroup group) : base(core, codec, network, mesh, store, sessions, eventLog)
+        IEventLog eventLog, ISignatures signatures, KeyedGroup group) : base(core, codec, network, mesh, store, sessions, eventLog)
     {
-        (_core, _sessions, _signatures, _domain, _group) = (core, sessions, door, group.Domain(0), group);
+        (_core, _sessions, _signatures, _domain, _group) = (core, sessions, signatures, group.Domain(0), group);
         _self = new Sender(sessions.Self, store.Identity.Directory);
         store.Journal.Partition(Partition).AppendsMayWait = true; // a quorum already holds each decision before it is logged
         _state = new CertifiedState(sessions, core.Options) { Approved = OnApproval, Ordered = OnOrdered, Answered = Answer };
@@ -51,7 +51,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     public override long NextWake =>
         _messagesToSelf.Count + _notifications.Count > 0 || (_commands.Length > 0 && _sealed.Count < MaxSealed) ? 0 : _commands.Length > 0 ? Math.Min(base.NextWake, _sealed.Peek() + LostMicros) : base.NextWake;
 
-    /// <summary>Signatures are made and verified beside the main loop: each turn may have some.</summary>
+    /// <summary>Always true, because signature work may complete in any turn.</summary>
     public override bool HasPendingWork => true;
 
     /// <summary>Passes only the initial configuration, because the core keeps its own record of the voters.</summary>
@@ -152,7 +152,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
         if (Mutants.IsByzantine && to != _self.Id)
         {
             bool any = false;
-            foreach (var said in _byzantineSender.Outgoing(message)) any |= SendSigned(to, said);
+            foreach (var outgoing in _byzantineSender.Outgoing(message)) any |= SendSigned(to, outgoing);
             return any;
         }
 #endif
@@ -256,7 +256,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     /// <summary>Processes completed signature work and pending local messages. Returns false if there were none.</summary>
     private bool TakeFinished(Instant now)
     {
-        Enter(now);
+        _now = now;
         bool sent = SendLarge(), any = _notifications.Count + _messagesToSelf.Count > 0;
         while (_notifications.TryDequeue(out var news)) Receive(Sender.Host, news);
         while (_messagesToSelf.TryDequeue(out var own))
@@ -269,14 +269,14 @@ internal sealed partial class CertifiedHost : ReplicaHost
             any = true;
             switch (work)
             {
-                case VerifyMessageWork heard:
-                    _unverified[heard.From.Id.Value]--;
-                    if (heard.Message is Decisions decisions) _undecided[heard.From.Id.Value] -= decisions.Entries.Length;
-                    if (heard.IsValid) Receive(heard.From, heard.Message);
+                case VerifyMessageWork verified:
+                    _unverified[verified.From.Id.Value]--;
+                    if (verified.Message is Decisions decisions) _undecided[verified.From.Id.Value] -= decisions.Entries.Length;
+                    if (verified.IsValid) Receive(verified.From, verified.Message);
                     break;
-                case SignWork said:
-                    said.IsTaken = true;
-                    foreach (var to in said.To) sent |= Dispatch(to, said.Signed!);
+                case SignWork signing:
+                    signing.IsTaken = true;
+                    foreach (var to in signing.To) sent |= Dispatch(to, signing.Signed!);
                     break;
                 case VerifyRequestsWork asked: OnAsked(asked); break;
                 case EnvelopeWork own:
@@ -295,7 +295,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
         return false;
     }
 
-    // ---- What is decided
+    // ---- Apply
 
     private protected override void Apply(in EntryView entry)
     {

@@ -19,14 +19,14 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
     private readonly ByteWriter _part = new(4096);
     private readonly byte[]?[] _frozenOwn = new byte[OwnParts][];
     private MembershipTable _table = new(Voters.Initial(ClusterConfiguration.None), options.CheckpointEvery, options.Window);
-    private long _bytes; // of batches since a snapshot was to begin
+    private long _bytes; // of the batches since the latest snapshot position
     private int _frozenPart = PartCount;
 
     public Voters Membership => _table.Membership;
 
     public DirectSessions Clients { get; } = new(sessions);
 
-    /// <summary>Where a snapshot was to begin last, and the root there; computed from what is replicated, so that it is the same everywhere.</summary>
+    /// <summary>Gets the latest snapshot position. It is derived from replicated state, so it is the same at every member.</summary>
     public SnapshotIdentity Snapshot { get; private set; }
     private Digest _snapshotRoot;
 
@@ -85,7 +85,7 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
         }
     }
 
-    // ---- Certified
+    // ---- Checkpoints
 
     /// <summary>
     /// Computes the checkpoint state. Returns true if a snapshot starts here, because the log since the last one exceeds both the state and
@@ -131,7 +131,7 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
         return _part.Written;
     }
 
-    /// <summary>The bytes of a part as it is now.</summary>
+    /// <summary>Encodes a part of the current state.</summary>
     public ReadOnlySpan<byte> Part(int part)
     {
         if (part < OwnParts) return OwnPart(part);
@@ -142,7 +142,7 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
 
     public Digest DigestOf(int part, ReadOnlySpan<byte> bytes) => part < OwnParts ? Digest.Of(bytes) : _tree.DigestOf(bytes);
 
-    // ---- A view that stays
+    // ---- The frozen view
 
     public void Freeze()
     {
@@ -157,7 +157,7 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
         _frozenPart = PartCount;
     }
 
-    /// <summary>Everything of the frozen view was written.</summary>
+    /// <summary>Gets whether all parts of the frozen view were written.</summary>
     public bool IsWritten => _frozenPart == PartCount;
 
     public ReadOnlySpan<byte> NextPart()
@@ -169,9 +169,9 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
         return _part.Written;
     }
 
-    // ---- Another state
+    // ---- Restoring
 
-    /// <summary>Takes the parts of a snapshot, in order; then <see cref="EndRestore"/>.</summary>
+    /// <summary>Restores one part. Parts must come in order, followed by <see cref="EndRestore"/>.</summary>
     public void Restore(int part, ReadOnlySpan<byte> bytes)
     {
         if (part == 0) _restored = bytes.ToArray();

@@ -16,9 +16,7 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
     private bool _greeted, _gone;
     private int _unverified, _looked;
 
-    public void OnConnected(Connection _)
-    {
-    }
+    public void OnConnected(Connection _) { }
 
     public int OnBytes(Connection _, ReadOnlySpan<byte> bytes)
     {

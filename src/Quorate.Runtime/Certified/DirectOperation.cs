@@ -3,7 +3,7 @@ namespace Quorate.Runtime.Certified;
 /// <summary>The operations of a direct client. The first must be <see cref="Open"/>, which binds the session to the signing key.</summary>
 internal enum DirectKind : byte
 {
-    /// <summary>A slot that was decided lately, and the milliseconds of silence that end the session.</summary>
+    /// <summary>Opens a session. It carries a recently decided slot and the session timeout in milliseconds.</summary>
     Open = 1,
 
     /// <summary>A write in the state machine's format, without the caller's identity.</summary>
@@ -20,8 +20,7 @@ internal enum DirectKind : byte
 /// <summary>Encodes the operations of direct clients.</summary>
 internal static class DirectOperation
 {
-    /// <param name="timeoutMillis">Silence that ends the session.</param>
-    /// <param name="near">The <see cref="DirectAnswer.Number"/> of the last answer that there is no session; 0 at first.</param>
+    /// <summary>Encodes an open. <paramref name="near"/> is the <see cref="DirectAnswer.Number"/> of the last refusal, or 0.</summary>
     public static byte[] Open(int timeoutMillis, long near)
     {
         var w = new ByteWriter(16);
@@ -50,7 +49,7 @@ internal readonly record struct DirectAnswer(bool HasSession, long Number, ReadO
         return r.Ok ? new DirectAnswer(session, number, bytes[HeadBytes..]) : null;
     }
 
-    /// <summary>Leaves room for the head; <see cref="End"/> fills it.</summary>
+    /// <summary>Reserves the header, which <see cref="End"/> fills in.</summary>
     internal static ByteWriter Begin()
     {
         var w = new ByteWriter(128);

@@ -150,7 +150,7 @@ internal sealed class DirectSessions
         }
     }
 
-    /// <summary>Replaces everything; false when the bytes are no such part.</summary>
+    /// <summary>Replaces the state. Returns false if the bytes are malformed.</summary>
     public bool Restore(ReadOnlySpan<byte> bytes)
     {
         _clients.Clear();

@@ -8,7 +8,6 @@ namespace Quorate.Runtime.Certified;
 /// </summary>
 internal sealed class LargeSends
 {
-    /// <summary>Bytes of a message that count as large.</summary>
     private const int LargeBytes = 32 * 1024;
 
     private readonly List<Waiting> _waiting = [];

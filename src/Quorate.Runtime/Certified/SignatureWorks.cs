@@ -14,8 +14,7 @@ internal sealed class VerifyMessageWork(Sender from, ProtocolMessage message, Di
     public override void Run(IKeys keys)
     {
         var claims = new List<SignatureClaim>();
-        if (!SignatureClaims.Collect(Message, domain, claims)) return;
-        IsValid = VerifyAll(claims, keys);
+        IsValid = SignatureClaims.Collect(Message, domain, claims) && VerifyAll(claims, keys);
     }
 
     internal static bool VerifyAll(List<SignatureClaim> claims, IKeys keys) => claims.TrueForAll(c => c.Key.IsNone ? keys.Verify(c) : keys.Verify(c, c.Key));
@@ -41,18 +40,15 @@ internal sealed class VerifyRequestsWork(DirectConnection from, List<ClientReque
 }
 
 /// <summary>Signs a message of the local core once for all of its receivers.</summary>
-internal sealed class SignWork(ProtocolMessage said, Digest domain) : SignatureWork
+internal sealed class SignWork(ProtocolMessage message, Digest domain) : SignatureWork
 {
-    /// <summary>As the core said it.</summary>
-    public ProtocolMessage Message { get; } = said;
+    public ProtocolMessage Message { get; } = message;
 
     /// <summary>Gets the receivers. Only the event loop uses this list, and it may grow during signing.</summary>
     public List<ReplicaId> To { get; } = [];
     public ProtocolMessage? Signed { get; private set; }
 
-    /// <summary>
-    /// Gets or sets a value indicating whether the result has returned to the event loop, so that later receivers get it immediately.
-    /// </summary>
+    /// <summary>Gets or sets whether the result has returned to the event loop, so that later receivers get it immediately.</summary>
     public bool IsTaken { get; set; }
     public override bool IsSmall => Message is not Signed<NewView>;
 

@@ -8,7 +8,7 @@ namespace Quorate.Runtime.Certified;
 /// </summary>
 internal sealed class StateTree : IBucketWatcher
 {
-    /// <summary>Parts of the machine's state; what travels and what is asked for is one of them.</summary>
+    /// <summary>The number of parts. A part is the unit in which state is requested and transferred.</summary>
     public const int Parts = 128;
 
     private readonly IBucketedMachine _machine;
@@ -39,7 +39,7 @@ internal sealed class StateTree : IBucketWatcher
         _changed.Add(bucket);
     }
 
-    /// <summary>The digests of all parts as of now.</summary>
+    /// <summary>Returns the current digests of all parts.</summary>
     public ReadOnlySpan<Digest> Update()
     {
         if (_changed.Count == 0) return _parts;
@@ -59,7 +59,7 @@ internal sealed class StateTree : IBucketWatcher
         return _parts;
     }
 
-    /// <summary>From now on <see cref="WriteNext"/> gives the state as it is now.</summary>
+    /// <summary>Fixes the view that <see cref="WriteNext"/> writes.</summary>
     public void Freeze()
     {
         _early.Clear();
@@ -84,7 +84,7 @@ internal sealed class StateTree : IBucketWatcher
         into.PatchInt32(countAt, count);
     }
 
-    /// <summary>Appends a part as it is now.</summary>
+    /// <summary>Appends a part of the current state.</summary>
     public void Write(int part, ByteWriter into)
     {
         int countAt = Begin(into), count = 0;
@@ -115,7 +115,7 @@ internal sealed class StateTree : IBucketWatcher
         return DigestOf(buckets);
     }
 
-    /// <summary>Between the machine's BeginRestore and EndRestore.</summary>
+    /// <summary>Restores a part. Call it between the machine's BeginRestore and EndRestore.</summary>
     public void Restore(ReadOnlySpan<byte> part)
     {
         var r = new ByteReader(part);

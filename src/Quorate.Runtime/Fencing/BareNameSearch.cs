@@ -7,7 +7,6 @@ namespace Quorate.Runtime.Fencing;
 /// the default group, the data's group, and then all others. It queries one group at a time, so an invalid token causes no burst of
 /// queries.
 /// </summary>
-/// <param name="lookups">Answers the questions.</param>
 /// <param name="wanted">The lookup of the bare name, which receives the result.</param>
 /// <param name="ownGroup">The group of the data; empty for the default group.</param>
 internal sealed class BareNameSearch(FenceLookups lookups, FenceLookup wanted, string ownGroup)
@@ -37,7 +36,7 @@ internal sealed class BareNameSearch(FenceLookups lookups, FenceLookup wanted, s
         if (_groups.TryDequeue(out string? next) && (!_isAnyUnreachable || next == ownGroup) && wanted.IsWanted)
             Ask(next, FenceName.In(next, wanted.Fence.Name));
         else if (_isAnyUnreachable || next is not null) wanted.Complete(FenceResult.Unreachable);
-        else wanted.Complete(FenceResult.Admitted); // it has no holder: the data's partition tells an earlier token from a made-up one
+        else wanted.Complete(FenceResult.Admitted); // no holder; the data's partition decides whether the token is valid
     }
 
     private sealed class Step(BareNameSearch search, byte[] name) : FenceLookup(search.Wanted.Fence.Kind, name, search.Wanted.Fence.Token)

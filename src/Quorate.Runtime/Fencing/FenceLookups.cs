@@ -25,7 +25,7 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
     private readonly Queue<FenceLookup> _ready = new();
     private long _lastId, _catalogVersion;
 
-    /// <summary>Whether any group has locks. The root's functions ask for this, and reading the catalog would reset their rows.</summary>
+    /// <summary>Whether any group has locks. It is cached, because reading the catalog would reset the rows of a root function.</summary>
     private bool _hasGroups;
 
     public long NextWake => _ready.Count > 0 ? 0 : _retries.TryPeek(out var first) ? first.At : Instant.Never;

@@ -3,8 +3,6 @@ namespace Quorate.Runtime.Frontends;
 /// <summary>A requested change and its outcome, as recorded in the audit log.</summary>
 /// <param name="Who">The user, certificate name or identity; otherwise the client's address.</param>
 /// <param name="From">The client's address and port, or an empty string for this process.</param>
-/// <param name="What">The operation.</param>
-/// <param name="Name">The name of the affected object.</param>
 /// <param name="Outcome">"done", or the reason for the failure.</param>
 /// <param name="Zxid">The version of the change, or 0 if there is none.</param>
 internal readonly record struct AuditedChange(string Who, string From, string What, string Name, string Outcome, long Zxid = 0)

@@ -33,7 +33,6 @@ internal static class ClientAddress
     /// <summary>Checks whether a result of <see cref="Expand"/> is localhost. Other loopback addresses are typically proxies.</summary>
     public static bool IsLocal(string address) => address is "127.0.0.1" or "0:0:0:0:0:0:0:1";
 
-    /// <summary>The address with its port.</summary>
     public static string WithPort(string address, string remote)
     {
         string port = remote[(remote.LastIndexOf(':') + 1)..];

@@ -80,9 +80,7 @@ internal sealed class ClientPort(IFrontend first, ISessions sessions, params (by
 /// <summary>Owns a new connection until its first bytes identify the protocol.</summary>
 internal sealed class UnroutedConnection(ClientPort port, IConnectionOwner owner) : IConnectionOwner
 {
-    public void OnConnected(Connection connection)
-    {
-    }
+    public void OnConnected(Connection connection) { }
 
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {

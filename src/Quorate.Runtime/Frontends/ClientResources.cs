@@ -6,34 +6,21 @@ namespace Quorate.Runtime.Frontends;
 /// The resources that all clients of a member share across frontends: memory for unread output, the work budget of a turn, connection
 /// counts per address, and the log of disconnects. Its owner polls it once per turn.
 /// </summary>
-internal sealed class ClientResources
+internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
 {
-    private readonly IEventLog _eventLog;
     private readonly Dictionary<string, int> _byAddress = [];
     private readonly Queue<(IAdmittedClient Client, long Deadline)> _fresh = new();
     private readonly List<IAdmittedClient> _newest = [];
     private readonly List<PacedConnection> _awaitingWindow = [], _awaitingProof = [];
 
-    public ClientResources(ServingLimits limits, IEventLog eventLog)
-    {
-        Limits = limits;
-        _eventLog = eventLog;
-        Backlog = new OutputBacklog(limits);
-        Turns = new TurnBudget(limits);
-        Memory = new ClientMemory(limits.Memory);
-        Disconnects = new DisconnectLog(eventLog);
-    }
-
-    /// <summary>Connections refused since the start: too many of one address, or too many in all.</summary>
+    /// <summary>Gets the number of connections that were refused because of the limit per address or the memory budget.</summary>
     public long Rejected { get; private set; }
 
-    internal ServingLimits Limits { get; }
-    internal DisconnectLog Disconnects { get; }
-
-    /// <summary>What clients have not read yet.</summary>
-    internal OutputBacklog Backlog { get; }
-    internal TurnBudget Turns { get; }
-    internal ClientMemory Memory { get; }
+    internal ServingLimits Limits { get; } = limits;
+    internal DisconnectLog Disconnects { get; } = new(eventLog);
+    internal OutputBacklog Backlog { get; } = new(limits);
+    internal TurnBudget Turns { get; } = new(limits);
+    internal ClientMemory Memory { get; } = new(limits.Memory);
     internal long Turn { get; private set; }
 
     /// <summary>Gets the time of the last poll. Clients may connect before bootstrap, when the sessions have no clock yet.</summary>
@@ -49,17 +36,17 @@ internal sealed class ClientResources
         }
     }
 
-    /// <summary>Connections whose next write or handshake waits for the stream's window.</summary>
+    /// <summary>Gets the number of connections whose next write or handshake waits for the write window.</summary>
     internal int AwaitingWindow => _awaitingWindow.Count;
 
-    /// <summary>A client connected. Returns false if its address has too many connections, or the member has no memory for it.</summary>
+    /// <summary>Admits a new client. Returns false if its address has too many connections, or the member has no memory for it.</summary>
     internal bool Admit(IAdmittedClient client)
     {
         int others = _byAddress.GetValueOrDefault(client.Address);
         if (Limits.MaxClientCnxns > 0 && others >= Limits.MaxClientCnxns)
         {
             Rejected++;
-            _eventLog.Log(LogEvent.ConnectionRefused, 2,
+            eventLog.Log(LogEvent.ConnectionRefused, 2,
                 $"too many connections from {client.Address}: the limit is {Limits.MaxClientCnxns} (maxClientCnxns)");
             return false;
         }

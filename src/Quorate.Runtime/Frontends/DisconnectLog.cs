@@ -28,8 +28,7 @@ internal sealed class DisconnectLog(IEventLog eventLog)
 
     private readonly List<Group> _groups = [];
 
-    /// <summary>Records a disconnect.</summary>
-    /// <param name="level">The log level.</param>
+    /// <summary>Records a disconnect, which is logged in the next poll.</summary>
     /// <param name="reason">The reason, which must be identical for clients that are to be summarized together.</param>
     /// <param name="client">The client's address and port.</param>
     /// <param name="session">Its session, or 0.</param>

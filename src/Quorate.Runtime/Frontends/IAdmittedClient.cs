@@ -6,7 +6,6 @@ internal interface IAdmittedClient
     /// <summary>The client's address without its port.</summary>
     string Address { get; }
 
-    /// <summary>Whether the connection uses TLS.</summary>
     bool IsSecure { get; }
 
     /// <summary>Whether the connection is open and has not completed its first message.</summary>

@@ -25,7 +25,7 @@ internal sealed class OutputBacklog(ServingLimits options)
     /// <summary>Gets the unread bytes up to which a connection still gets new responses.</summary>
     public long CapacityPerConnection { get; private set; } = options.MaxAheadBytes;
 
-    /// <summary>Unread bytes of all connections at the last look.</summary>
+    /// <summary>Gets the unread bytes of all connections at the last check.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>Gets the time at which waiting clients must be checked again.</summary>
@@ -42,7 +42,6 @@ internal sealed class OutputBacklog(ServingLimits options)
 
     private long FloodBytes => Math.Max(_maxBytes, 2L * Limits.TurnBytes);
 
-    /// <summary>Counts bytes that this turn has written for any client.</summary>
     public void Wrote(int bytes) => _written += bytes;
 
     /// <summary>Starts tracking a client that has output.</summary>

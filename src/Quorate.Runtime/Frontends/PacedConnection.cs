@@ -6,14 +6,15 @@ namespace Quorate.Runtime.Frontends;
 /// A client connection that is served at the client's own pace (sessions.md §7.2), within its share of a turn and the capacity for unread
 /// responses. While it waits for a resource, its socket is not read; the owner of that resource resumes it.
 /// </summary>
-internal abstract class PacedConnection : SessionConnection, IConnectionOwner, IAdmittedClient
+internal abstract class PacedConnection(ClientResources shares, Connection connection, ISessions sessions)
+    : SessionConnection, IConnectionOwner, IAdmittedClient
 {
     private protected enum Stage : byte
     {
         /// <summary>No message has been received yet.</summary>
         Fresh,
 
-        /// <summary>The log has not yet answered.</summary>
+        /// <summary>The handshake waits for its log entry to be applied.</summary>
         Handshaking,
         Open,
 
@@ -28,7 +29,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     {
         None = 0,
 
-        /// <summary>The log has not answered the handshake.</summary>
+        /// <summary>The handshake is not applied yet.</summary>
         Handshake = 1,
 
         /// <summary>The stream's window is full, and a write or a handshake is next.</summary>
@@ -37,7 +38,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         /// <summary>The limit of parked requests is reached.</summary>
         Parked = 4,
 
-        /// <summary>A long answer is being made.</summary>
+        /// <summary>A long response is being produced.</summary>
         Answer = 8,
 
         /// <summary>The client has not read enough of its answers.</summary>
@@ -53,9 +54,9 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     /// <summary>The estimated cost of a connection's first turn.</summary>
     private const int UnknownCost = 64 * 1024;
 
-    private protected readonly ClientResources _shares;
-    private protected readonly Connection _connection;
-    private protected readonly ISessions _sessions;
+    private protected readonly ClientResources _shares = shares;
+    private protected readonly Connection _connection = connection;
+    private protected readonly ISessions _sessions = sessions;
     private protected Stage _stage;
     private protected Hold _hold;
     private protected long _sessionId;
@@ -65,17 +66,9 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     private int _estimatedCost = UnknownCost, _unread;
     private bool _inTurns, _waitsToSend, _waitsForProof;
 
-    private protected PacedConnection(ClientResources shares, Connection connection, ISessions sessions)
-    {
-        _shares = shares;
-        _connection = connection;
-        _sessions = sessions;
-    }
-
-    /// <summary>The client's address without its port.</summary>
     public string Address { get; private protected init; } = "";
 
-    /// <summary>Address and port, as ZooKeeper writes them.</summary>
+    /// <summary>Gets the address and port in ZooKeeper's format.</summary>
     internal string Remote => ClientAddress.WithPort(Address, _connection.RemoteAddress);
 
     internal long SessionId => _sessionId;
@@ -89,31 +82,29 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
     /// <summary>Gets the time at which the client last read pending output.</summary>
     internal long ReadAt { get; private set; }
 
-    /// <summary>Unread bytes that earlier turns left over.</summary>
+    /// <summary>Gets the unread bytes from earlier turns.</summary>
     internal long LeftBytes => _stage == Stage.Gone ? 0 : _left;
 
     internal bool HoldsOutput => _stage != Stage.Gone && (_connection.Unsent > 0 || IsBehind || (_hold & Hold.Output) != 0);
 
-    /// <summary>Bytes of memory that wait for the client to read.</summary>
+    /// <summary>Gets the memory that is held until the client reads.</summary>
     internal long UnreadBytes => _stage == Stage.Gone ? 0 : _connection.Unsent + BehindBytes + KeptBytes;
 
     // ---- Frontend hooks
 
-    /// <summary>Something is to be written as soon as the client has read enough; <see cref="CatchUp"/> is called then.</summary>
+    /// <summary>Gets whether output was deferred. <see cref="CatchUp"/> is called when the client has read enough.</summary>
     private protected virtual bool IsBehind => false;
 
-    /// <summary>Bytes that are written already and wait for that.</summary>
+    /// <summary>Gets the size of the deferred output that is already encoded.</summary>
     private protected virtual long BehindBytes => 0;
 
-    /// <summary>Bytes of memory that are held for it beside these.</summary>
+    /// <summary>Gets any other memory that is held for the client's output.</summary>
     private protected virtual long KeptBytes => 0;
 
-    /// <summary>Bytes of requests that were taken from the input and are still held.</summary>
+    /// <summary>Gets the size of the requests that were read and are still held.</summary>
     private protected virtual int ParkedBytes => 0;
 
-    private protected virtual void CatchUp()
-    {
-    }
+    private protected virtual void CatchUp() { }
 
     /// <summary>Continues a long response that <see cref="ScheduleLongResponse"/> scheduled, and returns its cost.</summary>
     private protected virtual int ContinueLongResponse() => 0;
@@ -125,9 +116,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
 
     public abstract void OnClosed(Connection connection, string reason);
 
-    public void OnConnected(Connection connection)
-    {
-    }
+    public void OnConnected(Connection connection) { }
 
     // ---- Closing
 
@@ -194,7 +183,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         return _estimatedCost;
     }
 
-    /// <summary>The next slice of a long answer, between two turns. Returns what it cost.</summary>
+    /// <summary>Produces the next slice of a long response, and returns its cost.</summary>
     internal int TakeLongTurn()
     {
         _inTurns = false;
@@ -259,7 +248,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         _connection.Again();
     }
 
-    /// <summary>Checks whether no request may be looked at now, and if so charges the input that stays unhandled.</summary>
+    /// <summary>Checks whether all requests must wait, and if so charges the input that stays unhandled.</summary>
     private protected bool MustWait(int inputBytes)
     {
         if (_sessions.IsSilent)
@@ -290,7 +279,7 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         return true;
     }
 
-    /// <summary>A write is next and the stream's window is full: it stays unread (sessions.md §7.2).</summary>
+    /// <summary>Leaves the next write unread until the write window has capacity (sessions.md §7.2).</summary>
     private protected void WaitForWindow()
     {
         if ((_hold & Hold.Window) != 0) return;
@@ -298,16 +287,13 @@ internal abstract class PacedConnection : SessionConnection, IConnectionOwner, I
         _shares.AwaitWindow(this);
     }
 
-    /// <summary>Resumes the connection, because the write window or the log has capacity again.</summary>
     internal void Resume() => Release(Hold.Window);
 
     // ---- Unread output
 
     private protected bool HasOutputCapacity => _connection.Unsent <= _shares.Backlog.CapacityPerConnection && !_shares.Backlog.IsFlooded;
 
-    /// <summary>
-    /// Gets a value indicating whether at most half of the capacity is in use. The margin makes the connection resume in large steps.
-    /// </summary>
+    /// <summary>Gets whether at most half of the capacity is in use. The margin makes the connection resume in large steps.</summary>
     private bool HasRead => _connection.Unsent <= _shares.Backlog.CapacityPerConnection / 2;
 
     /// <summary>

@@ -13,34 +13,19 @@ internal sealed class PartitionPort(Member member) : IFrontend
     /// <summary>Gets the size of the partition number.</summary>
     public int HeadBytes => sizeof(int);
 
-    public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
-    {
-        // Only the ZooKeeper tree has watch events.
-    }
+    public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { } // only the ZooKeeper tree has watch events
 
-    public void DisconnectAll(string reason)
-    {
-        // Each partition disconnects its own clients.
-    }
+    public void DisconnectAll(string reason) { } // each partition disconnects its own clients
 
-    public void Poll(Instant now)
-    {
-        // Each partition is polled with its replica.
-    }
+    public void Poll(Instant now) { } // each partition is polled with its replica
 
     public long NextWake => Instant.Never;
 
-    public void WindowOpened()
-    {
-        // Each partition has its own window.
-    }
+    public void WindowOpened() { } // each partition has its own window
 
     private sealed class UnroutedConnection(Member member) : IConnectionOwner
     {
-        public void OnConnected(Connection connection)
-        {
-            // Only outgoing connections get this call.
-        }
+        public void OnConnected(Connection connection) { }
 
         public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
         {
@@ -64,10 +49,7 @@ internal sealed class PartitionPort(Member member) : IFrontend
             return sizeof(int) + (bytes.Length > sizeof(int) ? owner.OnBytes(connection, bytes[sizeof(int)..]) : 0);
         }
 
-        public void OnClosed(Connection connection, string reason)
-        {
-            // The connection has no state yet.
-        }
+        public void OnClosed(Connection connection, string reason) { }
 
         private void Reject(Connection connection, HandshakeResult result, string reason)
         {

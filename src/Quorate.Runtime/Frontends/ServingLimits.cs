@@ -5,22 +5,19 @@ internal class ServingLimits
 {
     public int TickTimeMillis { get; init; } = 2000;
 
-    /// <summary>-1: twice the tick.</summary>
+    /// <summary>Gets the shortest session timeout, or -1 for two ticks.</summary>
     public int MinSessionTimeoutMillis { get; init; } = -1;
 
-    /// <summary>-1: twenty times the tick.</summary>
+    /// <summary>Gets the longest session timeout, or -1 for twenty ticks.</summary>
     public int MaxSessionTimeoutMillis { get; init; } = -1;
 
-    /// <summary>Connections of one source address; 0 means no limit. The one too many is closed before any byte.</summary>
+    /// <summary>Gets the connection limit per client address, or 0 for none. Excess connections are closed unread.</summary>
     public int MaxClientCnxns { get; init; }
 
-    /// <summary>
-    /// Milliseconds that a connection may take to begin its session: ZooKeeper's 10 s are rounded up to a multiple of themselves, 10 to
-    /// 20 s (zookeeper.md §2.7).
-    /// </summary>
+    /// <summary>Gets the time allowed for a handshake. ZooKeeper allows between 10 and 20 s (zookeeper.md §2.7).</summary>
     public int HandshakeMillis { get; init; } = 12_000;
 
-    /// <summary>Bytes that one connection may have unread while answers are made for it.</summary>
+    /// <summary>Gets the unread bytes up to which a connection gets new responses.</summary>
     public int MaxAheadBytes { get; init; } = Limits.MaxAheadBytes;
 
     /// <summary>Bytes of watch events that may wait for one client.</summary>
@@ -31,7 +28,7 @@ internal class ServingLimits
     public int TurnRequests { get; init; } = Limits.TurnRequests;
     public int TurnReplyBytes { get; init; } = Limits.TurnReplyBytes;
 
-    /// <summary>Bytes of requests and answers that one turn takes and gives in all.</summary>
+    /// <summary>Gets the total bytes of requests and responses that one turn handles.</summary>
     public int TurnBytes { get; init; } = Limits.TurnBytes;
 
     public Memory.MemoryLimits Memory { get; init; } = Runtime.Memory.MemoryLimits.Unlimited;

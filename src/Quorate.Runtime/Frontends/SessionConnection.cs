@@ -6,7 +6,7 @@ internal enum AttachStatus : byte
     /// <summary>The session is attached to this connection.</summary>
     Attached,
 
-    /// <summary>No such session (expired, closed, never was).</summary>
+    /// <summary>The session expired, was closed, or never existed.</summary>
     UnknownSession,
     WrongPassword,
 
@@ -22,7 +22,7 @@ internal readonly ref struct AttachResult
     public ReadOnlySpan<byte> Password { get; init; }
     public int TimeoutMillis { get; init; }
 
-    /// <summary>The last zxid applied here when the handshake was.</summary>
+    /// <summary>Gets the last zxid at the time when the handshake was applied.</summary>
     public long Zxid { get; init; }
 }
 
@@ -32,16 +32,14 @@ internal readonly ref struct AttachResult
 /// </summary>
 internal abstract class SessionConnection
 {
-    /// <summary>Names the connection within this member's run; what the attachment records.</summary>
+    /// <summary>Gets the number that identifies the connection within this member's run.</summary>
     public long Number { get; internal set; }
 
     /// <summary>The session that is attached here, or 0.</summary>
     public long Session { get; internal set; }
 
-    /// <summary>The negotiated timeout of the attached session.</summary>
     public int TimeoutMillis { get; internal set; }
 
-    /// <summary>An Attach or open is under way.</summary>
     public bool Handshaking { get; internal set; }
 
     /// <summary>Numbered requests of this connection that are not applied here yet.</summary>
@@ -72,7 +70,7 @@ internal abstract class SessionConnection
     /// <summary>Its index among the open connections, or -1.</summary>
     internal int LiveSlot = -1;
 
-    /// <summary>The answer to <see cref="ISessions.Open"/> or <see cref="ISessions.Attach"/>, from the log.</summary>
+    /// <summary>Called when the entry for <see cref="ISessions.Open"/> or <see cref="ISessions.Attach"/> is applied.</summary>
     public abstract void OnHandshake(in AttachResult result);
 
     /// <summary>
@@ -87,14 +85,11 @@ internal abstract class SessionConnection
     /// </summary>
     public abstract void OnApplied(long zxid, ReadOnlySpan<byte> result);
 
-    /// <summary>The position that <see cref="ISessions.Sync"/> asked for is applied.</summary>
+    /// <summary>Called when the position that <see cref="ISessions.Sync"/> requested is applied.</summary>
     public abstract void OnSynced(long token);
 
     /// <summary>Called when the leader has seen this session since <see cref="ISessions.Ping"/> was called.</summary>
-    public virtual void OnKept(long token)
-    {
-        // Only connections that ping get this call.
-    }
+    public virtual void OnKept(long token) { }
 
     /// <summary>Closes the connection immediately without a response, for example because its session has moved or expired.</summary>
     public abstract void Disconnect(string reason);
@@ -114,10 +109,10 @@ internal interface ISessions
     /// <summary>Gets the reason that is logged for clients while <see cref="Serving"/> is false. It names a group's partition.</summary>
     string NotServingReason => ClosingReasons.NotServing;
 
-    /// <summary>This member leads and its prepare is open.</summary>
+    /// <summary>Gets whether this member leads and can prepare requests.</summary>
     bool Leading { get; }
 
-    /// <summary>One voter in the configuration: "standalone" in ZooKeeper's words.</summary>
+    /// <summary>Gets whether this is the only member, which ZooKeeper calls standalone.</summary>
     bool Alone { get; }
 
     /// <summary>
@@ -140,9 +135,7 @@ internal interface ISessions
     /// <returns>The error message, or <see langword="null"/> if the connection may open a session.</returns>
     string? RefuseSession(SessionConnection connection, int timeoutMillis, bool isOperator) => null;
 
-    /// <summary>
-    /// Gets a value indicating whether there is enough disk space to open a session, so that clients can at least delete data.
-    /// </summary>
+    /// <summary>Gets whether there is enough disk space to open a session, so that clients can at least delete data.</summary>
     bool AcceptsSessions => HasDiskSpace;
 
     /// <summary>False while the stream's window is full: a write that is next stays unread (sessions.md §7.2).</summary>
@@ -169,27 +162,22 @@ internal interface ISessions
     /// </summary>
     bool TryContain(Exception broken) => false;
 
-    /// <summary>The last zxid applied here.</summary>
     long LastZxid { get; }
 
-    /// <summary>Sessions known to the state.</summary>
     int SessionCount { get; }
 
     /// <summary>Gets a session by index. Indexes change when sessions are opened or closed.</summary>
     (long Id, int TimeoutMillis) SessionAt(int place) => default;
 
-    /// <summary>Whether the state, as it is applied here, has this session.</summary>
+    /// <summary>Determines whether the session exists in this member's applied state.</summary>
     bool Knows(long session) => false;
 
-    /// <summary>Syncs that wait for their position.</summary>
     int PendingSyncs => 0;
 
-    /// <summary>
-    /// Bytes of the last, the smallest and the largest transaction that this member proposed while leading; -1 before the first.
-    /// </summary>
+    /// <summary>Gets the sizes of the last, smallest and largest transaction that this member proposed, or -1 if none.</summary>
     (int Last, int Least, int Most) ProposalBytes => (-1, -1, -1);
 
-    /// <summary>The largest request that gets a number; a larger one is answered with an error.</summary>
+    /// <summary>Gets the size limit of a write. A larger one is answered with an error.</summary>
     int MaxRequestBytes { get; }
 
     Instant Now { get; }
@@ -200,13 +188,13 @@ internal interface ISessions
     /// </summary>
     Func<Connection, IConnectionOwner>? Direct => null;
 
-    /// <summary>Begins a new session; OnHandshake follows, or HangUp.</summary>
+    /// <summary>Opens a session. OnHandshake or Disconnect follows.</summary>
     void Open(SessionConnection connection, int timeoutMillis);
 
-    /// <summary>Attaches an existing one; OnHandshake follows, or HangUp. With a timeout of 0 it keeps the one that it has.</summary>
+    /// <summary>Attaches an existing session. OnHandshake or Disconnect follows. A timeout of 0 keeps the current one.</summary>
     void Attach(SessionConnection connection, long session, ReadOnlySpan<byte> password, int timeoutMillis);
 
-    /// <summary>Numbers and forwards a write, a request of the state machine's own format; OnApplied follows in order. Call only while WindowOpen.</summary>
+    /// <summary>Submits a write in the state machine's format. OnApplied follows in order. Requires an open window.</summary>
     void Write(SessionConnection connection, ReadOnlySpan<byte> request);
 
     /// <summary>Numbers and forwards the end of the session; OnApplied with an empty result follows.</summary>
@@ -215,7 +203,7 @@ internal interface ISessions
     /// <summary>Asks for a read index; OnSynced(token) follows when it is applied. Returns the token.</summary>
     long Sync(SessionConnection connection);
 
-    /// <summary>A request of this connection was read (sessions.md §6.1).</summary>
+    /// <summary>Records a request of this connection as a keep-alive (sessions.md §6.1).</summary>
     void Touch(SessionConnection connection);
 
     /// <summary>
@@ -224,7 +212,7 @@ internal interface ISessions
     /// </summary>
     long Ping(SessionConnection connection);
 
-    /// <summary>The client's connection is gone; nothing more is called on it.</summary>
+    /// <summary>Forgets a closed connection. It gets no further calls.</summary>
     void Gone(SessionConnection connection);
 }
 
@@ -233,7 +221,7 @@ internal interface ISessions
 /// </summary>
 internal interface IFrontend : IApplySink
 {
-    /// <summary>Names the owner of a new client connection, or null to close it.</summary>
+    /// <summary>Returns the owner of a new client connection, or null to close it.</summary>
     IConnectionOwner? Accept(Connection connection);
 
     /// <summary>
@@ -248,7 +236,7 @@ internal interface IFrontend : IApplySink
     /// <summary>Runs the frontend's timers. It is called in every turn.</summary>
     void Poll(Instant now);
 
-    /// <summary>The monotonic time, in microseconds, of its next deadline.</summary>
+    /// <summary>Gets the next deadline, in monotonic microseconds.</summary>
     long NextWake { get; }
 
     /// <summary>Resumes the connections that were waiting for capacity in the write window.</summary>

@@ -18,12 +18,9 @@ internal sealed class TurnBudget(ServingLimits options)
     private long _spent;
     private int _sends;
 
-    /// <summary>
-    /// Gets a value indicating whether a connection must queue, because the budget is used up or others are already waiting.
-    /// </summary>
+    /// <summary>Gets whether a connection must queue, because the budget is used up or others are already waiting.</summary>
     public bool IsOver => _spent >= options.TurnBytes || _waiting.Count > 0;
 
-    /// <summary>Gets a value indicating whether any connection is queued.</summary>
     public bool HasWork => _waiting.Count > 0 || _long.Count > 0 || _unsent.Count > 0;
 
     public void Spend(long bytes) => _spent += bytes;
@@ -42,7 +39,6 @@ internal sealed class TurnBudget(ServingLimits options)
         return false;
     }
 
-    /// <summary>Queues a connection for the next slice of its long response.</summary>
     public void EnqueueLongResponse(PacedConnection client) => _long.Enqueue(client);
 
     /// <summary>Continues long responses, sends deferred output, and gives the next queued connections their turn.</summary>

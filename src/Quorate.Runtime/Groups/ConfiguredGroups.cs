@@ -19,7 +19,6 @@ internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, IC
     public bool IsEmpty => wanted.Count == 0;
 
     /// <summary>Creates the next missing group. Returns true if a command was queued.</summary>
-    /// <param name="now">The current time.</param>
     /// <param name="whyNot">Returns why a group cannot be created yet, or <see langword="null"/>.</param>
     public bool Poll(Instant now, Func<ConfiguredGroup, string?> whyNot)
     {
@@ -34,15 +33,16 @@ internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, IC
             }
             else if (now.Micros - _askedAt[i] >= RetryMicros || _askedAt[i] == 0)
             {
-                if (!MayMake(group, whyNot(group))) return false;
+                if (!MayCreate(group, whyNot(group))) return false;
                 _askedAt[i] = now.Micros;
-                return Make(group);
+                Create(group);
+                return true;
             }
         }
         return false;
     }
 
-    private bool MayMake(ConfiguredGroup group, string? whyNot)
+    private bool MayCreate(ConfiguredGroup group, string? whyNot)
     {
         if (whyNot is not null && whyNot != _waits)
             eventLog.Log(LogEvent.Setting, 1, $"groups: {group.Name} cannot be created yet: {whyNot}");
@@ -50,7 +50,7 @@ internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, IC
         return whyNot is null;
     }
 
-    private bool Make(ConfiguredGroup group)
+    private void Create(ConfiguredGroup group)
     {
         eventLog.Log(LogEvent.Setting, 1, $"groups: creating {group.Name}, which is listed in the settings");
         client.Enqueue(GroupOperation.Create, w =>
@@ -60,10 +60,9 @@ internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, IC
             w.Int32(group.Partitions ?? GroupRow.DefaultPartitions);
             w.Int32(group.Replicas ?? 0);
             w.Text(group.Storage ?? GroupRow.Disk);
-            w.Bool(false); // asynchronous groups are made by name
+            w.Bool(false); // the settings cannot request asynchronous replication
             if (group.Labels.Count > 0) Labels.Write(w, group.Labels);
         });
-        return true;
     }
 
     /// <summary>Describes how a group differs from the settings, or returns <see langword="null"/>.</summary>

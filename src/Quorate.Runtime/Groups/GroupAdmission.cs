@@ -5,15 +5,14 @@ namespace Quorate.Runtime.Groups;
 
 /// <summary>
 /// Refuses an operator's request that the present members cannot carry out, before anything is changed (partitions.md §6). It plans with
-/// the same functions as <see cref="GroupPlanner"/>. Malformed requests pass, and the catalog refuses them.
+/// the same functions as <see cref="GroupPlanner"/>. Malformed requests pass, and the catalog refuses them. The refusals
+/// are written to the audit log, so their wording is frozen.
 /// </summary>
 internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlanner planner, PartitionLossDetector losses)
 {
     private MemberAvailability Members => planner.Members(id => planner.IsReachable(id) ? 0 : 1);
 
     /// <summary>Checks the arguments of a client's <see cref="GroupOperation"/>.</summary>
-    /// <param name="operation">The operation.</param>
-    /// <param name="arguments">Its arguments.</param>
     /// <param name="foreseen">
     /// The groups as the leader foresees them when it checks the command again, because simultaneous commands may not fit together.
     /// </param>
@@ -27,7 +26,6 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
     };
 
     /// <summary>Checks that every replica of a member can move away, or may go without a successor.</summary>
-    /// <param name="id">The member.</param>
     /// <param name="starting">The members whose drains are not in the catalog yet.</param>
     /// <returns>The reason why one cannot, or <see langword="null"/>.</returns>
     public string? ValidateDrain(ReplicaId id, IReadOnlyList<byte> starting)

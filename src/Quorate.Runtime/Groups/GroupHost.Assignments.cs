@@ -24,7 +24,7 @@ internal sealed partial class GroupHost
     private const long ClearMicros = 50_000;
 
     private readonly Dictionary<int, long> _written = []; // the assignment version that must be durable
-    private readonly SortedSet<int> _kept = [];            // over, and not forgotten yet
+    private readonly SortedSet<int> _kept = [];            // ended partitions whose data is not freed yet
     private readonly HashSet<string> _unknown = [];        // groups of storage levels that this release does not know
     private long _seenCatalog = -1, _seenSaved = -1, _reconcileAt = Instant.Never;
 
@@ -44,7 +44,7 @@ internal sealed partial class GroupHost
         foreach (var group in _catalog.Groups)
             foreach (var p in group.Partitions) Reconcile(now, group, p);
         foreach (var assignment in _stores.Assignments.ToArray())
-            if (assignment.State != AssignmentState.Over && HasEnded(assignment.Partition)) End(assignment, "it was deleted");
+            if (assignment.State != AssignmentState.Over && HasEnded(assignment.Partition)) End(assignment, "the partition was deleted");
         foreach (int over in _kept.ToArray())
             if (IsWritten(over) && _kept.Remove(over)) _stores.StoreOf(over).Forget(over);
         FindUnlisted();
@@ -66,18 +66,19 @@ internal sealed partial class GroupHost
             return;
         }
         ulong first = _stores.DirectoryOf(group), held = first + (assignment?.Incarnation ?? 0), directory = p.DirectoryOf(self, held);
-        bool said = p.HasReportedOver(self), isFounder = p.Formed.Names(self, directory), hasLeft = assignment is not null
-            && directory != held;
+        bool hasReportedOver = p.HasReportedOver(self), isFounder = p.Formed.Names(self, directory);
+        bool hasLeft = assignment is not null && directory != held;
         bool joins = !isFounder && (p.Present.Find(self) is not null || (p.Incoming?.Id == self && p.Incoming.Directory == directory));
         switch (p.StateIn(group))
         {
             case GroupState.Offered when isFounder && assignment is null: Write(store, AssignmentOf(group, p, AssignmentState.Offered));
                 break;
-            case GroupState.Offered when isFounder && !said && assignment is { State: AssignmentState.Offered } && IsWritten(p.Number):
+            case GroupState.Offered when isFounder && !hasReportedOver && assignment is { State: AssignmentState.Offered }
+                && IsWritten(p.Number):
                 Report(now, GroupOperation.Ready, p.Number, directory);
                 break;
             case GroupState.Listed when hasLeft || (assignment is null && joins):
-                if (assignment is { State: not AssignmentState.Over }) End(assignment, "it has moved to another member");
+                if (assignment is { State: not AssignmentState.Over }) End(assignment, "this member's replica has moved to another member");
                 else if (joins)
                     Join(now, store, AssignmentOf(group, p, AssignmentState.Begun) with { Incarnation = (uint)(directory - first) });
                 break;
@@ -93,7 +94,7 @@ internal sealed partial class GroupHost
                 Begin(now, assignment, store);
                 break;
             case GroupState.Leaving when assignment is { State: not AssignmentState.Over }: End(assignment, RemovalReasonOf(group)); break;
-            case GroupState.Leaving when isNamed && !said && (assignment is null || IsWritten(p.Number)):
+            case GroupState.Leaving when isNamed && !hasReportedOver && (assignment is null || IsWritten(p.Number)):
                 Report(now, GroupOperation.Over, p.Number, directory, assignment?.Epoch ?? 0);
                 break;
         }
@@ -109,15 +110,14 @@ internal sealed partial class GroupHost
     }
 
     private bool IsUnknown(int partition) => Find(partition) is null && FindClosed(partition) is null;
-    private static string RemovalReasonOf(GroupRow group) => group.State == GroupState.Leaving ? "it was deleted"
-        : "too many members lost its data when they restarted, so it restarts empty";
+    private static string RemovalReasonOf(GroupRow group) => group.State == GroupState.Leaving ? "the partition was deleted"
+        : "too many members lost the partition's data when they restarted, so it restarts empty";
 
     private bool HasEnded(int partition)
     {
         bool isGone = _catalog.IsGone(partition);
-#if MUTANTS
-        if (Mutants.On(Mutant.MissingGroupEnds)) isGone |= !_catalog.Groups.Any(g => g.Partitions.Any(p => p.Number == partition));
-#endif
+        Mutants.Swap(Mutant.MissingGroupEnds, ref isGone,
+            isGone || !_catalog.Groups.Any(g => g.Partitions.Any(p => p.Number == partition)));
         return isGone;
     }
 
@@ -137,7 +137,7 @@ internal sealed partial class GroupHost
     private void LogUnknownStorage(GroupRow group)
     {
         if (_unknown.Add(group.Name)) _io.Notes.Log(LogEvent.MemberOutdated, 3,
-            $"group {group.Name}: it needs the storage level {group.Storage}, which this release does not support: upgrade this member");
+            $"group {group.Name} needs the storage level {group.Storage}, which this release does not support: upgrade this member");
     }
 
     private bool IsWritten(int partition)

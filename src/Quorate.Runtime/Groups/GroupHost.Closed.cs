@@ -3,8 +3,6 @@ using Quorate.Storage;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>A partition that is inactive at this member until the member restarts. Its stored data is kept.</summary>
-/// <param name="Number">The partition number.</param>
-/// <param name="Reason">The violated invariant or the damage, for the operator.</param>
 /// <param name="Epoch">An epoch above every version that this replica can have issued.</param>
 internal sealed record ClosedPartition(int Number, string Reason, uint Epoch)
 {
@@ -22,7 +20,6 @@ internal sealed partial class GroupHost
 {
     private readonly SortedDictionary<int, ClosedPartition> _closed = [];
 
-    /// <summary>Those that this member holds and does not serve, by number.</summary>
     public IReadOnlyCollection<ClosedPartition> Closed => _closed.Values;
 
     public ClosedPartition? FindClosed(int partition) => _closed.GetValueOrDefault(partition);
@@ -51,10 +48,7 @@ internal sealed partial class GroupHost
         Close(assignment, bulkhead.Failure!, EpochAbove(partition, assignment.Epoch), bulkhead);
     }
 
-    /// <param name="assignment">Which.</param>
-    /// <param name="reason">For the operator.</param>
-    /// <param name="epoch">Above all that it can have given out.</param>
-    /// <param name="bulkhead">What broke in it; null where its records cannot be used.</param>
+    /// <summary>Records and reports a closed partition. There is no bulkhead if its stored data is unusable.</summary>
     private void Close(ReplicaAssignment assignment, string reason, uint epoch, Bulkhead? bulkhead)
     {
         _closed[assignment.Partition] = new ClosedPartition(assignment.Partition, reason, epoch);

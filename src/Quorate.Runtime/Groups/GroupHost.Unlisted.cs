@@ -24,7 +24,7 @@ internal sealed partial class GroupHost
         }
     }
 
-    /// <summary>Returns why a group of this name cannot be created, or <see langword="null"/>.</summary>
+    /// <summary>Returns why a group of this name cannot be created, or null. The text is replicated in the catalog.</summary>
     public string? ValidateName(string group)
     {
         foreach (var (at, partition, name) in AllUnlisted)
@@ -52,8 +52,8 @@ internal sealed partial class GroupHost
         if (unlisted.AsSpan().SequenceEqual(_unlisted)) return;
         foreach (var (partition, group) in unlisted.Except(_unlisted))
             _io.Notes.Log(LogEvent.Configuration, 2,
-                $"group {group}, partition {partition}: it is no longer in the group catalog. Its data is kept at this member, but only "
-                    + "clients that already know the partition can reach it");
+                $"group {group}, partition {partition}: the partition is no longer in the group catalog. Its data is kept at this member, "
+                + "but only clients that already know the partition can reach it");
         _unlisted = unlisted;
         _member.Facts.AnnounceUnlisted(unlisted);
     }

@@ -17,7 +17,6 @@ internal sealed partial class GroupHost
 {
     private readonly Member _member;
     private readonly ICatalog _catalog;
-    private readonly StaleDirectoryDetector _staleDirectories;
     private readonly GroupStores _stores;
     private readonly PartitionIO _io;
     private readonly InternalClient _client;
@@ -29,26 +28,29 @@ internal sealed partial class GroupHost
     private readonly SortedDictionary<int, Partition> _partitions = [];
     private readonly List<Partition> _all = [];
 
-    public GroupHost(Member member, ICatalog catalog, StaleDirectoryDetector copies, PeerRuns linked, PartitionIO doors)
+    public GroupHost(Member member, ICatalog catalog, PartitionIO io)
     {
-        (_member, _catalog, _staleDirectories, _io) = (member, catalog, copies, doors);
-        _stores = new GroupStores(member, linked, doors);
+        (_member, _catalog, _io) = (member, catalog, io);
+        _stores = new GroupStores(member, member.Linked, io);
         _links = new LinkScheduler(member.PartitionLimits.FetchedMessages);
         _client = new InternalClient(member.Sessions, member.Rules);
-        Gossip = doors.Frontends.GossipOf(member, catalog);
+        Gossip = io.Frontends.GossipOf(member, catalog);
         Losses = new PartitionLossDetector(member, catalog, _client, _stores);
         Primaries = new PrimaryCoordinator(member, catalog, _client);
         _transactions = new TransactionResolver(member, catalog, _client);
         StuckDeletions = new StuckDeletions(member, catalog, _stores, Primaries);
-        _planner = new GroupPlanner(member, catalog, _client, _stores, Losses, Primaries, doors.Notes) { StuckDeletions = StuckDeletions };
+        _planner = new GroupPlanner(member, catalog, _client, _stores, Losses, Primaries, io.Notes) { StuckDeletions = StuckDeletions };
         Admission = new GroupAdmission(member, catalog, _planner, Losses);
         Drains = new MemberDrains(member, catalog, _client, Admission);
     }
 
-    /// <summary>In order of their numbers.</summary>
+    /// <summary>Gets the open partitions, ordered by number.</summary>
     public IReadOnlyList<Partition> All => _all;
 
     public ICatalog Catalog => _catalog;
+
+    /// <summary>Gets the bytes by which the logs of the groups at storage level memory exceed their limit.</summary>
+    public long ExcessLogBytes => _stores.Memory?.Journal.ExcessBytes ?? 0;
 
     public PrimaryCoordinator Primaries { get; }
 
@@ -65,7 +67,7 @@ internal sealed partial class GroupHost
 
     public Partition? Find(int partition)
     {
-        int low = 0, high = _all.Count; // each frame of another member comes by here
+        int low = 0, high = _all.Count; // a binary search, because this runs for every frame
         while (low < high)
         {
             int middle = (low + high) / 2;
@@ -74,6 +76,9 @@ internal sealed partial class GroupHost
         }
         return low < _all.Count && _all[low].Number == partition ? _all[low] : null;
     }
+
+    /// <summary>Returns whether the log and the snapshots of a partition are kept in memory.</summary>
+    public bool IsInMemory(Partition partition) => _stores.HasVolatile && !_stores.SurvivesRestart(_stores.StoreOf(partition.Number));
 
     /// <summary>Finds the stored assignment of a partition at the open storage levels, or returns <see langword="null"/>.</summary>
     public ReplicaAssignment? FindAssignment(int partition) => _stores.FindAssignment(partition);
@@ -118,7 +123,7 @@ internal sealed partial class GroupHost
         }
     }
 
-    /// <summary>Until then no partition's permission to serve ends.</summary>
+    /// <summary>The earliest time at which a partition's permission to serve ends.</summary>
     private long _servesUntil;
 
     private void CountWindows()
@@ -145,7 +150,7 @@ internal sealed partial class GroupHost
         Reconcile(now);
         AnnounceDirectoryFormat();
         Primaries.NotifyReplicas(now, _all);
-        if (_staleDirectories.MayBegin)
+        if (_member.StaleDirectories.MayBegin)
         {
             foreach (var partition in _all)
                 if (partition.Host is { Held: true }) partition.Guarded(now, static (p, now) => p.Release(now));
@@ -166,9 +171,7 @@ internal sealed partial class GroupHost
         _client.Poll(now);
     }
 
-    /// <summary>
-    /// Announces that the directory's format includes groups. The first group waits for this (<see cref="GroupPlanner"/>).
-    /// </summary>
+    /// <summary>Announces that the directory's format includes groups. The first group waits for this.</summary>
     private void AnnounceDirectoryFormat()
     {
         if (IsBound) return;
@@ -185,7 +188,7 @@ internal sealed partial class GroupHost
     /// <summary>Gets the pause between two turns of a partition. It is zero for up to two busy partitions, and 0.8 ms for 32.</summary>
     private long PauseMicros => _busy / BusyParts is var busy && busy > 2 ? 25 * busy : 0;
 
-    /// <summary>Partitions that had something to write in the last turns, in sixteenths.</summary>
+    /// <summary>The scale of <see cref="_busy"/>, a moving average of the number of partitions that write in a turn.</summary>
     private const int BusyParts = 16;
 
     private long _busy;
@@ -268,7 +271,6 @@ internal sealed partial class GroupHost
     /// <summary>Gets a value indicating whether this member leads a partition that another member could lead.</summary>
     public bool LeadsOthers => _all.Exists(static p => p.Status.Role == Role.Leader && p.Sessions.Configuration.VoterCount > 1);
 
-    /// <summary>The member stops.</summary>
     public void Stop()
     {
         Gossip?.Stop();
@@ -296,7 +298,7 @@ internal sealed partial class GroupHost
         if (GroupProtocol.FindForGroup(assignment.Protocol, options.Agreement with
             {
                 ElectionTimeoutMicros = Math.Max(options.Agreement.ElectionTimeoutMicros, 6 * HeartbeatMicros),
-                HeartbeatMicros = HeartbeatMicros / 2, // one at each line of the grid, however late the last one left
+                HeartbeatMicros = HeartbeatMicros / 2, // one per grid interval, even if the previous one was late
                 IsDurable = options.Agreement.IsDurable && _stores.SurvivesRestart(store), Rotation = assignment.Partition,
                 InflightBytes = _member.PartitionLimits.InflightBytes,
             }) is not { } protocol)
@@ -339,7 +341,7 @@ internal sealed partial class GroupHost
         (machine as IIdIssuingMachine)?.SetFirstEpoch(assignment.Epoch);
         var frontend = _io.Frontends.CreatePartitionFrontend(machine, sessions, _member, assignment.Partition);
         sessions.SetFrontend(frontend);
-        bool isHeld = !_staleDirectories.MayBegin; // an older copy would vote twice
+        bool isHeld = !_member.StaleDirectories.MayBegin; // an older copy would vote twice
         Mutants.Swap(Mutant.PartitionsBeginUnasked, ref isHeld, false);
         var host = new ReplicaHost(protocol.MakeCore(), protocol.MakeCodec(), _io.Network, frames, store, sessions, notes)
         {
@@ -347,8 +349,8 @@ internal sealed partial class GroupHost
             Asks = query => Primaries.Ask(_now, assignment.Partition, query),
         };
         host.Sends.MayRead = _links.MayRead;
-        var room = new WindowCapacity(settings.StreamWindowBytes, settings.MaxEntryBytes, options.Storage.SegmentBytes);
-        var membership = new Membership.Membership(sessions, notes, room, store, "")
+        var capacity = new WindowCapacity(settings.StreamWindowBytes, settings.MaxEntryBytes, options.Storage.SegmentBytes);
+        var membership = new Membership.Membership(sessions, notes, capacity, store, "")
         {
             IsRoot = false, IsDecidedElsewhere = assignment.Protocol == GroupRow.PrimaryBackup,
         };
@@ -356,7 +358,7 @@ internal sealed partial class GroupHost
         var partition = new Partition(assignment.Partition, sessions, frontend, membership, linked)
         {
             GridMicros = HeartbeatMicros, Bulkhead = bulkhead,
-            MayIdle = assignment.Protocol != GroupRow.PrimaryBackup, // its backups are taken out after a shorter silence
+            MayIdle = assignment.Protocol != GroupRow.PrimaryBackup, // its backups time out sooner
         };
         Span<byte> seed = stackalloc byte[8];
         _io.Seed.Fill(seed);

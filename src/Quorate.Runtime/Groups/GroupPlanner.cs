@@ -10,7 +10,7 @@ namespace Quorate.Runtime.Groups;
 /// nothing. Every member also uses this class to maintain the partitions that it leads.
 /// </summary>
 internal sealed class GroupPlanner(
-    Member member, ICatalog catalog, InternalClient client, GroupStores levels, PartitionLossDetector losses, PrimaryCoordinator primaries,
+    Member member, ICatalog catalog, InternalClient client, GroupStores stores, PartitionLossDetector losses, PrimaryCoordinator primaries,
         IEventLog eventLog)
 {
     private const long CheckIntervalMicros = 250_000;
@@ -29,7 +29,7 @@ internal sealed class GroupPlanner(
 
     private readonly Dictionary<string, (string State, long Since)> _since = [];
     private readonly long[] _seenAt = new long[256]; // when each member was last reachable
-    private readonly LeaderBalancer _spread = new(member);
+    private readonly LeaderBalancer _balancer = new(member);
     private readonly PartitionMover _mover = new(member, client);
     private readonly ConfiguredGroups _configured = new(member.Options.Groups, catalog, client, eventLog);
     private long _next, _movesPlanned, _planMovesAt;
@@ -83,7 +83,7 @@ internal sealed class GroupPlanner(
     private bool HasWaitedAfterLoss(Instant now, GroupRow group, GroupPartition p) =>
         HasEnded(group, p) && LastsFor(now, $"{group.Name}/{p.Number}", "left", HoldAfterLoss);
 
-    /// <summary>What every member does for the partitions that it leads.</summary>
+    /// <summary>Maintains the partitions that this member leads. Every member runs it.</summary>
     private void CheckLedPartitions(Instant now, IReadOnlyList<Partition> here)
     {
         member.Membership.OtherPartitionsRecovering =
@@ -94,7 +94,7 @@ internal sealed class GroupPlanner(
             foreach (var row in group.Partitions)
                 member.Groups!.Find(row.Number)?.Guarded((Planner: this, now, group, row), static (p, look) =>
                 {
-                    look.Planner._spread.Check(look.now, p, look.row);
+                    look.Planner._balancer.Check(look.now, p, look.row);
                     look.Planner.ReportEpoch(p, look.group, look.row);
                     if (look.group.Protocol == GroupRow.PrimaryBackup) look.Planner._mover.HandOver(look.now, p, look.row);
                     else look.Planner._mover.Poll(look.now, p, look.row);
@@ -105,13 +105,13 @@ internal sealed class GroupPlanner(
     /// <summary>Describes the members for <see cref="MovePlanner"/>.</summary>
     public MemberAvailability Members(Func<ReplicaId, long> awayFor) => new(member.Sessions.Configuration, awayFor)
     {
-        ReplaceAfter = ReplaceAfterMicros, CancelAfter = CancelAfterMicros, For = levels.MembersFor, Sites = new Sites(LabelsOf),
+        ReplaceAfter = ReplaceAfterMicros, CancelAfter = CancelAfterMicros, For = stores.MembersFor, Sites = new Sites(LabelsOf),
         Level = member.Rules.Level,
     };
 
     /// <summary>Gets the members that may get partitions of a new group: all that are not being drained.</summary>
     public ClusterConfiguration Undrained(GroupRow group) =>
-        new(levels.MembersFor(group).Members.Where(m => !group.Drained.Contains(m.Id.Value)));
+        new(stores.MembersFor(group).Members.Where(m => !group.Drained.Contains(m.Id.Value)));
 
     private long AwayFor(Instant now, ReplicaId id) => IsReachable(id) ? 0 : Math.Max(1, now.Micros - _seenAt[id.Value]);
 
@@ -145,7 +145,7 @@ internal sealed class GroupPlanner(
             return;
         }
         if (planner.IsEven && catalog.Groups.Any(static g => g.Balances)) client.Enqueue(GroupOperation.Balance, static w => w.Bool(false));
-        else ForgetWhoLeft();
+        else ForgetRemovedMembers();
     }
 
     /// <summary>Describes stalled partitions, blocked moves and closed replicas. The text is replicated in the catalog.</summary>
@@ -181,8 +181,8 @@ internal sealed class GroupPlanner(
         return $"partition {closed[0].Number} is closed at member {closed[0].Member.Value}{more}: {closed[0].Why}";
     }
 
-    /// <summary>A drained member was removed from the cluster: if it is added again, it may have replicas.</summary>
-    private void ForgetWhoLeft()
+    /// <summary>Ends the drain of a member that has left the cluster, so that it may hold replicas if it is added again.</summary>
+    private void ForgetRemovedMembers()
     {
         foreach (var group in catalog.Groups)
             foreach (byte drained in group.Drained)
@@ -211,7 +211,7 @@ internal sealed class GroupPlanner(
     /// <summary>Determines whether an offer must be replaced. Each confirmation by a member restarts the wait.</summary>
     private bool IsStuck(Instant now, string what, GroupRow group, IReadOnlyList<GroupPartition> offered)
     {
-        var members = levels.MembersFor(group);
+        var members = stores.MembersFor(group);
         bool canFinish = offered.All(p => p.Formed.Members.All(m => p.Reported.Contains(m.Id.Value) || CanConfirm(m)));
         string progress = $"offered {offered[0].Number}, confirmed {offered.Sum(static p => p.Reported.Count)}";
         return LastsFor(now, what, progress, canFinish ? SlowMicros : StuckMicros);
@@ -303,11 +303,11 @@ internal sealed class GroupPlanner(
         string which = $"{group.Name}/{p.Number}";
         bool isDue = p.State == GroupState.Offered ? IsStuck(now, which, group, [p]) : HasWaitedAfterLoss(now, group, p);
         if (!isDue) return false;
-        int stay = member.Sessions.Configuration.Members.Count(m => !group.Drained.Contains(m.Id.Value)); // some were removed, maybe
+        int stay = member.Sessions.Configuration.Members.Count(m => !group.Drained.Contains(m.Id.Value)); // members may have been removed
         int replicas = Math.Clamp(stay, 1, p.Wanted.Members.Length);
         var wanted = group with { Name = "", PartitionCount = 1, Replicas = replicas, Partitions = [] };
         var others = catalog.Groups.Select(g => g == group ? g with { Partitions = [.. g.Partitions.Where(other => other != p)] } : g);
-        var plan = Placement.Of(wanted, levels.MembersFor(group), id => IsReachable(id) && !group.Drained.Contains(id.Value), [.. others],
+        var plan = Placement.Of(wanted, stores.MembersFor(group), id => IsReachable(id) && !group.Drained.Contains(id.Value), [.. others],
             catalog.Next, new Sites(LabelsOf));
         losses.Lacks[p.Number] = plan.Missing;
         if (plan.Partitions.Length == 0) return false;

@@ -13,9 +13,9 @@ namespace Quorate.Runtime.Groups;
 ///    data (partitions.md §4.5).
 /// </code>
 /// </summary>
-internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO doors)
+internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io)
 {
-    private MemberStore? _memory; // null: no group of level memory was ever held here
+    private MemberStore? _memory; // opened on first use
     private bool _isClosed, _isRefused;
 
     public static bool Knows(string storage) => storage is GroupRow.Disk or GroupRow.Mapped or GroupRow.Memory;
@@ -35,7 +35,6 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO do
 
     private IdentityFile Own => member.Store.Identity;
 
-    /// <summary>Finds the assignment of a partition at any level.</summary>
     public ReplicaAssignment? FindAssignment(int partition) =>
         member.Store.Assignments.Find(partition) ?? Mapped?.Assignments.Find(partition) ?? _memory?.Assignments.Find(partition);
 
@@ -56,7 +55,7 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO do
         }
         catch (Exception no) when (no is DiskException or StorageRefusal)
         {
-            if (!_isRefused) doors.Notes.Log(LogEvent.DiskFailed, 3,
+            if (!_isRefused) io.Notes.Log(LogEvent.DiskFailed, 3,
                 $"group {group.Name}: cannot open the store for storage level mapped: {no.Message}. Retrying");
             _isRefused = true;
             return null;
@@ -72,12 +71,12 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO do
     /// <summary>Gets the directory ids of the peers at a store's level.</summary>
     public PeerRuns LinkedOf(MemberStore store) => store == member.Store ? linked : store == _memory ? linked.InMemory! : linked.Mapped!;
 
-    public ulong DirectoryOf(GroupRow group) => LinkedAt(group).NameOf(Own.Directory, Own.Run);
+    public ulong DirectoryOf(GroupRow group) => linked.AtLevelOf(group).NameOf(Own.Directory, Own.Run);
 
     /// <summary>Gets the root's members, with their directory ids at the group's storage level where these are known.</summary>
     public ClusterConfiguration MembersFor(GroupRow group)
     {
-        var (root, at) = (member.Sessions.Configuration, LinkedAt(group));
+        var (root, at) = (member.Sessions.Configuration, linked.AtLevelOf(group));
         if (at == linked) return root;
         return new ClusterConfiguration(root.Members.Select(m => m with
         {
@@ -93,7 +92,7 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO do
         if (!_isClosed) _memory?.Poll(now);
     }
 
-    /// <summary>The member stops. What it held can still be looked up.</summary>
+    /// <summary>Closes the in-memory store. Its assignments can still be looked up.</summary>
     public void Close()
     {
         if (_isClosed) return;
@@ -101,17 +100,10 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO do
         _memory?.Dispose();
     }
 
-    private PeerRuns LinkedAt(GroupRow group) => group.Storage switch
-    {
-        GroupRow.Memory => linked.InMemory!,
-        GroupRow.Mapped => linked.Mapped!,
-        _ => linked,
-    };
-
     private MemberStore OpenMemory() =>
         MemberStore.Open(member.Disk, member.Store.Journal.Options with
         {
             Level = StorageLevel.Memory, DerivedIdentity = (DirectoryIds.InMemory(Own.Directory, Own.Run), Own.Run), Prepared = false,
             HasUnreplicatedRecords = false,
-        }, doors.Seed, doors.Notes);
+        }, io.Seed, io.Notes);
 }

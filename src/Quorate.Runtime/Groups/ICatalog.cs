@@ -10,10 +10,10 @@ internal interface ICatalog
     /// <summary>Gets a version that changes with every modification. It is 0 if no group has ever existed.</summary>
     long Version { get; }
 
-    /// <summary>In order of their names.</summary>
+    /// <summary>Gets the groups, ordered by name.</summary>
     IReadOnlyList<GroupRow> Groups { get; }
 
-    /// <summary>The number of the next partition that is offered.</summary>
+    /// <summary>Gets the number that the next offered partition will have.</summary>
     int Next { get; }
 
     /// <summary>
@@ -23,8 +23,8 @@ internal interface ICatalog
     byte[]? ViewOf(int partition);
 
     /// <summary>
-    /// Adds transactions that happen, each with the partitions that have not finished it, decided at this zxid at the latest. One call
-    /// does a bounded amount of work, and the next call continues where it stopped.
+    /// Adds the transactions that were committed up to this zxid, each with the partitions that have not finished it. One call does a
+    /// bounded amount of work, and the next call continues where it stopped.
     /// </summary>
     void CollectDecided(long newest, List<Decided> into);
 

@@ -13,13 +13,13 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
 {
     /// <summary>
     /// The most commands that wait for their answers. The partition keeps each answer, of a few bytes, until it is confirmed. All abandoned
-    /// transactions that one look finds fit, so they share one round trip (transactions.md §4).
+    /// transactions that one check finds fit, so they share one round trip (transactions.md §4).
     /// </summary>
     public const int MaxInFlight = 1_024;
 
     private const int TimeoutMillis = 10_000;
 
-    /// <summary>How long an unused session stays open. A partition that has a session cannot rest (partitions.md §2).</summary>
+    /// <summary>How long an unused session stays open. A partition that has a session cannot idle (partitions.md §2).</summary>
     private const long IdleMicros = 1_000_000;
 
     /// <summary>The shortest time between two attempts to open a session.</summary>
@@ -60,19 +60,13 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
     public bool IsPending(long number) => (_inFlight.TryPeek(out var oldest) || _unsent.TryPeek(out oldest)) && number >= oldest.Number;
 
     /// <summary>Queues an operation on the catalog.</summary>
-    /// <param name="operation">The operation.</param>
-    /// <param name="arguments">Writes its arguments.</param>
     /// <param name="heard">Receives the answer.</param>
     /// <param name="lost">Is called instead if the session breaks while the command is in flight.</param>
     /// <returns>The number of the command, for <see cref="IsPending"/> and <see cref="Answered"/>.</returns>
     public long Enqueue(GroupOperation operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard = null, Action? lost = null) =>
         Enqueue(PrimitiveKind.Groups, GroupRow.CatalogName, (byte)operation, arguments, heard, lost);
 
-    /// <summary>Queues an operation on a transaction that spans partitions.</summary>
-    /// <param name="operation">The operation.</param>
-    /// <param name="arguments">Writes its arguments.</param>
-    /// <param name="heard">Receives the answer. It is not called if the command is lost.</param>
-    /// <returns>The number of the command, for <see cref="IsPending"/> and <see cref="Answered"/>.</returns>
+    /// <summary>Queues an operation on a transaction that spans partitions. A command that is lost gets no answer.</summary>
     public long Enqueue(TransactionOperation operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard = null) =>
         Enqueue(PrimitiveKind.Transaction, TransactionLog.Name, (byte)operation, arguments, heard, null);
 
@@ -160,10 +154,7 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
             if (!IsAttached) client.OnBroken(this);
         }
 
-        public override void BeforeApply()
-        {
-            // This client never parks reads.
-        }
+        public override void BeforeApply() { }
 
         public override void OnApplied(long zxid, ReadOnlySpan<byte> result)
         {
@@ -171,10 +162,7 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
             else client.OnAnswer(result);
         }
 
-        public override void OnSynced(long token)
-        {
-            // This client never requests a sync.
-        }
+        public override void OnSynced(long token) { }
 
         public override void Disconnect(string reason) => client.OnBroken(this);
     }

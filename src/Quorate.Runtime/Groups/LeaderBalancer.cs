@@ -11,7 +11,7 @@ internal sealed class LeaderBalancer(Member member)
     /// <summary>How long a member leads before it transfers to the preferred leader.</summary>
     private const long SettleMicros = 2_000_000;
 
-    /// <summary>Entries that the next leader may lack.</summary>
+    /// <summary>The number of entries that the next leader may lack.</summary>
     private const long MaxBehind = 1_000;
 
     private readonly Dictionary<int, long> _handOverAt = [];
@@ -34,29 +34,29 @@ internal sealed class LeaderBalancer(Member member)
         }
         bool isFull = sessions.LowSpace;
         Mutants.Swap(Mutant.FullMemberLeadsPartitions, ref isFull, false);
-        var heir = isFull ? sessions.BestVoterWithSpace() : Placement.Preferred(row);
-        bool standsIn = !isFull && !IsReachable(heir);
+        var successor = isFull ? sessions.BestVoterWithSpace() : Placement.Preferred(row);
+        bool standsIn = !isFull && !IsReachable(successor);
         Mutants.Swap(Mutant.NobodyStandsIn, ref standsIn, false);
-        if (standsIn) heir = _substituted.Contains(partition.Number) ? ReplicaId.None : Placement.Preferred(row, IsReachable);
-        if (!MayTakeOver(heir, partition)) _handOverAt.Remove(partition.Number);
+        if (standsIn) successor = _substituted.Contains(partition.Number) ? ReplicaId.None : Placement.Preferred(row, IsReachable);
+        if (!MayTakeOver(successor, partition)) _handOverAt.Remove(partition.Number);
         else if (!_handOverAt.TryGetValue(partition.Number, out long at))
             _handOverAt[partition.Number] = now.Micros + (isFull ? 0 : SettleMicros);
         else if (now.Micros >= at)
         {
             _handOverAt[partition.Number] = now.Micros + 5 * SettleMicros;
             if (standsIn) _substituted.Add(partition.Number);
-            partition.Host!.Ask(ProposalKind.Transfer, null, heir, static (_, _) => { });
+            partition.Host!.Ask(ProposalKind.Transfer, null, successor, static (_, _) => { });
         }
     }
 
     private bool IsReachable(ReplicaId id) => id == member.Options.Self || member.Mesh.IsUp(id);
 
-    private bool MayTakeOver(ReplicaId heir, Partition partition)
+    private bool MayTakeOver(ReplicaId successor, Partition partition)
     {
-        if (heir.IsNone || heir == member.Options.Self || !member.Mesh.IsUp(heir)) return false;
-        bool isClosed = member.Groups!.CloseReasonOf(heir, partition.Number) is not null;
+        if (successor.IsNone || successor == member.Options.Self || !member.Mesh.IsUp(successor)) return false;
+        bool isClosed = member.Groups!.CloseReasonOf(successor, partition.Number) is not null;
         Mutants.Swap(Mutant.HandedToWhoIsClosed, ref isClosed, false);
-        return !isClosed && member.Facts.Of(heir) is not { LowSpace: true }
-            && partition.Sessions.ReportOf(heir).Applied + MaxBehind >= partition.Sessions.AppliedIndex;
+        return !isClosed && member.Facts.Of(successor) is not { LowSpace: true }
+            && partition.Sessions.ReportOf(successor).Applied + MaxBehind >= partition.Sessions.AppliedIndex;
     }
 }

@@ -4,7 +4,10 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
 
-/// <summary>Moves all replicas away from a member before an operator removes it, or cancels that (partitions.md §4.3).</summary>
+/// <summary>
+/// Moves all replicas away from a member before an operator removes it, or cancels that (partitions.md §4.3). The answers are written to
+/// the audit log, so their wording is frozen.
+/// </summary>
 internal sealed class MemberDrains(Member member, ICatalog catalog, InternalClient client, GroupAdmission admission)
 {
     /// <summary>Part of every answer that reports a drain in progress. `quorate members remove --timeout` waits on it.</summary>

@@ -3,8 +3,7 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>The next move of a replica.</summary>
-/// <param name="Partition">The partition.</param>
-/// <param name="Target">The member that gets a replica; null if the partition shrinks, or if a move is called off.</param>
+/// <param name="Target">The member that gets a replica; null if the partition shrinks, or if a move is canceled.</param>
 /// <param name="Source">The member that gives a replica up; none if the partition grows.</param>
 internal sealed record Move(GroupPartition Partition, ConfiguredMember? Target, ReplicaId Source);
 
@@ -16,7 +15,7 @@ internal readonly record struct MemberAvailability(ClusterConfiguration Root, Fu
     /// <summary>Gets how long a member may be unreachable before its replicas move to other members.</summary>
     public long ReplaceAfter { get; init; } = 600_000_000;
 
-    /// <summary>The same members, with their directories at the storage level of this group; null: all groups have one.</summary>
+    /// <summary>Gets the members with their directory ids at a group's storage level. If it is null, <see cref="Root"/> applies.</summary>
     public Func<GroupRow, ClusterConfiguration>? For { get; init; }
 
     /// <summary>Gets the members' locations, or <see langword="null"/> if no member has labels.</summary>
@@ -50,7 +49,7 @@ internal sealed class MovePlanner
     private readonly IReadOnlyList<GroupRow> _groups;
     private readonly MemberAvailability _members;
     private readonly Sites _sites;
-    private readonly int[] _load = new int[256]; // replicas that a member will have when nothing moves any more
+    private readonly int[] _load = new int[256]; // replicas that a member will have when all moves are complete
     private readonly int[] _held = new int[256]; // those that it must hold until then
     private readonly int _moving;
 
@@ -70,7 +69,7 @@ internal sealed class MovePlanner
     public Move? Next() =>
         NextCancellation() ?? (_moving >= MaxConcurrent ? null : NextShrink() ?? NextEvacuation() ?? NextGrowth() ?? NextRebalance());
 
-    /// <summary>Nothing moves, and no move would make it more even.</summary>
+    /// <summary>Gets whether no move is in progress, and none would improve the balance.</summary>
     public bool IsEven => _moving == 0 && NextRebalance() is null;
 
     /// <summary>Describes why a drain or a move is blocked, or returns an empty string. The text is replicated in the catalog.</summary>
@@ -266,7 +265,7 @@ internal sealed class MovePlanner
             && !group.Drained.Contains(m.Id.Value) && _held[m.Id.Value] < Placement.MaxReplicas && _sites.Suits(group, m.Id);
     }
 
-    /// <summary>Replicas in the zone, in the rack and on the host of this member when one has gone.</summary>
+    /// <summary>Counts the replicas, except <paramref name="going"/>, that share the member's zone, rack and host.</summary>
     private (int Zone, int Rack, int Host) Shared(ConfiguredMember member, GroupPartition partition, ReplicaId going)
     {
         var (site, shared) = (_sites.Of(member), (Zone: 0, Rack: 0, Host: 0));

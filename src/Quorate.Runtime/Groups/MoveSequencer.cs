@@ -43,17 +43,13 @@ internal sealed class MoveSequencer(ulong term, MoveSequencer? last = null)
 
     public ulong Term => term;
 
-    /// <summary>
-    /// Gets or sets a value indicating whether a barrier command of this term was answered, so that the catalog is current.
-    /// </summary>
+    /// <summary>Gets or sets whether a barrier command of this term was answered, so that the catalog is current.</summary>
     public bool IsFresh { get; set; }
 
     /// <summary>Returns the next step, and the member that it concerns.</summary>
-    /// <param name="row">The partition's row in the catalog.</param>
     /// <param name="present">The newest configuration.</param>
     /// <param name="presentAt">The log index of that configuration.</param>
     /// <param name="isCommitted">Whether it is committed. No step is taken before that.</param>
-    /// <param name="self">The leader.</param>
     /// <param name="isHere">Tests reachability. A reachable member that is regaining its vote is awaited, to keep enough voters.</param>
     public (MoveStep Step, ConfiguredMember? Member) Next(
         GroupPartition row, ClusterConfiguration present, long presentAt, bool isCommitted, ReplicaId self, Func<ReplicaId, bool> isHere)

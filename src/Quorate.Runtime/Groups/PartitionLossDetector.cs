@@ -20,12 +20,10 @@ namespace Quorate.Runtime.Groups;
 ///    replica is gone, the partition restarts if the others are empty. Otherwise an operator may promote one.
 /// </code>
 /// </summary>
-internal sealed class PartitionLossDetector(Member member, ICatalog catalog, InternalClient client, GroupStores levels)
+internal sealed class PartitionLossDetector(Member member, ICatalog catalog, InternalClient client, GroupStores stores)
 {
-    /// <summary>The interval between reports.</summary>
     private const long CheckIntervalMicros = 250_000;
 
-    /// <summary>The time after which a report expires.</summary>
     private const long ReportTimeoutMicros = 1_000_000;
 
     /// <summary>How long all members must report a loss. It is longer than an election.</summary>
@@ -61,7 +59,7 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
     private void Check(Instant now, IReadOnlyList<Partition> here)
     {
         _next = now.Micros + CheckIntervalMicros;
-        if (levels.HasVolatile) Report(now, here);
+        if (stores.HasVolatile) Report(now, here);
         if (!member.Sessions.Leading)
         {
             _reportedAt.Clear();
@@ -116,8 +114,8 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
         var lost = new List<int>();
         foreach (var partition in here)
         {
-            var store = levels.StoreOf(partition.Number);
-            if (levels.IsVolatile(store) && HasLostQuorum(partition, store)) lost.Add(partition.Number);
+            var store = stores.StoreOf(partition.Number);
+            if (stores.IsVolatile(store) && HasLostQuorum(partition, store)) lost.Add(partition.Number);
         }
         foreach (var group in catalog.Groups)
             if (IsWatched(group))
@@ -134,7 +132,7 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
         }
     }
 
-    private bool HasNothing(GroupPartition p) => p.Names(member.Options.Self) && levels.FindAssignment(p.Number) is null;
+    private bool HasNothing(GroupPartition p) => p.Names(member.Options.Self) && stores.FindAssignment(p.Number) is null;
 
     private bool HasLostQuorum(Partition partition, MemberStore store)
     {
@@ -148,9 +146,9 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
     private void CheckForLoss(Instant now, GroupRow group, GroupPartition p)
     {
         bool isBacked = group.Protocol == GroupRow.PrimaryBackup;
-        bool allSay = MembersOf(p).Any(id => HasReported(p, id)) && MembersOf(p).All(id => HasReported(p, id) || IsGivenUp(group, id));
-        if (isBacked) allSay &= MembersOf(p).Any(id => IsGivenUp(group, id)); // a new one has nothing, either
-        bool isLost = p.State == GroupState.Listed && (allSay || (isBacked && IsEmpty(p)));
+        bool allReport = MembersOf(p).Any(id => HasReported(p, id)) && MembersOf(p).All(id => HasReported(p, id) || IsGivenUp(group, id));
+        if (isBacked) allReport &= MembersOf(p).Any(id => IsGivenUp(group, id)); // a new partition is empty too
+        bool isLost = p.State == GroupState.Listed && (allReport || (isBacked && IsEmpty(p)));
         if (!isLost) _lostSince.Remove(p.Number);
         else if (!_lostSince.TryGetValue(p.Number, out long since)) _lostSince[p.Number] = now.Micros;
         else if (now.Micros - since >= ConfirmMicros && !client.IsBusy)
@@ -173,7 +171,7 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
     public static IEnumerable<ReplicaId> MembersOf(GroupPartition p) =>
         p.Present.Members.Append(p.Incoming).Append(p.Outgoing).OfType<ConfiguredMember>().Select(static m => m.Id).Distinct();
 
-    /// <summary>Voters that may still have what they had.</summary>
+    /// <summary>Selects the voters that may still have their data.</summary>
     private readonly struct NotGone(PartitionLossDetector watch, GroupRow? group, PeerRuns linked, Sessions.SessionHost sessions)
         : IVoterValues
     {

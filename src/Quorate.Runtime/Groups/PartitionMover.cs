@@ -9,10 +9,8 @@ namespace Quorate.Runtime.Groups;
 /// </summary>
 internal sealed class PartitionMover(Member member, InternalClient client)
 {
-    /// <summary>The time allowed for a leadership transfer.</summary>
     private const long HandOverMicros = 2_000_000;
 
-    /// <summary>The delay before a report is repeated.</summary>
     private const long RetryMicros = 1_000_000;
 
     private sealed class Leader(ulong term, MoveSequencer? last)
@@ -39,7 +37,7 @@ internal sealed class PartitionMover(Member member, InternalClient client)
             leader.Sequencer.Next(row, present, status.ConfigurationIndex, isCommitted, sessions.Self, member.Mesh.IsUp);
         switch (step)
         {
-            // Not by an address, as an operator adds one to the root: members of a partition are linked already.
+            // Unlike an addition to the root, this needs no address, because the members are already linked.
             case MoveStep.Add: Propose(partition, present.With(who! with { Voter = false, Returning = false })); break;
             case MoveStep.Write: Propose(partition, present); break;
             case MoveStep.Promote: partition.Membership.Change(MembershipChange.Promote, who!.Id, "", static _ => { }); break;
@@ -47,8 +45,8 @@ internal sealed class PartitionMover(Member member, InternalClient client)
             case MoveStep.HandOver: HandOver(now, partition, leader); break;
             case MoveStep.Ask or MoveStep.Tell when now.Micros >= leader.NextReportAt && !client.IsBusy:
                 leader.NextReportAt = now.Micros + (step == MoveStep.Ask ? RetryMicros / 4 : RetryMicros);
-                long word = Report(row, step == MoveStep.Tell, status.ConfigurationIndex, present);
-                if (step == MoveStep.Ask) leader.BarrierCommand = word;
+                long command = Report(row, step == MoveStep.Tell, status.ConfigurationIndex, present);
+                if (step == MoveStep.Ask) leader.BarrierCommand = command;
                 break;
         }
     }

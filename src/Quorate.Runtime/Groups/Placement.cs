@@ -14,7 +14,7 @@ internal readonly record struct PlacementPlan(ClusterConfiguration[] Partitions,
 /// </summary>
 internal sealed class Placement
 {
-    /// <summary>Replicas of one member (partitions.md §1).</summary>
+    /// <summary>The maximum number of replicas at one member (partitions.md §1).</summary>
     public const int MaxReplicas = 64;
 
     private readonly ConfiguredMember[] _members; // by id
@@ -41,7 +41,6 @@ internal sealed class Placement
     /// <param name="wanted">The group, which may have a stuck offer.</param>
     /// <param name="root">The root's present configuration: all members, with their directories.</param>
     /// <param name="isHere">Tests reachability. Every chosen member must confirm the offer, so only reachable ones are chosen.</param>
-    /// <param name="groups">All existing groups.</param>
     /// <param name="next">The number that the first partition will have (<see cref="ICatalog.Next"/>).</param>
     /// <param name="sites">The members' locations, or <see langword="null"/> if no member has labels.</param>
     /// <param name="mayStartSmall">Whether a majority of the replicas is enough. <see cref="MovePlanner"/> adds the others later.</param>
@@ -146,7 +145,7 @@ internal sealed class Placement
         return best;
     }
 
-    /// <summary>With how many of them it shares its zone, its rack and its host: the fewer the better, in this order.</summary>
+    /// <summary>Counts the assigned members that share this member's zone, rack and host. Fewer is better, in that order.</summary>
     private (int Zone, int Rack, int Host) Shared(int member, int[] assignments)
     {
         var shared = (Zone: 0, Rack: 0, Host: 0);

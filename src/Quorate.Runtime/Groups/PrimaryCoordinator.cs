@@ -18,7 +18,6 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
     /// <summary>The time without reports after which a replica counts as failed.</summary>
     private const long ReportTimeoutMicros = 250_000;
 
-    /// <summary>The interval between checks for failed primaries.</summary>
     private const long CheckIntervalMicros = 25_000;
 
     private readonly SortedDictionary<int, ViewWatch> _watches = []; // of this leadership
@@ -26,7 +25,7 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
     private readonly Dictionary<int, (long Command, long At)> _proposed = []; // the last proposal for each partition
     private readonly Dictionary<int, (long Command, byte[] Bytes)> _asked = []; // the last question of each replica
     private long _next, _checkedVersion = -1;
-    private bool _isNeeded; // by some group
+    private bool _isNeeded; // some group uses primary-backup
 
     public long NextWake => _notified.Count > 0 && member.Sessions.Leading ? _next : Instant.Never;
 

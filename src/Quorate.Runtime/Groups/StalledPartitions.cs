@@ -11,8 +11,6 @@ namespace Quorate.Runtime.Groups;
 internal static class StalledPartitions
 {
     /// <summary>Describes the stalled partitions of a group.</summary>
-    /// <param name="group">The group.</param>
-    /// <param name="isAway">Tests whether a member is unreachable.</param>
     /// <param name="isClosed">Tests whether a reachable member has closed its replica.</param>
     /// <returns>The description, or an empty string if every partition has a majority.</returns>
     public static string Of(GroupRow group, Func<ReplicaId, bool> isAway, Func<ReplicaId, int, bool> isClosed)

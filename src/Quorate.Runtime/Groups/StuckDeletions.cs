@@ -5,11 +5,10 @@ namespace Quorate.Runtime.Groups;
 /// <summary>
 /// Detects partitions whose deletion cannot finish, because the members that must confirm it are permanently lost (partitions.md §4.8).
 /// </summary>
-internal sealed class StuckDeletions(Member member, ICatalog catalog, GroupStores levels, PrimaryCoordinator primaries)
+internal sealed class StuckDeletions(Member member, ICatalog catalog, GroupStores stores, PrimaryCoordinator primaries)
 {
     /// <summary>
-    /// Refuses a forced deletion that is not needed, because the reachable members can finish it. Returns <see langword="null"/> if force
-    /// is needed.
+    /// Refuses a forced deletion that the reachable members can finish without force, and otherwise returns null. The text is audited.
     /// </summary>
     public string? ValidateForcedDelete(string name)
     {
@@ -24,14 +23,14 @@ internal sealed class StuckDeletions(Member member, ICatalog catalog, GroupStore
     public bool CanEnd(GroupRow group, GroupPartition p)
     {
         bool ends = p.StateIn(group) == GroupState.Leaving; // otherwise the confirmations refer to its creation
-        List<byte> said = ends ? [.. p.Reported] : [], emptied = ends ? [.. p.Emptied] : [];
-        foreach (var m in levels.MembersFor(group).Members)
+        List<byte> reported = ends ? [.. p.Reported] : [], emptied = ends ? [.. p.Emptied] : [];
+        foreach (var m in stores.MembersFor(group).Members)
         {
             if (m.Id != member.Options.Self && !member.Mesh.IsUp(m.Id)) continue;
-            if (p.Names(m.Id, p.DirectoryOf(m.Id, m.Directory))) said.Add(m.Id.Value);
+            if (p.Names(m.Id, p.DirectoryOf(m.Id, m.Directory))) reported.Add(m.Id.Value);
             else if (group.IsVolatile && p.Names(m.Id)) emptied.Add(m.Id.Value);
         }
-        var then = p with { Reported = [.. said.Distinct()], Emptied = emptied };
+        var then = p with { Reported = [.. reported.Distinct()], Emptied = emptied };
         return group.Protocol == GroupRow.PrimaryBackup ? primaries.HasEnded(group, then) : then.HasEnded;
     }
 }

@@ -19,8 +19,8 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
     private const long RetryMicros = 200_000;
 
     /// <summary>
-    /// A transaction that has been prepared for this long has lost its client, or its client is slow. Aborting it too early costs the
-    /// client another attempt. Two looks later at most, the members begin, which leaves 0.7 of the two seconds that are documented.
+    /// The age at which a prepared transaction counts as abandoned. Aborting it too early costs the client another attempt. Resolution
+    /// starts at most two checks later, which leaves 0.7 of the documented two seconds.
     /// </summary>
     private const long AbandonedMicros = 1_200_000;
 
@@ -40,7 +40,7 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
         get
         {
             long wake = _hasPrepared ? _next : Instant.Never;
-            if (_led.Count == 0) return wake; // to walk over them costs an object
+            if (_led.Count == 0) return wake; // enumerating allocates
             foreach (var led in _led.Values) wake = Math.Min(wake, led.Client.NextWake);
             return wake;
         }
@@ -166,7 +166,7 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
         if (id == _reported) return;
         _reported = id;
         member.Notes.Log(LogEvent.TransactionStuck, 2, $"partition {partition} cannot finish transaction {id}, whose rows stay locked. "
-            + "A very large transaction is finished once all members run release 0.2.0 or later: complete the upgrade");
+            + "Finishing a transaction of this size needs release 0.2.0 or later at every member: complete the upgrade");
     }
 
     /// <summary>The work in a partition that this member leads.</summary>

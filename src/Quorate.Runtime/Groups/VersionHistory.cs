@@ -1,7 +1,6 @@
 namespace Quorate.Runtime.Groups;
 
-/// <summary>Remembers which version a partition had applied a while ago. Rows with a version up to that one are at least so old.</summary>
-/// <param name="ageMicros">How long ago.</param>
+/// <summary>Remembers which version a partition had applied <paramref name="ageMicros"/> ago, which bounds the age of its rows.</summary>
 internal sealed class VersionHistory(long ageMicros)
 {
     private readonly Queue<(long Micros, long Version)> _recent = new();

@@ -54,12 +54,7 @@ internal sealed class ClusterSurvey(Member member)
     /// <summary>Gets the directory id of a reachable member at the storage level of a group, for replicas that are not reported.</summary>
     private ulong DirectoryOf(ReplicaId id, GroupRow group)
     {
-        var level = group.Storage switch
-        {
-            GroupRow.Memory => member.Linked.InMemory!,
-            GroupRow.Mapped => member.Linked.Mapped!,
-            _ => member.Linked,
-        };
+        var level = member.Linked.AtLevelOf(group);
         return id == Self ? level.NameOf(member.Store.Identity.Directory, member.Store.Identity.Run) : level.DirectoryOf(id);
     }
 

@@ -5,7 +5,6 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Health;
 
 /// <summary>The redundancy of one group, as one member sees it (partitions.md §9.2).</summary>
-/// <param name="Row">The group's row in the catalog.</param>
 /// <param name="MayFail">How many members may fail without harm to the group; -1 if a partition does not serve.</param>
 /// <param name="UnsafeToStopReason">Why this member must not be stopped now, or an empty string.</param>
 /// <param name="Trouble">Everything that is wrong with the group, including what the catalog says, or an empty string.</param>

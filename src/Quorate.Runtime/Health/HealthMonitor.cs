@@ -8,26 +8,17 @@ namespace Quorate.Runtime.Health;
 /// Reports this member's replicas to the other members whenever they change, and drives <see cref="Readiness"/> and
 /// <see cref="EmptiedPartitions"/> (partitions.md §9). No vote, lease or commit depends on anything here.
 /// </summary>
-internal sealed class HealthMonitor
+internal sealed class HealthMonitor(Member member)
 {
     private const long IntervalMicros = 50_000;
 
-    private readonly Member _member;
     private readonly List<ReplicaReport> _replicas = [];
     private readonly List<(string Name, uint Epoch)> _gossip = [];
     private long _next;
 
-    public HealthMonitor(Member member)
-    {
-        _member = member;
-        Survey = new ClusterSurvey(member);
-        Readiness = new Readiness(member, Survey);
-        Emptied = new EmptiedPartitions(member.Notes);
-    }
-
-    public ClusterSurvey Survey { get; }
-    public Readiness Readiness { get; }
-    public EmptiedPartitions Emptied { get; }
+    public ClusterSurvey Survey { get; } = new(member);
+    public Readiness Readiness { get; } = new(member);
+    public EmptiedPartitions Emptied { get; } = new(member.Notes);
 
     /// <summary>Gets what this member last reported.</summary>
     public MemberReport Report { get; private set; } = MemberReport.Empty;
@@ -35,14 +26,14 @@ internal sealed class HealthMonitor
     /// <summary>Runs at the end of a turn. It needs no timer, because a member with groups wakes several times per second.</summary>
     public void Poll(Instant now)
     {
-        if (_member.Groups is { } groups && (groups.All.Count > 0 || groups.Catalog.Version != 0))
+        if (member.Groups is { } groups && (groups.All.Count > 0 || groups.Catalog.Version != 0))
         {
             if (now.Micros < _next) return;
             _next = now.Micros + IntervalMicros;
             UpdateReport(groups);
-            if (_member.Serving) Emptied.Observe(now, groups.Catalog.Groups); // an old catalog would show old losses
+            if (member.Serving) Emptied.Observe(now, groups.Catalog.Groups); // an old catalog would show old losses
         }
-        if (!Readiness.HasCaughtUp && _member.Serving) Readiness.Evaluate(now);
+        if (!Readiness.HasCaughtUp && member.Serving) Readiness.Evaluate(now);
     }
 
     private void UpdateReport(GroupHost groups)
@@ -60,14 +51,14 @@ internal sealed class HealthMonitor
         }
         if (Report.Has(CollectionsMarshal.AsSpan(_replicas), CollectionsMarshal.AsSpan(_gossip), holdsUnshared))
         {
-            _member.Facts.ResendDropped();
+            member.Facts.ResendDropped();
             return;
         }
         Report = MemberReport.Of(CollectionsMarshal.AsSpan(_replicas), CollectionsMarshal.AsSpan(_gossip), holdsUnshared);
-        _member.Facts.Announce(Report);
+        member.Facts.Announce(Report);
     }
 
-    /// <summary>A closed group waits for nothing, but it is no copy that others may count on.</summary>
+    /// <summary>A closed group does not count, because other members cannot rely on its copy.</summary>
     private static bool HasCaughtUp(GroupHost groups, GroupRow row) =>
         groups.Gossip is { } gossip && gossip.IsCaughtUp(row.Name) && gossip.CloseReasonOf(row.Name) is null;
 

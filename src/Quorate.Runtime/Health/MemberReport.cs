@@ -1,7 +1,6 @@
 namespace Quorate.Runtime.Health;
 
 /// <summary>The state of one replica of a group's partition, as its member reports it.</summary>
-/// <param name="Partition">The number of the partition.</param>
 /// <param name="Directory">The directory id under which the replica votes.</param>
 /// <param name="Leader">The leader that the replica follows while it serves clients, or none if it does not serve.</param>
 /// <param name="IsCurrent">The replica serves clients and has applied the configuration that gives it its vote.</param>
@@ -30,7 +29,6 @@ internal sealed class MemberReport
     /// <summary>Gets whether <see cref="Groups.IGossipGroups.HoldsUnsharedData"/> is true for any group.</summary>
     public bool HoldsUnsharedGossip { get; private init; }
 
-    /// <summary>Gets the encoded report.</summary>
     public ReadOnlySpan<byte> Bytes => _bytes;
 
     public static MemberReport Of(
@@ -58,7 +56,6 @@ internal sealed class MemberReport
     }
 
     /// <summary>Decodes a report. Trailing bytes are ignored, so that a later release can add fields.</summary>
-    /// <param name="bytes">The encoded report.</param>
     /// <param name="previous">The sender's previous report, which is returned if nothing has changed.</param>
     /// <returns>The report, or <see langword="null"/> if the bytes are malformed.</returns>
     public static MemberReport? Decode(ReadOnlySpan<byte> bytes, MemberReport? previous)
@@ -81,7 +78,6 @@ internal sealed class MemberReport
     public bool Has(ReadOnlySpan<ReplicaReport> replicas, ReadOnlySpan<(string Name, uint Epoch)> gossip, bool holdsUnshared) =>
         replicas.SequenceEqual(_replicas) && gossip.SequenceEqual(_gossip) && holdsUnshared == HoldsUnsharedGossip;
 
-    /// <summary>Finds the member's replica of a partition.</summary>
     public ReplicaReport? Find(int partition)
     {
         foreach (var replica in _replicas)
@@ -89,6 +85,5 @@ internal sealed class MemberReport
         return null;
     }
 
-    /// <summary>Determines whether the member has caught up in a gossip group.</summary>
     public bool HasCaughtUp(string group, uint epoch) => Array.IndexOf(_gossip, (group, epoch)) >= 0;
 }

@@ -3,10 +3,10 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Health;
 
 /// <summary>
-/// Decides, once per start, that a member has caught up (partitions.md §9.3): no reachable member has data or a vote for it any more.
+/// Decides, once per start, that a member has caught up (partitions.md §9.3): it has all data and votes that reachable members can give it.
 /// From then on, the next member of a rolling restart may be stopped.
 /// </summary>
-internal sealed class Readiness(Member member, ClusterSurvey survey)
+internal sealed class Readiness(Member member)
 {
     /// <summary>How long a missing link is awaited before its member counts as unreachable.</summary>
     public const long LinkMicros = 2_000_000;
@@ -26,6 +26,8 @@ internal sealed class Readiness(Member member, ClusterSurvey survey)
     /// <summary>Gets what the member is still waiting for, or an empty string.</summary>
     public string WaitingFor { get; private set; } = "a leader that is supported by a quorum";
 
+    private ClusterSurvey Survey => member.Health.Survey;
+
     /// <summary>Evaluates the rule. The root must serve, because only then is the catalog up to date.</summary>
     public void Evaluate(Instant now)
     {
@@ -44,7 +46,7 @@ internal sealed class Readiness(Member member, ClusterSurvey survey)
         Mutants.Swap(Mutant.ReadyWithoutRootVote, ref isReturning, false);
         if (isReturning) yield return "its vote in the cluster";
         if (member.Groups is not { Catalog.Groups.Count: > 0 } groups) yield break;
-        if (now.Micros - _servingSince < LinkMicros && Array.Find(root.Members, m => !survey.IsReachable(m.Id)) is { } unlinked)
+        if (now.Micros - _servingSince < LinkMicros && Array.Find(root.Members, m => !Survey.IsReachable(m.Id)) is { } unlinked)
             yield return $"a link to member {unlinked.Id.Value}";
         foreach (var group in groups.Catalog.Groups.Where(static g => g.State == GroupState.Listed))
         {
@@ -61,7 +63,7 @@ internal sealed class Readiness(Member member, ClusterSurvey survey)
         var self = member.Options.Self;
         if (partition.State != GroupState.Listed || _complete.Contains(partition.Number)) return false;
         if (partition.Present.Find(self) is null) return false;
-        var health = survey.Of(group, partition);
+        var health = Survey.Of(group, partition);
         var condition = health.ConditionOf(self);
 #if MUTANTS
         if (Mutants.On(Mutant.ReadyWithoutPartitions)) return false;

@@ -9,8 +9,6 @@ namespace Quorate.Runtime.Membership;
 /// Hosts the failure detector (src/Quorate.Protocols/Gossip), which tracks which members and clients are alive. Its results are hints: no
 /// vote, lease, session or lock may depend on them.
 /// </summary>
-/// <param name="mesh">The links to the other members.</param>
-/// <param name="self">The id of this member.</param>
 /// <param name="checks">Whether invariants are checked after every step.</param>
 internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks = false)
 {
@@ -32,13 +30,12 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
     private long _forgotten;
     private byte _load;
 
-    /// <summary>Gets a value indicating whether the detector has started.</summary>
     public bool HasBegun { get; private set; }
 
     /// <summary>Gets the id of this table. Versions of different tables cannot be compared.</summary>
     public ulong Table { get; private set; }
 
-    /// <summary>Grows with each change.</summary>
+    /// <summary>Gets the version of the table, which grows with each change.</summary>
     public long Version { get; private set; }
 
     public long SentBytes { get; private set; }
@@ -53,11 +50,8 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
     internal IReadOnlyList<SwimPeer> StateOfAll => _core.State.Peers;
 
     /// <summary>Starts the detector.</summary>
-    /// <param name="now">The current time.</param>
     /// <param name="life">A value that is unique to this start.</param>
     /// <param name="run">The number of starts of this directory.</param>
-    /// <param name="own">The properties that this member announces.</param>
-    /// <param name="others">The members.</param>
     public void Begin(Instant now, ulong life, ulong run, PeerProperties own, IEnumerable<ReplicaId> others)
     {
         (_now, Table, HasBegun) = (now, life | 1, true);
@@ -151,7 +145,7 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
         }
     }
 
-    /// <summary>The answer to <see cref="PeerOperation.Watch"/>; false when there is nothing newer.</summary>
+    /// <summary>Writes the response to <see cref="PeerOperation.Watch"/>. Returns false if the table has no newer version.</summary>
     public bool TryWrite(ulong table, long version, ByteWriter into)
     {
         if (table == Table && version >= Version) return false;
@@ -213,9 +207,10 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
 
     private void Publish(SwimPeer peer)
     {
-        if (peer.Properties is not { } said) return; // it was never there
-        _entries[peer.Id] = (++Version, new PeerRecord(peer.Id.Value, (byte)peer.State, said.Kind == PeerKind.Member, said.Load,
-            peer.Owner.Value, Sanitize(said.Name), Sanitize(said.Address), Sanitize(said.Version), Sanitize(said.Labels)));
+        if (peer.Properties is not { } properties) return; // it was never there
+        _entries[peer.Id] = (++Version, new PeerRecord(peer.Id.Value, (byte)peer.State, properties.Kind == PeerKind.Member, properties.Load,
+            peer.Owner.Value, Sanitize(properties.Name), Sanitize(properties.Address), Sanitize(properties.Version),
+            Sanitize(properties.Labels)));
     }
 
     /// <summary>Removes the peers that the core has dropped. A watcher with an older version then receives the whole table.</summary>
@@ -231,6 +226,5 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
 
     /// <summary>Removes control characters, because the text is shown on terminals.</summary>
     private static string Sanitize(string text) =>
-        text.AsSpan().IndexOfAnyInRange('\0', '\x1f') < 0 && !text.Any(char.IsControl) ? text
-            : string.Concat(text.Where(static c => !char.IsControl(c)));
+        text.Any(char.IsControl) ? string.Concat(text.Where(static c => !char.IsControl(c))) : text;
 }

@@ -10,7 +10,6 @@ namespace Quorate.Runtime.Membership;
 internal readonly record struct LocalEndpoint(string Address, string? ListenAddress, bool Recorded)
 {
     /// <summary>Determines the endpoint from the settings and the recorded configuration.</summary>
-    /// <param name="options">The storage options, for error messages.</param>
     /// <param name="listed">The member's address in the configured list, or an empty string.</param>
     /// <param name="asked">The configured listen address, or <see langword="null"/>.</param>
     /// <param name="recorded">The newest configuration in the directory, or <see langword="null"/> before bootstrap.</param>
@@ -42,7 +41,7 @@ internal readonly record struct LocalEndpoint(string Address, string? ListenAddr
             string line = $"{no.Message}; the recorded configuration lists this member at {place}. If it has moved, specify its new "
                 + "address with --peer HOST:PORT";
             if (!alone) throw new StorageRefusal(line);
-            eventLog.Log(LogEvent.Setting, 2, line + ". Until then no other member can join it");
+            eventLog.Log(LogEvent.Setting, 2, line + ". Until then, no other member can join this one");
             return "";
         }
     }

@@ -11,9 +11,9 @@ internal enum MembershipChange : byte { Add, Remove, Promote, Keep }
 /// <summary>
 /// Changes the configuration, one voter at a time (Raft §4.1). A listed member that returns with an unknown data directory regains its vote
 /// automatically in two committed changes (storage.md §6.3): the old directory loses its vote, and the new one gets a vote after catching
-/// up.
+/// up. Refusals are written to the audit log, so their wording is frozen.
 /// </summary>
-internal sealed class Membership(SessionHost sessions, IEventLog eventLog, WindowCapacity room, MemberStore store, string ownAddress)
+internal sealed class Membership(SessionHost sessions, IEventLog eventLog, WindowCapacity capacity, MemberStore store, string ownAddress)
 {
     private const long RetryMicros = 250_000;
 
@@ -31,9 +31,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     public static bool OthersAreAQuorum(LostJournal lost)
     {
         var known = ConfigurationsOf(lost);
-        foreach (var configuration in known)
-            if (!HasQuorum(configuration, new Others(lost.Identity.Self))) return false;
-        return known.Count > 0;
+        return known.Count > 0 && known.TrueForAll(configuration => HasQuorum(configuration, new Others(lost.Identity.Self)));
     }
 
     /// <summary>Determines whether the specified voters form both an election quorum and a write quorum.</summary>
@@ -61,8 +59,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     /// </summary>
     private static List<ClusterConfiguration> ConfigurationsOf(LostJournal lost)
     {
-        var known = new List<ClusterConfiguration>();
-        foreach (var (_, configuration) in lost.Configurations) known.Add(configuration);
+        var known = lost.Configurations.Select(static c => c.Configuration).ToList();
         if (!lost.Configurations.Any(static c => c.Partition == 0) && lost.Identity.Formed
             && Bootstrap.BootstrapRecord.Decode(lost.Identity.BootstrapState.Span) is { } formed) known.Add(formed.Configuration);
         return known;
@@ -167,7 +164,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
         return change switch
         {
             MembershipChange.Add when member is not null => $"member {id.Value} is in the configuration already",
-            MembershipChange.Add when room.Validate(present.Members.Length + 1) is { } tooMany => tooMany,
+            MembershipChange.Add when capacity.Validate(present.Members.Length + 1) is { } tooMany => tooMany,
             MembershipChange.Add when address.Length == 0 => "an address HOST:PORT is needed",
             MembershipChange.Add when ownAddress.Length == 0 => WithoutAddress(sessions.Self),
             MembershipChange.Add when Array.Find(present.Members, m => m.Address == address) is { } other => $"{address} is the address of member {other.Id.Value}",
@@ -192,7 +189,8 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
         Host!.Ask(ProposalKind.Configuration, next, default, (outcome, reason) =>
         {
             _asked = false;
-            if (outcome != AnswerKind.Done) eventLog.Log(LogEvent.Configuration, 1, $"configuration not changed: {outcome} {reason}");
+            if (ChangeOutcome.ErrorOf(outcome, reason) is { } error)
+                eventLog.Log(LogEvent.Configuration, 1, $"the configuration change did not complete: {error}");
             answer(outcome, reason);
         });
     }

@@ -17,22 +17,21 @@ namespace Quorate.Runtime.Membership;
 internal readonly record struct PeerFact(ulong ProcessNonce, string Client, ulong Features, bool LowSpace = false,
     DirectoryFact Directory = default, DirectoryAck Ack = default)
 {
-    /// <summary>Where clients connect with TLS, as it was bound; empty when nowhere.</summary>
+    /// <summary>Gets the bound address of the TLS client port, or an empty string.</summary>
     public string Secure { get; init; } = "";
 
     /// <summary>Its <see cref="MemberOptions.HttpLogin"/>.</summary>
     public string HttpLogin { get; init; } = "";
 
-    /// <summary>Partitions of groups that it holds and does not serve, and why.</summary>
+    /// <summary>Gets the partitions that are closed at the member, with the reasons.</summary>
     public (int Partition, string Why)[] Closed { get; init; } = [];
 
-    /// <summary>Partitions of groups that it holds and the catalog does not know.</summary>
+    /// <summary>Gets the partitions that the member holds but the catalog does not list.</summary>
     public (int Partition, string Group)[] Unlisted { get; init; } = [];
 
     /// <summary>Gets the state of its replicas, or <see langword="null"/> if it has reported none.</summary>
     public MemberReport? Report { get; init; }
 
-    /// <summary>How much of its memory budget it uses.</summary>
     public MemoryLevel Memory { get; init; }
 
     /// <summary>Gets its labels. They are empty if its release has no labels.</summary>
@@ -92,10 +91,10 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         /// <summary>Repeated for each partition: its Int32 number, then the reason.</summary>
         Closed = 8,
 
-        /// <summary>All of them as text.</summary>
+        /// <summary>All labels, as one string.</summary>
         Labels = 9,
 
-        /// <summary>Once for each: Int32 the partition, then its group.</summary>
+        /// <summary>Repeated for each partition: its Int32 number, then its group.</summary>
         Unlisted = 10,
 
         /// <summary>UInt64 the <see cref="MemoryLevel"/>; left out while it is normal.</summary>
@@ -131,42 +130,21 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
     public bool IsLinked(ReplicaId peer) => mesh.IsUp(peer);
 
-    public void Announce(bool lowSpace)
-    {
-        _own = _own with { LowSpace = lowSpace };
-        Announce();
-    }
+    public void Announce(bool lowSpace) => Update(_own with { LowSpace = lowSpace });
 
-    public void Announce(MemoryLevel memory)
-    {
-        _own = _own with { Memory = memory };
-        Announce();
-    }
+    public void Announce(MemoryLevel memory) => Update(_own with { Memory = memory });
 
-    public void Announce(ulong feature)
-    {
-        _own = _own with { Features = _own.Features | feature };
-        Announce();
-    }
+    public void Announce(ulong feature) => Update(_own with { Features = _own.Features | feature });
 
-    /// <summary>Partitions that are closed here, as others may show them.</summary>
-    public void Announce(IEnumerable<(int Partition, string Why)> closed)
-    {
-        _own = _own with { Closed = [.. closed] };
-        Announce();
-    }
+    public void Announce(IEnumerable<(int Partition, string Why)> closed) => Update(_own with { Closed = [.. closed] });
 
-    /// <summary>Partitions that are held here, and that the catalog does not know.</summary>
-    public void AnnounceUnlisted(IEnumerable<(int Partition, string Group)> unlisted)
-    {
-        _own = _own with { Unlisted = [.. unlisted] };
-        Announce();
-    }
+    public void AnnounceUnlisted(IEnumerable<(int Partition, string Group)> unlisted) => Update(_own with { Unlisted = [.. unlisted] });
 
-    /// <summary>Announces the state of this member's replicas.</summary>
-    public void Announce(MemberReport report)
+    public void Announce(MemberReport report) => Update(_own with { Report = report });
+
+    private void Update(in PeerFact changed)
     {
-        _own = _own with { Report = report };
+        _own = changed;
         Announce();
     }
 
@@ -200,7 +178,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         Write(w, Tag.Features, _own.Features);
         if (_own.LowSpace) Write(w, Tag.LowSpace, 1);
         if (_own.Memory != MemoryLevel.Normal) Write(w, Tag.Memory, (ulong)_own.Memory);
-        if (StaleDirectories is { } copies) Write(w, copies.Own, copies.AckFor(peer));
+        if (StaleDirectories is { } detector) Write(w, detector.Own, detector.AckFor(peer));
         Write(w, Tag.Client, _own.Client);
         if (_own.Secure.Length > 0) Write(w, Tag.Secure, _own.Secure);
         if (_own.HttpLogin.Length > 0) Write(w, Tag.HttpLogin, _own.HttpLogin);
@@ -292,8 +270,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     private static void Write(ByteWriter w, Tag tag, ulong value)
     {
         w.Byte((byte)tag);
-        Span<byte> bytes = stackalloc byte[8];
-        System.Buffers.Binary.BinaryPrimitives.WriteUInt64LittleEndian(bytes, value);
-        w.Sized(bytes);
+        w.Int32(sizeof(ulong));
+        w.UInt64(value);
     }
 }

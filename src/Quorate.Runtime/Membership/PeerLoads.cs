@@ -7,7 +7,6 @@ namespace Quorate.Runtime.Membership;
 /// <summary>The measurements that the host takes outside the event loop, about once per second.</summary>
 /// <param name="FreeBytes">The free space on the disk of the data directory, or -1 if unknown.</param>
 /// <param name="DiskBytes">The size of that disk, or -1 if unknown.</param>
-/// <param name="RequestsPerSecond">The rate of client requests.</param>
 /// <param name="Http">The member's HTTP address, or an empty string.</param>
 internal readonly record struct MeasuredLoad(long FreeBytes, long DiskBytes, long RequestsPerSecond, string Http)
 {
@@ -16,8 +15,6 @@ internal readonly record struct MeasuredLoad(long FreeBytes, long DiskBytes, lon
 }
 
 /// <summary>A member's latest report of its load and disk space.</summary>
-/// <param name="Measured">The measurements of its host.</param>
-/// <param name="Connections">The number of client connections.</param>
 /// <param name="Applied">The newest position that it had applied.</param>
 /// <param name="Behind">The number of entries that were committed here but not applied there.</param>
 /// <param name="Lags">Whether it had not even applied what was committed here at its previous report.</param>

@@ -110,7 +110,7 @@ internal sealed class QuorumMonitor(SessionHost sessions, MemberStore store, IEv
         return names.Count == 0 ? "" : (names.Count == 1 ? "member " : "members ") + string.Join(", ", names);
     }
 
-    /// <summary>Voters that are known to have lost nothing.</summary>
+    /// <summary>Selects the voters that are not known to have lost their data.</summary>
     private readonly struct IntactVoters(QuorumMonitor watch) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter) => watch.HasLost(voter) ? 0 : 1;

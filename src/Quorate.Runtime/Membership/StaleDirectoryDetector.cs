@@ -1,4 +1,3 @@
-using System.Globalization;
 using Quorate.Protocols.Quorums;
 using Quorate.Runtime.Replica;
 using Quorate.Runtime.Sessions;
@@ -19,7 +18,9 @@ namespace Quorate.Runtime.Membership;
 ///    operator can do.
 /// </code>
 /// </summary>
-internal sealed class StaleDirectoryDetector
+/// <remarks>Register groups have no <paramref name="sessions"/>.</remarks>
+internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore store, IRandomSource source, PeerFacts facts,
+    IEventLog eventLog, ulong ownNonce)
 {
     /// <summary>How long a starting member waits for unreachable peers.</summary>
     private const long StartTimeoutMicros = 300_000;
@@ -36,16 +37,11 @@ internal sealed class StaleDirectoryDetector
     /// <summary>How long a stale member waits for a quorum before it logs advice.</summary>
     private const long AdviceDelayMicros = 5_000_000;
 
-    private readonly SessionHost? _sessions;
-    private readonly ReplicaId _self;
-    private readonly MemberStore _store;
-    private readonly IRandomSource _source;
-    private readonly PeerFacts _facts;
-    private readonly IEventLog _eventLog;
-    private readonly ulong _nonce, _writtenAtStart;
+    private readonly ReplicaId _self = store.Identity.Self;
+    private readonly ulong _writtenAtStart = store.Written;
     private readonly Peer[] _peers = new Peer[256];
     private long _began = Instant.Never, _nextAnnounce, _olderSince = Instant.Never, _now;
-    private ulong _announced;
+    private ulong _announced = store.Written;
     private bool _changed, _staleLogged, _adviceLogged, _discards, _votes;
 
     private enum AckState : byte { None, Known, Older }
@@ -68,15 +64,6 @@ internal sealed class StaleDirectoryDetector
         public long SavedAt;
     }
 
-    /// <summary>Creates the detector. Register groups have no <paramref name="sessions"/>.</summary>
-    public StaleDirectoryDetector(SessionHost? sessions, MemberStore store, IRandomSource source, PeerFacts facts, IEventLog eventLog,
-        ulong life)
-    {
-        (_sessions, _store, _source, _facts, _eventLog, _nonce) = (sessions, store, source, facts, eventLog, life);
-        _self = store.Identity.Self;
-        _writtenAtStart = _announced = store.Written;
-    }
-
     /// <summary>
     /// Gets a value indicating whether the directory id is part of the member's identity, so that it cannot rejoin with a new one
     /// automatically.
@@ -90,7 +77,7 @@ internal sealed class StaleDirectoryDetector
         _changed ? 0
         : _olderSince != Instant.Never ? _now + AnnounceIntervalMicros / 4
         : !MayBegin ? (_began == Instant.Never ? 0 : _began + StartTimeoutMicros)
-        : _store.Written != _announced ? _nextAnnounce : Instant.Never;
+        : store.Written != _announced ? _nextAnnounce : Instant.Never;
 
     /// <summary>Determines whether a peer's directory is stale, in which case its messages are ignored.</summary>
     public bool IsOlder(ReplicaId peer) => _votes && _peers[peer.Value].IsOlder;
@@ -101,16 +88,18 @@ internal sealed class StaleDirectoryDetector
     /// <summary>
     /// Records whether this member votes. Only voters reject stale peers, because a learner would otherwise have no source for its data.
     /// </summary>
-    public void Know(ClusterConfiguration configuration) => _votes = configuration.IsVoter(_self, _store.Identity.Directory);
+    public void Know(ClusterConfiguration configuration) => _votes = configuration.IsVoter(_self, store.Identity.Directory);
+
+    private PeerFacts Facts => facts;
 
     /// <summary>Gets the facts that this member announces about its directory.</summary>
-    public DirectoryFact Own => new(_store.Identity.Run, _writtenAtStart, _store.Written, MayBegin, _olderSince != Instant.Never);
+    public DirectoryFact Own => new(store.Identity.Run, _writtenAtStart, store.Written, MayBegin, _olderSince != Instant.Never);
 
     /// <summary>Gets the acknowledgment for a peer. It is empty until the peer's facts are durable.</summary>
     public DirectoryAck AckFor(ReplicaId peer)
     {
         ref var p = ref _peers[peer.Value];
-        if (_facts.Of(peer) is not { Directory.Run: not 0 } theirs || (!p.IsOlder && _store.Identity.Seen.Saved < p.Owed)) return default;
+        if (facts.Of(peer) is not { Directory.Run: not 0 } theirs || (!p.IsOlder && store.Identity.Seen.Saved < p.Owed)) return default;
         p.Owed = 0;
         return new DirectoryAck(theirs.Directory.Run, theirs.ProcessNonce, IsOlder(peer));
     }
@@ -118,9 +107,9 @@ internal sealed class StaleDirectoryDetector
     /// <summary>Processes a peer's facts and its acknowledgment of this member.</summary>
     public void OnFacts(in Sender from, Instant now)
     {
-        if (_facts.Of(from.Id) is not { Directory.Run: not 0 } fact) return; // release 0.1.0 sends no directory facts
+        if (facts.Of(from.Id) is not { Directory.Run: not 0 } fact) return; // release 0.1.0 sends no directory facts
         CheckPeer(from, fact.Directory, fact.ProcessNonce, now);
-        if (fact.Ack.ProcessNonce != _nonce || fact.Ack.Run != _store.Identity.Run) return; // absent, or meant for an earlier process
+        if (fact.Ack.ProcessNonce != ownNonce || fact.Ack.Run != store.Identity.Run) return; // absent, or meant for an earlier process
         _peers[from.Id.Value].OfThis = fact.Ack.IsOlder ? AckState.Older : AckState.Known;
     }
 
@@ -138,24 +127,22 @@ internal sealed class StaleDirectoryDetector
         _changed |= begun != MayBegin || older != (_olderSince != Instant.Never);
         Announce(now, configuration);
         if (_discards) return DiscardDirectory();
-        if (!host.Held || !MayBegin) return null;
-        host.Held = false;
-        host.BeginNow(now);
+        if (host.Held && MayBegin) host.Release(now);
         return null;
     }
 
     private void Announce(Instant now, ClusterConfiguration configuration)
     {
-        if (_store.Written != _announced && now.Micros >= _nextAnnounce) _changed = true;
+        if (store.Written != _announced && now.Micros >= _nextAnnounce) _changed = true;
         if (_changed)
         {
             _changed = false;
-            _announced = _store.Written;
+            _announced = store.Written;
             _nextAnnounce = now.Micros + AnnounceIntervalMicros;
-            _facts.Announce();
+            facts.Announce();
         }
         foreach (var m in configuration.Members)
-            if (_peers[m.Id.Value].Owed is var owed && owed != 0 && _store.Identity.Seen.Saved >= owed) _facts.Announce(m.Id);
+            if (_peers[m.Id.Value].Owed is var owed && owed != 0 && store.Identity.Seen.Saved >= owed) facts.Announce(m.Id);
     }
 
     /// <summary>
@@ -164,41 +151,39 @@ internal sealed class StaleDirectoryDetector
     /// </summary>
     private DiskException? DiscardDirectory()
     {
-        if (!KnownByDirectory && !_store.TryAbandonDirectory(_source)) return null; // something is being written: next turn
-        string line = $"{_store.DataDirectory} was an older copy of this member's data directory. " + (KnownByDirectory
-            ? "It has lost later votes, so this identity cannot be used again: create a new key in an empty directory, and replace the "
-                + "member with `quorate members approve`"
+        if (!KnownByDirectory && !store.TryAbandonDirectory(source)) return null; // something is being written: next turn
+        string line = $"{store.DataDirectory} was an older copy of this member's data directory. " + (KnownByDirectory
+            ? "The copy lacks votes that the member cast later, so this identity cannot be used again. Create a new key in an empty "
+                + "directory. Then replace the member with `quorate members approve`"
             : "The other members continue without it. After a restart, this member starts with an empty directory "
                 + "and copies the data from them");
-        _eventLog.Log(LogEvent.OlderCopy, 3, line);
+        eventLog.Log(LogEvent.OlderCopy, 3, line);
         return new DiskException(KnownByDirectory ? DiskFailure.Broken : DiskFailure.OlderCopy, line);
     }
 
-    private void CheckPeer(in Sender from, in DirectoryFact fact, ulong life, Instant now)
+    private void CheckPeer(in Sender from, in DirectoryFact fact, ulong nonce, Instant now)
     {
         ref var p = ref _peers[from.Id.Value];
-        var known = _store.Identity.Seen.Of(from.Id);
-        bool same = known is { } k && k.Directory == from.Directory, sameLife = same && known!.Value.Run == fact.Run
-            && known.Value.Incarnation == life;
-        var applied = _sessions?.Table.PositionOf(from.Id.Value) ?? default; // covers starts that happened while this member was down
+        var known = store.Identity.Seen.Of(from.Id);
+        bool same = known is { } k && k.Directory == from.Directory;
+        bool sameProcess = same && known!.Value.Run == fact.Run && known.Value.Incarnation == nonce;
+        var applied = sessions?.Table.PositionOf(from.Id.Value) ?? default; // covers starts that happened while this member was down
         bool older = _votes && ((applied.Directory == from.Directory && applied.Run > fact.Run)
-            || (same && !sameLife && IsBehind(fact, known!.Value)));
-#if MUTANTS
-        if (Mutants.On(Mutant.OlderCopyBelieved)) older = false;
-        if (Mutants.On(Mutant.CopiesKnownByRunsAlone)) older = same && fact.Run < known!.Value.Run;
-#endif
-        bool isNew = older != p.IsOlder || life != p.ProcessNonce;
+            || (same && !sameProcess && IsBehind(fact, known!.Value)));
+        Mutants.Swap(Mutant.OlderCopyBelieved, ref older, false);
+        Mutants.Swap(Mutant.CopiesKnownByRunsAlone, ref older, same && fact.Run < known!.Value.Run);
+        bool isNew = older != p.IsOlder || nonce != p.ProcessNonce;
         if (older != p.IsOlder) LogStaleChange(from.Id, older);
-        (p.IsOlder, p.ProcessNonce) = (older, life);
+        (p.IsOlder, p.ProcessNonce) = (older, nonce);
         if (older)
         {
-            if (isNew) _facts.Announce(from.Id); // only once, or two stale members would answer each other forever
+            if (isNew) facts.Announce(from.Id); // only once, or two stale members would answer each other forever
             return;
         }
-        bool save = !sameLife || (known!.Value.Written != fact.Written && now.Micros - p.SavedAt >= SaveMicros);
+        bool save = !sameProcess || (known!.Value.Written != fact.Written && now.Micros - p.SavedAt >= SaveMicros);
         if (save) p.SavedAt = now.Micros;
-        _store.Identity.Seen.Set(new SeenDirectory(from.Id, from.Directory, fact.Run, life, fact.Written), save);
-        if (!sameLife) p.Owed = _store.Identity.Seen.Version;
+        store.Identity.Seen.Set(new SeenDirectory(from.Id, from.Directory, fact.Run, nonce, fact.Written), save);
+        if (!sameProcess) p.Owed = store.Identity.Seen.Version;
     }
 
     /// <summary>
@@ -207,9 +192,9 @@ internal sealed class StaleDirectoryDetector
     private static bool IsBehind(in DirectoryFact fact, in SeenDirectory known) =>
         fact.Run <= known.Run || fact.WrittenAtStart < known.Written;
 
-    private void LogStaleChange(ReplicaId peer, bool older) => _eventLog.Log(LogEvent.OlderCopy, older ? 3 : 1, older
-        ? $"the data directory of member {peer.Value} is an older copy: it has lost later votes, so its messages are ignored. Start that "
-            + "member with an empty directory, or restore all members together"
+    private void LogStaleChange(ReplicaId peer, bool older) => eventLog.Log(LogEvent.OlderCopy, older ? 3 : 1, older
+        ? $"the data directory of member {peer.Value} is an older copy: it lacks votes that the member cast later, so its messages "
+        + "are ignored. Start that member with an empty directory, or restore all members together"
         : $"the data directory of member {peer.Value} is no longer an older copy");
 
     /// <summary>Returns false while this member's directory is stale.</summary>
@@ -222,19 +207,19 @@ internal sealed class StaleDirectoryDetector
             return true;
         }
         if (_olderSince == Instant.Never) _olderSince = now.Micros;
-        if (!_staleLogged) _eventLog.Log(LogEvent.OlderCopy, 3,
-            $"{_store.DataDirectory} is an older copy of this member's data directory: member {witness.Value} has seen a newer one. This "
-                + "member has lost later votes, so it does not participate in the cluster");
+        if (!_staleLogged) eventLog.Log(LogEvent.OlderCopy, 3,
+            $"{store.DataDirectory} is an older copy of this member's data directory: member {witness.Value} has seen a newer one. The "
+            + "copy lacks votes that this member cast later, so this member does not participate in the cluster");
         _staleLogged = true;
         if (now.Micros - _olderSince < ConfirmMicros) return false;
         if (Membership.HasQuorum(configuration, new IntactPeers(this))) _discards = true;
         else if (now.Micros - _olderSince >= AdviceDelayMicros && !_adviceLogged)
         {
             _adviceLogged = true;
-            _eventLog.Log(LogEvent.OlderCopy, 3, string.Create(CultureInfo.InvariantCulture,
-                $"the other members are not a quorum, so {_store.DataDirectory} is not discarded automatically. Start the missing members, "
-                    + $"restore the newest copy of this directory, restore older copies at all members, or form a new cluster from the "
-                    + $"data of member {witness.Value}: quorate recover"));
+            eventLog.Log(LogEvent.OlderCopy, 3,
+                $"the other members are not a quorum, so {store.DataDirectory} is not discarded automatically. Start the missing members. "
+                + "If they are lost, restore the newest copy of this directory, or restore all members together. "
+                + $"As a last resort, form a new cluster from the data of member {witness.Value}: quorate recover");
         }
         return false;
     }
@@ -287,7 +272,7 @@ internal sealed class StaleDirectoryDetector
     private readonly struct IntactPeers(StaleDirectoryDetector watch) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter) =>
-            voter.Id != watch._self && !watch._peers[voter.Id.Value].IsOlder && watch._facts.IsLinked(voter.Id)
-            && watch._facts.Of(voter.Id) is { Directory: { Begun: true, IsOlder: false } } ? 1 : 0;
+            voter.Id != watch._self && !watch._peers[voter.Id.Value].IsOlder && watch.Facts.IsLinked(voter.Id)
+            && watch.Facts.Of(voter.Id) is { Directory: { Begun: true, IsOlder: false } } ? 1 : 0;
     }
 }

@@ -12,10 +12,10 @@ internal static class VoterReachability
         int voters = configuration.VoterCount, there = CountReachable(configuration, self, mesh);
         if (voters == 0) return "";
         string count = $"{there} of {voters} {(there == 1 ? "is" : "are")} reachable";
-        if (!IsQuorum(configuration, new Present(mesh, self, ReplicaId.None))) return count + ", which is not a quorum";
+        if (!Membership.HasQuorum(configuration, new Present(mesh, self, ReplicaId.None))) return count + ", which is not a quorum";
         if (there == voters) return count;
         foreach (var m in configuration.Members)
-            if (m.Voter && !IsQuorum(configuration, new Present(mesh, self, m.Id)))
+            if (m.Voter && !Membership.HasQuorum(configuration, new Present(mesh, self, m.Id)))
                 return count + ", another failure would lose the quorum";
         return count + ", another failure can be tolerated";
     }
@@ -34,10 +34,6 @@ internal static class VoterReachability
             if (m.Voter && (m.Id == self || mesh.IsUp(m.Id))) there++;
         return there;
     }
-
-    private static bool IsQuorum(ClusterConfiguration configuration, in Present present) =>
-        QuorumSystem.Reached(configuration, QuorumPhase.Write, present) >= 1
-            && QuorumSystem.Reached(configuration, QuorumPhase.Election, present) >= 1;
 
     private readonly struct Present(Mesh mesh, ReplicaId self, ReplicaId without) : IVoterValues
     {

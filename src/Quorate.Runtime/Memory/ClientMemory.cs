@@ -55,7 +55,6 @@ internal sealed class ClientMemory(MemoryLimits limits)
     public bool HasSpace(long bytes) => Watches + bytes <= limits.Watches / 4 * 3;
 
     /// <summary>Decides whether a watch, follow or subscription may be added, and counts a refusal.</summary>
-    /// <param name="bytes">What it needs.</param>
     /// <param name="isPreferred">It may use the last quarter: it waits for a lock, or its connection holds little.</param>
     public bool Admits(long bytes, bool isPreferred)
     {
@@ -68,8 +67,8 @@ internal sealed class ClientMemory(MemoryLimits limits)
     public void AddWatches(long bytes) => Watches += bytes;
 
     /// <summary>Changes how many bytes of unhandled or waiting requests are charged to one holder.</summary>
-    /// <param name="held">What the holder was charged before; it is updated.</param>
-    /// <param name="bytes">What it needs now; 0 when its connection closes.</param>
+    /// <param name="held">The holder's current charge, which is updated.</param>
+    /// <param name="bytes">The new charge; 0 when the connection closes.</param>
     /// <returns><see langword="false"/> if it may not grow that much. The charge is then unchanged.</returns>
     public bool HoldInput(ref int held, int bytes)
     {

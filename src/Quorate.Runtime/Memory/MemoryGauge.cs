@@ -8,8 +8,7 @@ internal sealed class MemoryGauge(MemoryLimits limits)
 
     public MemoryLevel Level { get; private set; }
 
-    /// <summary>Takes a new measurement.</summary>
-    /// <returns><see langword="true"/> if the level changed.</returns>
+    /// <summary>Takes a new measurement. Returns true if the level changed.</summary>
     public bool Update(in MemoryUse use)
     {
         Used = Math.Max(use.Live, use.Held - limits.Slack);

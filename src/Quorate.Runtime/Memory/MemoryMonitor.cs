@@ -38,16 +38,14 @@ internal sealed class MemoryMonitor(Member member)
     /// <summary>The number of writes that this member has refused since it started.</summary>
     public long Refused { get; private set; }
 
-    /// <summary>Only compaction needs turns of its own: usage changes in turns that happen anyway.</summary>
+    /// <summary>Gets the next deadline. Only compaction needs one, because usage changes only in turns that run anyway.</summary>
     public long NextWake => _isCompacting ? _measureAt : Instant.Never;
 
     /// <summary>Gets the level of a member. A member that is unreachable, or whose release has no budget, counts as normal.</summary>
     public MemoryLevel LevelOf(ReplicaId id) => id == member.Options.Self ? Level
         : _reported[id.Value] is not MemoryLevel.Normal and var level && member.Mesh.IsUp(id) ? level : MemoryLevel.Normal;
 
-    /// <summary>Decides whether a new write may be accepted, and counts it if not.</summary>
-    /// <param name="need">What the write needs.</param>
-    /// <param name="replicas">The members that would store it.</param>
+    /// <summary>Decides whether the replicas have memory for a new write, and counts a refusal.</summary>
     /// <returns>The error message, or <see langword="null"/> if the write is accepted.</returns>
     public string? Refuse(CapacityNeed need, ClusterConfiguration replicas)
     {
@@ -91,7 +89,7 @@ internal sealed class MemoryMonitor(Member member)
     {
         MemoryLevel.High => "writes that add data will be refused at the limit",
         MemoryLevel.Full => "writes that add data are refused",
-        _ => "the reserve is used up too, so new locks and queue takes are refused as well",
+        _ => "the reserve is used up too, so clients cannot acquire locks or take items from queues either",
     };
 
     /// <summary>Records the level that another member has announced. A link that goes down resets it to normal.</summary>

@@ -26,7 +26,7 @@ internal sealed class ReplayLimit(Member member)
 
     private static long Deleted(ReplicaHost host) => host.Peak.Bytes - host.Peak.Live;
 
-    /// <summary>What this leaves is at most an eighth of the data plus half of the slack.</summary>
+    /// <summary>Compacts a log so that a replay needs at most an eighth of the data plus half of the slack in addition.</summary>
     private static void Shorten(ReplicaHost host, long share)
     {
         if (Deleted(host) > Math.Max(share, host.Peak.Live / 8)) host.CompactLog(share);

@@ -11,50 +11,48 @@ internal interface IMessageConnection
     /// <summary>Determines whether the client can take more output. If not, <see cref="Messenger.Resume"/> is called when it can.</summary>
     bool TryReserveOutput();
 
-    /// <summary>Begins the answer to one of its questions; append the rest to what is returned, and call <see cref="End"/>.</summary>
+    /// <summary>Begins the response to a query. The caller appends the payload and calls <see cref="End"/>.</summary>
     ByteWriter Begin(long query, AnswerCode code);
 
     void End();
 }
 
 /// <summary>A member's state for one client that publishes, subscribes or replies.</summary>
-internal sealed class MessageClient(IMessageConnection line)
+internal sealed class MessageClient(IMessageConnection connection)
 {
-    /// <summary>Subscriptions of one client.</summary>
     public const int MaxListeners = 1024;
 
-    public IMessageConnection Connection => line;
+    public IMessageConnection Connection => connection;
 
-    /// <summary>By the numbers that it gave them.</summary>
+    /// <summary>Gets the subscriptions, by the numbers that the client assigned.</summary>
     public SortedDictionary<ulong, Listener> Listeners { get; } = [];
 
-    /// <summary>Bytes of its messages that were not passed on yet, and of its questions that are open.</summary>
+    /// <summary>Gets or sets the bytes of its messages that are not forwarded yet, and of its unanswered requests.</summary>
     public long Bytes { get; set; }
 
-    /// <summary>Questions that are open.</summary>
+    /// <summary>Gets or sets the number of unanswered requests.</summary>
     public int Queries { get; set; }
 
-    /// <summary>Its connection is over.</summary>
     public bool IsGone { get; set; }
 
     /// <summary>Sends a success response without a payload.</summary>
     public void Answer(long query)
     {
         if (IsGone) return;
-        line.Begin(query, AnswerCode.Done);
-        line.End();
+        connection.Begin(query, AnswerCode.Done);
+        connection.End();
     }
 
     public void Refuse(long query, string reason)
     {
-        line.Begin(query, AnswerCode.Invalid).Text(reason);
-        line.End();
+        connection.Begin(query, AnswerCode.Invalid).Text(reason);
+        connection.End();
     }
 }
 
 /// <summary>A message that is queued for a listener.</summary>
 /// <param name="Value">The payload, shared by all receivers.</param>
-/// <param name="Time">Wall milliseconds.</param>
+/// <param name="Time">The wall-clock time in milliseconds.</param>
 /// <param name="Ticket">The id for the reply, or 0 if none is expected.</param>
 /// <param name="Missed">Messages to this topic that were lost between members before it.</param>
 /// <param name="Name">The id by which a client that moves to another member skips duplicates.</param>
@@ -65,19 +63,18 @@ internal readonly record struct QueuedMessage(
 /// A subscription and its bounded queue. On overflow, the oldest messages are dropped and counted, so that a slow reader delays no other
 /// client.
 /// </summary>
-internal sealed class Listener(MessageClient client, ulong number, Topic topic)
+internal sealed class Listener(MessageClient client, Topic topic)
 {
     public const int MaxMessages = 1024;
     public const long MaxBytes = 1024 * 1024;
 
-    /// <summary>Bytes of one answer, but for its last message.</summary>
+    /// <summary>The size limit of a response, which its last message may exceed.</summary>
     private const int AnswerBytes = 128 * 1024;
 
     private readonly Queue<QueuedMessage> _queue = new();
     private long _missed;
 
     public MessageClient Client => client;
-    public ulong Number => number;
     public Topic Topic => topic;
 
     /// <summary>Gets the id of the client's pending query for messages, or 0 while it is processing the last batch.</summary>
@@ -85,7 +82,6 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
 
     private int MaxBatchSize { get; set; }
 
-    /// <summary>It waits for a message.</summary>
     public bool IsIdle => PendingQuery != 0 && _queue.Count == 0;
 
     /// <summary>Gets or sets a value indicating whether it is flushed at the end of the turn.</summary>
@@ -93,7 +89,6 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
 
     public bool HasQueue => _queue.Count > 0;
 
-    /// <summary>Bytes that wait for it.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>Gets the requests that were delivered to the client and await its reply.</summary>
@@ -130,7 +125,6 @@ internal sealed class Listener(MessageClient client, ulong number, Topic topic)
     }
 
     /// <summary>Sends the queued messages if the client has a pending query.</summary>
-    /// <param name="messenger">Knows which questions still wait for their replies.</param>
     public void TryFlush(Messenger messenger)
     {
         while (_queue.TryPeek(out var late) && !messenger.IsWanted(late)) Take();

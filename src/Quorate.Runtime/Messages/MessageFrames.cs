@@ -17,8 +17,8 @@ internal enum MessageFrame : byte
     Known = 2,
 
     /// <summary>
-    /// To one listener. UInt64 the sender's number for it; UInt64 to whom (<see cref="MessageOperation"/>); Int32 milliseconds that a reply
-    /// may take; Byte role; Text topic; Int64 wall milliseconds; then the message.
+    /// A message to one listener: UInt64 the sender's number for it; UInt64 the recipient (<see cref="MessageOperation"/>); Int32 the reply
+    /// timeout in milliseconds; Byte role; Text topic; Int64 wall-clock milliseconds; then the payload.
     /// </summary>
     One = 3,
 
@@ -39,13 +39,13 @@ internal readonly ref struct BroadcastMessage
     public long Time { get; private init; }
     public long Number { get; private init; }
 
-    /// <summary>Where the client's part begins.</summary>
+    /// <summary>Gets the offset of the payload.</summary>
     public int Start { get; private init; }
 
     /// <summary>Encodes a message. The sequence number is set later, by <see cref="SetNumber"/>.</summary>
     public static byte[] Write(string topic, long time, ReadOnlySpan<byte> value)
     {
-        var w = new ByteWriter(sizeof(int) + Encoding.UTF8.GetByteCount(topic) + 2 * sizeof(long) + value.Length); // and no byte more
+        var w = new ByteWriter(sizeof(int) + Encoding.UTF8.GetByteCount(topic) + 2 * sizeof(long) + value.Length); // the exact size
         w.Text(topic);
         w.Int64(time);
         w.Int64(0);

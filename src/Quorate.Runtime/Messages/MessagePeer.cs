@@ -17,6 +17,6 @@ internal sealed class MessagePeer(ReplicaId id)
     /// <summary>Gets or sets this member's latest change that the peer has confirmed.</summary>
     public long Knows { get; set; }
 
-    /// <summary>Since when it reads too slowly; <see cref="Instant.Never"/>: it does not.</summary>
+    /// <summary>Gets or sets since when the peer's link has been congested, or <see cref="Instant.Never"/>.</summary>
     public long FullSince { get; set; } = Instant.Never;
 }

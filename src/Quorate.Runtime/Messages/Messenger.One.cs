@@ -20,18 +20,15 @@ internal sealed partial class Messenger
     private readonly Queue<Report> _reports = new();
     private ulong _number;
 
-    /// <summary>Questions of clients here that wait for their replies.</summary>
+    /// <summary>Gets the number of local clients' requests that wait for their outcome.</summary>
     public int OpenCount => _unicasts.Count;
 
     private long NextExpiry => _deadlines.Count > 0 ? _deadlines.Min.Until : Instant.Never;
 
     /// <summary>Sends a message to one listener, and reports the outcome to the client.</summary>
-    /// <param name="client">The sender.</param>
-    /// <param name="query">The id of the client's query.</param>
     /// <param name="key">The topic. A listener in the role of answerer must reply.</param>
     /// <param name="to">0 for any listener, a member id below 256, or otherwise a client id.</param>
     /// <param name="millis">The timeout for the reply.</param>
-    /// <param name="value">The message.</param>
     public void Send(MessageClient client, long query, in TopicKey key, ulong to, int millis, ReadOnlySpan<byte> value)
     {
         if (client.Queries == MessageLimits.OpenQueries * 2) client.Refuse(query, "this client has too many outstanding requests");
@@ -56,9 +53,9 @@ internal sealed partial class Messenger
             client.Refuse(query, $"a reply can have at most {MessageLimits.MaxBytes} bytes, but this one has {value.Length}");
             return;
         }
-        bool isHis = _pendingReplies.TryGetValue(ticket, out var reply) && reply.By.Client == client;
-        Mutants.Swap(Mutant.MessageReplyOfAnybody, ref isHis, true);
-        if (isHis) CompleteReply(ticket, end, value);
+        bool isRecipient = _pendingReplies.TryGetValue(ticket, out var reply) && reply.By.Client == client;
+        Mutants.Swap(Mutant.MessageReplyOfAnybody, ref isRecipient, true);
+        if (isRecipient) CompleteReply(ticket, end, value);
         client.Answer(query);
     }
 
@@ -77,7 +74,7 @@ internal sealed partial class Messenger
         };
     }
 
-    /// <summary>Differs from those of other members, and of other starts of this one.</summary>
+    /// <summary>Returns a number that is unique across members and restarts.</summary>
     private ulong NextNumber()
     {
         if (_number == 0) _number = ((ulong)_self.Value << 56) | (((ulong)_now.WallMillis << 14) & ~(0xffUL << 56));
@@ -155,7 +152,7 @@ internal sealed partial class Messenger
         if (ticket == 0) SendResult(from, number, MessageOutcome.Taken, default);
     }
 
-    /// <summary>A question that was taken here is over.</summary>
+    /// <summary>Completes a request that was delivered to a local listener.</summary>
     private void CompleteReply(ulong ticket, MessageOutcome end, ReadOnlySpan<byte> value)
     {
         if (!_pendingReplies.Remove(ticket, out var reply)) return;
@@ -238,7 +235,7 @@ internal sealed partial class Messenger
         }
     }
 
-    /// <summary>A message to one, until it is known what became of it.</summary>
+    /// <summary>A message to one listener whose outcome is not known yet.</summary>
     private sealed class UnicastRequest(MessageClient client, long query, TopicKey key, ulong to, byte[] value, long until)
     {
         public MessageClient Client => client;
@@ -249,12 +246,12 @@ internal sealed partial class Messenger
         public long Until => until;
         public ulong Number { get; set; }
 
-        /// <summary>The member that has it.</summary>
+        /// <summary>Gets or sets the member that it was sent to.</summary>
         public ReplicaId At { get; set; }
         public int Tries { get; set; }
     }
 
-    /// <summary>A question that was given to a listener here.</summary>
+    /// <summary>A request that was delivered to a local listener.</summary>
     private readonly record struct PendingReply(ReplicaId From, ulong Number, Listener By, long Until);
 
     /// <summary>The outcome of a message, to be sent to the member that it came from.</summary>

@@ -25,7 +25,7 @@ internal sealed partial class Messenger
         return true;
     }
 
-    /// <summary>Sends what the core wants sent in this turn, and gives what it delivers to the listeners here.</summary>
+    /// <summary>Sends the core's messages, and passes its deliveries to the local listeners.</summary>
     private void PollTree()
     {
         if (_tree.NextWake <= _now.Micros) _tree.Wake(_now, _treeOutbox);

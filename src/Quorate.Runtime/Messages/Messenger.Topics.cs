@@ -21,7 +21,7 @@ internal sealed partial class Messenger
     private readonly List<MessagePeer> _others = []; // by their ids
     private readonly List<Topic> _changed = [];
     private readonly Queue<PendingSubscription> _pendingSubscriptions = new();
-    private readonly bool[] _isLinked = new bool[256], _supportsMessages = new bool[256]; // it knows messages
+    private readonly bool[] _isLinked = new bool[256], _supportsMessages = new bool[256];
     private long _change = 1;
 
     private long NextTopics
@@ -33,7 +33,7 @@ internal sealed partial class Messenger
         }
     }
 
-    /// <summary>A client wants the next messages, or begins to listen.</summary>
+    /// <summary>Handles a client's query for messages, and subscribes the client if necessary.</summary>
     public void Take(MessageClient client, long query, in TopicKey key, in ReceiveOptions wanted)
     {
         if (!client.Listeners.TryGetValue(wanted.Number, out var listener))
@@ -43,7 +43,7 @@ internal sealed partial class Messenger
                 client.Refuse(query, $"a client can have at most {MessageClient.MaxListeners} subscriptions");
                 return;
             }
-            listener = new Listener(client, wanted.Number, _topics.Get(key));
+            listener = new Listener(client, _topics.Get(key));
             client.Listeners.Add(wanted.Number, listener);
             listener.Topic.LocalListeners.Add(listener);
             Changed(listener.Topic);
@@ -58,7 +58,7 @@ internal sealed partial class Messenger
         Flush(listener);
     }
 
-    /// <summary>A client does not listen any more.</summary>
+    /// <summary>Ends a subscription.</summary>
     public void Leave(MessageClient client, long query, ulong number)
     {
         if (client.Listeners.Remove(number, out var listener))
@@ -110,7 +110,6 @@ internal sealed partial class Messenger
         return isWanted;
     }
 
-    /// <summary>Removes a listener from its topic.</summary>
     private void Detach(Listener listener)
     {
         listener.IsGone = true;

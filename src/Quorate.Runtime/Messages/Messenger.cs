@@ -32,13 +32,10 @@ internal sealed partial class Messenger
     private Instant _now;
     private long _queued, _written;
 
-    /// <summary>The memory of the messages and questions that clients have sent and that are not passed on or answered yet.</summary>
+    /// <summary>The memory of client messages that are not forwarded or answered yet.</summary>
     private long _sending;
 
     /// <summary>Creates the router.</summary>
-    /// <param name="now">The current time.</param>
-    /// <param name="routes">The other members.</param>
-    /// <param name="self">The id of this member.</param>
     /// <param name="life">A number that is higher than that of any earlier start.</param>
     /// <param name="checks">Whether the invariants of the broadcast trees are checked after every turn.</param>
     public Messenger(Instant now, IMessageRoutes routes, ReplicaId self, ulong life, bool checks = false)
@@ -50,10 +47,10 @@ internal sealed partial class Messenger
     /// <summary>The share of the member's memory for messages that wait for listeners.</summary>
     public long QueueBudget { get; set; } = MaxQueuedBytes;
 
-    /// <summary>Messages of clients that were passed on, since the start.</summary>
+    /// <summary>Gets the number of client messages that were forwarded since the start.</summary>
     public long Passed { get; private set; }
 
-    /// <summary>Messages that listeners here lost, since they read too slowly.</summary>
+    /// <summary>Gets the number of messages that were dropped because local listeners read too slowly.</summary>
     public long Lost { get; private set; }
 
     public long NextWake
@@ -77,10 +74,9 @@ internal sealed partial class Messenger
         _outgoing.Enqueue(new OutgoingMessage(client, query, topic, message, message.Length - value.Length, null));
     }
 
-    /// <summary>Before anything is read.</summary>
     public void BeginTurn(Instant now) => _now = now;
 
-    /// <summary>Once a turn, after whatever protocols had to send.</summary>
+    /// <summary>Forwards and delivers messages. It runs once per turn, after the consensus traffic.</summary>
     public void Poll(Instant now)
     {
         _now = now;
@@ -111,7 +107,7 @@ internal sealed partial class Messenger
     public void Forget(MessageClient client)
     {
         client.IsGone = true;
-        foreach (var listener in client.Listeners.Values) Detach(listener); // before any question looks for another one
+        foreach (var listener in client.Listeners.Values) Detach(listener); // before any request looks for another listener
         foreach (var listener in client.Listeners.Values) EndQueriesOf(listener);
         client.Listeners.Clear();
     }
@@ -200,10 +196,6 @@ internal sealed partial class Messenger
     }
 
     /// <summary>A client's message that waits to be forwarded.</summary>
-    /// <param name="Client">The sender.</param>
-    /// <param name="Query">The id of the query to answer.</param>
-    /// <param name="Topic">The topic.</param>
-    /// <param name="Message">The encoded message.</param>
     /// <param name="Start">The offset of the payload.</param>
     /// <param name="Unicast">The request if it goes to a single listener, or <see langword="null"/>.</param>
     private readonly record struct OutgoingMessage(MessageClient Client, long Query, string Topic, byte[] Message, int Start,

@@ -15,10 +15,9 @@ internal sealed class Topic(TopicKey key)
     public TopicKey Key => key;
     public List<Listener> LocalListeners { get; } = [];
 
-    /// <summary>Gets or sets its index in the topic table.</summary>
     public int TableIndex { get; set; }
 
-    /// <summary>How many the other members know of.</summary>
+    /// <summary>Gets or sets the number of local listeners that was announced to peers.</summary>
     public int AnnouncedCount { get; set; }
 
     /// <summary>Gets or sets a value indicating whether a change has yet to be announced.</summary>
@@ -26,13 +25,12 @@ internal sealed class Topic(TopicKey key)
 
     public bool IsEmpty => LocalListeners.Count == 0 && _others.Count == 0 && AnnouncedCount == 0 && !IsChanged;
 
-    /// <summary>At any other member.</summary>
+    /// <summary>Gets whether another member has a listener.</summary>
     public bool HasOthers => _others.Count > 0;
 
-    /// <summary>Messages that this member has sent to others.</summary>
     public long BroadcastCount { get; set; }
 
-    /// <summary>How many messages of that member are lost before this one.</summary>
+    /// <summary>Records a message from a member, and returns how many of its earlier messages were lost.</summary>
     public long MissedBefore(ReplicaId source, ulong life, long number)
     {
         for (int i = 0; i < _lastReceived.Count; i++)
@@ -105,7 +103,6 @@ internal sealed class TopicTable
         return topic;
     }
 
-    /// <summary>Removes a topic that has no listeners.</summary>
     public void RemoveIfEmpty(Topic topic)
     {
         if (!topic.IsEmpty) return;

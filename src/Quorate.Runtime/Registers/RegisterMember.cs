@@ -34,7 +34,7 @@ public sealed class RegisterMember : IMemberKind
     /// <summary>Gets the core's state for reading, or <see langword="null"/> until its records are loaded.</summary>
     internal CasPaxosState? Group => _host is { Begun: true, Core: CasPaxosCore core } ? core.State : null;
 
-    /// <summary>Registers of which it has a record; the group's own is none of them.</summary>
+    /// <summary>Gets the number of stored registers, not counting the one that holds the group's configuration.</summary>
     internal int Count => Group is { } group ? group.Registers.Count - (group.Registers.ContainsKey(Epoch.Key) ? 1 : 0) : 0;
 
     private ReplicaId Self => _member!.Options.Self;
@@ -65,7 +65,7 @@ public sealed class RegisterMember : IMemberKind
         }
     }
 
-    /// <summary>One that joined later is not in the formed list: its records know where it is, and are read when it runs.</summary>
+    /// <summary>Adds a member that joined after bootstrap. Its address is in its records, which are loaded later.</summary>
     ClusterConfiguration? IMemberKind.Recorded(MemberStore store, BootstrapRecord? stored) =>
         stored?.Configuration is { } formed && formed.Find(store.Identity.Self) is null
             ? formed.With(new ConfiguredMember(store.Identity.Self, store.Identity.Directory, false, "")) : stored?.Configuration;
@@ -96,7 +96,6 @@ public sealed class RegisterMember : IMemberKind
     bool IMemberKind.OnFrame(Instant now, in Sender from, FrameKind kind, ReadOnlySpan<byte> body) =>
         kind != FrameKind.Protocol || _host is null || _host.OnFrame(now, from, body);
 
-    /// <summary>Completes pending changes with an unknown outcome.</summary>
     void IMemberKind.Stop() => Registers.Stop();
 
     /// <summary>
@@ -140,18 +139,18 @@ public sealed class RegisterMember : IMemberKind
         {
             if (Group is not { } group) return "";
             if (group.InactiveReason is { } aside) return "not participating: " + aside;
-            var words = new List<string>();
-            if (group.Change is { } change) words.Add(change.Decides ? "the next configuration is being decided"
+            var parts = new List<string>();
+            if (group.Change is { } change) parts.Add(change.Decides ? "the next configuration is being decided"
                 : string.Create(CultureInfo.InvariantCulture,
                     $"scanning the registers before {(group.Votes ? "the group changes" : "this member votes")}: {change.Scanned:#,0} "
                         + $"so far"));
             foreach (var m in group.Epoch.Configuration.Members)
             {
                 if (m.Voter || m.Id == Self) continue;
-                words.Add($"member {m.Id.Value} "
+                parts.Add($"member {m.Id.Value} "
                     + (m.Directory == 0 ? "was added but has not connected yet" : "is catching up before it votes"));
             }
-            return string.Join("; ", words);
+            return string.Join("; ", parts);
         }
     }
 

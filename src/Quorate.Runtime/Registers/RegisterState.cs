@@ -18,15 +18,12 @@ internal sealed class RegisterState : IReplicaState
     public long AppliedIndex { get; private set; }
     public ulong AppliedTerm { get; private set; }
     public List<Proposal> Proposals { get; } = [];
-    public long AnsweredUpTo => 0;
     public bool LowSpace { get; set; }
     public bool MayPrepare { get; set; } = true;
-    public long NextWake => Instant.Never;
 
-    /// <summary>Changes whose answer is still awaited.</summary>
+    /// <summary>Gets the number of changes that wait for their answer.</summary>
     public int Waiting => _waiting.Count;
 
-    /// <summary>Changes answered since the start.</summary>
     public long Answered { get; private set; }
 
     /// <summary>Proposes a change, which is answered once. If the disk is full, the answer is Busy and nothing changes.</summary>
@@ -44,10 +41,6 @@ internal sealed class RegisterState : IReplicaState
 
     public void Begin(ClusterConfiguration formed) => _configuration = new ConfigurationAt(0, formed);
 
-    public void OnStatus(in ReplicaStatus standing) { }
-
-    public void TakeProposals() { }
-
     public void Apply(in EntryView entry)
     {
         Invariant.That(entry.Index == AppliedIndex + 1, "ApplyInOrder", $"record {entry.Index} after {AppliedIndex}");
@@ -58,19 +51,12 @@ internal sealed class RegisterState : IReplicaState
             _configuration = new ConfigurationAt(entry.Index, ClusterConfiguration.Decode(entry.Payload)!);
     }
 
-    public void EndApply() { }
-
-    public void EndTurn() { }
-
     public void OnAnswer(long proposal, AnswerKind answer, long position, in Payload result)
     {
         if (!_waiting.Remove(proposal, out var waiting)) return;
         Answered++;
         waiting(answer, result);
     }
-
-    /// <summary>Always returns true, because register replicas never send snapshots.</summary>
-    public bool HasApplied(ReplicaId member, long index) => true;
 
     public IReadOnlyList<Payload> Records => Table.Records();
     public ulong Digest => Table.Digest;
@@ -97,8 +83,6 @@ internal sealed class RegisterState : IReplicaState
 
     public void AbandonSnapshot() => Table.AbandonSnapshot();
 
-    public void BeginInstall() { }
-
     public void BeginRestore() => Table.BeginRestore();
 
     public bool RestoreSlice(ReadOnlySpan<byte> slice, ref ConfigurationAt? configuration)
@@ -112,8 +96,6 @@ internal sealed class RegisterState : IReplicaState
         configuration = _configuration = new ConfigurationAt(index, members);
         return true;
     }
-
-    public bool EndRestore() => true;
 
     public void EndInstall(in SnapshotIdentity snapshot, ConfigurationAt configuration)
     {

@@ -7,35 +7,27 @@ namespace Quorate.Runtime.Replica;
 /// and entries for other peers overtake them (DESIGN §4). A few reads run in the background at a time. Messages to one peer keep their
 /// order, and the core's in-flight limits bound the queue.
 /// </summary>
-internal sealed class DelayedSends
+internal sealed class DelayedSends(PartitionLog log)
 {
     private const int MaxConcurrentFetches = 4;
 
     private readonly List<Waiting> _waiting = [];
-    private readonly EntryFetch[] _fetches = new EntryFetch[MaxConcurrentFetches];
+    private readonly EntryFetch[] _fetches = [.. Enumerable.Range(0, MaxConcurrentFetches).Select(_ => new EntryFetch(log))];
     private readonly Waiting?[] _owners = new Waiting?[MaxConcurrentFetches];
     private readonly List<ReplicaId> _pendingNotifications = [], _notified = [];
-
-    private readonly PartitionLog _log;
 
     private sealed class Waiting(ReplicaId to, ProtocolMessage message, bool reads)
     {
         public readonly ReplicaId To = to;
         public readonly ProtocolMessage Message = message;
 
-        /// <summary>Its entries are on the disk only.</summary>
+        /// <summary>Whether its entries must be read from the disk.</summary>
         public bool Reads = reads;
-    }
-
-    public DelayedSends(PartitionLog log)
-    {
-        _log = log;
-        for (int i = 0; i < MaxConcurrentFetches; i++) _fetches[i] = new EntryFetch(log);
     }
 
     public bool Any => _waiting.Count > 0;
 
-    /// <summary>Whether a peer has still to read what it was sent before; by default none has.</summary>
+    /// <summary>Gets the function that decides whether a peer's link is congested.</summary>
     public Func<ReplicaId, bool> IsBusy { get; init; } = static _ => false;
 
     /// <summary>Gets or sets the function that decides whether more entries may be read for a peer.</summary>
@@ -73,10 +65,7 @@ internal sealed class DelayedSends
         return last >= first && (Has(to) || IsBusy(to));
     }
 
-    /// <summary>Queues a message.</summary>
-    /// <param name="to">The receiver.</param>
-    /// <param name="message">A message with a range of entries.</param>
-    /// <param name="reads">The entries must be read from the disk.</param>
+    /// <summary>Queues a message with entries. If <paramref name="reads"/> is set, they must be read from the disk first.</summary>
     public void Add(ReplicaId to, ProtocolMessage message, bool reads = true)
     {
         _waiting.Add(new Waiting(to, message, reads));
@@ -102,13 +91,13 @@ internal sealed class DelayedSends
             var first = _waiting[i];
             int at = Array.IndexOf(_owners, first);
             if ((first.Reads && (at < 0 || _fetches[at].IsReading)) || !IsFirst(i) || IsBusy(first.To)) continue;
-            if (!first.Reads && !_log.HasInMemory(first.Message.Range.First, first.Message.Range.Last))
+            if (!first.Reads && !log.HasInMemory(first.Message.Range.First, first.Message.Range.Last))
             {
                 first.Reads = true; // it waited so long that its entries left the memory
                 BeginReads();
                 continue;
             }
-            (to, message, entries) = (first.To, first.Message, first.Reads ? _fetches[at] : _log);
+            (to, message, entries) = (first.To, first.Message, first.Reads ? _fetches[at] : log);
             Remove(i);
             return true;
         }

@@ -6,7 +6,6 @@ namespace Quorate.Runtime.Replica;
 /// </summary>
 internal interface IReplicaState
 {
-    /// <summary>The state's position in the log, and its term.</summary>
     long AppliedIndex { get; }
     ulong AppliedTerm { get; }
 
@@ -15,8 +14,8 @@ internal interface IReplicaState
     /// </summary>
     List<Proposal> Proposals { get; }
 
-    /// <summary>Every touch up to here was reported (<see cref="Answered"/>).</summary>
-    long AnsweredUpTo { get; }
+    /// <summary>Gets the time up to which all keep-alives were reported to the leader (<see cref="Answered"/>).</summary>
+    long AnsweredUpTo => 0;
 
     /// <summary>Gets or sets a value indicating whether the journal is low on disk space.</summary>
     bool LowSpace { get; set; }
@@ -24,8 +23,8 @@ internal interface IReplicaState
     /// <summary>Gets or sets a value indicating whether there is disk space for newly prepared commands.</summary>
     bool MayPrepare { get; set; }
 
-    /// <summary>The monotonic time, in microseconds, of the next thing to do.</summary>
-    long NextWake { get; }
+    /// <summary>Gets the next deadline, in monotonic microseconds.</summary>
+    long NextWake => Instant.Never;
 
     /// <summary>Gets a value indicating whether any member has a session in this partition.</summary>
     bool HasClients => false;
@@ -34,15 +33,13 @@ internal interface IReplicaState
     void Begin(ClusterConfiguration formed);
 
     /// <summary>Reports the core's status, which may have changed within the turn.</summary>
-    void OnStatus(in ReplicaStatus standing);
+    void OnStatus(in ReplicaStatus standing) { }
 
     /// <summary>Reports that the core's timer fired. Its heartbeats follow whatever is sent in this call.</summary>
-    void OnCoreWoke()
-    {
-    }
+    void OnCoreWoke() { }
 
     /// <summary>Moves what may be proposed now into <see cref="Proposals"/>.</summary>
-    void TakeProposals();
+    void TakeProposals() { }
 
     /// <summary>Applies one entry. The host guarantees order and no gap.</summary>
     void Apply(in EntryView entry);
@@ -57,29 +54,26 @@ internal interface IReplicaState
     bool Continue() => true;
 
     /// <summary>Ends a batch of applied entries.</summary>
-    void EndApply();
+    void EndApply() { }
 
-    /// <summary>A turn's end, after apply.</summary>
-    void EndTurn();
+    /// <summary>Runs at the end of a turn, after apply.</summary>
+    void EndTurn() { }
 
     /// <summary>Releases the unused buffers that have grown beyond the specified size.</summary>
-    void TrimBuffers(int max)
-    {
-    }
+    void TrimBuffers(int max) { }
 
-    /// <summary>The core's answer to a proposal of this state (<see cref="ProposalIds.IsOfState"/>).</summary>
+    /// <summary>Receives the core's answer to a proposal of this state (<see cref="ProposalIds.IsOfState"/>).</summary>
     void OnAnswer(long proposal, AnswerKind answer, long position, in Payload result);
 
     /// <summary>Determines whether a member has reported that it applied this index.</summary>
-    bool HasApplied(ReplicaId member, long index);
+    bool HasApplied(ReplicaId member, long index) => true;
 
     /// <summary>
     /// Gets the records of a core that keeps values, oldest first (<see cref="Recovered.Records"/>), or <see langword="null"/> if the core
     /// leaves them in the journal.
     /// </summary>
-    IReadOnlyList<Payload>? Records { get; }
+    IReadOnlyList<Payload>? Records => null;
 
-    /// <summary>Gets the digest of the whole state.</summary>
     ulong Digest { get; }
 
     /// <summary>Gets the approximate size of a snapshot.</summary>
@@ -89,14 +83,13 @@ internal interface IReplicaState
     /// <summary>Freezes the state for a snapshot, and writes the two slices that precede the rows (storage.md §4.1).</summary>
     void BeginSnapshot(ByteWriter first, ByteWriter second);
 
-    /// <summary>The next rows as of the frozen view; true when they were the last.</summary>
+    /// <summary>Writes the next rows of the frozen view. Returns true if they were the last.</summary>
     bool WriteSnapshotSlice(int bytes, ByteWriter into);
 
-    /// <summary>Gives the frozen view up.</summary>
     void AbandonSnapshot();
 
     /// <summary>Stops all access to the state, because a snapshot is about to replace it.</summary>
-    void BeginInstall();
+    void BeginInstall() { }
 
     /// <summary>Empties the state; slices follow.</summary>
     void BeginRestore();
@@ -114,8 +107,8 @@ internal interface IReplicaState
     }
 
     /// <summary>Finishes restoring. Returns false if the state is incomplete.</summary>
-    bool EndRestore();
+    bool EndRestore() => true;
 
-    /// <summary>The state is the snapshot's now.</summary>
+    /// <summary>Moves the state to the position of the restored snapshot.</summary>
     void EndInstall(in SnapshotIdentity snapshot, ConfigurationAt configuration);
 }

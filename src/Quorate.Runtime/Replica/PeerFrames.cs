@@ -8,7 +8,7 @@ namespace Quorate.Runtime.Replica;
 /// </summary>
 internal sealed class PeerFrames(Mesh mesh, int partition = 0, uint incarnation = 0)
 {
-    /// <summary>No message of a protocol begins with it.</summary>
+    /// <summary>Precedes the partition number in a snapshot header. No protocol message begins with this byte.</summary>
     private const byte BulkMark = 0xFF;
 
     private const int BulkHeadBytes = 1 + 4;
@@ -18,7 +18,6 @@ internal sealed class PeerFrames(Mesh mesh, int partition = 0, uint incarnation 
 
     public int Partition => partition;
 
-    /// <summary>As <see cref="Mesh.Begin"/>.</summary>
     public ByteWriter? Begin(ReplicaId to, FrameKind kind)
     {
         if (partition == 0) return mesh.Begin(to, kind);
@@ -51,7 +50,7 @@ internal sealed class PeerFrames(Mesh mesh, int partition = 0, uint incarnation 
 
     public void QueueBulk(ReplicaId to, IBulkSource source) => mesh.QueueBulk(to, source);
 
-    /// <summary>A body's header, whose message follows.</summary>
+    /// <summary>Begins a snapshot header. The caller appends the message.</summary>
     public ByteWriter BeginHeader()
     {
         var header = new ByteWriter(256);

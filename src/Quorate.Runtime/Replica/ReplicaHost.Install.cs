@@ -23,7 +23,7 @@ internal partial class ReplicaHost
         public int Taken;
     }
 
-    /// <summary>False where a snapshot is taken in one step.</summary>
+    /// <summary>Gets whether an install is spread over several turns.</summary>
     private protected virtual bool InstallsInSlices => true;
 
     /// <summary>Gets a value indicating whether an install, or an operation of the state, is spanning several turns.</summary>
@@ -37,7 +37,7 @@ internal partial class ReplicaHost
         _eventLog.Log(LogEvent.Snapshot, 1, $"installing a snapshot at index {body.Snapshot.Index}");
         if (_writer is not null && !_finished)
         {
-            _writer.Abandon(); // no event comes of it; a finished one still has its own
+            _writer.Abandon(); // this raises no event, unlike a finished snapshot
             EndWriting();
             AnswerSnapshot("the snapshot was superseded by one from the leader");
         }

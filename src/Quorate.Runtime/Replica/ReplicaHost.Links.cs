@@ -5,7 +5,6 @@ namespace Quorate.Runtime.Replica;
 /// <summary>Handles link events and sends the core's messages.</summary>
 internal partial class ReplicaHost
 {
-    /// <summary>Notifies the core that a link is up.</summary>
     public void OnLinkUp(Instant now, ReplicaId peer, ulong directory, ulong run)
     {
         DropHeld(peer);
@@ -21,19 +20,14 @@ internal partial class ReplicaHost
     /// <summary>Drops the messages held for a peer's old link, because they may claim reports that only that link carried.</summary>
     public virtual void DropHeld(ReplicaId peer)
     {
-        int kept = 0;
-        for (int i = 0; i < _held.Count; i++)
-            if (_held[i].To != peer) _held[kept++] = _held[i];
-        _held.RemoveRange(kept, _held.Count - kept);
+        _held.RemoveAll(held => held.To == peer);
         _delayed.Drop(peer);
     }
 
     /// <summary>Prepares a message while it waits for its ticket to become durable.</summary>
-    private protected virtual void MakeReady(ProtocolMessage message)
-    {
-    }
+    private protected virtual void MakeReady(ProtocolMessage message) { }
 
-    /// <summary>True when bytes wait for the network.</summary>
+    /// <summary>Sends or queues a message. Returns true if the link must be flushed.</summary>
     private protected virtual bool Send(ReplicaId to, ProtocolMessage message)
     {
         if (message is BodyMessage body) return SendBody(to, body);

@@ -15,13 +15,13 @@ internal partial class ReplicaHost
     /// <summary>Gets a value indicating whether the next entry is being read. The completion wakes the event loop.</summary>
     private bool ApplyWaits => _applying.IsReading && _applying.Covers(_state.AppliedIndex + 1);
 
-    /// <summary>Entries wait for the disk, or for a member that has not read what it was sent.</summary>
+    /// <summary>Gets whether messages wait for the disk or for a congested link.</summary>
     public bool HasDelayed => _delayed.Any;
 
     /// <summary>Gets the messages that wait. The partitions of a member share the memory for their entries.</summary>
     public DelayedSends Sends => _delayed;
 
-    /// <summary>Clients wait until its followers have caught up. For the root all do.</summary>
+    /// <summary>Gets whether clients may be waiting for this partition's followers to catch up. That is always so for the root.</summary>
     public bool IsPressing => Partition == 0 || _state.HasClients;
 
     /// <summary>Sends queued messages while the links have capacity. Returns true if any was sent.</summary>
@@ -37,7 +37,7 @@ internal partial class ReplicaHost
         while (_delayed.NextNotification() is { } news) Notify(_now, news);
     }
 
-    /// <summary>The next entry to apply. False: its bytes are not here yet.</summary>
+    /// <summary>Gets the next entry to apply. Returns false while it is being read from the disk.</summary>
     private bool TryNext(out EntryView entry)
     {
         long index = _state.AppliedIndex + 1;

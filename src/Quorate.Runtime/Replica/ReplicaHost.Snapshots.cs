@@ -5,8 +5,8 @@ namespace Quorate.Runtime.Replica;
 /// <summary>Writes snapshots in slices while the state keeps changing, and receives snapshots from peers (storage.md §3.2, §4).</summary>
 internal partial class ReplicaHost
 {
-    /// <summary>Encoded bytes a turn: well under a millisecond.</summary>
-    private const int SliceBytes = 128 * 1024;
+    /// <summary>The bytes that one turn encodes, which takes well under a millisecond.</summary>
+    private protected const int SliceBytes = 128 * 1024;
 
     private readonly ByteWriter _slice = new();
     private readonly ByteWriter _machineSlice = new();
@@ -64,21 +64,15 @@ internal partial class ReplicaHost
         _shortens = true;
     }
 
-    private sealed class Incoming(byte[] header, Sender from, SnapshotReceiver receiver, SnapshotIdentity identity)
-    {
-        public readonly byte[] Header = header;
-        public readonly Sender From = from;
-        public readonly SnapshotReceiver Receiver = receiver;
-        public readonly SnapshotIdentity Identity = identity;
-    }
+    private sealed record Incoming(byte[] Header, Sender From, SnapshotReceiver Receiver, SnapshotIdentity Identity);
 
-    /// <summary>A snapshot is being written and the disk does not hold it up.</summary>
+    /// <summary>Gets whether a snapshot is being written, and the disk can take its next slice.</summary>
     private protected virtual bool SnapshotWantsTurn => _writer is { } w && !_finished && w.Unwritten < Limits.SnapshotUnwrittenBytes;
 
-    /// <summary>One is being written, or taken over.</summary>
+    /// <summary>Gets whether a snapshot is being written or received.</summary>
     public virtual bool SnapshotUnderWay => _writer is not null || _unstored.Count > 0 || _coming > 0;
 
-    /// <summary>Asks for a snapshot now, whether due or not.</summary>
+    /// <summary>Requests a snapshot, even if none is due.</summary>
     public virtual void AskSnapshot(Action<string> answer)
     {
         NeedsPoll = _snapshotAsked = true;
@@ -128,10 +122,10 @@ internal partial class ReplicaHost
         _state.BeginSnapshot(_slice, _machineSlice);
         _writer.Append(_slice.Written);
         _writer.Append(_machineSlice.Written);
-        _eventLog.Log(LogEvent.Snapshot, 1, $"snapshot at index {_writing.Index} begins");
+        _eventLog.Log(LogEvent.Snapshot, 1, $"snapshot at index {_writing.Index} started");
     }
 
-    /// <summary>Drops log before the newest snapshot, without a new one: nothing may have been applied since.</summary>
+    /// <summary>Drops the log before the newest snapshot without taking another, because nothing may have been applied since.</summary>
     private void TrimTrailingLog()
     {
         var newest = _store.Snapshots.Newest(Partition).Snapshot;
@@ -210,11 +204,7 @@ internal partial class ReplicaHost
     }
 
     /// <summary>Cancels the failure notices for a peer that is sending a new snapshot.</summary>
-    private void ForgetUnstored(ReplicaId from)
-    {
-        for (int i = _unstored.Count - 1; i >= 0; i--)
-            if (_unstored[i].From == from) _unstored.RemoveAt(i);
-    }
+    private void ForgetUnstored(ReplicaId from) => _unstored.RemoveAll(notice => notice.From == from);
 
     private void EndWriting()
     {
@@ -234,8 +224,7 @@ internal partial class ReplicaHost
             // The content is not needed, but the sender awaits a reply. Without one, a sender whose log starts above this member's waits
             // forever (served seeds 11079 and 11095).
             _now = now;
-            _core.Receive(now, from, message, _outbox);
-            Stepped();
+            Receive(from, message);
             return;
         }
         if (EndedOf(header, identity)) return; // it was fully received before the link broke, and is being stored
@@ -288,9 +277,7 @@ internal partial class ReplicaHost
             var incoming = _ended[i];
             if (incoming.Identity != body.Snapshot) continue;
             _ended.RemoveAt(i);
-            if (_codec.Decode(incoming.Header, _chunks, body) is not { } message) return;
-            _core.Receive(_now, incoming.From, message, _outbox);
-            Stepped();
+            if (_codec.Decode(incoming.Header, _chunks, body) is { } message) Receive(incoming.From, message);
             return;
         }
     }

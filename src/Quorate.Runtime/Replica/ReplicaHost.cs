@@ -68,12 +68,12 @@ internal partial class ReplicaHost
     /// <summary>Gets the handler for the core's requests to the catalog. The answer arrives as a <see cref="Told"/>.</summary>
     public Action<Payload>? Asks { get; init; }
 
-    /// <summary>Checks local invariants after every step: on in simulation and in debug builds.</summary>
+    /// <summary>Gets whether invariants are checked after every step, as in simulation and debug builds.</summary>
     public bool CheckInvariants { get; init; }
 
     public ReplicaStatus Status { get; private set; }
 
-    /// <summary>Bytes of the payloads of the entries that this run has applied.</summary>
+    /// <summary>Gets the payload bytes that were applied since the start.</summary>
     public long AppliedBytes { get; private set; }
 
     /// <summary>
@@ -82,10 +82,10 @@ internal partial class ReplicaHost
     /// </summary>
     public ConfigurationAt? Recorded { get; private set; }
 
-    /// <summary>Delivered and not applied yet.</summary>
+    /// <summary>Gets the number of entries that are decided but not applied yet.</summary>
     public long Unapplied => Math.Max(0, _deliverTo - _state.AppliedIndex);
 
-    /// <summary>Restores the newest whole snapshot, then starts the core on what storage recovered and the formed list.</summary>
+    /// <summary>Restores the newest snapshot, and starts the core from the recovered log and the initial configuration.</summary>
     public virtual void Start(Instant now, ReplicaId self, ulong seed, ClusterConfiguration formed)
     {
         _now = now;
@@ -119,22 +119,19 @@ internal partial class ReplicaHost
         if (_recovered is not { } recovered || Unapplied > 0 || Held) return;
         _recovered = null;
         _core.Start(now, FilterRecovered(_state.Records is { } records ? recovered with { Records = records } : recovered), _outbox);
-        Notify(now, new Answered(0)); // nothing was reported to anybody yet
+        Notify(now, new Answered(0)); // no keep-alive has been reported yet
     }
 
-    /// <summary>Starts the core after <see cref="Held"/> was cleared.</summary>
-    public void BeginNow(Instant now)
+    /// <summary>Clears <see cref="Held"/>, and starts the core if it is ready.</summary>
+    public void Release(Instant now)
     {
-        _now = now;
+        (Held, _now) = (false, now);
         StartCoreWhenReady(now);
     }
 
-    /// <summary>Selects the recovered state that is passed to the core.</summary>
     private protected virtual Recovered FilterRecovered(Recovered recovered) => recovered;
 
-    /// <summary>
-    /// Gets or sets a value indicating whether the replica needs a turn now, because it had input or a write became durable.
-    /// </summary>
+    /// <summary>Gets or sets whether the replica needs a turn now, because it had input or a write became durable.</summary>
     public bool NeedsPoll
     {
         get => _needsPoll || _log.Durable > _durable || _log.WantedFirst != 0;
@@ -151,7 +148,7 @@ internal partial class ReplicaHost
     /// <summary>Sets the observer of applied entries, for the simulator.</summary>
     public void Observe(IApplyObserver observer) => _observer = observer;
 
-    /// <summary>A protocol frame of a peer. False when it is none of this protocol's.</summary>
+    /// <summary>Handles a peer's protocol frame. Returns false if it is malformed.</summary>
     public bool OnFrame(Instant now, in Sender from, ReadOnlySpan<byte> body)
     {
         _now = now;
@@ -161,11 +158,7 @@ internal partial class ReplicaHost
         return true;
     }
 
-    /// <summary>A peer's message, decoded.</summary>
     private protected virtual void OnPeerMessage(in Sender from, ProtocolMessage message) => Receive(from, message);
-
-    /// <summary>What is done from here on is done at this time.</summary>
-    private protected void Enter(Instant now) => _now = now;
 
     /// <summary>The ticket of the newest write that the core asked for, and the newest that is durable.</summary>
     private protected Ticket LastTicket => _outbox.LastTicket;
@@ -196,7 +189,6 @@ internal partial class ReplicaHost
         Stepped();
     }
 
-    /// <summary>Passes a host message to the core.</summary>
     public void Notify(Instant now, HostMessage message)
     {
         _now = now;
@@ -204,7 +196,7 @@ internal partial class ReplicaHost
         if (Begun) Receive(Sender.Host, message);
     }
 
-    /// <summary>A configuration change or a transfer; the answer comes once.</summary>
+    /// <summary>Proposes a configuration change or a leadership transfer. The answer is called once.</summary>
     public void Ask(ProposalKind kind, ClusterConfiguration? configuration, ReplicaId target, Action<AnswerKind, string?> answer)
     {
         long id = ++_lastProposal;
@@ -214,7 +206,7 @@ internal partial class ReplicaHost
     }
 
     /// <summary>
-    /// An operator accepts that these damaged entries are lost (storage.md §2.4); the answer comes once, when it is durable or refused.
+    /// Accepts the loss of damaged entries (storage.md §2.4). The answer is called once, when that is durable or refused.
     /// </summary>
     public void AcceptLoss(Instant now, long[] indexes, Action<AnswerKind, string?> answer)
     {
@@ -224,18 +216,16 @@ internal partial class ReplicaHost
     }
 
     /// <summary>Collects the protocol's own status details for operators.</summary>
-    public virtual void Notify(CoreMetrics words) => (_core as ICoreMetricsSource)?.CollectMetrics(words);
+    public virtual void Notify(CoreMetrics metrics) => (_core as ICoreMetricsSource)?.CollectMetrics(metrics);
 
-    /// <summary>A turn begins, and nothing is read yet. True: something is to be sent at once.</summary>
+    /// <summary>Runs before any input is read. Returns true if output must be sent immediately.</summary>
     public virtual bool BeginTurn(Instant now) => false;
 
-    /// <summary>
-    /// One turn: completions, deadlines, proposals, acting, applying, snapshots. The session layer's turn was begun by the member.
-    /// </summary>
+    /// <summary>Runs one turn: disk completions, timers, proposals, the outbox, apply and snapshots.</summary>
     public virtual void Poll(Instant now)
     {
         _now = now;
-        // A host may be pumped several times in a turn.
+        // A host may be polled several times in a turn.
         if (now.Micros != _turnAt) (_turnAt, _applyUpTo) = (now.Micros, AppliedBytes + TurnBytes);
         TurnParts.Enter(TurnPart.Journal);
         PollStore();
@@ -285,7 +275,7 @@ internal partial class ReplicaHost
         if (!IsBusy) _state.TrimBuffers(max);
     }
 
-    /// <summary>The monotonic time, in microseconds, of the next deadline; the past when something is left to do.</summary>
+    /// <summary>Gets the next deadline in monotonic microseconds. It is in the past if work is pending.</summary>
     public virtual long NextWake
     {
         get
@@ -297,7 +287,7 @@ internal partial class ReplicaHost
         }
     }
 
-    /// <summary>Proposes, processes the outbox, submits the batch, applies; until nothing moves any more.</summary>
+    /// <summary>Proposes, processes the outbox, submits the batch and applies, until nothing changes.</summary>
     private void Act()
     {
         int applied = 0;
@@ -325,8 +315,7 @@ internal partial class ReplicaHost
     {
         _state.OnStatus(Status);
         if (!IsBusy) _state.TakeProposals();
-        // First what was prepared: a transfer or a configuration before it would have it refused, and its numbers were taken
-        // (sessions.md §2.4).
+        // Prepared commands go first. After a transfer or configuration change they would be refused (sessions.md §2.4).
         if (_state.Proposals.Count > 0) ProposeThese(_state.Proposals);
         if (_control.Count > 0) ProposeThese(_control);
     }
@@ -357,14 +346,13 @@ internal partial class ReplicaHost
         if (Status.Marked == 0)
             _eventLog.Log(LogEvent.Mended, 1, $"no damaged entries remain (there were {before}): this member may become leader again");
         else if (before == 0)
-            _eventLog.Log(LogEvent.Damage, 2, $"damaged entries: {Status.Marked}, the highest {Status.MarkedHighest}. Until a leader has "
-                + "repaired them, this member does not become leader, and votes only for members that have these entries");
+            _eventLog.Log(LogEvent.Damage, 2, $"damaged entries: {Status.Marked}, the highest is entry {Status.MarkedHighest}. Until a "
+                + "leader has repaired them, this member does not become leader, and votes only for members that have these entries");
     }
 
     /// <summary>
-    /// Acts on what the core's steps since the last time asked for. Writes are gathered first, because the messages' ranges are copied
-    /// from them.
-    /// True if a message must be flushed now, because journal or apply work follows. Heartbeats can wait for the end of the turn.
+    /// Performs the actions that the core has requested. Writes are gathered first, because messages copy their entries from them. Returns
+    /// true if messages must be flushed now, because journal or apply work follows. Heartbeats can wait for the end of the turn.
     /// </summary>
     private protected bool ProcessOutbox()
     {
@@ -453,7 +441,7 @@ internal partial class ReplicaHost
             if (_state.IsBusy)
             {
                 _unfinished = (entry.Index, entry.Term, entry.Kind, entry.Checksum);
-                return count + 1; // what ends a batch follows when it is applied
+                return count + 1; // ContinueApplying ends the batch
             }
             _observer?.OnApplied(entry);
             count++;
@@ -466,7 +454,7 @@ internal partial class ReplicaHost
 
     private void TakeAnswer(in OutboxAction v)
     {
-        // Refused, it would leave pending changes of a transaction that is in no log.
+        // A refusal would leave the pending changes of a transaction that is in no log.
         Invariant.That(v.Proposal != ProposalIds.Command, "PreparedNeverRefused", $"a prepared command was answered {v.Answer}: {v.Text}");
         if (ProposalIds.IsOfState(v.Proposal)) _state.OnAnswer(v.Proposal, v.Answer, v.A, v.Result);
         else if (ProposalIds.IsOfOperator(v.Proposal) && _asked.Remove(v.Proposal, out var answer)) answer(v.Answer, v.Text);
@@ -496,7 +484,7 @@ internal partial class ReplicaHost
         if (_lowSpace == _lowSent) return;
         _retrySnapshotAt = 0;
         if (Partition == 0) _eventLog.Log(_lowSpace ? LogEvent.NoRoom : LogEvent.RoomAgain, _lowSpace ? 2 : 1, _lowSpace
-            ? $"the disk of this member is full: free space in {_store.DataDirectory}, and the member resumes automatically"
+            ? $"the disk of this member is full: free up space in {_store.DataDirectory}. The member then resumes automatically"
             : "the disk of this member has free space again");
         _lowSent = _lowSpace;
         _log.ShouldDropTrailing |= _lowSpace;

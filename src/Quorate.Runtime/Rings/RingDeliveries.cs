@@ -17,7 +17,7 @@ internal sealed class RingDeliveries(ReplicaId self) : IReplicaState
     /// <summary>Gets the configuration of the current ring, or <see langword="null"/> before the first one.</summary>
     public RingDelivery? Ring { get; private set; }
 
-    /// <summary>Messages delivered, and configurations.</summary>
+    /// <summary>Gets the number of delivered messages.</summary>
     public long Messages { get; private set; }
     public long Configurations { get; private set; }
     public int Waiting => _waiting.Count;
@@ -25,10 +25,8 @@ internal sealed class RingDeliveries(ReplicaId self) : IReplicaState
     public long AppliedIndex { get; private set; }
     public ulong AppliedTerm { get; private set; }
     public List<Proposal> Proposals { get; } = [];
-    public long AnsweredUpTo => 0;
     public bool LowSpace { get; set; }
     public bool MayPrepare { get; set; } = true;
-    public long NextWake => Instant.Never;
 
     /// <summary>
     /// Submits a message. The answer is true once it is delivered here, or false if it was refused because too many are pending.
@@ -98,19 +96,8 @@ internal sealed class RingDeliveries(ReplicaId self) : IReplicaState
 
     public void Begin(ClusterConfiguration formed) { }
 
-    public void OnStatus(in ReplicaStatus standing) { }
+    // A standalone ring stores nothing, so its snapshots are empty.
 
-    public void TakeProposals() { }
-
-    public void EndApply() { }
-
-    public void EndTurn() { }
-
-    // A ring alone remembers nothing: what the host asks for its snapshots is empty.
-
-    public bool HasApplied(ReplicaId member, long index) => true;
-
-    public IReadOnlyList<Payload>? Records => null;
     public ulong Digest => 0;
     public long EncodedBytes => 0;
     public long RowCount => 0;
@@ -121,13 +108,9 @@ internal sealed class RingDeliveries(ReplicaId self) : IReplicaState
 
     public void AbandonSnapshot() { }
 
-    public void BeginInstall() { }
-
     public void BeginRestore() { }
 
     public bool RestoreSlice(ReadOnlySpan<byte> slice, ref ConfigurationAt? configuration) => true;
-
-    public bool EndRestore() => true;
 
     public void EndInstall(in SnapshotIdentity snapshot, ConfigurationAt configuration) { }
 }

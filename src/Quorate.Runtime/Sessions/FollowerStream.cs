@@ -63,9 +63,7 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
         Rules.Reached(Rule.NumbersSentAgain, heartbeat.Echo > _channelStart && lost);
         if (heartbeat.Echo <= _channelStart) return;
         FrameEchoed = Math.Max(FrameEchoed, heartbeat.Echo);
-#if MUTANTS
-        if (Mutants.On(Mutant.ResendOnlyOnLeaderChange)) return;
-#endif
+        Mutants.Swap(Mutant.ResendOnlyOnLeaderChange, ref lost, false);
         if (lost) _nextToSend = received + 1;
     }
 

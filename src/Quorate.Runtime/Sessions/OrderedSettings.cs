@@ -57,8 +57,8 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
             return !none;
         }
         if (!_differenceLogged)
-            context.Log.Log(LogEvent.Setting, 2, "this member's settings for the tree differ from the group's: " +
-                "the group's settings apply until every member is restarted with the same new ones");
+            context.Log.Log(LogEvent.Setting, 2, "this member's settings for the ZooKeeper tree differ from the group's: " +
+                "the group's settings apply until every member is restarted with the same new settings");
         _differenceLogged = true;
         return true;
     }

@@ -123,7 +123,7 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
         !context.IsConfigured ? "the applied configuration does not include this data directory"
         : !HasProof ? "no contact with a leader that has a quorum"
         : _suspended ? "a snapshot is being installed"
-        : context.LowSpace ? "the disk of this member is full, and it cannot follow the others"
+        : context.LowSpace ? "the disk of this member is full, so it cannot store new entries"
         : "this member is too far behind in applying committed entries";
 
     /// <summary>Records the proven commit index, once per sixteenth of MaxApplyLag.</summary>

@@ -100,9 +100,7 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
         var older = clients.ConnectionOf(session.Id);
         Rules.Reached(Rule.SessionMoved, older is not null);
         session.TouchedAt = context.ExpiryMicros;
-#if MUTANTS
-        if (!Mutants.On(Mutant.OlderConnectionStays))
-#endif
+        Mutants.Swap(Mutant.OlderConnectionStays, ref older, null);
         if (older is not null) clients.Disconnect(older, "its session moved to another connection");
         if (connection is not null) clients.CompleteHandshake(connection, session, _table.Zxid);
     }

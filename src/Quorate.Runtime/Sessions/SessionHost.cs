@@ -489,7 +489,6 @@ internal sealed class SessionHost : ISessions, IReplicaState
         if (OrdersRequests) _ordered.ProposeAgain(); // the core dropped its waiting proposals with the old state
     }
 
-    IReadOnlyList<Payload>? IReplicaState.Records => null;
     ulong IReplicaState.Digest => StateSnapshots.DigestOf(this);
     long IReplicaState.EncodedBytes => Machine.EncodedBytes;
     long IReplicaState.RowCount => Machine.RowCount;

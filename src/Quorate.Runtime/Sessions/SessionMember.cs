@@ -98,7 +98,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     private string? ValidateDirectory(Signatures.KeyedGroup group, BootstrapRecord? stored)
     {
         if (stored is not null) return stored.ClusterId == group.Formed.ClusterId ? null
-            : "this data directory belongs to another group than the one that the keys file describes";
+            : "this data directory belongs to another group than the one that the keys file describes: check --data and the keys file";
         ulong directory = _member!.Store.Identity.Directory;
         if (group.Latest.Names(Options.Self, directory)) return null;
         string there = group.Latest.Find(Options.Self) is { } named ? $"lists {named.Directory:x16}" : "has no entry for it";
@@ -130,8 +130,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         var member = _member!;
         _diskSpace = new DiskSpaceMonitor(Sessions, member.Facts, member.Notes);
         if (Options.Group is not null || frontends.CatalogOf(Sessions.Machine) is not { } catalog) return;
-        var doors = new PartitionIO(member.Network, member.Seed, member.Notes, frontends);
-        _groups = new GroupHost(member, catalog, member.StaleDirectories, member.Linked, doors);
+        _groups = new GroupHost(member, catalog, new PartitionIO(member.Network, member.Seed, member.Notes, frontends));
         Fences = new FenceLookups(member, Partition, _groups);
         _groups.Start(now);
     }
@@ -232,7 +231,6 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     public bool Retired => (Partition.Status.Role != Role.Leader || Configuration.VoterCount <= 1)
         && _groups is not { LeadsOthers: true } && _groups?.Gossip is not { IsHandedOver: false };
 
-    /// <summary>Disconnects every client.</summary>
     public void Stop()
     {
         if (Host is not null) Sessions.Stop();

@@ -123,12 +123,8 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
                 command.WriteHeader(into);
                 End(request.Session);
                 return;
-            case CommandKind.Write or CommandKind.Close:
-                command.Kind = CommandKind.Stale;
-                command.WriteHeader(into);
-                return;
             default:
-                command.Kind = CommandKind.Empty;
+                command.Kind = request.Kind is CommandKind.Write or CommandKind.Close ? CommandKind.Stale : CommandKind.Empty;
                 command.WriteHeader(into);
                 return;
         }

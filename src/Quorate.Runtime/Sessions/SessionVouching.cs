@@ -98,11 +98,8 @@ internal sealed class SessionVouching(SessionContext context, SessionClients cli
         if (claim?.For != new Attachment(command.Body[0], command.Position.Run, command.Connection)) return null;
         if (!context.Configuration.IsVoter(new ReplicaId(command.Member), command.Position.Directory)) return null;
         int vouched = _table.Vouch(command.Session, command.Member);
-#if MUTANTS
-        if (!Mutants.On(Mutant.PbftVouchedByItself))
-#endif
-        if (vouched < QuorumSystem.Witnesses(context.Configuration)) return null;
-        return claim;
+        Mutants.Swap(Mutant.PbftVouchedByItself, ref vouched, int.MaxValue);
+        return vouched < QuorumSystem.Witnesses(context.Configuration) ? null : claim;
     }
 
     /// <summary>Returns the local connection that made the claim, or null if it has closed or belongs to another member.</summary>

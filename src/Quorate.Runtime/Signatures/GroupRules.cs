@@ -13,12 +13,9 @@ internal sealed record GroupRules
     /// </summary>
     public int RotateEvery { get; init; }
 
-    /// <summary>
-    /// Gets a value indicating whether direct clients may use unordered reads. They then need a quorum for every reply (pbft.md §7.5).
-    /// </summary>
+    /// <summary>Gets whether direct clients may use unordered reads. They then need a quorum for every reply (pbft.md §7.5).</summary>
     public bool FastReads { get; init; }
 
-    /// <summary>The names, as a file has them.</summary>
     public static IReadOnlyList<string> Names { get; } = ["rotateEvery", "fastReads"];
 
     /// <summary>Returns these rules with one more line applied, or <see langword="null"/> and a reason if the line is invalid.</summary>

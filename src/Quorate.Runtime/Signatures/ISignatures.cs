@@ -5,10 +5,10 @@ namespace Quorate.Runtime.Signatures;
 /// <summary>Signs with this member's private key and verifies with the known public keys. Each instance is used by one thread.</summary>
 internal interface IKeys
 {
-    /// <summary>This member, as its statements name it.</summary>
+    /// <summary>Gets the identity under which this member signs.</summary>
     Signer Own { get; }
 
-    /// <summary>The own signature over a digest that names domain and kind already.</summary>
+    /// <summary>Signs a digest that already covers the domain and the message kind.</summary>
     ReadOnlyMemory<byte> Sign(in Digest signed);
 
     /// <summary>Verifies a signature with the signer's registered key. Returns false for an unknown signer.</summary>
@@ -45,11 +45,8 @@ internal interface ISignatures
     /// </summary>
     void AddKey(Signer signer, PublicKey key);
 
-    /// <summary>A direct client's session is closed.</summary>
-    void Forget(Signer signer);
-
     void Submit(SignatureWork work);
 
-    /// <summary>Hands finished work back, in the order of its submission, so that the messages of a link keep theirs.</summary>
+    /// <summary>Takes finished work in submission order, so that the messages of a link stay ordered.</summary>
     bool TryComplete(out SignatureWork work);
 }

@@ -17,10 +17,7 @@ public sealed class KeyedGroup
 
     private readonly Digest _incarnation;
 
-    /// <param name="protocol">How it agrees.</param>
-    /// <param name="members">Each with its directory, address and key.</param>
-    /// <param name="later">For whoever joins later: who voted since, as the members tell it.</param>
-    /// <param name="rules">What it was formed with beside them.</param>
+    /// <summary>Describes a group. A member that joins after bootstrap also needs the <paramref name="later"/> electorates.</summary>
     internal KeyedGroup(string protocol, IEnumerable<ConfiguredMember> members, IReadOnlyList<Electorate>? later = null, GroupRules? rules = null)
     {
         Later = later ?? [];
@@ -31,13 +28,12 @@ public sealed class KeyedGroup
     }
 
     /// <summary>Checks whether a group can have the specified number of members.</summary>
-    /// <param name="members">The number of members.</param>
     /// <returns>An error message, or <see langword="null"/> if the number is valid.</returns>
     public static string? RefusalOf(int members) => members is >= LeastMembers and <= Limits.MaxVoters ? null
         : string.Create(System.Globalization.CultureInfo.InvariantCulture,
             $"{members} members are listed; pbft needs at least {LeastMembers}, and at most {Limits.MaxVoters} may vote");
 
-    /// <summary>What a directory of this group records as formed.</summary>
+    /// <summary>Gets the bootstrap record that every member stores.</summary>
     internal BootstrapRecord Formed { get; }
 
     internal GroupRules Rules { get; }
@@ -45,7 +41,7 @@ public sealed class KeyedGroup
     /// <summary>Gets the configurations that took effect after bootstrap, in order. They do not change the group's identity.</summary>
     internal IReadOnlyList<Electorate> Later { get; }
 
-    /// <summary>The newest one that is known from the file.</summary>
+    /// <summary>Gets the newest configuration in the keys file.</summary>
     internal ClusterConfiguration Latest => Later.Count > 0 ? Later[^1].Configuration : Formed.Configuration;
 
     /// <summary>

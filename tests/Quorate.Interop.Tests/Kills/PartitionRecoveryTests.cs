@@ -68,7 +68,7 @@ public sealed class PartitionRecoveryTests
         var (code, said) = Recover(holders[0], "--partition", "1");
         Assert.True(code == 0, said);
         (code, said) = Recover(holders[1], "--partition", "1");
-        Assert.True(code == 2 && said.Contains("only that member may recover it", StringComparison.Ordinal), said);
+        Assert.True(code == 2 && said.Contains("only that member may recover the partition", StringComparison.Ordinal), said);
         foreach (var left in holders[..2]) left.Start();
         Assert.True(Put(all, "nuts") > before);
     }

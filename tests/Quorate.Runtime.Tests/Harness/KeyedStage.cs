@@ -103,7 +103,6 @@ internal sealed class KeyedMember : IResident, IEventLog, IFrontendFactory, ISig
 
     public Signer Own => new(_named.Id, _named.Directory);
     public void AddKey(Signer signer, PublicKey key) => _known.TryAdd(signer.Directory, key);
-    public void Forget(Signer signer) => _known.Remove(signer.Directory);
     public void Submit(SignatureWork work) => _works.Enqueue(work);
 
     /// <summary>A burst has so much to verify that nothing comes back.</summary>

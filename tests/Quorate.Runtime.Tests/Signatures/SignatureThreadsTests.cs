@@ -81,10 +81,7 @@ public sealed class SignatureThreadsTests : IDisposable
         // Somebody claims a member's number as the number of its own key.
         _door.AddKey(new Signer(default, s_two.Directory), _key.Public);
         Assert.False(Ask(keys => keys.Verify(new SignatureClaim(new Signer(default, s_two.Directory), Said("b"), keys.Sign(Said("b"))))));
-        _door.Forget(new Signer(default, s_two.Directory)); // nor does it make others forget the member
         Assert.True(Ask(keys => keys.Verify(claim)));
-        _door.Forget(s_two);
-        Assert.False(Ask(keys => keys.Verify(claim)));
     }
 
     [Fact]

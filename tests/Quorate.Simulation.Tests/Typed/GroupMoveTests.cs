@@ -17,7 +17,7 @@ public class GroupMoveTests(ITestOutputHelper output)
             World = WorldKind.Groups, FaultMicros = 6_000_000,
             Line = line =>
             {
-                moved += line.Contains("it has moved to another member", StringComparison.Ordinal) ? 1 : 0;
+                moved += line.Contains("replica has moved to another member", StringComparison.Ordinal) ? 1 : 0;
                 explained += line.Contains("the replica on this member was removed", StringComparison.Ordinal) ? 1 : 0;
             },
         });

@@ -11,11 +11,6 @@ internal sealed class KnownKeys
     /// <summary>Adds a key. A number keeps its first key, so that a new key with a member's number cannot impersonate it.</summary>
     public void Add(Signer signer, in PublicKey key) => _byNumber.TryAdd(signer.Directory, (signer.Id, key));
 
-    public void Remove(Signer signer)
-    {
-        if (_byNumber.TryGetValue(signer.Directory, out var known) && known.Id == signer.Id) _byNumber.TryRemove(signer.Directory, out _);
-    }
-
     /// <summary>
     /// Gets a signer's key, or none. An envelope identifies its origin by number alone, while a vote also has the member id.
     /// </summary>

@@ -13,8 +13,6 @@ internal sealed class LinkThread : ILinkKeys, IDisposable
 
     /// <summary>Starts the thread.</summary>
     /// <param name="signatures">The member's signature service, whose known keys are shared.</param>
-    /// <param name="own">The member's key pair.</param>
-    /// <param name="self">This member's identity in the group.</param>
     /// <param name="group">The group. Link keys of other groups are rejected.</param>
     /// <param name="wakeup">Wakes the event loop when a result is ready.</param>
     public LinkThread(SignatureThreads signatures, MemberKey own, Signer self, KeyedGroup group, Action wakeup)

@@ -60,12 +60,12 @@ internal sealed class MemberKey
         }
         catch (Exception no) when (no is DiskException or IOException or UnauthorizedAccessException)
         {
-            throw new StorageRefusal($"the key cannot be written: {no.Message}");
+            throw new StorageRefusal($"the member's key cannot be written: {no.Message}");
         }
         return new MemberKey(pem);
     }
 
-    /// <summary>Throws <see cref="StorageRefusal"/> with one clear line when there is none, or when it is none of ours.</summary>
+    /// <summary>Reads the key file. Throws <see cref="StorageRefusal"/> if it is missing, unreadable or invalid.</summary>
     public static MemberKey Read(string dataDirectory)
     {
         string path = PathIn(dataDirectory);
@@ -80,7 +80,7 @@ internal sealed class MemberKey
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
-            throw new StorageRefusal($"the key cannot be read: {no.Message}");
+            throw new StorageRefusal($"the member's key cannot be read: {no.Message}");
         }
         catch (Exception no) when (no is CryptographicException or ArgumentException)
         {

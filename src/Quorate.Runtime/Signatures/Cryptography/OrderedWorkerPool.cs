@@ -31,10 +31,7 @@ internal sealed class OrderedWorkerPool<TWork, TTool> : IDisposable where TTool 
     private bool _stopped;
 
     /// <summary>Starts the threads.</summary>
-    /// <param name="name">The name of the threads.</param>
-    /// <param name="threads">The number of threads.</param>
     /// <param name="open">Creates the state of each thread.</param>
-    /// <param name="run">Runs one work item.</param>
     /// <param name="wakeup">Wakes the event loop when a result is ready.</param>
     public OrderedWorkerPool(string name, int threads, Func<TTool> open, Action<TWork, TTool> run, Action wakeup)
     {

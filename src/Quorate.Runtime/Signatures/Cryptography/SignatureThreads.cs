@@ -9,8 +9,6 @@ internal sealed class SignatureThreads : ISignatures, IDisposable
     private readonly OrderedWorkerPool<SignatureWork, ThreadKeys> _works;
 
     /// <summary>Starts the threads.</summary>
-    /// <param name="own">The member's key pair.</param>
-    /// <param name="self">This member's identity in the group.</param>
     /// <param name="wakeup">Wakes the event loop when a result is ready.</param>
     /// <param name="threads">The number of threads, or 0 for one per processor, up to four.</param>
     public SignatureThreads(MemberKey own, Signer self, Action wakeup, int threads = 0)
@@ -23,8 +21,6 @@ internal sealed class SignatureThreads : ISignatures, IDisposable
     internal KnownKeys Known { get; } = new();
 
     public void AddKey(Signer signer, PublicKey key) => Known.Add(signer, key);
-
-    public void Forget(Signer signer) => Known.Remove(signer);
 
     /// <summary>
     /// Gets or sets how many small work items may still run on the event loop. It is set in turns with little input, like
@@ -46,7 +42,7 @@ internal sealed class SignatureThreads : ISignatures, IDisposable
 /// <summary>The key handles of one thread.</summary>
 internal sealed class ThreadKeys(MemberKey own, Signer self, KnownKeys known, VerifiedClaims verified) : IKeys, IDisposable
 {
-    /// <summary>r and s, 32 bytes each: the one form that is taken (pbft.md §10).</summary>
+    /// <summary>The size of a signature in the only accepted format: r and s, 32 bytes each (pbft.md §10).</summary>
     private const int SignatureBytes = 64;
 
     private readonly ECDsa _own = own.Open();

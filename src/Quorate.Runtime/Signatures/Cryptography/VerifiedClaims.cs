@@ -17,6 +17,6 @@ internal sealed class VerifiedClaims
 
     public void Add(in PublicKey key, in SignatureClaim claim) => Volatile.Write(ref _slots[SlotOf(claim)], new Entry(key, claim.Signed, claim.Signature.ToArray()));
 
-    /// <summary>By digest and signature: the votes of a slot have one digest and many signers.</summary>
+    /// <summary>Hashes the signature too, because the votes of a slot have one digest and many signers.</summary>
     private static int SlotOf(in SignatureClaim claim) => (int)((claim.Signed.A ^ BitConverter.ToUInt64(claim.Signature.Span)) % Limits.VerifiedClaims);
 }
