@@ -14,10 +14,10 @@ internal sealed class Digests(DataTree tree)
     private const long Unknown = -1;
     private readonly Queue<(long Zxid, ulong Digest)> _log = new();
 
-    /// <summary>The last transaction that changed the tree, and the newest in the log.</summary>
+    /// <summary>The zxid of the last change to the tree, and the newest zxid in the digest log.</summary>
     private long _changed = Unknown, _newest;
 
-    /// <summary>A change of the transaction with this zxid is about to happen: all before it is applied.</summary>
+    /// <summary>Called before a change by this transaction. All earlier transactions are applied.</summary>
     public void Changing(long zxid)
     {
         if (zxid == _changed) return;
@@ -25,10 +25,10 @@ internal sealed class Digests(DataTree tree)
         _changed = zxid;
     }
 
-    /// <summary>The tree may become another one: what held of it holds no more.</summary>
+    /// <summary>Called when the tree may be replaced, after which the time of its last change is unknown.</summary>
     public void Forget() => _changed = Unknown;
 
-    /// <summary>Everything up to this zxid is applied.</summary>
+    /// <summary>Returns the output, given the last applied zxid.</summary>
     public string Text(long zxid)
     {
         Take(zxid);
@@ -37,7 +37,7 @@ internal sealed class Digests(DataTree tree)
         return text.ToString();
     }
 
-    /// <summary>The tree has been as it is since the last change, so its digest holds for a 128th zxid in between.</summary>
+    /// <summary>Records the current digest for the latest multiple of 128, if the tree has not changed since that zxid.</summary>
     private void Take(long upTo)
     {
         long at = upTo & -Every;

@@ -11,20 +11,13 @@ namespace Quorate.ZooKeeper;
 /// </summary>
 internal sealed class DumpText(ZooKeeperFrontend frontend, ISessions sessions) : LongText
 {
-    /// <summary>The sections of the output.</summary>
-    private enum Part
-    {
-        Head,
-        Sessions,
-        Owners,
-        Connections,
-    }
+    private enum Part { Head, Sessions, Owners, Connections }
 
     private readonly StringBuilder _line = new();
     private Part _part;
     private int _at, _node;
 
-    /// <summary>The node whose path comes next may be deleted before.</summary>
+    /// <summary>The next node to be listed may be deleted between slices.</summary>
     public override bool ObservesAllDeletes => true;
 
     public override void Removing(DataTree tree, int row)

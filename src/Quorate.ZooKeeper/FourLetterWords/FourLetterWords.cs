@@ -13,7 +13,7 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
 {
     private const string NotServing = "This ZooKeeper instance is not currently serving requests\n";
 
-    /// <summary>What telnet sends before it closes; it wants no answer.</summary>
+    /// <summary>The bytes that telnet sends before it disconnects. They get no response.</summary>
     private const int TelnetCloses = unchecked((int)0xfff4fffd);
 
     /// <summary>Bytes that follow `stmk`: the mask.</summary>
@@ -29,13 +29,13 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
     private static readonly string[] s_loopbackOnly = ["wchc", "wchp", "crst", "srst"];
     private static readonly CultureInfo s_invariant = CultureInfo.InvariantCulture;
 
-    /// <summary>The four bytes, read as a frame's length, are a word. (No frame is that long.)</summary>
+    /// <summary>Returns whether the first four bytes, read as a frame length, are a command. No frame is that long.</summary>
     public static bool IsWord(int length) => length == TelnetCloses || WordOf(length) is not null;
 
-    /// <summary>Bytes that the whole question has.</summary>
+    /// <summary>Returns the length of the complete command.</summary>
     public static int LengthOf(int length) => 4 + (WordOf(length) == "stmk" ? MaskBytes : 0);
 
-    /// <summary>Writes the answer; one that may be long is returned instead, to be made in slices.</summary>
+    /// <summary>Writes a short response, or returns a long one that must be written in slices.</summary>
     public LongAnswer? Answer(int length, bool isSecure, ByteWriter into)
     {
         if (length == TelnetCloses) return null;
@@ -46,14 +46,14 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
             : word is "ruok" ? "imok"
             : word is "isro" ? sessions.Serving ? "rw" : "null"
             : word is "envi" ? Environment()
-            : word is "gtmk" or "stmk" ? "0" // the trace mask: nothing is traced by kinds of packets here
+            : word is "gtmk" or "stmk" ? "0" // the trace mask; packet tracing is not supported
             : !sessions.Serving ? NotServing
             : ShortResponse(word);
         into.Bytes(Encoding.UTF8.GetBytes(text));
         return null;
     }
 
-    /// <summary>The end of `stat`, and `srvr` behind its first line.</summary>
+    /// <summary>Returns the server statistics that end both <c>stat</c> and <c>srvr</c>.</summary>
     public string Server()
     {
         var latency = frontend.Latency;
@@ -68,7 +68,7 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
         return text.ToString();
     }
 
-    /// <summary>`srvr` whatever the list says: zkServer.sh depends on it.</summary>
+    /// <summary>Checks the whitelist. <c>srvr</c> is always allowed, because zkServer.sh depends on it.</summary>
     private bool IsAllowed(string word, string listener)
     {
         string allowed = frontend.Options.FourLetterWords;
@@ -117,13 +117,11 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
     private string ClientAddress => metrics is { ClientAddress.Length: > 0 } told ? told.ClientAddress : frontend.Options.ClientAddress;
     private long SnapshotBytes => metrics?.SnapshotBytes ?? 0;
     private long JournalBytes => metrics?.JournalBytes ?? 0;
-    private int NodeCount => frontend.Tree.NodeCount + 1; // ZooKeeper enters the root twice
+    private int NodeCount => frontend.Tree.NodeCount + 1; // ZooKeeper counts the root twice
 
     private string Version() => string.Create(s_invariant, $"Zookeeper version: {frontend.Options.VersionText}\n");
 
-    /// <summary>
-    /// As Java prints a double, with its point: a monitor that keeps types must not see an integer first and a fraction later.
-    /// </summary>
+    /// <summary>Formats a double with a decimal point, as Java does, so that monitoring tools always infer the same type.</summary>
     private static string Fraction(double value) => Math.Round(value, 4, MidpointRounding.AwayFromZero).ToString("0.0###", s_invariant);
 
     private int Outstanding()

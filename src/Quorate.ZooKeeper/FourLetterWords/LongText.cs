@@ -23,7 +23,7 @@ internal abstract class LongText : LongAnswer
         return false;
     }
 
-    /// <summary>Writes the next piece; false when it was the last.</summary>
+    /// <summary>Writes the next piece. Returns false if it was the last.</summary>
     protected abstract bool Line(DataTree tree, ByteWriter into);
 
     protected static void Text(ByteWriter into, string text) => Encoding.UTF8.GetBytes(text, into.Take(Encoding.UTF8.GetByteCount(text)));

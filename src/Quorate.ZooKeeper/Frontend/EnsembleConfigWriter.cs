@@ -5,18 +5,16 @@ using Quorate.Runtime.Membership;
 namespace Quorate.ZooKeeper;
 
 /// <summary>A member as /zookeeper/config lists it.</summary>
-/// <param name="Id">Its number.</param>
-/// <param name="Address">HOST:PORT by which the other members dial it.</param>
-/// <param name="Votes">Else it is an observer.</param>
-/// <param name="Client">HOST:PORT of its client port as it was bound; empty if there is none or it is unknown.</param>
-/// <param name="IsSelf">Whether it is the local member.</param>
+/// <param name="Address">The HOST:PORT of its peer port.</param>
+/// <param name="Client">The HOST:PORT of its client port as bound, or empty if it has none or it is unknown.</param>
 internal readonly record struct EnsembleMember(byte Id, string Address, bool Votes, string Client, bool IsSelf);
 
 /// <summary>Supplies the content of /zookeeper/config from the member's view of its ensemble.</summary>
 internal interface IEnsemble
 {
     /// <summary>
-    /// True when the text may be another one since the last call; null: /zookeeper/config is empty, as a lone ZooKeeper has it.
+    /// Returns true if the content may have changed since the last call. A null text means that the node is empty, as in a standalone
+    /// ZooKeeper.
     /// </summary>
     bool TryRead(out byte[]? text);
 }
@@ -28,9 +26,7 @@ internal interface IEnsemble
 /// </summary>
 internal static class EnsembleConfigWriter
 {
-    /// <summary>
-    /// Our members elect on the port on which they also talk. ZooKeeper's parser refuses a line whose two ports are the same.
-    /// </summary>
+    /// <summary>Quorate has no separate election port, and ZooKeeper's parser rejects a line whose two ports are equal.</summary>
     private const string NoElectionPort = "0";
 
     public static byte[] Text(IEnumerable<EnsembleMember> members, long version)

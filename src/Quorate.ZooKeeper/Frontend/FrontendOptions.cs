@@ -5,7 +5,7 @@ namespace Quorate.ZooKeeper;
 /// <summary>The settings of the ZooKeeper client port. Settings that ZooKeeper also has use its names (DESIGN §8).</summary>
 internal sealed class FrontendOptions : ServingLimits
 {
-    /// <summary>user:BASE64 of the digest identity that no access list binds; empty: there is none.</summary>
+    /// <summary>Gets the user:BASE64 digest of the superuser, who bypasses access lists, or an empty string.</summary>
     public string SuperDigest { get; init; } = "";
 
     /// <summary>
@@ -17,13 +17,13 @@ internal sealed class FrontendOptions : ServingLimits
     /// <summary>Bytes of the largest frame (jute.maxbuffer).</summary>
     public int MaxRequestBytes { get; init; } = Limits.MaxRequestBytes;
 
-    /// <summary>What `srvr`, `mntr` and `envi` call us: the ZooKeeper whose answers these are, then our own name.</summary>
+    /// <summary>Gets the version that four-letter words report: the compatible ZooKeeper version, then Quorate's.</summary>
     public string VersionText { get; init; } = "3.9.5-quorate-0.2.0, built on 2026-12-26 00:00 UTC";
 
     /// <summary>HOST:PORT of the client port, for `conf`.</summary>
     public string ClientAddress { get; init; } = "127.0.0.1:2181";
 
-    /// <summary>The port for clients with TLS, for `conf`; -1: there is none.</summary>
+    /// <summary>Gets the TLS client port for <c>conf</c>, or -1 if there is none.</summary>
     public int SecurePort { get; init; } = -1;
 
     /// <summary>HOST:PORT on which clients with TLS connect; empty if there is none.</summary>
@@ -51,11 +51,11 @@ internal interface IMemberMetrics
     /// <summary>HOST:PORT on which clients connect, as it was bound.</summary>
     string ClientAddress { get; }
 
-    /// <summary>Bytes of disk that snapshots take, the room that is kept for the next one included; and those of the log.</summary>
+    /// <summary>Gets the disk space of the snapshots, including the space reserved for the next one.</summary>
     long SnapshotBytes { get; }
     long JournalBytes { get; }
 
-    /// <summary>More lines for `mntr`: key without `zk_`, and value.</summary>
+    /// <summary>Adds keys, without the <c>zk_</c> prefix, and values for <c>mntr</c>.</summary>
     void AddTo(List<KeyValuePair<string, string>> lines);
 
     /// <summary>Adds the ensemble settings that <c>conf</c> reports in addition to the members.</summary>

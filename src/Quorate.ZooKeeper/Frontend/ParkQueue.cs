@@ -15,7 +15,7 @@ internal enum ParkedKind : byte
     /// <summary>A sync whose position is applied.</summary>
     Synced,
 
-    /// <summary>An answer that is fixed already and only keeps its place.</summary>
+    /// <summary>A rejected request, queued only to keep the replies in order.</summary>
     Refused,
 }
 
@@ -24,12 +24,12 @@ internal struct Parked
 {
     public ParkedKind Kind;
 
-    /// <summary>How many identities the connection had when this was read: later ones do not count for it.</summary>
+    /// <summary>The number of identities that the connection had when the request was read. Later ones do not apply.</summary>
     public ushort Identities;
 
     public int Xid, Op, Error;
     public int Length;
-    public long At;     // absolute begin of its bytes
+    public long At;     // absolute position of its body
     public long Token;  // of a sync
     public long Since;  // micros when it was read
 }
@@ -48,7 +48,7 @@ internal sealed class ParkQueue
 
     public int Count { get; private set; }
 
-    /// <summary>Requests that are no forwarded writes.</summary>
+    /// <summary>Gets the number of requests other than forwarded writes.</summary>
     public int Waiting { get; private set; }
 
     public int WaitingBytes => _end - _begin;
@@ -81,7 +81,7 @@ internal sealed class ParkQueue
         if (--Count == 0) _begin = _end = 0;
     }
 
-    /// <summary>Empties it for its next borrower; large buffers are let go.</summary>
+    /// <summary>Clears the queue for reuse, and releases large buffers.</summary>
     public void Reset()
     {
         Count = Waiting = _head = _begin = _end = 0;

@@ -86,7 +86,7 @@ internal static class WriteTranslation
         return true;
     }
 
-    /// <summary>False for the null list.</summary>
+    /// <summary>Translates an access list. Returns false if the list is null.</summary>
     private static bool Acls(ref JuteReader r, ByteWriter into, ByteWriter scratch)
     {
         int count = r.Count(12, out bool isNull);

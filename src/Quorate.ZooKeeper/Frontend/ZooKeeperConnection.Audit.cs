@@ -11,7 +11,7 @@ internal sealed partial class ZooKeeperConnection
     private const int NamedPaths = 16, RefusedPathBytes = 1024;
     private readonly AuditedClient? _audited;
 
-    /// <summary>What the certificate names, or the first identity that is no address.</summary>
+    /// <summary>Gets the name in the client certificate, or otherwise the first identity that is not an IP address.</summary>
     private string AuditUser
     {
         get
@@ -31,7 +31,7 @@ internal sealed partial class ZooKeeperConnection
         return Encoding.UTF8.GetString(colon < 0 ? id : id[..colon]);
     }
 
-    /// <summary>A write that was taken, as the tree will read it.</summary>
+    /// <summary>Begins the audit record of an accepted write, from its tree request.</summary>
     private void Audit(ReadOnlySpan<byte> request)
     {
         var r = new ByteReader(request);
@@ -63,7 +63,7 @@ internal sealed partial class ZooKeeperConnection
         _audited!.Refuse(AuditUser, NameOf((TreeOp)op), name, IAudit.Refused + reason);
     }
 
-    /// <summary>As ZooKeeper writes them: setData, createTtl.</summary>
+    /// <summary>Returns ZooKeeper's name of an operation, such as setData or createTtl.</summary>
     private static string NameOf(TreeOp op)
     {
         string name = op.ToString();

@@ -64,7 +64,7 @@ internal sealed partial class ZooKeeperConnection
         return false;
     }
 
-    /// <summary>An answer begins that may take several turns; <see cref="Answer"/> makes its first slice.</summary>
+    /// <summary>Queues a response that may take several turns. <see cref="Answer"/> writes its first slice.</summary>
     private void Begin(LongAnswer answer)
     {
         if (_last is null) _long = answer;

@@ -45,7 +45,7 @@ internal sealed partial class ZooKeeperConnection
         return 4 + length;
     }
 
-    /// <summary>A long text is sent in slices before the connection ends.</summary>
+    /// <summary>Answers a four-letter word, and closes the connection when the response is complete.</summary>
     private int AnswerWord(int length)
     {
         if (_frontend.FourLetters.Answer(length, _connection.IsSecure, _connection.Output) is not { } text)
@@ -64,7 +64,7 @@ internal sealed partial class ZooKeeperConnection
     private void Connect(ReadOnlySpan<byte> body)
     {
         var r = new JuteReader(body);
-        r.Int(); // its version is not looked at
+        r.Int(); // the protocol version is ignored
         _lastZxidSeen = r.Long();
         _timeout = _frontend.Options.Negotiate(r.Int());
         long session = r.Long();
@@ -112,7 +112,7 @@ internal sealed partial class ZooKeeperConnection
         else Refuse(2, ClosingReasons.ClientAhead, zxids);
     }
 
-    /// <summary>A timeout of 0 says that there is no such session.</summary>
+    /// <summary>Tells the client that its session does not exist, by replying with a timeout of 0.</summary>
     private void RefuseSession(string reason)
     {
         ConnectReply(0, 0, stackalloc byte[16]);

@@ -33,7 +33,7 @@ internal sealed partial class ZooKeeperConnection
         text.Append(")\n");
     }
 
-    /// <summary>A request was read; it keeps the session alive, parked or not, once the session is attached here (sessions.md §6.1).</summary>
+    /// <summary>Counts a request. Once the session is attached, even a queued request keeps it alive (sessions.md §6.1).</summary>
     private void Count(int op, int xid)
     {
         _received++;

@@ -44,7 +44,7 @@ internal sealed partial class ZooKeeperConnection
             Answered(write.Since, zxid);
             _stage = Stage.Ending;
             if (_long is null) End();
-            else _sessions.Gone(this); // the rest of what it asked for before is still sent
+            else _sessions.Gone(this); // earlier long responses are still sent
             return;
         }
         if (_audited is not null) Audited(result, zxid);
@@ -74,7 +74,7 @@ internal sealed partial class ZooKeeperConnection
         Flush();
     }
 
-    /// <summary>One request. False: it stays unread for now.</summary>
+    /// <summary>Handles one request. Returns false if it must stay unread for now.</summary>
     private bool Dispatch(ReadOnlySpan<byte> frame)
     {
         var r = new JuteReader(frame);
@@ -154,7 +154,7 @@ internal sealed partial class ZooKeeperConnection
         _queue.Add(new Parked { Kind = kind, Identities = _identityCount, Xid = xid, Op = op, Error = error, Since = _sessions.Now.Micros }, body);
     }
 
-    /// <summary>No more fits: the socket is not read until something was answered.</summary>
+    /// <summary>Returns whether the queue is full, and if so pauses reading until a request is answered.</summary>
     private bool Full(int bytes)
     {
         if (_queue is not { } queue) return false;
@@ -164,7 +164,7 @@ internal sealed partial class ZooKeeperConnection
         return true;
     }
 
-    /// <summary>Answers what has become the head, in order, as far as this connection may go on now.</summary>
+    /// <summary>Answers requests from the head of the queue, as far as flow control allows.</summary>
     private void Drain()
     {
         while (_stage == Stage.Open && _queue is { Count: > 0 } queue && queue.Head.Kind is not (ParkedKind.Write or ParkedKind.Sync))

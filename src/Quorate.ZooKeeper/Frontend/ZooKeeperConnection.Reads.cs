@@ -11,7 +11,7 @@ internal sealed partial class ZooKeeperConnection
     /// <summary>The number of nodes or watches from which a response is written in slices. Shorter responses fit into one turn.</summary>
     internal const int ManyRows = 1024;
 
-    /// <summary>Bytes of data that are copied whatever else waits for the client.</summary>
+    /// <summary>The data size up to which a response is written at once, regardless of unsent output.</summary>
     private const int ShortData = 64 * 1024;
 
     private static bool IsKnown(int op) => op is (>= OpCode.Exists and <= OpCode.GetData) or OpCode.GetAcl or OpCode.GetChildren or OpCode.Sync or OpCode.Ping or OpCode.GetChildren2
@@ -75,7 +75,7 @@ internal sealed partial class ZooKeeperConnection
 
     private void EndReply(int frame) => Out.EndFrame(frame);
 
-    /// <summary>The path comes back as it came, even null or nonsense.</summary>
+    /// <summary>Answers a sync by echoing its path, even a null or invalid one.</summary>
     private void Sync(int xid, ref JuteReader r)
     {
         _frontend.Scratch.Clear();
@@ -90,7 +90,7 @@ internal sealed partial class ZooKeeperConnection
         EndReply(frame);
     }
 
-    /// <summary>Reads look at no path's form: what is not there is not there, and the empty string is the root (zookeeper.md §2.1).</summary>
+    /// <summary>Answers a read. Paths are not validated, and the empty string means the root (zookeeper.md §2.1).</summary>
     private void ReadNode(int xid, int op, ref JuteReader r, ushort identities)
     {
         _frontend.Scratch.Clear();
@@ -114,7 +114,7 @@ internal sealed partial class ZooKeeperConnection
             return;
         }
         if (watch && (node != 0 || op == OpCode.Exists) && !MayWatch(xid, path)) return;
-        // Registered in the step that reads; on a missing node by exists only (zookeeper.md §1.7).
+        // The watch is registered atomically with the read. Only exists can watch a missing node (zookeeper.md §1.7).
 #if MUTANTS
         if (watch && Mutants.On(Mutant.WatchRegisteredLate) && (node != 0 || op == OpCode.Exists))
         {
@@ -250,10 +250,7 @@ internal sealed partial class ZooKeeperConnection
         Begin(read);
     }
 
-    /// <summary>
-    /// Own ephemeral nodes whose path begins with the text, component or not; all of them when it is blank or the root (zookeeper.md
-    /// §2.2).
-    /// </summary>
+    /// <summary>Lists the session's ephemeral nodes with a string prefix; all if it is blank or the root (zookeeper.md §2.2).</summary>
     private void GetEphemerals(int xid, ref JuteReader r)
     {
         var scratch = _frontend.Scratch;

@@ -9,7 +9,7 @@ namespace Quorate.ZooKeeper;
 /// </summary>
 internal sealed partial class ZooKeeperConnection : PacedConnection
 {
-    /// <summary>Bytes of the longest frame that is called too large; a longer one is no frame at all.</summary>
+    /// <summary>The longest frame that is reported as too large. A greater length indicates another protocol.</summary>
     private const int MaxFrameBytes = 128 * 1024 * 1024;
 
     private readonly ZooKeeperFrontend _frontend;
@@ -25,7 +25,7 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
         _audited = frontend.Audit is null ? null : new AuditedClient(frontend.Audit, connection);
     }
 
-    /// <summary>The small number by which the watch table knows it.</summary>
+    /// <summary>Gets the number that identifies this connection in the watch table.</summary>
     internal int Slot { get; }
 
     private protected override int ParkedBytes => (_queue?.WaitingBytes ?? 0) + _identities.Length;
@@ -86,7 +86,7 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
         return 4 + length;
     }
 
-    /// <summary>A length that no frame may have: either the request is too large, or these bytes are no frame.</summary>
+    /// <summary>Rejects an invalid frame length, which means either an oversized request or another protocol.</summary>
     private void RefuseFrame(int length, ReadOnlySpan<byte> bytes)
     {
         int max = _frontend.Options.MaxRequestBytes;

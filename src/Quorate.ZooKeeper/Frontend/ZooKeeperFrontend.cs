@@ -23,8 +23,8 @@ internal sealed class ZooKeeperFrontend : IFrontend
     private readonly List<int> _freeSlots = [];
     private readonly Queue<int> _leaving = new();
     private int _removable = MaxRemovedPerTurn;
-    private readonly List<ParkQueue> _spare = [];
-    private readonly List<LongRead> _spareReads = [];
+    private readonly Stack<ParkQueue> _spare = [];
+    private readonly Stack<LongRead> _spareReads = [];
     private readonly ByteWriter _event = new(256);
     private (string Written, string Address, byte[] Identities) _newestAddress = ("", "", []);
 
@@ -48,10 +48,10 @@ internal sealed class ZooKeeperFrontend : IFrontend
     /// <summary>Gets the audit log, or null if auditing is off.</summary>
     public IAudit? Audit { get; init; }
 
-    /// <summary>Clients that are connected, before their handshake, too.</summary>
+    /// <summary>Gets the number of connections, including those that have not completed the handshake.</summary>
     public int ConnectionCount { get; private set; }
 
-    /// <summary>As ZooKeeper counts them: data watches and child watches; a persistent one is both.</summary>
+    /// <summary>Gets the number of data and child watches. As in ZooKeeper, a persistent watch counts as both.</summary>
     public int WatchCount => Watches.DataCount + Watches.ChildCount;
 
     /// <summary>Requests read and answers written since the last `srst`.</summary>
@@ -59,7 +59,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
 
     public long Sent { get; internal set; }
 
-    /// <summary>What its clients share with those of other frontends.</summary>
+    /// <summary>Gets the resources that are shared with the clients of other frontends.</summary>
     public ClientResources Shares { get; }
 
     internal DataTree Tree { get; }
@@ -67,7 +67,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
     internal FourLetterWords FourLetters { get; }
     internal Digests Digests { get; }
 
-    /// <summary>Answers that are made in slices.</summary>
+    /// <summary>Gets the long responses in progress.</summary>
     internal LongAnswers Long { get; }
 
     internal ByteWriter Request { get; } = new(4096);
@@ -113,9 +113,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
         _overrun.Clear();
     }
 
-    /// <summary>
-    /// Before a change to a node or to its children, answers that are made in slices keep what they still need of it (sessions.md §7.4).
-    /// </summary>
+    /// <summary>Lets long responses retain what they need before a node or its children change (sessions.md §7.4).</summary>
     public void Changing(int row)
     {
         Digests.Changing(_sessions.LastZxid);
@@ -188,34 +186,22 @@ internal sealed class ZooKeeperFrontend : IFrontend
         return (_newestAddress.Address, _newestAddress.Identities);
     }
 
-    internal ParkQueue RentQueue()
-    {
-        if (_spare.Count == 0) return new ParkQueue();
-        var queue = _spare[^1];
-        _spare.RemoveAt(_spare.Count - 1);
-        return queue;
-    }
+    internal ParkQueue RentQueue() => _spare.TryPop(out var queue) ? queue : new ParkQueue();
 
     internal void Return(ParkQueue queue)
     {
         queue.Reset();
-        if (_spare.Count < 256) _spare.Add(queue);
+        if (_spare.Count < 256) _spare.Push(queue);
     }
 
-    internal LongRead RentRead()
-    {
-        if (_spareReads.Count == 0) return new LongRead();
-        var read = _spareReads[^1];
-        _spareReads.RemoveAt(_spareReads.Count - 1);
-        return read;
-    }
+    internal LongRead RentRead() => _spareReads.TryPop(out var read) ? read : new LongRead();
 
     /// <summary>Releases a response that is complete or abandoned.</summary>
     internal void Return(LongAnswer answer)
     {
         Long.Remove(answer);
         answer.Reset();
-        if (answer is LongRead read && _spareReads.Count < 16) _spareReads.Add(read);
+        if (answer is LongRead read && _spareReads.Count < 16) _spareReads.Push(read);
     }
 
     internal void Forget(ZooKeeperConnection client)

@@ -10,26 +10,26 @@ namespace Quorate.ZooKeeper;
 internal abstract class LongAnswer
 {
     /// <summary>
-    /// The state that it shows, and the zxid of its reply. Changes that are applied meanwhile are newer than what the client then knows,
-    /// so none is missed after a reconnect.
+    /// Gets the zxid of the reply and of the state that it shows. Later changes are newer than what the client has seen, so none is missed
+    /// after a reconnect.
     /// </summary>
     public long Zxid { get; private set; }
 
     public int Xid { get; private set; }
 
-    /// <summary>Micros when the request was read.</summary>
+    /// <summary>Gets or sets the time at which the request was read, in microseconds.</summary>
     public long Since { get; set; }
 
-    /// <summary>The next one of the same connection.</summary>
+    /// <summary>Gets or sets the next long response of the same connection.</summary>
     public LongAnswer? Next { get; set; }
 
-    /// <summary>What leaves after it: events, and replies to writes.</summary>
+    /// <summary>Gets the events and write replies that follow this response.</summary>
     public ByteWriter DeferredOutput { get; } = new();
 
-    /// <summary>Bytes of memory that it holds beside its output.</summary>
+    /// <summary>Gets the memory that the response retains, excluding its output.</summary>
     public virtual long HeldBytes => 0;
 
-    /// <summary>A frame's length is an int: this answer has more bytes, and cannot be sent.</summary>
+    /// <summary>Gets whether the response exceeds the 32-bit frame length and cannot be sent.</summary>
     public bool IsTooLong { get; protected set; }
 
     /// <summary>Gets whether the response must be notified of every deletion in the tree.</summary>
@@ -45,22 +45,15 @@ internal abstract class LongAnswer
     public abstract bool WriteSlice(DataTree tree, ByteWriter output, ref long left);
 
     /// <summary>Adds the rows whose changes the response must be notified of.</summary>
-    public virtual void AddNeededRows(RowSet rows)
-    {
-        // Most look at no row again.
-    }
+    public virtual void AddNeededRows(RowSet rows) { }
 
-    /// <summary>A row that it needs is about to change.</summary>
-    public virtual void Changing(DataTree tree, int row)
-    {
-    }
+    /// <summary>Called before a needed row changes.</summary>
+    public virtual void Changing(DataTree tree, int row) { }
 
-    /// <summary>A row is about to be deleted.</summary>
-    public virtual void Removing(DataTree tree, int row)
-    {
-    }
+    /// <summary>Called before a row is deleted.</summary>
+    public virtual void Removing(DataTree tree, int row) { }
 
-    /// <summary>Makes it ready for its next use.</summary>
+    /// <summary>Prepares the response for reuse.</summary>
     public virtual void Reset()
     {
         Next = null;

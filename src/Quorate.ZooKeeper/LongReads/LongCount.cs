@@ -5,7 +5,7 @@ namespace Quorate.ZooKeeper;
 /// <summary>Answers getAllChildrenNumber for a large subtree by walking it in slices.</summary>
 internal sealed class LongCount(int top) : LongAnswer
 {
-    /// <summary>What a node costs, in reply bytes.</summary>
+    /// <summary>The budget that visiting a node consumes, in reply bytes.</summary>
     private const int NodeBytes = 48;
 
     private readonly RowSet _counted = new();

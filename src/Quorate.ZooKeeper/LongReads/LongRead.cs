@@ -14,16 +14,16 @@ internal sealed class LongRead : LongAnswer
         public bool IsNull;
         public TreeStat Stat;
 
-        /// <summary>The data, once the node was about to change; until then it is read from the node.</summary>
+        /// <summary>A copy of the data, taken before the node changed. If null, the data is read from the node.</summary>
         public byte[]? Kept;
         public RowList? Children;
     }
 
     private const int HeaderBytes = 16, PartBytes = 9;
 
-    private readonly List<RowList> _spare = [];
+    private readonly Stack<RowList> _spare = [];
     private Part[] _parts = new Part[1];
-    private int[] _rows = new int[1]; // of the parts that read data; else 0
+    private int[] _rows = new int[1]; // each part's row if it reads data, otherwise 0
     private int _count, _lists, _gathered, _written, _offset;
     private bool _multi, _begun;
     private long _length, _keptBytes;
@@ -64,9 +64,7 @@ internal sealed class LongRead : LongAnswer
 
     public void AddChildren(DataTree tree, int op, int row)
     {
-        if (_spare.Count == 0) _spare.Add(new RowList(tree));
-        var list = _spare[^1];
-        _spare.RemoveAt(_spare.Count - 1);
+        var list = _spare.TryPop(out var spare) ? spare : new RowList(tree);
         list.BeginChildren(row, Zxid);
         Add(new Part { Op = op, Stat = op == OpCode.GetChildren2 ? tree.Stat(row) : default, Children = list }, 0);
         _length += 4 + (op == OpCode.GetChildren2 ? TreeStat.Size : 0);
@@ -105,7 +103,7 @@ internal sealed class LongRead : LongAnswer
         }
     }
 
-    /// <summary>The data of a node is kept as it is now, once for all parts that read it.</summary>
+    /// <summary>Retains the current data of a node, once for all parts that read it.</summary>
     public override void Changing(DataTree tree, int row)
     {
         byte[]? kept = null;
@@ -138,7 +136,7 @@ internal sealed class LongRead : LongAnswer
             if (_parts[i].Children is { } list && _spare.Count < 16)
             {
                 list.Reset();
-                _spare.Add(list);
+                _spare.Push(list);
             }
             _parts[i] = default;
         }

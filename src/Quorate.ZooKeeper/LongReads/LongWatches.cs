@@ -9,7 +9,7 @@ namespace Quorate.ZooKeeper;
 /// </summary>
 internal sealed class LongWatches(ZooKeeperConnection client, int lists, ReadOnlySpan<byte> body) : LongAnswer
 {
-    /// <summary>What a path costs, in reply bytes.</summary>
+    /// <summary>The budget that restoring a watch consumes, in reply bytes.</summary>
     private const int PathBytes = 256;
 
     private readonly byte[] _body = body.ToArray();

@@ -25,13 +25,12 @@ internal sealed class RowList(DataTree tree)
     /// <summary>The node whose children these are; 0 for ephemeral nodes.</summary>
     public int Parent { get; private set; }
 
-    /// <summary>How many there are; known when <see cref="Gather"/> has ended, as is <see cref="Bytes"/>.</summary>
+    /// <summary>Gets the number of names. Like <see cref="Bytes"/>, it is final when <see cref="Gather"/> has completed.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Bytes of all texts, each with its length in front.</summary>
+    /// <summary>Gets the encoded size of all names, including their length prefixes.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Bytes of memory that it holds.</summary>
     public long HeldBytes => _goneBytes + ((_rows.Length + _merged.Length) * 4L);
 
     public void BeginChildren(int parent, long zxid)
@@ -40,7 +39,7 @@ internal sealed class RowList(DataTree tree)
         Parent = parent;
     }
 
-    /// <summary>Ephemeral nodes of the session whose path begins with the text.</summary>
+    /// <summary>Starts a list of the session's ephemeral nodes whose paths have the prefix.</summary>
     public void BeginEphemerals(long session, ReadOnlySpan<byte> prefix, long zxid)
     {
         Begin(tree.FirstEphemeral(session), zxid);
@@ -68,7 +67,7 @@ internal sealed class RowList(DataTree tree)
         return Sort(ref left);
     }
 
-    /// <summary>Writes the texts; true when all are written.</summary>
+    /// <summary>Writes the names. Returns true when all are written.</summary>
     public bool Write(ByteWriter output, ref long left)
     {
         for (; _written < Count; _written++)
@@ -81,19 +80,19 @@ internal sealed class RowList(DataTree tree)
         return true;
     }
 
-    /// <summary>A row is about to be deleted.</summary>
+    /// <summary>Called before a row is deleted.</summary>
     public void Removing(int row)
     {
         if (row == _next) _next = After(row);
         if (tree.Czxid(row) > _zxid || !Names(row)) return;
         if (!_gathered && !_taken.Contains(row)) Take(row);
-        if (!_taken.Contains(row)) return; // another prefix than the one that was asked for
+        if (!_taken.Contains(row)) return; // the path does not match the prefix
         byte[] text = TextOf(row).ToArray();
         _gone[row] = text;
         _goneBytes += text.Length + KeptRowBytes;
     }
 
-    /// <summary>Makes it ready for its next use; large arrays are let go.</summary>
+    /// <summary>Clears the list for reuse, and releases large arrays.</summary>
     public void Reset()
     {
         _taken.Clear();
@@ -118,7 +117,7 @@ internal sealed class RowList(DataTree tree)
 
     private int After(int row) => Parent != 0 ? tree.NextSibling(row) : tree.NextEphemeral(row);
 
-    /// <summary>The text of a row; of a path it is good until the next call.</summary>
+    /// <summary>Returns a row's name or path. A path is valid until the next call.</summary>
     private ReadOnlySpan<byte> TextOf(int row)
     {
         if (_gone.Count > 0 && _gone.TryGetValue(row, out byte[]? gone)) return gone;
@@ -148,7 +147,7 @@ internal sealed class RowList(DataTree tree)
         BeginPair(0);
     }
 
-    /// <summary>Merges runs from below, one element a step, so that it can stop anywhere.</summary>
+    /// <summary>Continues a bottom-up merge sort, which can pause after any element.</summary>
     private bool Sort(ref long left)
     {
         if (_sorted) return true;

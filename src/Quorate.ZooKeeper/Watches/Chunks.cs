@@ -11,7 +11,7 @@ internal sealed class Chunks<T>
 
     public ref T this[int index] => ref _chunks[index >> Bits][index & ((1 << Bits) - 1)];
 
-    /// <summary>Makes it at least so long.</summary>
+    /// <summary>Grows the array to at least this length.</summary>
     public void Cover(int length)
     {
         while (Length < length)

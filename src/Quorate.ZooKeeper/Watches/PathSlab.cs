@@ -8,9 +8,9 @@ internal sealed class PathSlab
     private const int LargestBits = 16;
 
     private readonly List<byte[]> _chunks = [];
-    private readonly List<int>[] _free = new List<int>[LargestBits - SmallestBits + 1];
+    private readonly Stack<int>[] _free = new Stack<int>[LargestBits - SmallestBits + 1];
     private readonly List<byte[]?> _large = [];
-    private readonly List<int> _freeLarge = [];
+    private readonly Stack<int> _freeLarge = [];
     private int _used = ChunkBytes;
 
     public PathSlab()
@@ -18,22 +18,12 @@ internal sealed class PathSlab
         for (int i = 0; i < _free.Length; i++) _free[i] = [];
     }
 
-    /// <summary>Copies the bytes and returns their handle. Longer ones than a chunk get an array of their own, named by a negative handle.</summary>
+    /// <summary>Copies the bytes and returns their handle. A path longer than a chunk gets its own array and a negative handle.</summary>
     public int Keep(ReadOnlySpan<byte> bytes)
     {
         int k = Class(bytes.Length);
         if (k < 0) return KeepLarge(bytes);
-        int handle;
-        var free = _free[k];
-        if (free.Count > 0)
-        {
-            handle = free[^1];
-            free.RemoveAt(free.Count - 1);
-        }
-        else
-        {
-            handle = Cut(1 << (k + SmallestBits));
-        }
+        if (!_free[k].TryPop(out int handle)) handle = Cut(1 << (k + SmallestBits));
         bytes.CopyTo(_chunks[handle >> 12].AsSpan((handle & 0xfff) << SmallestBits));
         return handle;
     }
@@ -46,11 +36,11 @@ internal sealed class PathSlab
         if (handle < 0)
         {
             _large[~handle] = null;
-            _freeLarge.Add(~handle);
+            _freeLarge.Push(~handle);
         }
         else
         {
-            _free[Class(length)].Add(handle);
+            _free[Class(length)].Push(handle);
         }
     }
 
@@ -63,18 +53,16 @@ internal sealed class PathSlab
 
     private int KeepLarge(ReadOnlySpan<byte> bytes)
     {
-        if (_freeLarge.Count == 0)
+        if (!_freeLarge.TryPop(out int slot))
         {
             _large.Add(bytes.ToArray());
             return ~(_large.Count - 1);
         }
-        int slot = _freeLarge[^1];
-        _freeLarge.RemoveAt(_freeLarge.Count - 1);
         _large[slot] = bytes.ToArray();
         return ~slot;
     }
 
-    /// <summary>A new piece from the newest chunk; what is left of a chunk that is too small for it goes to the free lists.</summary>
+    /// <summary>Allocates a piece from the newest chunk. A remainder that is too small for it goes to the free lists.</summary>
     private int Cut(int size)
     {
         if (ChunkBytes - _used < size)
@@ -82,7 +70,7 @@ internal sealed class PathSlab
             for (int bits = LargestBits; bits >= SmallestBits && _chunks.Count > 0; bits--)
             {
                 if (ChunkBytes - _used < 1 << bits) continue;
-                _free[bits - SmallestBits].Add(Handle(_chunks.Count - 1, _used));
+                _free[bits - SmallestBits].Push(Handle(_chunks.Count - 1, _used));
                 _used += 1 << bits;
             }
             _chunks.Add(new byte[ChunkBytes]);

@@ -54,7 +54,7 @@ internal sealed class WatchTable(ClientMemory? memory = null)
     private readonly Chunks<PathRow> _paths = new();
     private readonly Chunks<OwnerRow> _owners = new();
 
-    /// <summary>Path + 1 by hash. While the table grows, paths move from the older one, a few with each new path.</summary>
+    /// <summary>The hash buckets, which hold a path index + 1. During growth, each new path moves a few older buckets.</summary>
     private int[] _buckets = new int[16];
     private int[]? _older;
     private int _moved;
@@ -65,7 +65,7 @@ internal sealed class WatchTable(ClientMemory? memory = null)
     private int _recursive;
     private readonly List<WatchWalk> _walks = [];
 
-    /// <summary>Rows: a (path, owner) each.</summary>
+    /// <summary>Gets the number of rows, one per path and owner.</summary>
     public int Count { get; private set; }
 
     public int PathCount { get; private set; }
@@ -76,7 +76,7 @@ internal sealed class WatchTable(ClientMemory? memory = null)
     public int DataPaths { get; private set; }
     public int DataOwners { get; private set; }
 
-    /// <summary>What ZooKeeper has in its table of child watches. A persistent watch is in both.</summary>
+    /// <summary>Gets the number of watches that ZooKeeper would keep as child watches, including persistent ones.</summary>
     public int ChildCount { get; private set; }
 
     public void Add(int owner, ReadOnlySpan<byte> path, WatchModes modes)
@@ -84,7 +84,7 @@ internal sealed class WatchTable(ClientMemory? memory = null)
         ulong hash = Hash(path);
         int p = FindPath(path, hash);
         if (p < 0) p = AddPath(path, hash);
-        EnsureOwner(owner);
+        _owners.Cover(owner + 1);
         int r = FindRow(owner, p);
         if (r < 0) r = AddRow(owner, p);
         SetModes(r, _rows[r].Modes | modes);
@@ -112,7 +112,7 @@ internal sealed class WatchTable(ClientMemory? memory = null)
         return r < 0 ? WatchModes.None : _rows[r].Modes;
     }
 
-    /// <summary>Takes these modes away; false when the owner watches the path in none of them.</summary>
+    /// <summary>Removes modes from a watch. Returns false if the owner watches the path in none of them.</summary>
     public bool Remove(int owner, ReadOnlySpan<byte> path, WatchModes modes)
     {
         int p = FindPath(path, Hash(path));
@@ -177,13 +177,13 @@ internal sealed class WatchTable(ClientMemory? memory = null)
         _hits = 0;
         if (Count == 0) return default;
         _fire++;
-        var heard = type switch
+        var fired = type switch
         {
             WatchEvent.ChildrenChanged => WatchModes.Child | WatchModes.Persistent,
             WatchEvent.Deleted => WatchModes.Any,
             _ => WatchModes.Data | WatchModes.Persistent | WatchModes.Recursive,
         };
-        FireAt(path, heard, heard & (WatchModes.Data | WatchModes.Child));
+        FireAt(path, fired, fired & (WatchModes.Data | WatchModes.Child));
         if (type == WatchEvent.ChildrenChanged || _recursive == 0) return _hit.AsSpan(0, _hits);
         for (var at = path; at.Length > 1;)
         {
@@ -195,14 +195,14 @@ internal sealed class WatchTable(ClientMemory? memory = null)
         return _hit.AsSpan(0, _hits);
     }
 
-    private void FireAt(ReadOnlySpan<byte> path, WatchModes heard, WatchModes used)
+    private void FireAt(ReadOnlySpan<byte> path, WatchModes fired, WatchModes used)
     {
         int p = FindPath(path, Hash(path));
         if (p < 0) return;
         for (int r = _paths[p].Head, next; r >= 0; r = next)
         {
             next = _rows[r].NextOfPath;
-            if ((_rows[r].Modes & heard) == 0) continue;
+            if ((_rows[r].Modes & fired) == 0) continue;
             int owner = _rows[r].Owner;
             if (_owners[owner].Fired != _fire)
             {
@@ -300,7 +300,7 @@ internal sealed class WatchTable(ClientMemory? memory = null)
         return r;
     }
 
-    /// <summary>Walks the shorter of the two lists that the row would stand in.</summary>
+    /// <summary>Finds a row by walking the shorter of the owner's and the path's lists.</summary>
     private int FindRow(int owner, int p)
     {
         if (_owners[owner].Count == 0) return -1;
@@ -315,11 +315,6 @@ internal sealed class WatchTable(ClientMemory? memory = null)
                 if (_rows[r].Owner == owner) return r;
         }
         return -1;
-    }
-
-    private void EnsureOwner(int owner)
-    {
-        _owners.Cover(owner + 1);
     }
 
     private int FindPath(ReadOnlySpan<byte> path, ulong hash)
@@ -391,9 +386,7 @@ internal sealed class WatchTable(ClientMemory? memory = null)
         return false;
     }
 
-    /// <summary>
-    /// Doubles the buckets when there are as many paths, and moves four of the older ones: all have moved before the next time.
-    /// </summary>
+    /// <summary>Doubles the buckets at a load factor of 1. Each call moves four older ones, so all move before the next doubling.</summary>
     private void Grow()
     {
         if (_older is null)

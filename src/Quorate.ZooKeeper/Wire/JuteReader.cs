@@ -17,7 +17,6 @@ internal ref struct JuteReader(ReadOnlySpan<byte> bytes)
     public readonly bool Ok => !Failed;
     public readonly int Remaining => _bytes.Length - Position;
 
-    /// <summary>What was not read yet.</summary>
     public readonly ReadOnlySpan<byte> Rest => _bytes[Position..];
 
     public void Fail() => Failed = true;
@@ -42,7 +41,7 @@ internal ref struct JuteReader(ReadOnlySpan<byte> bytes)
     public int Int() => Bytes(4) is { Length: 4 } s ? BinaryPrimitives.ReadInt32BigEndian(s) : 0;
     public long Long() => Bytes(8) is { Length: 8 } s ? BinaryPrimitives.ReadInt64BigEndian(s) : 0;
 
-    /// <summary>A buffer or string as it stands; a length of -1 is null.</summary>
+    /// <summary>Reads a buffer or string without validation. A length of -1 means null.</summary>
     public ReadOnlySpan<byte> Buffer(out bool isNull)
     {
         int length = Int();
@@ -50,11 +49,11 @@ internal ref struct JuteReader(ReadOnlySpan<byte> bytes)
         return isNull ? default : Bytes(length);
     }
 
-    /// <summary>A string. Malformed UTF-8 is not refused: each bad piece becomes U+FFFD, in <paramref name="scratch"/>.</summary>
+    /// <summary>Reads a string. Malformed UTF-8 is replaced with U+FFFD, in a copy in <paramref name="scratch"/>.</summary>
     public ReadOnlySpan<byte> String(ByteWriter scratch, out bool isNull)
     {
         var raw = Buffer(out isNull);
-        return Utf8Repair.IsValid(raw) ? raw : Utf8Repair.Repaired(raw, scratch);
+        return System.Text.Unicode.Utf8.IsValid(raw) ? raw : Utf8Repair.Repaired(raw, scratch);
     }
 
     /// <summary>
@@ -76,8 +75,6 @@ internal ref struct JuteReader(ReadOnlySpan<byte> bytes)
 internal static class Utf8Repair
 {
     private static ReadOnlySpan<byte> Replacement => "\uFFFD"u8;
-
-    public static bool IsValid(ReadOnlySpan<byte> bytes) => System.Text.Unicode.Utf8.IsValid(bytes);
 
     /// <summary>
     /// Appends a copy with U+FFFD for each malformed sequence to <paramref name="into"/>. The span is valid until the writer grows, so

@@ -18,7 +18,7 @@ internal static class JuteWriter
 
     public static void JuteNull(this ByteWriter w) => w.Int32Big(-1);
 
-    /// <summary>A buffer that keeps null (-1) and empty apart.</summary>
+    /// <summary>Writes a buffer that may be null.</summary>
     public static void JuteBuffer(this ByteWriter w, ReadOnlySpan<byte> bytes, bool isNull)
     {
         if (isNull) w.JuteNull();
@@ -37,7 +37,7 @@ internal static class JuteWriter
         System.Text.Encoding.UTF8.GetBytes(text, w.Take(n));
     }
 
-    /// <summary>Begins a frame: room for its length. <see cref="EndFrame"/> takes what this returns.</summary>
+    /// <summary>Reserves the length of a frame, and returns the position for <see cref="EndFrame"/>.</summary>
     public static int BeginFrame(this ByteWriter w)
     {
         int at = w.Length;
@@ -56,7 +56,7 @@ internal static class JuteWriter
         BinaryPrimitives.WriteInt32BigEndian(span[12..], error);
     }
 
-    /// <summary>A frame that is a reply's header alone.</summary>
+    /// <summary>Writes a reply that has no body.</summary>
     public static void HeaderFrame(this ByteWriter w, int xid, long zxid, int error)
     {
         w.Int32Big(16);
