@@ -3,7 +3,7 @@ namespace Quorate.Cli;
 /// <summary>The examples at the end of each command's help.</summary>
 internal static class Examples
 {
-    /// <param name="path">All its words: several groups of commands have an add.</param>
+    /// <summary>Returns the examples of a command, given its full path such as "quorate members add".</summary>
     public static string[] Of(string path) => path switch
     {
         "quorate lock" =>

@@ -88,7 +88,7 @@ internal static class Program
         return parsed.Invoke(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
     }
 
-    /// <summary>All words of the command, from quorate on.</summary>
+    /// <summary>Returns the full path of a command, such as "quorate members add".</summary>
     internal static string NameOf(CommandResult command)
     {
         string name = command.Command.Name;
@@ -96,7 +96,7 @@ internal static class Program
         return name;
     }
 
-    /// <summary>--help ends with an example of the command that was asked about.</summary>
+    /// <summary>Makes --help end with examples of the command.</summary>
     internal static Command WithExamples(Command root, Func<string, IEnumerable<string>>? examples = null)
     {
         foreach (var option in root.Options)

@@ -19,7 +19,7 @@ internal sealed class TimeoutOption
         _seconds = new Option<double?>("--timeout")
         {
             Description = description, HelpName = "SECONDS", Recursive = isRecursive,
-            CustomParser = DurationOption.OptionalSeconds,
+            CustomParser = Flag.ParseOptionalSeconds,
         };
         command.Options.Add(_seconds);
     }
@@ -27,8 +27,6 @@ internal sealed class TimeoutOption
     public bool IsGiven(ParseResult parsed) => parsed.GetValue(_seconds) is not null;
 
     /// <summary>Runs work that Ctrl-C or the timeout cancels.</summary>
-    /// <param name="parsed">The command line.</param>
-    /// <param name="work">The work, which ends when its token is cancelled.</param>
     /// <param name="status">Describes the progress and what to do, for the message after a timeout.</param>
     public int Run(ParseResult parsed, Func<CancellationToken, Task<int>> work, Func<string> status) =>
         Interrupt.Run(interrupted => RunAsync(parsed, work, status, interrupted));
@@ -44,14 +42,14 @@ internal sealed class TimeoutOption
     private async Task<int> RunAsync(
         ParseResult parsed, Func<CancellationToken, Task<int>> work, Func<string> status, CancellationToken interrupted)
     {
-        if (parsed.GetValue(_seconds) is not { } seconds) return await work(interrupted).ConfigureAwait(false);
+        if (parsed.GetValue(_seconds) is not { } seconds) return await work(interrupted);
         if (seconds is not (> 0 and <= MaxSeconds))
             throw new CommandException("--timeout: must be a number of seconds above 0 and at most 4000000");
         using var end = CancellationTokenSource.CreateLinkedTokenSource(interrupted);
         end.CancelAfter(TimeSpan.FromSeconds(seconds));
         try
         {
-            return await work(end.Token).ConfigureAwait(false);
+            return await work(end.Token);
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested && !interrupted.IsCancellationRequested)
         {

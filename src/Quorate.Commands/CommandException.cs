@@ -8,9 +8,10 @@ internal sealed class CommandException(string message, int code = 2) : Exception
 {
     public int Code { get; } = code;
 
-    /// <summary>Refuses a value of an option that is none of those allowed.</summary>
     public static void ThrowIfNotAllowed(IReadOnlyList<string> allowed, string option, string value)
     {
-        if (!allowed.Contains(value)) throw new CommandException($"{option}: '{value}' is not allowed; it must be {string.Join(" or ", allowed)}");
+        if (allowed.Contains(value)) return;
+        string choices = allowed.Count > 2 ? "one of " + string.Join(", ", allowed) : string.Join(" or ", allowed);
+        throw new CommandException($"{option}: '{value}' is not allowed; it must be {choices}");
     }
 }

@@ -22,7 +22,7 @@ internal sealed class Interrupt : IDisposable
 
     public CancellationToken Token => _source.Token;
 
-    /// <summary>What the first one was; empty before.</summary>
+    /// <summary>Gets the reason for the first interruption, or an empty string if there was none.</summary>
     public string Reason => Volatile.Read(ref _reason) ?? "";
 
     public void Raise(string reason)
@@ -31,13 +31,15 @@ internal sealed class Interrupt : IDisposable
         _source.Cancel();
     }
 
-    /// <summary>Runs a command that ends early when asked.</summary>
-    public static int Run(Func<CancellationToken, Task<int>> command)
+    public static int Run(Func<CancellationToken, Task<int>> command) => RunAsync(command).GetAwaiter().GetResult();
+
+    /// <summary>Runs a command with a token that a signal cancels. Returns the command's exit code, or 130 if it was canceled.</summary>
+    public static async Task<int> RunAsync(Func<CancellationToken, Task<int>> command)
     {
         using var interrupt = new Interrupt();
         try
         {
-            return command(interrupt.Token).GetAwaiter().GetResult();
+            return await command(interrupt.Token);
         }
         catch (OperationCanceledException) when (interrupt.Token.IsCancellationRequested)
         {

@@ -7,22 +7,19 @@ namespace Quorate.Commands;
 /// <summary>The options of every command that connects to a port with TLS.</summary>
 internal sealed class TlsFlags
 {
-    private readonly Option<bool> _tls = new("--tls") { Description = "Connect with TLS; implied by the other --tls options" };
+    private readonly Option<bool> _tls = Flag.Switch("--tls", "Connect with TLS; implied by the other --tls options");
 
-    private readonly Option<string?> _authority = new("--tls-authority")
-    {
-        Description = "Trusted CA certificates; default: the system trust store", HelpName = "FILE",
-    };
+    private readonly Option<string?> _authority = Flag.Optional<string?>("--tls-authority", "FILE",
+        "Trusted CA certificates; default: the system trust store");
 
-    private readonly Option<string?> _certificate =
-        new("--tls-certificate") { Description = "Client certificate, in PEM or PKCS12 format", HelpName = "FILE" };
-    private readonly Option<string?> _key =
-        new("--tls-key") { Description = "Private key in PEM format, if it is not in the certificate file", HelpName = "FILE" };
-    private readonly Option<string?> _password =
-        new("--tls-password") { Description = "Password of the private key or PKCS12 file", HelpName = "PASSWORD" };
+    private readonly Option<string?> _certificate = Flag.Optional<string?>("--tls-certificate", "FILE",
+        "Client certificate, in PEM or PKCS12 format");
+    private readonly Option<string?> _key = Flag.Optional<string?>("--tls-key", "FILE",
+        "Private key in PEM format, if it is not in the certificate file");
+    private readonly Option<string?> _password = Flag.Optional<string?>("--tls-password", "PASSWORD",
+        "Password of the private key or PKCS12 file");
 
-    /// <param name="command">The command to add the options to.</param>
-    /// <param name="recursive">Whether subcommands inherit the options.</param>
+    /// <summary>Adds the options to a command, and with <paramref name="recursive"/> to its subcommands.</summary>
     public TlsFlags(Command command, bool recursive = false)
     {
         foreach (var option in new Option[] { _tls, _authority, _certificate, _key, _password })

@@ -42,7 +42,7 @@ public class BenchTests
     }
 
     [Fact]
-    public void The_median_of_an_even_count_lies_between() => Assert.Equal(2.5, FailoverCommand.Median([4, 1, 3, 2]));
+    public void The_median_of_an_even_count_lies_between() => Assert.Equal(2.5, LatencyTable.Median([4, 1, 3, 2]));
 
     [Theory]
     [InlineData("0..10", 0, 10)]

@@ -70,7 +70,7 @@ public class CommandLineTests
     [InlineData("bench put100", "unknown mode")]
     [InlineData("bench failover", "--pids or --dev")]
     [InlineData("bench memory --entries 0", "--entries: must be more than 0")]
-    [InlineData("bench memory --size -1", "--size: must be 0 to 2097152")]
+    [InlineData("bench memory --size -1", "must be a number from 0 to 2097152")]
     [InlineData("bench failover --dev --protocol caspaxos", "--protocol: 'caspaxos' is not allowed")]
     [InlineData("sim --seeds 3..1", "--seeds")]
     [InlineData("sim --protocol rumour", "--protocol: 'rumour' is not allowed")]

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Quorate.Commands;
 
 namespace Quorate.Cli.Data;
@@ -11,26 +10,18 @@ namespace Quorate.Cli.Data;
 internal sealed class ClientCommandOptions
 {
     public const int NotFound = 3;
-    private readonly Option<string> _servers = ServersOption.Create();
-    private readonly Option<bool> _json = new("--json") { Description = "Print one JSON object per line" };
+    private readonly Option<string> _servers = Flag.Servers();
+    private readonly Option<bool> _json = Flag.Switch("--json", "Print one JSON object per line");
 
     private readonly TlsFlags _tls;
-    private readonly Option<string?> _user = new("--user")
-    {
-        Description = "User name, if the cluster requires authentication", HelpName = "NAME",
-    };
-    private readonly Option<string?> _password =
-        new("--password") { Description = "Password of the user; default: QUORATE_PASSWORD", HelpName = "PASSWORD" };
+    private readonly Option<string?> _user = Flag.Optional<string?>("--user", "NAME", "User name, if the cluster requires authentication");
+    private readonly Option<string?> _password = Flag.Optional<string?>("--password", "PASSWORD",
+        "Password of the user; default: QUORATE_PASSWORD");
 
-    private readonly Option<string> _group = new("--group")
-    {
-        Description = "Partition group to use (see `quorate groups`)", HelpName = "NAME", DefaultValueFactory = _ => "default",
-    };
+    private readonly Option<string> _group = Flag.WithDefault("--group", "NAME", "default",
+        "Partition group to use (see `quorate groups`)");
 
-    /// <param name="command">The command to add the options to.</param>
-    /// <param name="hasJson">Whether to add --json.</param>
-    /// <param name="hasGroup">Whether to add --group.</param>
-    /// <param name="isRecursive">Whether subcommands inherit the options.</param>
+    /// <summary>Adds the options to a command, and with <paramref name="isRecursive"/> to its subcommands.</summary>
     public ClientCommandOptions(Command command, bool hasJson = true, bool hasGroup = false, bool isRecursive = false)
     {
         _servers.Recursive = _user.Recursive = _password.Recursive = _json.Recursive = isRecursive;
@@ -45,7 +36,6 @@ internal sealed class ClientCommandOptions
     /// <summary>Gets or sets the shell's client, which commands use unless they specify --servers.</summary>
     public static QuorateClient? SharedClient { get; set; }
 
-    /// <summary>Returns the group that --group selects.</summary>
     public QuorateGroup GroupOf(ParseResult parsed, QuorateClient client) => client.GetGroup(parsed.GetValue(_group)!);
 
     public QuorateGossip GossipOf(ParseResult parsed, QuorateClient client) => client.GetGossip(parsed.GetValue(_group)!);
@@ -59,25 +49,22 @@ internal sealed class ClientCommandOptions
         command.SetAction(parsed => timeout.RunCalls(parsed, cancelled => RunAsync(parsed, client => calls(parsed, client, cancelled))));
 
     /// <summary>Runs a command with a client, and converts client errors to a <see cref="CommandException"/>.</summary>
-    /// <param name="parsed">The command line.</param>
-    /// <param name="work">What the command does. A call without a cancellation token fails if no member responds.</param>
     /// <param name="failed">The exit code for a failed request.</param>
     public async Task<int> RunAsync(ParseResult parsed, Func<QuorateClient, Task<int>> work, int failed = 1)
     {
         try
         {
             if (SharedClient is { } kept && parsed.GetResult(_servers) is null or { Implicit: true })
-                return await work(kept).ConfigureAwait(false);
-            // What others see as the holder of a lock: which process on which machine.
-            string name = string.Create(CultureInfo.InvariantCulture, $"{Environment.MachineName}, process {Environment.ProcessId}");
+                return await work(kept);
+            // Other clients see this name as the holder of a lock.
+            string name = $"{Environment.MachineName}, process {Environment.ProcessId}";
             var options =
                 new QuorateClientOptions { ConnectionString = parsed.GetValue(_servers)!, ClientName = name, Tls = _tls.Of(parsed) };
             options.LoggerFactory = new StandardErrorLog();
             options.User = parsed.GetValue(_user) ?? "";
             options.Password = parsed.GetValue(_password) ?? Environment.GetEnvironmentVariable(EnvironmentSettings.Password) ?? "";
-            var client = QuorateClient.Create(options);
-            await using var closing = client.ConfigureAwait(false);
-            return await work(client).ConfigureAwait(false);
+            await using var client = QuorateClient.Create(options);
+            return await work(client);
         }
         catch (QuorateConfigurationException wrong)
         {
@@ -85,9 +72,9 @@ internal sealed class ClientCommandOptions
         }
         catch (ArgumentException wrong)
         {
-            string said = wrong.Message.ReplaceLineEndings(" "), named = $" (Parameter '{wrong.ParamName}')";
-            if (said.EndsWith(named, StringComparison.Ordinal)) said = $"{wrong.ParamName}: {said[..^named.Length]}";
-            throw new CommandException(said);
+            string message = wrong.Message.ReplaceLineEndings(" "), named = $" (Parameter '{wrong.ParamName}')";
+            if (message.EndsWith(named, StringComparison.Ordinal)) message = $"{wrong.ParamName}: {message[..^named.Length]}";
+            throw new CommandException(message);
         }
         catch (Exception refused) when (refused is QuorateException or InvalidOperationException or FormatException)
         {

@@ -20,7 +20,7 @@ internal static class CounterCommand
         {
             var counter = options.GroupOf(parsed, client).GetCounter(parsed.GetValue(name)!);
             long by = parsed.GetValue(amount);
-            long value = await (by == 0 ? counter.GetAsync(cancelled) : counter.AddAsync(by, cancelled)).ConfigureAwait(false);
+            long value = await (by == 0 ? counter.GetAsync(cancelled) : counter.AddAsync(by, cancelled));
             if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteNumber("value", value));
             else Console.WriteLine(value.ToString(CultureInfo.InvariantCulture));
             return 0;

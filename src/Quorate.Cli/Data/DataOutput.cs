@@ -17,7 +17,6 @@ internal static class DataOutput
         else Console.WriteLine(Sanitize(Encoding.UTF8.GetString(plain), "\n\t"));
     }
 
-    /// <summary>An entry on one line.</summary>
     public static string FormatEntry(Entry<string, byte[]> entry) =>
         $"{Sanitize(entry.Key)}\t{Sanitize(JsonText.TextIn(entry.Value) ?? Encoding.UTF8.GetString(entry.Value))}";
 

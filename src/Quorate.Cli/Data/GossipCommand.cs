@@ -32,8 +32,7 @@ internal static class GossipCommand
         return WithAction(command, async (group, parsed, _, cancelled) =>
         {
             byte[] given = JsonText.Of(parsed.GetValue(value)!);
-            await MapOf(group, parsed, name, keyType).PutAsync(parsed.GetValue(key)!, given, null, cancelled)
-                .ConfigureAwait(false);
+            await MapOf(group, parsed, name, keyType).PutAsync(parsed.GetValue(key)!, given, null, cancelled);
             return 0;
         });
     }
@@ -51,9 +50,9 @@ internal static class GossipCommand
         return WithAction(command, async (group, parsed, json, cancelled) =>
         {
             string asked = parsed.GetValue(key)!;
-            var seen = await MapOf(group, parsed, name, keyType).SeeAsync(asked, cancelled).ConfigureAwait(false);
+            var seen = await MapOf(group, parsed, name, keyType).SeeAsync(asked, cancelled);
             if (seen is null) return ClientCommandOptions.NotFound;
-            if (json) Show(asked, seen);
+            if (json) ShowJson(asked, seen);
             else
                 foreach (byte[] one in seen.Values) DataOutput.WriteValue(one);
             return 0;
@@ -67,8 +66,7 @@ internal static class GossipCommand
         var keyType = MapCommand.AddKeyType(command, "string");
         return WithAction(command, async (group, parsed, _, cancelled) =>
         {
-            await MapOf(group, parsed, name, keyType).RemoveAsync(parsed.GetValue(key)!, null, cancelled)
-                .ConfigureAwait(false);
+            await MapOf(group, parsed, name, keyType).RemoveAsync(parsed.GetValue(key)!, null, cancelled);
             return 0;
         });
     }
@@ -81,10 +79,7 @@ internal static class GossipCommand
         return WithAction(command, async (group, parsed, json, cancelled) =>
         {
             var map = MapOf(group, parsed, name, keyType);
-            await foreach (var (key, seen) in map.SeeAllAsync(cancelled).ConfigureAwait(false))
-                if (json) Show(key, seen);
-                else
-                    foreach (byte[] one in seen.Values) Console.WriteLine(DataOutput.FormatEntry(new(key, one, 0)));
+            await foreach (var (key, seen) in map.SeeAllAsync(cancelled)) ShowEntry(key, seen, json);
             return 0;
         });
     }
@@ -100,27 +95,12 @@ internal static class GossipCommand
         };
         var keyType = MapCommand.AddKeyType(command, "string");
         var options = new ClientCommandOptions(command, hasGroup: true);
-        command.SetAction(parsed => options.RunAsync(parsed, async client =>
+        command.SetAction(parsed => options.RunAsync(parsed, client => Interrupt.RunAsync(async interrupted =>
         {
-            var (group, json) = (options.GossipOf(parsed, client), options.IsJson(parsed));
-            using var interrupt = new Interrupt();
-            try
-            {
-                await foreach (var (key, seen) in MapOf(group, parsed, name, keyType).WatchAsync(interrupt.Token)
-                    .ConfigureAwait(false))
-                {
-                    if (json) Show(key, seen);
-                    else if (seen is null) Console.WriteLine(DataOutput.Sanitize(key));
-                    else
-                        foreach (byte[] one in seen.Values) Console.WriteLine(DataOutput.FormatEntry(new(key, one, 0)));
-                }
-            }
-            catch (OperationCanceledException) when (interrupt.Token.IsCancellationRequested)
-            {
-                return 130;
-            }
+            await foreach (var (key, seen) in MapOf(options.GossipOf(parsed, client), parsed, name, keyType).WatchAsync(interrupted))
+                ShowEntry(key, seen, options.IsJson(parsed));
             return 0;
-        }).GetAwaiter().GetResult());
+        })).GetAwaiter().GetResult());
         return command;
     }
 
@@ -133,7 +113,7 @@ internal static class GossipCommand
         {
             var counter = group.GetCounter(parsed.GetValue(name)!);
             long added = parsed.GetValue(amount);
-            long sum = await (added == 0 ? counter.SeeAsync(cancelled) : counter.AddAsync(added, cancelled)).ConfigureAwait(false);
+            long sum = await (added == 0 ? counter.SeeAsync(cancelled) : counter.AddAsync(added, cancelled));
             if (json) DataOutput.WriteLine(line => line.WriteNumber("value", sum));
             else Console.WriteLine(sum.ToString(CultureInfo.InvariantCulture));
             return 0;
@@ -145,7 +125,14 @@ internal static class GossipCommand
         QuorateGossip group, ParseResult parsed, Argument<string> name, Option<string?> keyType) =>
         ((ConnectedGossip)group).GetMap<string, byte[]>(parsed.GetValue(name)!, TextKeys.Of(parsed.GetValue(keyType) ?? "string"));
 
-    private static void Show(string key, Seen<byte[]>? seen) => DataOutput.WriteLine(line =>
+    private static void ShowEntry(string key, Seen<byte[]>? seen, bool json)
+    {
+        if (json) ShowJson(key, seen);
+        else if (seen is null) Console.WriteLine(DataOutput.Sanitize(key));
+        else foreach (byte[] one in seen.Values) Console.WriteLine(DataOutput.FormatEntry(new(key, one, 0)));
+    }
+
+    private static void ShowJson(string key, Seen<byte[]>? seen) => DataOutput.WriteLine(line =>
     {
         line.WriteString("key", key);
         line.WriteStartArray("values");

@@ -31,8 +31,8 @@ internal static class GroupsCommand
         command.Subcommands.Add(Promote(options, timeout));
         options.SetAction(command, timeout, async (parsed, client, cancelled) =>
         {
-            var listed = await ((ConnectedGroups)client.Groups).ListWithHealthAsync(cancelled).ConfigureAwait(false);
-            var groups = await Task.WhenAll(listed.Select(g => CheckPartitionsAsync(client, g))).WaitAsync(cancelled).ConfigureAwait(false);
+            var listed = await ((ConnectedGroups)client.Groups).ListWithHealthAsync(cancelled);
+            var groups = await Task.WhenAll(listed.Select(g => CheckPartitionsAsync(client, g))).WaitAsync(cancelled);
             if (!options.IsJson(parsed)) Show(groups);
             else foreach (var group in groups) DataOutput.WriteLine(json => GroupJson.Write(json, group));
             return 0;
@@ -44,10 +44,10 @@ internal static class GroupsCommand
     private static async Task<QuorateGroupView> CheckPartitionsAsync(QuorateClient client, QuorateGroupView group)
     {
         if (group.State != QuorateGroupState.Serving) return group;
-        int silent = await ((ConnectedGroups)client.Groups).CountUnavailableAsync(group, s_reportDelay).ConfigureAwait(false);
+        int silent = await ((ConnectedGroups)client.Groups).CountUnavailableAsync(group, s_reportDelay);
         return silent == 0 ? group : group with
         {
-            Trouble = $"{Text(silent)} of {Text(group.Partitions)} partitions {(silent == 1 ? "is" : "are")} unavailable"
+            Trouble = $"{silent} of {group.Partitions} partitions {(silent == 1 ? "is" : "are")} unavailable"
                 + (group.Trouble.Length > 0 ? "; " + group.Trouble : ""),
         };
     }
@@ -59,37 +59,18 @@ internal static class GroupsCommand
     {
         var name = Name();
         var usual = new QuorateGroupOptions();
-        var partitions = new Option<int>("--partitions")
-        {
-            Description = "Number of partitions (independent logs), 1 to 64", HelpName = "N", DefaultValueFactory = _ => usual.Partitions,
-        };
-        var replicas = new Option<int?>("--replicas")
-        {
-            Description = "Replicas per partition; default: 3, or all members if there are fewer", HelpName = "N",
-        };
-        var protocol = new Option<string>("--protocol")
-        {
-            Description = "Replication protocol: raft, multi-paxos, zab, primary-backup or gossip", HelpName = "PROTOCOL",
-                DefaultValueFactory = _ => usual.Protocol,
-        };
-        var storage = new Option<string>("--storage")
-        {
-            Description = "Storage level: disk, mapped (data is lost if all machines restart at once) or memory (data is lost if all "
-                + "members restart at once)",
-            HelpName = "LEVEL",
-            DefaultValueFactory = _ => usual.Storage,
-        };
-        var replication = new Option<string>("--replication")
-        {
-            Description = "For primary-backup: synchronous, or asynchronous (does not wait for backups; the latest writes are lost if the "
-                + "primary fails)",
-            HelpName = "MODE", DefaultValueFactory = _ => GroupJson.NameOf(usual.Replication),
-        };
-        var label = new Option<string[]>("--label", "--labels")
-        {
-            Description = "Place replicas only on members with this label; zone=a,b matches either value", HelpName = "KEY=VALUE",
-            Arity = ArgumentArity.ZeroOrMore,
-        };
+        var partitions = Flag.WithDefault("--partitions", "N", usual.Partitions, "Number of partitions (independent logs), 1 to 64");
+        var replicas = Flag.Optional<int?>("--replicas", "N", "Replicas per partition; default: 3, or all members if there are fewer");
+        var protocol = Flag.WithDefault("--protocol", "PROTOCOL", usual.Protocol,
+            "Replication protocol: raft, multi-paxos, zab, primary-backup or gossip");
+        var storage = Flag.WithDefault("--storage", "LEVEL", usual.Storage,
+            "Storage level: disk, mapped (data is lost if all machines restart at once) or memory (data is lost if all members restart at "
+            + "once)");
+        var replication = Flag.WithDefault("--replication", "MODE", GroupJson.NameOf(usual.Replication),
+            "For primary-backup: synchronous, or asynchronous (does not wait for backups; the latest writes are lost if the primary "
+            + "fails)");
+        var label = Flag.Repeated("--label", "KEY=VALUE",
+            "Place replicas only on members with this label; zone=a,b matches either value", "--labels");
         var command = new Command("create", "Create a group and wait until it is available.")
         {
             name, partitions, replicas, protocol, storage, label, replication,
@@ -108,10 +89,10 @@ internal static class GroupsCommand
                 Storage = SettingValues.MatchChoice(parsed.GetValue(storage)!, s_levels),
                 Labels = LabelsOf(parsed.GetValue(label) ?? []),
                 Replication = isAsynchronous ? QuorateReplication.Asynchronous : QuorateReplication.Synchronous,
-            }, cancelled).ConfigureAwait(false);
+            }, cancelled);
             if (isAsynchronous) Console.Error.WriteLine(DataLossWarning);
             if (!options.IsJson(parsed)) Console.WriteLine($"created group {wanted}");
-            else foreach (var group in await client.Groups.ListAsync(cancelled).ConfigureAwait(false))
+            else foreach (var group in await client.Groups.ListAsync(cancelled))
                 if (group.Name == wanted) DataOutput.WriteLine(json => GroupJson.Write(json, group));
             return 0;
         }), () => $"group {parsed.GetValue(name)} is not available yet"));
@@ -132,11 +113,11 @@ internal static class GroupsCommand
     private static async Task CreateAsync(QuorateClient client, string name, QuorateGroupOptions options, CancellationToken cancelled)
     {
         // A call with a token waits through any outage, so an unreachable cluster must be reported first.
-        await client.ConnectAsync(CancellationToken.None).WaitAsync(cancelled).ConfigureAwait(false);
+        await client.ConnectAsync(CancellationToken.None).WaitAsync(cancelled);
         var made = client.Groups.CreateAsync(name, options, cancelled);
         try
         {
-            await ReportWhileAsync(made, () => DescribeProgressAsync(client, name, cancelled), cancelled).ConfigureAwait(false);
+            await ReportWhileAsync(made, () => DescribeProgressAsync(client, name, cancelled), cancelled);
         }
         catch (OperationCanceledException)
         {
@@ -149,18 +130,18 @@ internal static class GroupsCommand
     /// <summary>Waits for a change. If it takes long, prints what it waits for whenever that differs.</summary>
     public static async Task ReportWhileAsync(Task change, Func<Task<string>> describe, CancellationToken cancelled)
     {
-        for (string said = ""; await Task.WhenAny(change, Task.Delay(s_reportDelay, cancelled)).ConfigureAwait(false) != change;)
+        for (string said = ""; await Task.WhenAny(change, Task.Delay(s_reportDelay, cancelled)) != change;)
         {
             if (cancelled.IsCancellationRequested) break;
-            string waits = await describe().ConfigureAwait(false);
+            string waits = await describe();
             if (waits != said) Console.Error.WriteLine(said = waits);
         }
-        await change.ConfigureAwait(false);
+        await change;
     }
 
     private static async Task<string> DescribeProgressAsync(QuorateClient client, string name, CancellationToken cancelled)
     {
-        var groups = await client.Groups.ListAsync(cancelled).ConfigureAwait(false);
+        var groups = await client.Groups.ListAsync(cancelled);
         var group = groups.FirstOrDefault(g => g.Name == name);
         string trouble = group is { Trouble.Length: > 0 } ? ": " + DataOutput.Sanitize(group.Trouble) : "";
         return group?.State switch
@@ -177,20 +158,18 @@ internal static class GroupsCommand
     private static Command Delete(ClientCommandOptions options, TimeoutOption timeout)
     {
         var name = Name();
-        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation" };
-        var force = new Option<bool>("--force")
-        {
-            Description = "Delete even if a partition has permanently lost its quorum; otherwise the name stays reserved",
-        };
+        var yes = Flag.Switch("--yes", "Do not ask for confirmation");
+        var force = Flag.Switch("--force", "Delete even if a partition has permanently lost its quorum; otherwise the name stays reserved");
         var command = new Command("delete", "Delete a group and all of its data. Exits with 3 if the group does not exist.")
             { name, force, yes };
         options.SetAction(command, timeout, async (parsed, client, cancelled) =>
         {
             string given = parsed.GetValue(name)!;
-            var group = (await client.Groups.ListAsync(cancelled).ConfigureAwait(false)).FirstOrDefault(g => g.Name == given);
+            var group = (await client.Groups.ListAsync(cancelled)).FirstOrDefault(g => g.Name == given);
             bool isForced = parsed.GetValue(force);
-            if (group is not null && !parsed.GetValue(yes) && !Confirm(group, isForced)) throw new CommandException("nothing was deleted");
-            bool isDone = await client.Groups.DeleteAsync(given, isForced, cancelled).ConfigureAwait(false);
+            if (group is not null && !parsed.GetValue(yes))
+                UserConfirmation.Require(DeletionWarning(group, isForced), "nothing was deleted");
+            bool isDone = await client.Groups.DeleteAsync(given, isForced, cancelled);
             if (!isDone) return Program.Fail($"group {given} does not exist", ClientCommandOptions.NotFound);
             if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteBoolean("deleted", true));
             else Console.WriteLine($"deleted group {given}; the name can be reused once quorate groups no longer lists it");
@@ -204,7 +183,7 @@ internal static class GroupsCommand
         var command = new Command("balance", "Rebalance replicas across members. Use it after adding members or changing their labels.");
         options.SetAction(command, timeout, async (parsed, client, cancelled) =>
         {
-            await client.Groups.BalanceAsync(cancelled).ConfigureAwait(false);
+            await client.Groups.BalanceAsync(cancelled);
             if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteBoolean("balances", true));
             else Console.WriteLine("rebalancing started; run quorate groups to see where the replicas are");
             return 0;
@@ -215,12 +194,9 @@ internal static class GroupsCommand
     private static Command Promote(ClientCommandOptions options, TimeoutOption timeout)
     {
         var name = Name();
-        var partition = new Option<int>("--partition")
-        {
-            Description = "Partition number, as shown by `quorate groups`", HelpName = "N", Required = true,
-        };
-        var member = new Option<int>("--member") { Description = "Member that becomes the primary", HelpName = "ID", Required = true };
-        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation" };
+        var partition = Flag.Required<int>("--partition", "N", "Partition number, as shown by `quorate groups`");
+        var member = Flag.Required<int>("--member", "ID", "Member that becomes the primary");
+        var yes = Flag.Switch("--yes", "Do not ask for confirmation");
         var command = new Command("promote",
             "Force an out-of-date backup to become primary. For primary-backup groups whose up-to-date members are all permanently lost.")
         {
@@ -230,13 +206,12 @@ internal static class GroupsCommand
         {
             string group = parsed.GetValue(name)!;
             int number = parsed.GetValue(partition), next = parsed.GetValue(member);
-            if (next is < 1 or > byte.MaxValue) throw new CommandException("--member: must be a member ID");
+            if (next is < 1 or > byte.MaxValue) throw new CommandException("--member: must be the ID of a member (see: quorate members)");
             string lost = $"All acknowledged writes to partition {number} of {group} that member {next} does not have will be lost, as "
                 + $"will every lock and session in it. The members that have those writes must be stopped, and their data is discarded if "
-                + $"they return";
-            if (!parsed.GetValue(yes) && !Confirm(lost, "nothing was changed"))
-                throw new CommandException("nothing was changed");
-            await client.Groups.PromoteAsync(group, number, next, cancelled).ConfigureAwait(false);
+                + "they return. ";
+            if (!parsed.GetValue(yes)) UserConfirmation.Require(lost, "nothing was changed");
+            await client.Groups.PromoteAsync(group, number, next, cancelled);
             if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteBoolean("promoted", true));
             else Console.WriteLine($"member {next} is the primary of partition {number}. It accepts clients once all earlier sessions "
                 + $"have expired");
@@ -245,17 +220,10 @@ internal static class GroupsCommand
         return command;
     }
 
-    private static bool Confirm(QuorateGroupView group, bool isForced) =>
-        Confirm($"All data in group {group.Name} will be deleted, and clients will lose the locks that they hold in it"
-            + (isForced ? ". Its unreachable members must be stopped: otherwise their clients and those of a new group with this name may "
-                + "hold the same lock" : ""), "nothing was deleted");
-
-    private static bool Confirm(string what, string otherwise)
-    {
-        if (Console.IsInputRedirected) throw new CommandException($"{otherwise}: pass --yes to confirm");
-        Console.Write($"{what}. Continue? (yes/no) ");
-        return string.Equals(Console.ReadLine()?.Trim(), "yes", StringComparison.OrdinalIgnoreCase);
-    }
+    private static string DeletionWarning(QuorateGroupView group, bool isForced) =>
+        $"All data in group {group.Name} will be deleted, and clients will lose the locks that they hold in it. "
+        + (isForced ? "Stop its unreachable members first. Otherwise, one of their clients and a client of a new group with this name "
+            + "may hold the same lock. " : "");
 
     private static void Show(IReadOnlyList<QuorateGroupView> groups)
     {

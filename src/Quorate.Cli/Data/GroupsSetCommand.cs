@@ -4,18 +4,15 @@ using Quorate.Commands;
 
 namespace Quorate.Cli.Data;
 
-/// <summary>`quorate groups set`: changes the number of replicas of a group.</summary>
+/// <summary>Implements <c>quorate groups set</c>, which changes the number of replicas of a group.</summary>
 internal static class GroupsSetCommand
 {
     private const string Default = "default";
 
     public static Command Create(ClientCommandOptions options, TimeoutOption timeout, Argument<string> name)
     {
-        var replicas = new Option<string>("--replicas")
-        {
-            Description = $"Replicas per partition; {Default} means 3, or all members if there are fewer", HelpName = "N",
-            Required = true,
-        };
+        var replicas = Flag.Required<string>("--replicas", "N",
+            $"Replicas per partition; {Default} means 3, or all members if there are fewer");
         var command = new Command("set", "Change the number of replicas of a group. Waits until every partition has that many.")
         {
             name, replicas,
@@ -25,15 +22,14 @@ internal static class GroupsSetCommand
             string group = parsed.GetValue(name)!;
             int count = CountOf(parsed.GetValue(replicas)!.Trim());
             // A call with a token waits through any outage, so an unreachable cluster must be reported first.
-            await client.ConnectAsync(CancellationToken.None).WaitAsync(cancelled).ConfigureAwait(false);
+            await client.ConnectAsync(CancellationToken.None).WaitAsync(cancelled);
             var change = client.Groups.SetReplicasAsync(group, count, cancelled);
-            await GroupsCommand.ReportWhileAsync(change, () => DescribeProgressAsync(client, group, cancelled),
-                cancelled).ConfigureAwait(false);
+            await GroupsCommand.ReportWhileAsync(change, () => DescribeProgressAsync(client, group, cancelled), cancelled);
             if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteNumber("replicas", count));
-            else if (count == 0) Console.WriteLine($"the group {group} follows the cluster size, up to 3 replicas");
+            else if (count == 0) Console.WriteLine($"the group {group} has 3 replicas, or one per member if there are fewer");
             else Console.WriteLine($"the group {group} has {count} {(count == 1 ? "replica" : "replicas")}");
             return 0;
-        }), static () => "the cluster continues with a change that it has accepted; quorate groups shows the progress"));
+        }), static () => "if the cluster accepted the change, it is still applying it (see: quorate groups)"));
         return command;
     }
 
@@ -43,7 +39,7 @@ internal static class GroupsSetCommand
 
     private static async Task<string> DescribeProgressAsync(QuorateClient client, string name, CancellationToken cancelled)
     {
-        var group = (await client.Groups.ListAsync(cancelled).ConfigureAwait(false)).FirstOrDefault(g => g.Name == name);
+        var group = (await client.Groups.ListAsync(cancelled)).FirstOrDefault(g => g.Name == name);
         return $"waiting for the partitions of {name}"
             + (group is { Trouble.Length: > 0 } ? ": " + DataOutput.Sanitize(group.Trouble) : "");
     }

@@ -16,7 +16,7 @@ internal static class HolderCommand
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             string asked = parsed.GetValue(name)!;
-            if (await options.GroupOf(parsed, client).GetLock(asked).GetHolderAsync(cancelled).ConfigureAwait(false) is not { } holder)
+            if (await options.GroupOf(parsed, client).GetLock(asked).GetHolderAsync(cancelled) is not { } holder)
                 return Program.Fail($"lock {asked} is not held", ClientCommandOptions.NotFound);
             string since = holder.Since.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
             if (!options.IsJson(parsed))

@@ -21,7 +21,7 @@ internal static class LockCommand
         var wait = new Option<double?>("--wait", "--timeout")
         {
             Description = "Maximum time to wait for the lock; default: no limit", HelpName = "SECONDS",
-            CustomParser = DurationOption.OptionalSeconds,
+            CustomParser = Flag.ParseOptionalSeconds,
         };
         var command = new Command("lock",
             $"Run a command while holding a lock. The command receives its fencing token in {LockedProcess.FenceVariable}, and is killed "
@@ -48,15 +48,15 @@ internal static class LockCommand
         QuorateClient client, QuorateLock wanted, double? seconds, string[] words, CancellationToken cancelled)
     {
         // A call with a token waits through any outage, so an unreachable cluster must be reported first.
-        await client.ConnectAsync(CancellationToken.None).WaitAsync(cancelled).ConfigureAwait(false);
+        await client.ConnectAsync(CancellationToken.None).WaitAsync(cancelled);
         string name = wanted.Name;
         var grant = seconds is { } max
-            ? await wanted.TryAcquireAsync(TimeSpan.FromSeconds(max), cancelled).ConfigureAwait(false)
-            : await wanted.AcquireAsync(cancelled).ConfigureAwait(false);
+            ? await wanted.TryAcquireAsync(TimeSpan.FromSeconds(max), cancelled)
+            : await wanted.AcquireAsync(cancelled);
         if (grant is null) return Program.Fail($"lock {name} is held by another client (see: quorate holder lock {name})", Taken);
-        await using var given = grant.ConfigureAwait(false);
-        int code = await LockedProcess.RunAsync(words, grant, cancelled).ConfigureAwait(false);
+        await using var held = grant;
+        int code = await LockedProcess.RunAsync(words, grant, cancelled);
         return grant.IsHeld ? code
-            : Program.Fail($"the lock {name} was lost while the command ran, and others may hold it: the command was killed", Lost);
+            : Program.Fail($"the command was killed because the lock {name} was lost; another client may hold it now", Lost);
     }
 }

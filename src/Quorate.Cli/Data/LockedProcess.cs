@@ -28,12 +28,12 @@ internal static class LockedProcess
         {
             throw new CommandException($"{words[0]}: {no.Message}", no.NativeErrorCode == NoSuchFile ? NotFound : NotStarted);
         }
-        // Ctrl-C reaches the command by itself, from the terminal.
+        // The terminal delivers Ctrl-C to the child directly.
         using var term = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => SendSignal(process, Signals.Term));
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, _ => SendSignal(process, Signals.HangUp));
         // A graceful stop would let it keep running while the next holder starts.
         using var lost = grant.Lost.Register(() => Kill(process));
-        await process.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
+        await process.WaitForExitAsync(CancellationToken.None);
         return process.ExitCode;
     }
 
@@ -43,7 +43,6 @@ internal static class LockedProcess
         else if (!process.HasExited) ProcessTree.SendSignal(process.Id, signal);
     }
 
-    /// <summary>Kills the process and all of its descendants.</summary>
     private static void Kill(Process process)
     {
         try
@@ -52,7 +51,7 @@ internal static class LockedProcess
         }
         catch (AggregateException some)
         {
-            Program.Fail($"the lock was lost, and a part of the command still runs: {some.InnerException?.Message}");
+            Program.Fail($"the lock was lost, but some child processes could not be killed: {some.InnerException?.Message}");
         }
     }
 

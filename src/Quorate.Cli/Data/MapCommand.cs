@@ -20,7 +20,6 @@ internal static class MapCommand
     private static Option<string> Prefix() =>
         new("--prefix") { Description = "Include only keys with this prefix", HelpName = "TEXT", DefaultValueFactory = _ => "" };
 
-    /// <summary>Adds the option that names the type of a map's keys.</summary>
     public static Option<string?> AddKeyType(Command command, string otherwise)
     {
         var option = new Option<string?>(KeyType)
@@ -34,8 +33,8 @@ internal static class MapCommand
     private static Command Put()
     {
         Argument<string> name = Name(), key = Key(), value = new("VALUE") { Description = ValueText };
-        var life = new Option<string?>("--ttl") { Description = "Time to live of the entry, such as 30s, 5m, 2h or 7d", HelpName = "TIME" };
-        life.Validators.Add(static given => ParseTimeToLive(given.Tokens[^1].Value)); // before a member is asked
+        var life = Flag.Optional<string?>("--ttl", "TIME", "Time to live of the entry, such as 30s, 5m, 2h or 7d");
+        life.Validators.Add(static given => ParseTimeToLive(given.Tokens[^1].Value)); // before connecting
         var command = new Command("put", "Create or replace an entry and print its new version.")
         {
             name, key, value, life,
@@ -45,8 +44,7 @@ internal static class MapCommand
             string entry = parsed.GetValue(key)!;
             byte[] given = JsonText.Of(parsed.GetValue(value)!);
             string version = EntryJson.VersionOf(await (parsed.GetValue(life) is { } text
-                ? map.All.SetAsync(entry, given, ParseTimeToLive(text), cancelled) : map.All.SetAsync(entry, given, cancelled))
-                .ConfigureAwait(false));
+                ? map.All.SetAsync(entry, given, ParseTimeToLive(text), cancelled) : map.All.SetAsync(entry, given, cancelled)));
             if (json) DataOutput.WriteLine(line => line.WriteString("version", version));
             else Console.WriteLine(version);
             return 0;
@@ -67,7 +65,7 @@ internal static class MapCommand
         return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
             string asked = parsed.GetValue(key)!;
-            if (await map.All.GetAsync(asked, cancelled).ConfigureAwait(false) is not { } entry) return KeyNotFound(map, asked);
+            if (await map.All.GetAsync(asked, cancelled) is not { } entry) return KeyNotFound(map, asked);
             if (json) DataOutput.WriteLine(line => EntryJson.Write(line, entry));
             else DataOutput.WriteValue(entry.Value);
             return 0;
@@ -80,7 +78,7 @@ internal static class MapCommand
         var command = new Command("remove", "Remove an entry. Exits with 3 if the key does not exist.") { name, key };
         return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
-            bool removed = await map.All.RemoveAsync(parsed.GetValue(key)!, cancelled).ConfigureAwait(false);
+            bool removed = await map.All.RemoveAsync(parsed.GetValue(key)!, cancelled);
             if (json) DataOutput.WriteLine(line => line.WriteBoolean("removed", removed));
             return removed ? 0 : KeyNotFound(map, parsed.GetValue(key)!);
         });
@@ -93,7 +91,7 @@ internal static class MapCommand
         var command = new Command("list", "List the entries of a map. Each line contains a key, a tab and a value.") { name, prefix };
         return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
-            await foreach (var entry in map.Part(parsed.GetValue(prefix)!).ReadAllAsync(cancelled).ConfigureAwait(false))
+            await foreach (var entry in map.Part(parsed.GetValue(prefix)!).ReadAllAsync(cancelled))
                 if (json) DataOutput.WriteLine(line => EntryJson.Write(line, entry));
                 else Console.WriteLine(DataOutput.FormatEntry(entry));
             return 0;
@@ -116,33 +114,18 @@ internal static class MapCommand
         {
             // A watch waits through outages, so this reports an unreachable cluster first.
             var map = await TextMap.OpenAsync(
-                options.GroupOf(parsed, client), parsed.GetValue(name)!, parsed.GetValue(keyType) ?? "", KeyType, default)
-                .ConfigureAwait(false);
-            return await WatchAsync(map.Part(parsed.GetValue(prefix)!), options.IsJson(parsed)).ConfigureAwait(false);
+                options.GroupOf(parsed, client), parsed.GetValue(name)!, parsed.GetValue(keyType) ?? "", KeyType, default);
+            return await Interrupt.RunAsync(async interrupted =>
+            {
+                await foreach (var change in map.Part(parsed.GetValue(prefix)!).WatchAsync(interrupted))
+                    if (options.IsJson(parsed)) DataOutput.WriteLine(line => EntryJson.Write(line, change));
+                    else Console.WriteLine(change.Entry is { } entry ? DataOutput.FormatEntry(entry) : DataOutput.Sanitize(change.Key));
+                return 0;
+            });
         }).GetAwaiter().GetResult());
         return command;
     }
 
-    private static async Task<int> WatchAsync(QuorateMap<string, byte[]> map, bool json)
-    {
-        // With a cancellation token, the watch survives an outage of any length.
-        using var interrupt = new Interrupt();
-        try
-        {
-            await foreach (var change in map.WatchAsync(interrupt.Token).ConfigureAwait(false))
-                if (json) DataOutput.WriteLine(line => EntryJson.Write(line, change));
-                else Console.WriteLine(change.Entry is { } entry ? DataOutput.FormatEntry(entry) : DataOutput.Sanitize(change.Key));
-        }
-        catch (OperationCanceledException) when (interrupt.Token.IsCancellationRequested)
-        {
-            return 130;
-        }
-        return 0;
-    }
-
-    /// <param name="command">Gets the options and what it does.</param>
-    /// <param name="name">Which map.</param>
-    /// <param name="work">Answers with the exit code.</param>
     private static Command WithAction(Command command, Argument<string> name,
         Func<TextMap, ParseResult, bool, CancellationToken, Task<int>> work)
     {
@@ -151,9 +134,8 @@ internal static class MapCommand
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             var map = await TextMap.OpenAsync(
-                options.GroupOf(parsed, client), parsed.GetValue(name)!, parsed.GetValue(keyType) ?? "", KeyType, cancelled)
-                .ConfigureAwait(false);
-            return await work(map, parsed, options.IsJson(parsed), cancelled).ConfigureAwait(false);
+                options.GroupOf(parsed, client), parsed.GetValue(name)!, parsed.GetValue(keyType) ?? "", KeyType, cancelled);
+            return await work(map, parsed, options.IsJson(parsed), cancelled);
         });
         return command;
     }

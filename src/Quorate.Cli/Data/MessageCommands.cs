@@ -15,11 +15,9 @@ internal static class MessageCommands
         {
             Description = "Message as JSON; anything else is sent as a string (5 is a number, '\"5\"' is a string)",
         };
-        var one = new Option<bool>("--one") { Description = "Send to one subscriber, chosen round-robin; exit with 1 if there is none" };
-        var to = new Option<string?>("--to")
-        {
-            Description = "Send only to this client, or to one client of this member (see `quorate members --json`)", HelpName = "ID",
-        };
+        var one = Flag.Switch("--one", "Send to one subscriber, chosen round-robin; exit with 1 if there is none");
+        var to = Flag.Optional<string?>("--to", "ID",
+            "Send only to this client, or to one client of this member (see `quorate members --json`)");
         var command = new Command("publish", "Send a message to the current subscribers of a topic. Messages are not stored.")
         {
             topic, message, one, to,
@@ -29,9 +27,9 @@ internal static class MessageCommands
         {
             string name = parsed.GetValue(topic)!;
             byte[] value = JsonText.Of(parsed.GetValue(message)!);
-            string? whom = parsed.GetValue(to);
-            await (parsed.GetValue(one) || whom is not null ? client.Messages.SendAsync(name, value, whom, cancelled)
-                : client.Messages.PublishAsync(name, value, cancelled)).ConfigureAwait(false);
+            string? recipient = parsed.GetValue(to);
+            await (parsed.GetValue(one) || recipient is not null ? client.Messages.SendAsync(name, value, recipient, cancelled)
+                : client.Messages.PublishAsync(name, value, cancelled));
             return 0;
         });
         return command;
@@ -46,18 +44,13 @@ internal static class MessageCommands
         var options = new ClientCommandOptions(command);
         command.SetAction(parsed => options.RunAsync(parsed, async client =>
         {
-            await client.ConnectAsync().ConfigureAwait(false); // reports an unreachable cluster at once
-            using var interrupt = new Interrupt();
-            try
+            await client.ConnectAsync(); // reports an unreachable cluster at once
+            return await Interrupt.RunAsync(async interrupted =>
             {
-                var messages = await client.Messages.SubscribeAsync<byte[]>(parsed.GetValue(topic)!, interrupt.Token).ConfigureAwait(false);
-                await foreach (var message in messages.ConfigureAwait(false)) Show(message, options.IsJson(parsed));
-            }
-            catch (OperationCanceledException) when (interrupt.Token.IsCancellationRequested)
-            {
-                return 130;
-            }
-            return 0;
+                var messages = await client.Messages.SubscribeAsync<byte[]>(parsed.GetValue(topic)!, interrupted);
+                await foreach (var message in messages) Show(message, options.IsJson(parsed));
+                return 0;
+            });
         }).GetAwaiter().GetResult());
         return command;
     }
@@ -69,7 +62,7 @@ internal static class MessageCommands
         if (!isJson)
         {
             if (message.Missed > 0)
-                Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"quorate: {message.Missed} messages were lost"));
+                Console.Error.WriteLine($"quorate: {message.Missed} messages were lost");
             DataOutput.WriteValue(message.Value);
             return;
         }

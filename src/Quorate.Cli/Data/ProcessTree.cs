@@ -14,7 +14,7 @@ internal static class ProcessTree
         foreach (int one in Of(process)) Signals.Send(one, signal);
     }
 
-    /// <summary>The process itself first.</summary>
+    /// <summary>Returns the process, followed by its descendants.</summary>
     public static IReadOnlyList<int> Of(int process)
     {
         var tree = new List<int> { process };
@@ -26,13 +26,13 @@ internal static class ProcessTree
         return tree;
     }
 
-    /// <summary>0: it has ended meanwhile.</summary>
+    /// <summary>Returns the ID of the parent, or 0 if the process has exited.</summary>
     private static int ParentOf(int process)
     {
         try
         {
-            // PID (NAME) STATE PARENT ..., and a name may have brackets and spaces of its own.
-            string stat = File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/stat"));
+            // The format is PID (NAME) STATE PARENT ..., and the name may contain parentheses and spaces.
+            string stat = File.ReadAllText($"/proc/{process}/stat");
             return int.Parse(stat[(stat.LastIndexOf(')') + 2)..].Split(' ')[1], CultureInfo.InvariantCulture);
         }
         catch (IOException)

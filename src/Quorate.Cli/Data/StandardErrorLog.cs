@@ -22,6 +22,6 @@ internal sealed class StandardErrorLog : ILoggerFactory, ILogger
 
     public void Dispose()
     {
-        // It holds nothing.
+        // There is nothing to release.
     }
 }

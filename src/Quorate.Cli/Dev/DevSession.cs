@@ -12,43 +12,38 @@ internal static class DevSession
     private static readonly TimeSpan s_restartDelay = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_grace = TimeSpan.FromSeconds(6);
 
-    public static async Task<int> RunAsync(LocalCluster cluster, DevLog log, CancellationToken cancelled)
+    public static async Task<int> RunAsync(LocalCluster cluster, CancellationToken cancelled)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
-        var members = new Task<int>[cluster.Count];
-        log.Line(-1, string.Create(CultureInfo.InvariantCulture, $"{cluster.Count} members, data in {cluster.Directory}; a killed member "
-            + $"restarts after {s_restartDelay.TotalSeconds} s; press Ctrl-C to stop"));
-        for (int i = 0; i < members.Length; i++)
-        {
-            int index = i;
-            members[i] = Task.Run(() => SuperviseAsync(cluster, index, log, ending), CancellationToken.None);
-        }
-        int[] codes = await Task.WhenAll(members).ConfigureAwait(false);
-        log.Line(-1, "all members stopped");
+        DevLog.Line(-1, $"{cluster.Count} members, data in {cluster.Directory}; a killed member restarts after "
+            + $"{s_restartDelay.TotalSeconds} s; press Ctrl-C to stop");
+        int[] codes = await Task.WhenAll(
+            Enumerable.Range(0, cluster.Count).Select(i => Task.Run(() => SuperviseAsync(cluster, i, ending), CancellationToken.None)));
+        DevLog.Line(-1, "all members stopped");
         return codes.Max();
     }
 
     /// <summary>Runs and restarts one member. A configuration error on its first start stops the whole cluster.</summary>
-    private static async Task<int> SuperviseAsync(LocalCluster cluster, int index, DevLog log, CancellationTokenSource ending)
+    private static async Task<int> SuperviseAsync(LocalCluster cluster, int index, CancellationTokenSource ending)
     {
         for (bool first = true; ; first = false)
         {
             int code;
             using (var process = cluster.Start(index))
             {
-                log.Line(index, "started, pid " + process.Id.ToString(CultureInfo.InvariantCulture));
-                var said = Task.WhenAll(CopyAsync(process.StandardOutput, index, log), CopyAsync(process.StandardError, index, log));
-                code = await WaitForExitAsync(process, ending.Token).ConfigureAwait(false);
-                await said.ConfigureAwait(false);
+                DevLog.Line(index, "started, pid " + process.Id.ToString(CultureInfo.InvariantCulture));
+                var copying = Task.WhenAll(CopyAsync(process.StandardOutput, index), CopyAsync(process.StandardError, index));
+                code = await WaitForExitAsync(process, ending.Token);
+                await copying;
             }
             if (ending.IsCancellationRequested) return code is 0 or 137 or 143 ? 0 : code;
-            log.Line(index, "exited with code " + code.ToString(CultureInfo.InvariantCulture));
+            DevLog.Line(index, "exited with code " + code.ToString(CultureInfo.InvariantCulture));
             if (first && code == Program.UsageError)
             {
-                await ending.CancelAsync().ConfigureAwait(false);
+                await ending.CancelAsync();
                 return code;
             }
-            await Task.Delay(s_restartDelay, ending.Token).ContinueWith(_ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default).ConfigureAwait(false);
+            await Task.Delay(s_restartDelay, ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (ending.IsCancellationRequested) return 0;
         }
     }
@@ -57,21 +52,16 @@ internal static class DevSession
     private static async Task<int> WaitForExitAsync(Process process, CancellationToken ending)
     {
         var ended = process.WaitForExitAsync(CancellationToken.None);
-        var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using (ending.Register(asked.SetResult))
-        {
-            if (await Task.WhenAny(ended, asked.Task).ConfigureAwait(false) != ended)
-            {
-                Signals.Send(process.Id, Signals.Term);
-                if (await Task.WhenAny(ended, Task.Delay(s_grace, CancellationToken.None)).ConfigureAwait(false) != ended) Signals.Send(process.Id, Signals.Kill);
-            }
-        }
-        await ended.ConfigureAwait(false);
+        await ended.WaitAsync(ending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!ended.IsCompleted) Signals.Send(process.Id, Signals.Term);
+        await ended.WaitAsync(s_grace, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!ended.IsCompleted) Signals.Send(process.Id, Signals.Kill);
+        await ended;
         return process.ExitCode;
     }
 
-    private static async Task CopyAsync(StreamReader from, int index, DevLog log)
+    private static async Task CopyAsync(StreamReader from, int index)
     {
-        while (await from.ReadLineAsync().ConfigureAwait(false) is { } line) log.Line(index, line);
+        while (await from.ReadLineAsync() is { } line) DevLog.Line(index, line);
     }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Quorate.Http;
@@ -65,8 +64,8 @@ internal sealed class HttpConnections(Action<string> warn)
         {
             Warn();
             context.Response.Headers.Connection = "close";
-            await Reply.ErrorAsync(context, 503, $"{MaxBusy} HTTP requests are in progress: nothing happened; try again")
-                .ConfigureAwait(false);
+            await Reply.ErrorAsync(context, 503,
+                $"the request was not processed, because {MaxBusy} HTTP requests are already in progress; try again").ConfigureAwait(false);
             return;
         }
         try
@@ -130,7 +129,7 @@ internal sealed class HttpConnections(Action<string> warn)
         {
             if (Environment.TickCount64 < _warnAt) return;
             _warnAt = Environment.TickCount64 + WarningPauseMillis;
-            totals = string.Create(CultureInfo.InvariantCulture, $"{_closed} idle connections closed, {_refused} requests refused");
+            totals = $"{_closed} idle connections closed, {_refused} requests refused";
         }
         warn($"the HTTP port has reached its limit of {Max} connections or {MaxBusy} requests (since the start: {totals}). "
             + "Health probes and metrics are still answered. Look for clients that leak connections");

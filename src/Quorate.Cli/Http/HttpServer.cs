@@ -18,7 +18,7 @@ namespace Quorate.Cli.Http;
 /// The HTTP server of a member. It runs Kestrel without a generic host, so that it starts in parallel with the member and leaves SIGTERM to
 /// the command (dotnet.md §1.3).
 /// </summary>
-internal sealed class HttpServer : IAsyncDisposable
+internal sealed class HttpServer(KestrelServer server, ServiceProvider services) : IAsyncDisposable
 {
     /// <summary>Unread input of one connection. The default of 1 MiB would let all connections together hold 512 MiB.</summary>
     private const int ReadBufferBytes = 64 * 1024;
@@ -26,19 +26,10 @@ internal sealed class HttpServer : IAsyncDisposable
     /// <summary>Fits the longest name and two of the longest keys (prefix and from), with every byte percent-encoded.</summary>
     private const int RequestLineBytes = 32 * 1024;
 
-    private readonly KestrelServer _server;
-    private readonly ServiceProvider _services;
-
-    private HttpServer(KestrelServer server, ServiceProvider services)
-    {
-        _server = server;
-        _services = services;
-    }
-
-    /// <summary>HOST:PORT as bound.</summary>
+    /// <summary>Gets the HOST:PORT that the server is bound to.</summary>
     public string Bound { get; private set; } = "";
 
-    /// <summary>Throws <see cref="IOException"/> when the address is taken.</summary>
+    /// <summary>Starts the server. Throws <see cref="IOException"/> if the address is in use.</summary>
     public static async Task<HttpServer> StartAsync(
         HttpEndpoint place, RequestDelegate answer, Certificates? certificates = null, IEventLog? eventLog = null)
     {
@@ -54,7 +45,7 @@ internal sealed class HttpServer : IAsyncDisposable
         var services = new ServiceCollection().AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance)
             .AddSingleton(typeof(ILogger<>), typeof(NullLogger<>)).BuildServiceProvider();
         var options = new KestrelServerOptions { ApplicationServices = services, AddServerHeader = false };
-        options.Limits.MaxRequestBodySize = RequestBody.DroppedBytes; // also of a request that is refused unread
+        options.Limits.MaxRequestBodySize = RequestBody.DroppedBytes; // also limits a request that is rejected unread
         options.Limits.MaxRequestBufferSize = ReadBufferBytes;
         options.Limits.MaxRequestLineSize = RequestLineBytes;
         if (IPAddress.TryParse(address.Host, out var host)) options.Listen(host, address.Port, Configure);
@@ -62,27 +53,27 @@ internal sealed class HttpServer : IAsyncDisposable
         var transport = new SocketTransportOptions { MaxReadBufferSize = ReadBufferBytes };
         var sockets = new SocketTransportFactory(Options.Create(transport), NullLoggerFactory.Instance);
         var server = new KestrelServer(Options.Create(options), sockets, NullLoggerFactory.Instance);
-        var side = new HttpServer(server, services);
+        var http = new HttpServer(server, services);
         try
         {
             await server.StartAsync(new Application(connections.Admit(answer)), CancellationToken.None).ConfigureAwait(false);
         }
         catch
         {
-            await side.DisposeAsync().ConfigureAwait(false);
+            await http.DisposeAsync().ConfigureAwait(false);
             throw;
         }
-        side.Bound = server.Features.Get<IServerAddressesFeature>()?.Addresses.FirstOrDefault() is { } url
+        http.Bound = server.Features.Get<IServerAddressesFeature>()?.Addresses.FirstOrDefault() is { } url
             ? (place with { Address = new Address(address.Host, new Uri(url).Port) }).ToString() : place.ToString();
-        return side;
+        return http;
     }
 
     public async ValueTask DisposeAsync()
     {
         using var soon = new CancellationTokenSource(TimeSpan.FromSeconds(1));
-        await _server.StopAsync(soon.Token).ConfigureAwait(false);
-        _server.Dispose();
-        await _services.DisposeAsync().ConfigureAwait(false);
+        await server.StopAsync(soon.Token).ConfigureAwait(false);
+        server.Dispose();
+        await services.DisposeAsync().ConfigureAwait(false);
     }
 
     private sealed class Application(RequestDelegate answer) : IHttpApplication<HttpContext>

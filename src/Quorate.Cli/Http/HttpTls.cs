@@ -7,8 +7,10 @@ using Quorate.Wire.Tls;
 
 namespace Quorate.Cli.Http;
 
-/// <summary>Terminates TLS in front of Kestrel with the member's current certificate. Kestrel's own TLS support requires a host.</summary>
-/// <param name="certificates">Whose files are looked at by whoever made them.</param>
+/// <summary>
+/// Terminates TLS in front of Kestrel with the member's current certificate. Kestrel's own TLS support requires a host. The caller checks
+/// the certificate files for changes.
+/// </summary>
 internal sealed class HttpTls(Certificates certificates)
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);

@@ -7,7 +7,7 @@ using Quorate.Typed;
 
 namespace Quorate.Cli.Keys;
 
-/// <summary>`quorate user add` and `quorate user remove` edit the file that `serve --users` reads.</summary>
+/// <summary>Implements <c>quorate user</c>, which edits the file that <c>serve --users</c> reads.</summary>
 internal static class UserCommand
 {
     public static Command Create() =>
@@ -18,8 +18,7 @@ internal static class UserCommand
     {
         var name = new Argument<string>("NAME") { Description = "User name; `anyone` stands for all unauthenticated clients" };
         var file = FileOption("Users file; created if it does not exist");
-        var certificate =
-            new Option<bool>("--certificate") { Description = "Authenticate by a certificate with this common name instead of a password" };
+        var certificate = Flag.Switch("--certificate", "Authenticate by a certificate with this common name instead of a password");
         var rights = new (Right Right, Option<string?> Option)[]
         {
             (Right.Read, new("--read") { Description = "Name prefixes that the user may read; * for all" }),
@@ -83,7 +82,8 @@ internal static class UserCommand
     private static string[] Prefixes(string option, string? text)
     {
         string[] all = (text ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        if (Array.Find(all, p => p.Any(char.IsWhiteSpace)) is { } wrong) throw new CommandException($"{option}: '{wrong}' has a space");
+        if (Array.Find(all, p => p.Any(char.IsWhiteSpace)) is { } wrong)
+            throw new CommandException($"{option}: the prefix '{wrong}' must not contain spaces");
         return all;
     }
 
@@ -119,7 +119,7 @@ internal static class UserCommand
         {
             string target = new FileInfo(path) is { LinkTarget: not null } link ? link.ResolveLinkTarget(true)!.FullName : path;
             bool exists = File.Exists(target);
-            bool isKnown = exists && UsersFile.Read(target).ContainsKey(name); // it throws for a broken file, which is left alone
+            bool isKnown = exists && UsersFile.Read(target).ContainsKey(name); // throws if the file is malformed
             if (user is null && !isKnown) throw new CommandException($"cannot remove {name}: there is no such user in {path}");
             List<string> lines = exists ? [.. File.ReadLines(target).Where(line => UserLine.NameIn(line) != name)] : [];
             if (user is not null) lines.Add(user.ToString());

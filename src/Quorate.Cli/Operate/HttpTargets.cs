@@ -6,16 +6,12 @@ using Quorate.Http;
 namespace Quorate.Cli.Operate;
 
 /// <summary>The HTTP addresses of the members to contact, with the headers and TLS options for each request.</summary>
-internal sealed class HttpTargets(IReadOnlyList<HttpEndpoint> places, IReadOnlyList<(string Name, string Value)> headers, SslClientAuthenticationOptions? tls)
+internal sealed record HttpTargets(
+    IReadOnlyList<HttpEndpoint> Addresses, IReadOnlyList<(string Name, string Value)> Headers, SslClientAuthenticationOptions Tls)
 {
-    /// <summary>Gets the TLS options for https:// addresses.</summary>
-    public SslClientAuthenticationOptions Tls => tls ?? new();
-
-    public IReadOnlyList<HttpEndpoint> Addresses => places;
-
     public void AddHeaders(HttpRequestMessage request)
     {
-        foreach (var (name, value) in headers) request.Headers.TryAddWithoutValidation(name, value);
+        foreach (var (name, value) in Headers) request.Headers.TryAddWithoutValidation(name, value);
     }
 }
 
@@ -30,16 +26,12 @@ internal sealed class HttpCommandOptions
         DefaultValueFactory = _ => DefaultHttp,
     };
 
-    private readonly Option<string[]> _header = new("--header")
-    {
-        Description = "Header to send with each request, for example for authorization", HelpName = "NAME:VALUE",
-        Arity = ArgumentArity.ZeroOrMore,
-    };
+    private readonly Option<string[]> _header = Flag.Repeated("--header", "NAME:VALUE",
+        "Header to send with each request, for example for authorization");
 
     private readonly TlsFlags _tls;
 
-    /// <param name="command">The command to add the options to.</param>
-    /// <param name="recursive">Whether subcommands inherit the options.</param>
+    /// <summary>Adds the options to a command, and with <paramref name="recursive"/> to its subcommands.</summary>
     public HttpCommandOptions(Command command, bool recursive = false)
     {
         _http.Recursive = _header.Recursive = recursive;
@@ -52,7 +44,8 @@ internal sealed class HttpCommandOptions
     public static string DefaultHttp { get; set; } = $"127.0.0.1:{DefaultPort}";
 
     public HttpTargets Of(ParseResult parsed) =>
-        new(MemberHttpClient.Parse(parsed.GetValue(_http)!), [.. (parsed.GetValue(_header) ?? []).Select(Header)], _tls.Of(parsed));
+        new(MemberHttpClient.Parse(parsed.GetValue(_http)!), [.. (parsed.GetValue(_header) ?? []).Select(Header)],
+            _tls.Of(parsed) ?? new());
 
     private static (string, string) Header(string text)
     {

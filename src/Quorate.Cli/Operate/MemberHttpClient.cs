@@ -16,7 +16,6 @@ namespace Quorate.Cli.Operate;
 /// </summary>
 internal static class MemberHttpClient
 {
-    /// <summary>Parses what --http was given.</summary>
     public static IReadOnlyList<HttpEndpoint> Parse(string text) =>
         [.. text.Split(',').Select(part =>
             HttpEndpoint.Parse(part.Trim(), out string reason) ?? throw new CommandException($"--http: '{part}': {reason}"))];
@@ -24,7 +23,7 @@ internal static class MemberHttpClient
     /// <summary>Gets a member's status and its raw JSON. Throws <see cref="CommandException"/> if the member does not respond.</summary>
     public static async Task<(MemberStatus Status, string Json)> StatusAsync(HttpTargets targets, HttpEndpoint place)
     {
-        var found = await FindAsync(targets, place).ConfigureAwait(false);
+        var found = await FindAsync(targets, place);
         return found.Status is { } status ? (status, found.Body) : throw new CommandException($"{found.Place}: {ErrorOf(found.Body)}", 1);
     }
 
@@ -40,17 +39,17 @@ internal static class MemberHttpClient
             if (!asked.Add(given)) continue;
             try
             {
-                // What is posted may change things: it goes to a member only, never to another service at a mistyped address.
-                var place = (await FindAsync(targets, given).ConfigureAwait(false)).Place;
+                // Probe first, so that a change is never posted to another service at a mistyped address.
+                var place = (await FindAsync(targets, given)).Place;
                 asked.Add(place);
-                var (code, body) = await PostAsync(targets, place, path).ConfigureAwait(false);
+                var (code, body) = await PostAsync(targets, place, path);
                 if (code == HttpStatusCode.OK) return;
                 last = $"{place}: {ErrorOf(body)}";
                 if (LeaderOf(body) is { } leader) toAsk.AddFirst(leader);
             }
             catch (CommandException unreachable) when (toAsk.Count > 0)
             {
-                last = unreachable.Message; // another one may do it
+                last = unreachable.Message; // try the next member
             }
         }
         throw new CommandException(last, 1);
@@ -64,8 +63,8 @@ internal static class MemberHttpClient
         {
             try
             {
-                var place = (await FindAsync(targets, given).ConfigureAwait(false)).Place;
-                var (code, body) = await SendAsync(targets, HttpMethod.Get, place, path, null).ConfigureAwait(false);
+                var place = (await FindAsync(targets, given)).Place;
+                var (code, body) = await SendAsync(targets, HttpMethod.Get, place, path, null);
                 if (code == HttpStatusCode.OK) return body;
                 last = code == HttpStatusCode.NotFound
                     ? $"{place}: {path} was not found: the member runs an older release, a standalone ring or a register group"
@@ -73,7 +72,7 @@ internal static class MemberHttpClient
             }
             catch (CommandException unreachable)
             {
-                last = unreachable.Message; // another one may answer
+                last = unreachable.Message; // try the next member
             }
         }
         throw new CommandException(last, 1);
@@ -87,8 +86,8 @@ internal static class MemberHttpClient
         {
             try
             {
-                var place = (await FindAsync(targets, given).ConfigureAwait(false)).Place;
-                var (code, body) = await PostAsync(targets, place, path).ConfigureAwait(false);
+                var place = (await FindAsync(targets, given)).Place;
+                var (code, body) = await PostAsync(targets, place, path);
                 said.Add((given, code == HttpStatusCode.OK, code == HttpStatusCode.OK ? body.Trim() : ErrorOf(body)));
             }
             catch (CommandException unreachable)
@@ -106,13 +105,13 @@ internal static class MemberHttpClient
         HttpEndpoint[] places = given.Prefix.Length > 0 ? [given] : [given, given with { Prefix = QuorateEndpoints.DefaultPrefix }];
         foreach (var place in places)
         {
-            var (code, body) = await SendAsync(targets, HttpMethod.Get, place, "/api/status", null).ConfigureAwait(false);
+            var (code, body) = await SendAsync(targets, HttpMethod.Get, place, "/api/status", null);
             if (code == HttpStatusCode.OK && Read(body, ApiJson.Default.MemberStatus) is { } status) return (place, status, body);
             if (code == HttpStatusCode.ServiceUnavailable && Read(body, ApiJson.Default.ApiError) is { Error.Length: > 0 })
                 return (place, null, body);
             if (code is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
                 throw new CommandException($"{place}: {(int)code}: the application requires authorization (see --header)", 1);
-            if (said.Length == 0) said = $"{(int)code}{(code == HttpStatusCode.OK ? " and no status" : "")}";
+            if (said.Length == 0) said = $"{(int)code}{(code == HttpStatusCode.OK ? " without a member status" : "")}";
         }
         string elsewhere = given.Prefix.Length > 0 ? ""
             : "; a member that is embedded in an application may have a prefix: --http HOST:PORT/PREFIX";
@@ -122,9 +121,9 @@ internal static class MemberHttpClient
     /// <summary>Posts a request, and retries with the operator key if the member requires it and the key file is readable.</summary>
     private static async Task<(HttpStatusCode Code, string Body)> PostAsync(HttpTargets targets, HttpEndpoint place, string path)
     {
-        var answer = await SendAsync(targets, HttpMethod.Post, place, path, null).ConfigureAwait(false);
+        var answer = await SendAsync(targets, HttpMethod.Post, place, path, null);
         if (RequiredOperatorKey(answer.Code, answer.Body) is not { } key) return answer;
-        return await SendAsync(targets, HttpMethod.Post, place, path, key).ConfigureAwait(false);
+        return await SendAsync(targets, HttpMethod.Post, place, path, key);
     }
 
     /// <summary>Returns the operator's key if the response asks for it and this process can read it; otherwise null.</summary>
@@ -142,7 +141,7 @@ internal static class MemberHttpClient
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
-            return null; // the member's answer says what is needed
+            return null; // the member's response explains what is required
         }
     }
 
@@ -157,10 +156,10 @@ internal static class MemberHttpClient
         if (key is not null) request.Headers.Add(OperatorKey.Header, key);
         try
         {
-            using var response = await client.SendAsync(request).ConfigureAwait(false);
+            using var response = await client.SendAsync(request);
             if (response.Headers.Location is { } elsewhere && (int)response.StatusCode is >= 300 and < 400)
                 throw new CommandException($"{place}: the request was redirected to {elsewhere}: use that address, or see --header", 1);
-            return (response.StatusCode, await response.Content.ReadAsStringAsync().ConfigureAwait(false));
+            return (response.StatusCode, await response.Content.ReadAsStringAsync());
         }
         catch (HttpRequestException error)
         {
@@ -192,7 +191,7 @@ internal static class MemberHttpClient
         }
         catch (JsonException)
         {
-            return null; // another server answers there
+            return null; // not a Quorate member
         }
     }
 }

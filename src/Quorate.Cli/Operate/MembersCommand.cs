@@ -9,8 +9,8 @@ using Spectre.Console;
 namespace Quorate.Cli.Operate;
 
 /// <summary>
-/// `quorate members ...`. add, remove and promote change one voter at a time (Raft §4.1), voters gives all votes at once (zab.md §4.2),
-/// accept-loss gives up damaged entries (storage.md §2.4).
+/// Implements <c>quorate members</c>. add, remove and promote change one voter at a time (Raft §4.1), voters replaces all voters at once
+/// (zab.md §4.2), and accept-loss discards damaged entries (storage.md §2.4).
 /// </summary>
 internal static class MembersCommand
 {
@@ -22,7 +22,7 @@ internal static class MembersCommand
             "List members and clients, or change the membership. You can contact any member; changes are forwarded to the leader, if the "
                 + "protocol has one.");
         var http = new HttpCommandOptions(command, recursive: true);
-        var json = new Option<bool>("--json") { Description = "Print JSON instead of a table" };
+        var json = Flag.Switch("--json", "Print JSON instead of a table");
         command.Options.Add(json);
         command.SetAction(parsed => List(http.Of(parsed), parsed.GetValue(json)));
         command.Subcommands.Add(Add(http));
@@ -39,7 +39,7 @@ internal static class MembersCommand
 
     private static int List(HttpTargets targets, bool json) => Interrupt.Run(async _ =>
     {
-        string text = await MemberHttpClient.ReadAsync(targets, "/api/members").ConfigureAwait(false);
+        string text = await MemberHttpClient.ReadAsync(targets, "/api/members");
         if (json)
         {
             Console.Write(text);
@@ -64,7 +64,7 @@ internal static class MembersCommand
     /// <summary>Posts a request and prints "done".</summary>
     public static int Post(HttpTargets targets, string path) => Interrupt.Run(async _ =>
     {
-        await MemberHttpClient.PostToLeaderAsync(targets, path).ConfigureAwait(false);
+        await MemberHttpClient.PostToLeaderAsync(targets, path);
         Console.WriteLine("done");
         return 0;
     });
@@ -106,18 +106,18 @@ internal static class MembersCommand
             if (!timeout.IsGiven(parsed)) return Post(http.Of(parsed), path);
             return timeout.Run(parsed, async cancelled =>
             {
-                for (bool drains = false; ; await Task.Delay(250, cancelled).ConfigureAwait(false))
+                for (bool drains = false; ; await Task.Delay(250, cancelled))
                 {
                     try
                     {
-                        await MemberHttpClient.PostToLeaderAsync(http.Of(parsed), path).WaitAsync(cancelled).ConfigureAwait(false);
+                        await MemberHttpClient.PostToLeaderAsync(http.Of(parsed), path).WaitAsync(cancelled);
                         Console.WriteLine("done");
                         return 0;
                     }
                     catch (CommandException notYet)
                         when (drains || notYet.Message.Contains(MemberDrains.InProgress, StringComparison.Ordinal))
                     {
-                        (drains, last) = (true, notYet.Message); // from now on, a change of leaders is waited out as well
+                        (drains, last) = (true, notYet.Message); // from now on, also retry during a leader change
                     }
                 }
             }, () => last);
@@ -139,7 +139,7 @@ internal static class MembersCommand
     private static string IdText(int id)
     {
         string text = id.ToString(CultureInfo.InvariantCulture);
-        return id is > 0 and < 255 ? text : throw new CommandException($"'{text}' is not allowed; an id is a number from 1 to 254");
+        return id is > 0 and < 255 ? text : throw new CommandException($"'{text}' is not a member ID; it must be a number from 1 to 254");
     }
 
     /// <summary>Creates the approve command. A change needs the same approval at f + 1 members (pbft.md §17 H7).</summary>
@@ -150,7 +150,7 @@ internal static class MembersCommand
             Description = "Line printed by `quorate keys new`; adds the member, or replaces the one with the same ID",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var without = new Option<int?>("--without") { Description = "Approve the removal of this member instead", HelpName = "ID" };
+        var without = Flag.Optional<int?>("--without", "ID", "Approve the removal of this member instead");
         var command = new Command("approve",
             "Approve a membership change in a pbft cluster. The change takes effect once f + 1 members have approved it, where f is the "
                 + "number of faulty members tolerated. Send the approval to one member or to several.") { line, without };
@@ -162,7 +162,7 @@ internal static class MembersCommand
             if (gone is < 1 or > 254) throw new CommandException("--without: must be a number from 1 to 254");
             if (said.Length > 0 && KeysFile.ReadLine(said, out var _) is { } wrong) throw new CommandException(wrong);
             string query = gone is { } id ? "without=" + IdText(id) : "line=" + Uri.EscapeDataString(said);
-            var answers = await MemberHttpClient.PostToEachAsync(http.Of(parsed), $"{Members}approve?{query}").ConfigureAwait(false);
+            var answers = await MemberHttpClient.PostToEachAsync(http.Of(parsed), $"{Members}approve?{query}");
             foreach (var (member, _, answer) in answers) Console.WriteLine($"{member}: {answer}");
             return answers.All(a => a.Done) ? 0 : 1;
         }));
@@ -177,12 +177,12 @@ internal static class MembersCommand
                 + "match.");
         command.SetAction(parsed => Interrupt.Run(async _ =>
         {
-            var answers = await MemberHttpClient.PostToEachAsync(http.Of(parsed), Members + "keys").ConfigureAwait(false);
+            var answers = await MemberHttpClient.PostToEachAsync(http.Of(parsed), Members + "keys");
             foreach (var (member, done, said) in answers)
             {
                 if (!done) throw new CommandException($"{member}: {said}", 1);
                 if (said != answers[0].Said)
-                    throw new CommandException($"{member} and {answers[0].Member} returned different keys: one is behind, or Byzantine", 1);
+                    throw new CommandException($"{member} and {answers[0].Member} returned different keys: one is behind or faulty", 1);
             }
             Console.WriteLine(answers[0].Said);
             return 0;
@@ -193,11 +193,8 @@ internal static class MembersCommand
     /// <summary>Creates the accept-loss command. It is never forwarded, because it concerns the log of one specific member.</summary>
     private static Command AcceptLoss(HttpCommandOptions http)
     {
-        var indexes = new Option<string>("--indexes")
-        {
-            Description = "All damaged log indexes, starting at the lowest, as shown in the member's status and log",
-            HelpName = "N,N-N", Required = true,
-        };
+        var indexes = Flag.Required<string>("--indexes", "N,N-N",
+            "All damaged log indexes, starting at the lowest, as shown in the member's status and log");
         var command = new Command("accept-loss",
             "Discard the damaged entries of a member's log. All later entries are discarded too, and may include acknowledged writes. Use "
                 + "this only if no leader can repair the member.") { indexes };
@@ -218,15 +215,12 @@ internal static class TransferCommand
 {
     public static Command Create()
     {
-        var to = new Option<int?>("--to")
-        {
-            Description = "ID of the new leader; default: the most up-to-date member", HelpName = "ID",
-        };
+        var to = Flag.Optional<int?>("--to", "ID", "ID of the new leader; default: the most up-to-date member");
         var command = new Command("transfer-leadership",
             "Transfer leadership to another member. You can contact any member; the request is forwarded to the leader.") { to };
         var http = new HttpCommandOptions(command);
         command.SetAction(parsed => MembersCommand.Post(http.Of(parsed),
-            parsed.GetValue(to) is { } id ? string.Create(CultureInfo.InvariantCulture, $"/api/transfer?to={id}") : "/api/transfer"));
+            parsed.GetValue(to) is { } id ? $"/api/transfer?to={id}" : "/api/transfer"));
         return command;
     }
 }

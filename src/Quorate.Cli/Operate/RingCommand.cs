@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net;
 using System.Text;
 using System.Text.Json;
+using Quorate.Cli.Data;
 using Quorate.Commands;
 using Quorate.Http;
 
@@ -12,11 +13,8 @@ internal static class RingCommand
 {
     public static Command Create()
     {
-        var http = new Option<string>("--http")
-        {
-            Description = "HTTP address of the member", DefaultValueFactory = _ => "127.0.0.1:8080", HelpName = "HOST:PORT",
-        };
-        var json = new Option<bool>("--json") { Description = "Print each delivery as a line of JSON" };
+        var http = Flag.WithDefault("--http", "HOST:PORT", "127.0.0.1:8080", "HTTP address of the member");
+        var json = Flag.Switch("--json", "Print each delivery as a line of JSON");
         var command = new Command("ring",
             "Send and receive messages on a standalone Totem ring. Prints messages and configuration changes as they are delivered, and "
                 + "sends each line of standard input, until you press Ctrl-C. Requires `serve --protocol totem --totem agreed`.")
@@ -31,13 +29,13 @@ internal static class RingCommand
             var failed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             try
             {
-                using var heard = await client.GetAsync(where, HttpCompletionOption.ResponseHeadersRead, cancelled).ConfigureAwait(false);
-                if (!heard.IsSuccessStatusCode)
+                using var response = await client.GetAsync(where, HttpCompletionOption.ResponseHeadersRead, cancelled);
+                if (!response.IsSuccessStatusCode)
                     throw new CommandException(
                         $"{member}: the member does not run a standalone ring (serve --protocol totem --storage memory --totem agreed)", 1);
-                // Its own thread: nothing can take a read of the standard input back.
+                // A read of standard input cannot be canceled, so it runs on a background thread.
                 new Thread(() => Send(client, where, failed)) { IsBackground = true, Name = "input" }.Start();
-                await await Task.WhenAny(ShowAsync(heard, parsed.GetValue(json), cancelled), failed.Task).ConfigureAwait(false);
+                await await Task.WhenAny(ShowAsync(response, parsed.GetValue(json), cancelled), failed.Task);
             }
             catch (Exception error) when (error is HttpRequestException or IOException)
             {
@@ -48,17 +46,17 @@ internal static class RingCommand
         return command;
     }
 
-    private static async Task ShowAsync(HttpResponseMessage heard, bool json, CancellationToken cancelled)
+    private static async Task ShowAsync(HttpResponseMessage response, bool json, CancellationToken cancelled)
     {
-        using var lines = new StreamReader(await heard.Content.ReadAsStreamAsync(cancelled).ConfigureAwait(false));
-        while (await lines.ReadLineAsync(cancelled).ConfigureAwait(false) is { } line)
+        using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(cancelled));
+        while (await lines.ReadLineAsync(cancelled) is { } line)
             Console.WriteLine(json ? line : Format(JsonSerializer.Deserialize(line, RingJson.Default.RingLine)!));
     }
 
-    /// <summary>A delivery is one line, and no message commands the terminal.</summary>
+    /// <summary>Formats a delivery as one line, without control characters.</summary>
     internal static string Format(RingLine line) => line.Kind switch
     {
-        "message" => $"{line.From}: {string.Concat(line.Text!.Select(c => char.IsControl(c) ? '·' : c))}",
+        "message" => $"{line.From}: {DataOutput.Sanitize(line.Text!)}",
         "ring" => $"-- ring {line.Ring}: members {string.Join(", ", line.Members!)}",
         _ => $"-- transitional configuration: {string.Join(", ", line.Members!)}",
     };
@@ -83,7 +81,7 @@ internal static class RingCommand
                 var (code, body) = Post(client, where, line, key);
                 if (key is null && (key = MemberHttpClient.RequiredOperatorKey(code, body)) is not null)
                     (code, body) = Post(client, where, line, key);
-                if (code != HttpStatusCode.OK) Program.Fail($"not sent: {body.Trim()}");
+                if (code != HttpStatusCode.OK) Program.Fail($"the line was not sent: {body.Trim()}");
             }
         }
         catch (Exception error) when (error is HttpRequestException or IOException or ObjectDisposedException)

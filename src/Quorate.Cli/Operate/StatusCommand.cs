@@ -9,38 +9,36 @@ internal static class StatusCommand
 {
     public static Command Create()
     {
-        var json = new Option<bool>("--json") { Description = "Print JSON instead of tables" };
-        var verbose = new Option<bool>("--verbose") { Description = "Include protocol details" };
-        var safeToStop = new Option<bool>("--safe-to-stop")
-        {
-            Description = "Only check whether the member can be stopped without affecting any group; exit with 0 if so, otherwise with 1",
-        };
+        var json = Flag.Switch("--json", "Print JSON instead of tables");
+        var verbose = Flag.Switch("--verbose", "Include protocol details");
+        var safeToStop = Flag.Switch("--safe-to-stop",
+            "Only check whether the member can be stopped without affecting any group; exit with 0 if so, otherwise with 1");
         var command = new Command("status", "Show the status of a member and its cluster.") { json, verbose, safeToStop };
         var http = new HttpCommandOptions(command);
         command.SetAction(parsed => Interrupt.Run(async _ =>
         {
-            bool whole = true;
+            bool passed = true;
             var targets = http.Of(parsed);
             bool asksStop = parsed.GetValue(safeToStop);
             if (asksStop && targets.Addresses.Count > 1)
-                throw new CommandException("--safe-to-stop answers for one member at a time: give --http a single address");
+                throw new CommandException("--safe-to-stop checks one member at a time: give --http a single address");
             foreach (var place in targets.Addresses)
             {
                 try
                 {
-                    var (status, text) = await MemberHttpClient.StatusAsync(targets, place).ConfigureAwait(false);
+                    var (status, text) = await MemberHttpClient.StatusAsync(targets, place);
                     if (parsed.GetValue(json)) Console.Write(text);
                     else if (asksStop) Console.WriteLine(StatusText.SafeToStop(status));
                     else Show(status, parsed.GetValue(verbose));
-                    whole &= asksStop ? status.SafeToStop == true : status.Serving;
+                    passed &= asksStop ? status.SafeToStop == true : status.Serving;
                 }
                 catch (CommandException silent) when (targets.Addresses.Count > 1)
                 {
-                    whole = false;
-                    Program.Fail(silent.Message); // the others are asked all the same
+                    passed = false;
+                    Program.Fail(silent.Message); // continue with the other members
                 }
             }
-            return whole ? 0 : 1;
+            return passed ? 0 : 1;
         }));
         return command;
     }

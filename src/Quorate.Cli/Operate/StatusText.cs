@@ -20,9 +20,9 @@ internal static class StatusText
         }
         if (s.Protocol == "caspaxos")
         {
-            yield return ("registers", $"{Text(s.Nodes)} with a record here, {Text(s.DataBytes)} bytes; "
+            yield return ("registers", $"{Text(s.Nodes)} stored on this member, {Text(s.DataBytes)} bytes; "
                 + $"{Text(s.Applied)} records written, storage {s.Storage}");
-            yield return ("group", $"changed {Text(s.Epoch)} times{(s.Change.Length > 0 ? "; " + s.Change : "")}");
+            yield return ("group", $"membership changed {Text(s.Epoch)} times{(s.Change.Length > 0 ? "; " + s.Change : "")}");
             yield return ("cluster", VersionOf(s, verbose));
             yield break;
         }
@@ -30,14 +30,14 @@ internal static class StatusText
         if (s.ClusterMayFail is { } mayFail) yield return ("redundancy", $"{MayFail(mayFail)}; {SafeToStop(s)}");
         yield return ("log", $"committed {Text(s.Commit)}, applied {Text(s.Applied)}, zxid {s.Zxid}, storage {s.Storage}"
             + DiskFullText(s) + DamageOf(s));
-        yield return ("clients", $"{Text(s.Connections)} connections here at {s.ZooKeeper}, {Text(s.Watches)} watches; "
+        yield return ("clients", $"{Text(s.Connections)} connections to {s.ZooKeeper}, {Text(s.Watches)} watches; "
             + $"{Text(s.Sessions)} sessions in the cluster");
         yield return ("tree", $"{Text(s.Nodes)} znodes, {Text(s.DataBytes)} bytes");
         yield return ("cluster", VersionOf(s, verbose));
         if (verbose) yield return (s.Protocol, ProtocolDetails(s));
     }
 
-    /// <summary>Says whether the member that was asked can be stopped now, and why not.</summary>
+    /// <summary>Describes whether the member can be stopped now and, if not, why.</summary>
     public static string SafeToStop(MemberStatus s) => s.SafeToStop switch
     {
         true => $"member {Text(s.Id)} is safe to stop",
@@ -124,7 +124,7 @@ internal static class StatusText
     }
 
     private static string DamageOf(MemberStatus s) =>
-        s.Damaged > 0 ? $", DAMAGED: {Text(s.Damaged)} entries, the highest {s.DamagedHighest.ToString(CultureInfo.InvariantCulture)}" : "";
+        s.Damaged > 0 ? $", DAMAGED: {Text(s.Damaged)} entries, up to index {s.DamagedHighest}" : "";
 
     private static string VersionOf(MemberStatus s, bool verbose)
     {

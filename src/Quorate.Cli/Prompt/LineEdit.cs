@@ -3,20 +3,20 @@ namespace Quorate.Cli.Prompt;
 /// <summary>The effect of a key press on the line being edited.</summary>
 internal enum LineEnd
 {
-    /// <summary>It goes on.</summary>
+    /// <summary>Editing continues.</summary>
     None,
     Entered,
 
-    /// <summary>Ctrl-C: another one instead.</summary>
+    /// <summary>Ctrl-C discarded the line.</summary>
     Dropped,
 
-    /// <summary>Ctrl-D on an empty line: no more lines.</summary>
+    /// <summary>Ctrl-D on an empty line ended the input.</summary>
     Last,
 }
 
 /// <summary>The state of a line editor with history and completion, independent of any terminal.</summary>
 /// <param name="history">Earlier lines, the oldest first.</param>
-/// <param name="complete">What the word that ends this text may become.</param>
+/// <param name="complete">Returns the completions of the last word of a text.</param>
 internal sealed class LineEdit(IReadOnlyList<string> history, Func<string, IReadOnlyList<string>> complete)
 {
     private string _draft = "";
@@ -25,7 +25,7 @@ internal sealed class LineEdit(IReadOnlyList<string> history, Func<string, IRead
     public string Text { get; private set; } = "";
     public int Cursor { get; private set; }
 
-    /// <summary>What the last Tab could not choose among.</summary>
+    /// <summary>Gets the candidates if the last completion was ambiguous.</summary>
     public IReadOnlyList<string> Choices { get; private set; } = [];
 
     public LineEnd Press(ConsoleKeyInfo key)
@@ -60,7 +60,7 @@ internal sealed class LineEdit(IReadOnlyList<string> history, Func<string, IRead
         Cursor = at + text.Length;
     }
 
-    /// <summary>To an earlier line, or back to what was typed before that.</summary>
+    /// <summary>Recalls a line from the history. Moving past the newest line restores the draft.</summary>
     private void MoveInHistory(int by)
     {
         int to = _at + by;

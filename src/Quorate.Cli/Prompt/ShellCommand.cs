@@ -3,6 +3,7 @@ using System.Globalization;
 using Quorate.Cli.Data;
 using Quorate.Cli.Operate;
 using Quorate.Client;
+using Quorate.Commands;
 
 namespace Quorate.Cli.Prompt;
 
@@ -22,11 +23,8 @@ internal static class ShellCommand
             "Run commands interactively over one connection. Enter them without the leading `quorate`. Commands can also be piped in; the "
                 + "exit code is then that of the last command.");
         var options = new ClientCommandOptions(command, hasJson: false);
-        var http = new Option<string?>("--http")
-        {
-            Description = "HTTP address for status, members and transfer-leadership; default: port 8080 of the hosts in --servers",
-            HelpName = "HOST:PORT[/PREFIX],...",
-        };
+        var http = Flag.Optional<string?>("--http", "HOST:PORT[/PREFIX],...",
+            "HTTP address for status, members and transfer-leadership; default: port 8080 of the hosts in --servers");
         command.Options.Add(http);
         command.SetAction(parsed => options.RunAsync(parsed, client =>
         {

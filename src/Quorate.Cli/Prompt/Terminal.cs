@@ -5,13 +5,13 @@ internal sealed class Terminal(string prompt, Func<string, IReadOnlyList<string>
 {
     private const string ClearRest = "\e[K";
 
-    /// <summary>What was entered, the oldest first.</summary>
+    /// <summary>Gets the entered lines, oldest first.</summary>
     public List<string> History { get; } = [];
 
-    /// <summary>Null: there is no more.</summary>
+    /// <summary>Reads a line, or returns null at the end of the input.</summary>
     public string? Read()
     {
-        Console.TreatControlCAsInput = true; // it drops a line here, and not the shell
+        Console.TreatControlCAsInput = true; // Ctrl-C discards the line instead of ending the shell
         try
         {
             var line = new LineEdit(History, complete);
@@ -39,7 +39,7 @@ internal sealed class Terminal(string prompt, Func<string, IReadOnlyList<string>
         return line;
     }
 
-    /// <summary>A line that is longer than the terminal is wide shows the part around the cursor.</summary>
+    /// <summary>Draws the line, or the part around the cursor if the line is wider than the terminal.</summary>
     private void Draw(LineEdit line)
     {
         int room = Math.Max((Console.WindowWidth > 0 ? Console.WindowWidth : 80) - prompt.Length - 1, 10);

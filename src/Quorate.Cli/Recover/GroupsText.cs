@@ -12,7 +12,7 @@ internal static class GroupsText
     {
         var partitioned = groups.All.GroupBy(static p => p.Group.Name).Select(g => $"{g.Key}: {StateOf(groups, [.. g])}");
         var gossip = groups.Catalog.Groups.Where(static g => g.Protocol == GroupRow.Gossip)
-            .Select(static g => $"{g.Name}: a gossip group keeps its entries in memory, and restarts empty");
+            .Select(static g => $"{g.Name}: gossip group, stored in memory, restarts empty");
         return string.Join(Environment.NewLine,
             partitioned.Concat(gossip).Select(static (line, index) => (index == 0 ? "  groups      " : "              ") + line));
     }
@@ -25,21 +25,21 @@ internal static class GroupsText
         long written = group.Max(static p => p.Copy?.Sessions.Table.LogTimeMillis ?? 0);
         string text = string.Create(CultureInfo.InvariantCulture, $"{group.Count - missing.Count} of {group.Count} partitions, last write ")
             + RecoverText.Time(written);
-        if (missing.Count > 0) text += $"; no copy here of {Numbers(missing)}";
+        if (missing.Count > 0) text += $"; no copy of {Numbers(missing)} was found";
         if (missing.Count > 0 && group[0].Group.Storage == GroupRow.Mapped)
-            text += " (storage level mapped is empty after a restart of the machine, and in a copy on another one)";
-        if (behind.Count > 0) text += $"; not caught up, so many writes may be lost: {Numbers(behind)}";
+            text += " (mapped data does not survive a reboot or a copy to another machine)";
+        if (behind.Count > 0) text += $"; {Numbers(behind)} had not caught up, so many writes may be lost";
         return text;
     }
 
-    /// <summary>Why it is not gone on yet, and what can be done; empty when all is there.</summary>
+    /// <summary>Returns the error for partitions of which no copy survives, or an empty string if there are none.</summary>
     public static string Missing(SurvivingGroups groups)
     {
         var missing = groups.All.Where(static p => p is { IsInMemory: false, Copy: null }).ToList();
         if (missing.Count == 0) return "";
         var holders = missing.SelectMany(static p => p.Row.Present.Members).Select(static m => m.Id.Value).Distinct().Order();
-        return $"no copy of {Numbers(missing)} was found. If you have the directory of one of the members {string.Join(", ", holders)}, "
-            + $"add --also DIR; otherwise pass --begin-empty to restart these partitions empty. Nothing was changed";
+        return $"no copy of {Numbers(missing)} was found, so nothing was changed. Add --also DIR with the data directory of a member that "
+            + $"has a copy ({string.Join(", ", holders)}). To restart without this data, pass --begin-empty";
     }
 
     private static string Numbers(List<SurvivingPartition> partitions) =>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Quorate.Commands;
 using Quorate.Runtime.Bootstrap;
 
@@ -18,9 +17,7 @@ internal static class PartitionChoice
         """;
 
     /// <summary>Prints a line for each partition, and returns those to recover. Throws <see cref="CommandException"/> if none is.</summary>
-    /// <param name="survivor">The stopped member.</param>
-    /// <param name="name">The group.</param>
-    /// <param name="numbers">The partitions that the operator named; empty: all that have their last copy here.</param>
+    /// <param name="numbers">The partitions that the operator named, or empty for all whose last copy is on this member.</param>
     public static IReadOnlyList<SurvivingPartition> Of(Survivor survivor, string name, int[] numbers)
     {
         var group = survivor.Groups!.Catalog.Groups.FirstOrDefault(g => g.Name == name)
@@ -29,11 +26,11 @@ internal static class PartitionChoice
         if (LostQuorum.Validate(group) is { } unfit) throw new CommandException($"--group {name}: {unfit}");
         var all = survivor.Groups.All.Where(p => p.Group.Name == name).ToList();
         if (numbers.Except(all.Select(static p => p.Row.Number)).ToList() is [var unknown, ..])
-            throw new CommandException(string.Create(CultureInfo.InvariantCulture, $"--partition {unknown}: {name} has no such partition"));
+            throw new CommandException($"--partition {unknown}: {name} has no such partition");
         var chosen = new List<SurvivingPartition>();
         foreach (var partition in all.Where(p => numbers.Length == 0 || numbers.Contains(p.Row.Number)))
         {
-            string head = string.Create(CultureInfo.InvariantCulture, $"partition {partition.Row.Number} of {name}");
+            string head = $"partition {partition.Row.Number} of {name}";
             string? reason = LostQuorum.Validate(survivor, partition)
                 ?? (numbers.Length == 0 ? ValidateLastCopy(survivor, partition) : null);
             if (reason is not null && numbers.Length > 0)

@@ -17,40 +17,19 @@ internal static class RecoverCommand
 {
     public static Command Create()
     {
-        var data = new Option<string>("--data") { Description = "Data directory of a surviving member, which must be stopped",
-            HelpName = "DIR", Required = true };
-        var also = new Option<string[]>("--also")
-        {
-            Description = "Data directory of another surviving member; each partition uses the most recent copy. May be repeated",
-                HelpName = "DIR",
-        };
-        var empty = new Option<bool>("--begin-empty") { Description =
-            "Restart partitions empty if no copy of them survives" };
-        var storage = new Option<string?>("--storage")
-        {
-            Description = "Storage level to recover, if DIR contains both", HelpName = "disk|mapped",
-        };
-        var damage = new Option<bool>("--accept-damage") { Description =
-            "Continue even if the log is damaged; all entries after the damage are lost" };
-        var above = new Option<long>("--above")
-        {
-            Description = "Highest fencing token, version or generated ID in use; all new ones, in every group, will be greater",
-            HelpName = "TOKEN",
-        };
-        var high = new Option<bool>("--accept-high-token")
-        {
-            Description = "Allow an --above value of 2^61 or more, if the cluster has issued such a token",
-        };
-        var group = new Option<string?>("--group")
-        {
-            Description = "Recover only the partitions of this group that have lost their quorum; the other members keep running",
-            HelpName = "NAME",
-        };
-        var partition = new Option<int[]>("--partition")
-        {
-            Description = "With --group, recover only this partition. May be repeated", HelpName = "N",
-        };
-        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation" };
+        var data = Flag.Required<string>("--data", "DIR", "Data directory of a surviving member, which must be stopped");
+        var also = Flag.Optional<string[]>("--also", "DIR",
+            "Data directory of another surviving member; each partition uses the most recent copy. May be repeated");
+        var empty = Flag.Switch("--begin-empty", "Restart partitions empty if no copy of them survives");
+        var storage = Flag.Optional<string?>("--storage", "disk|mapped", "Storage level to recover, if DIR contains both");
+        var damage = Flag.Switch("--accept-damage", "Continue even if the log is damaged; all entries after the damage are lost");
+        var above = Flag.Optional<long>("--above", "TOKEN",
+            "Highest fencing token, version or generated ID in use; all new ones, in every group, will be greater");
+        var high = Flag.Switch("--accept-high-token", "Allow an --above value of 2^61 or more, if the cluster has issued such a token");
+        var group = Flag.Optional<string?>("--group", "NAME",
+            "Recover only the partitions of this group that have lost their quorum; the other members keep running");
+        var partition = Flag.Optional<int[]>("--partition", "N", "With --group, recover only this partition. May be repeated");
+        var yes = Flag.Switch("--yes", "Do not ask for confirmation");
         var command = new Command("recover", "Restore a backup, or recover from the permanent loss of a quorum. Creates a new cluster "
             + "from the data of one member. Shows what it found before asking for confirmation, and keeps the old data.")
         {
@@ -64,10 +43,8 @@ internal static class RecoverCommand
             var request = new RecoveryRequest(Path.GetFullPath(parsed.GetValue(data)!),
                 [.. parsed.GetValue(also)!.Select(Path.GetFullPath)],
                 parsed.GetValue(storage) is { } named ? Enum.Parse<StorageLevel>(named, ignoreCase: true) : null,
-                parsed.GetValue(damage), parsed.GetValue(empty), parsed.GetValue(yes), token)
-            {
-                Group = parsed.GetValue(group), Partitions = parsed.GetValue(partition)!,
-            };
+                parsed.GetValue(damage), parsed.GetValue(empty), parsed.GetValue(yes), token, parsed.GetValue(group),
+                parsed.GetValue(partition)!);
             try
             {
                 return Run(request);
@@ -92,11 +69,8 @@ internal static class RecoverCommand
     }
 
     private sealed record RecoveryRequest(
-        string Data, string[] Also, StorageLevel? Level, bool AcceptsDamage, bool BeginsEmpty, bool Yes, long Above)
-    {
-        public string? Group { get; init; }
-        public int[] Partitions { get; init; } = [];
-    }
+        string Data, string[] Also, StorageLevel? Level, bool AcceptsDamage, bool BeginsEmpty, bool Yes, long Above, string? Group,
+        int[] Partitions);
 
     private static int Run(RecoveryRequest request)
     {
@@ -115,13 +89,13 @@ internal static class RecoverCommand
         string groups = request.Group is null ? GroupsText.Found(survivor.Groups!) : "";
         if (groups.Length > 0) Console.WriteLine(groups);
         if (survivor.Damage.Count > 0 && !request.AcceptsDamage)
-            throw new CommandException($"{survivor.Damage[0]}. Try the directory of another member, if there is one; or continue without " +
-                $"the {survivor.DiscardedEntries.ToString("#,0", CultureInfo.InvariantCulture)} entries from there on: --accept-damage. Nothing " +
-                "was changed");
+            throw new CommandException(string.Create(CultureInfo.InvariantCulture,
+                $"{survivor.Damage[0]}. Nothing was changed. Try the directory of another member, or pass --accept-damage to discard "
+                + $"the {survivor.DiscardedEntries:#,0} entries from the damage onward"));
         if (request.Group is not null) return RecoverPartitions(request, survivor, disk, wakeup);
         if (!request.BeginsEmpty && GroupsText.Missing(survivor.Groups!) is { Length: > 0 } missing) throw new CommandException(missing);
         Console.WriteLine(RecoverText.Consequences(survivor, request.Above));
-        if (!request.Yes && !Confirm()) throw new CommandException("nothing was changed");
+        if (!request.Yes) UserConfirmation.Require("", "nothing was changed");
         using var cluster = new NewCluster(survivor, disk, new SystemSeed(), notes, request.Above);
         while (!cluster.Poll(BootClock.Now())) wakeup.WaitOne(10);
         Console.WriteLine(RecoverText.Done(survivor, cluster));
@@ -132,7 +106,7 @@ internal static class RecoverCommand
     {
         var partitions = PartitionChoice.Of(survivor, request.Group!, request.Partitions);
         Console.WriteLine(PartitionChoice.Consequences);
-        if (!request.Yes && !Confirm()) throw new CommandException("nothing was changed");
+        if (!request.Yes) UserConfirmation.Require("", "nothing was changed");
         using var recovered = new RecoveredPartitions(survivor, partitions, request.Above, disk, new SystemSeed(), new WarningLog());
         while (!recovered.Poll(BootClock.Now())) wakeup.WaitOne(10);
         Console.WriteLine($"Done. Start member {survivor.Self.Value} as usual; the other members keep their data directories.");
@@ -144,7 +118,7 @@ internal static class RecoverCommand
         Survivor.Read(disk, options, new PartitionStateMachine(views: CatalogedViews.Instance), notes, new GroupReader(
             static root => new CatalogView(((PartitionStateMachine)root).Store), static () => new PartitionStateMachine()));
 
-    /// <summary>Other members that are left: their partitions of groups are read, and their directories stay as they are.</summary>
+    /// <summary>The survivors that --also names. Their group partitions are read, and their directories are not modified.</summary>
     private sealed class OtherSurvivors : IDisposable
     {
         private readonly Stack<IDisposable> _open = [];
@@ -156,7 +130,7 @@ internal static class RecoverCommand
             var other = Read(disk, options, notes);
             _open.Push(other);
             if (other.ClusterId != survivor.ClusterId)
-                throw new CommandException($"--also {directory}: it belongs to a different cluster than {survivor.Storage.DataDirectory}");
+                throw new CommandException($"--also {directory} belongs to a different cluster than {survivor.Storage.DataDirectory}");
             if (other.Position > survivor.Position)
                 Console.Error.WriteLine($"member {other.Self.Value} is more up to date than member {survivor.Self.Value}: consider --data "
                     + $"{directory} --also {survivor.Storage.DataDirectory}");
@@ -169,14 +143,7 @@ internal static class RecoverCommand
         }
     }
 
-    private static bool Confirm()
-    {
-        if (Console.IsInputRedirected) throw new CommandException("nothing was changed: pass --yes to confirm");
-        Console.Write("Continue? (yes/no) ");
-        return string.Equals(Console.ReadLine()?.Trim(), "yes", StringComparison.OrdinalIgnoreCase);
-    }
-
-    /// <summary>Warnings about the directory, on standard error.</summary>
+    /// <summary>Prints warnings to standard error.</summary>
     private sealed class WarningLog : IEventLog
     {
         public void Log(LogEvent kind, int level, string text)

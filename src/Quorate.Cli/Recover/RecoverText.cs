@@ -50,7 +50,7 @@ internal static class RecoverText
     }
 
     private static string Tokens(long above) => above > 0
-        ? string.Create(CultureInfo.InvariantCulture, $"Fencing tokens, versions and generated ids continue above {above}, in every group.")
+        ? $"Fencing tokens, versions and generated ids continue above {above}, in every group."
         : """
             Fencing tokens, versions and generated ids continue far above those in this copy. That is NOT enough, and you
                 must pass the highest one in use with --above TOKEN, if any of these happened after this copy was taken:
@@ -78,7 +78,7 @@ internal static class RecoverText
         """);
 
     private static string Serve(Survivor survivor) =>
-        string.Create(CultureInfo.InvariantCulture, $"quorate serve --id {survivor.Self.Value} --data {survivor.Storage.DataDirectory}")
+        $"quorate serve --id {survivor.Self.Value} --data {survivor.Storage.DataDirectory}"
         + (survivor.Protocol == BootstrapRecord.Raft ? "" : " --protocol " + survivor.Protocol)
         + (survivor.Storage.Level == StorageLevel.Disk ? "" : " --storage mapped");
 

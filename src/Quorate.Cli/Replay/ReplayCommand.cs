@@ -12,22 +12,12 @@ internal static class ReplayCommand
 {
     public static Command Create()
     {
+        var directory = new Argument<string>("DIR") { Description = "Directory of the recording" };
+        var key = Flag.WithDefault("--key", "FILE", "", "Key file of the recording; default: the path stored in the recording");
+        var trace = Flag.Switch("--trace", "Print each event with its turn, monotonic time in milliseconds and input");
         var command = new Command("replay", "Replay a member's recording offline. Starts at the oldest complete segment written by `serve "
             + "--record DIR`, compares the output byte for byte, and checks all invariants after every step. Stops at the first violation "
-            + "or difference.");
-        var directory = new Argument<string>("DIR") { Description = "Directory of the recording" };
-        var key = new Option<string>("--key")
-        {
-            Description = "Key file of the recording; default: the path stored in the recording", HelpName = "FILE",
-                DefaultValueFactory = _ => "",
-        };
-        var trace = new Option<bool>("--trace")
-        {
-            Description = "Print each event with its turn, monotonic time in milliseconds and input",
-        };
-        command.Arguments.Add(directory);
-        command.Options.Add(key);
-        command.Options.Add(trace);
+            + "or difference.") { directory, key, trace };
         command.SetAction(parsed => Run(parsed.GetValue(directory)!, parsed.GetValue(key)!, parsed.GetValue(trace)));
         return command;
     }

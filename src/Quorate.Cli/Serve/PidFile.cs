@@ -4,13 +4,9 @@ using Quorate.Commands;
 namespace Quorate.Cli.Serve;
 
 /// <summary>A file that contains the process ID. It is created atomically and deleted on a clean shutdown.</summary>
-internal sealed class PidFile : IDisposable
+internal sealed class PidFile(string path) : IDisposable
 {
-    private readonly string _path;
-
-    private PidFile(string path) => _path = path;
-
-    /// <summary>Null for an empty path.</summary>
+    /// <summary>Creates the file, or returns null if the path is empty.</summary>
     public static PidFile? Write(string path)
     {
         if (path.Length == 0) return null;
@@ -31,11 +27,11 @@ internal sealed class PidFile : IDisposable
     {
         try
         {
-            File.Delete(_path);
+            File.Delete(path);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            Console.Error.WriteLine($"quorate: cannot delete --pid-file {_path}: {error.Message}");
+            Console.Error.WriteLine($"quorate: cannot delete --pid-file {path}: {error.Message}");
         }
     }
 }

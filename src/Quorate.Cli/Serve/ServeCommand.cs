@@ -1,12 +1,13 @@
 using System.Collections;
 using System.CommandLine;
+using Quorate.Commands;
 
 namespace Quorate.Cli.Serve;
 
 /// <summary>Implements <c>quorate serve</c>, which runs one member.</summary>
 internal static class ServeCommand
 {
-    /// <summary>Settings that have a flag of their own; every one can be given by --set.</summary>
+    /// <summary>The settings that have their own option. All settings can be passed with --set.</summary>
     private static readonly string[] s_flags =
     [
         "id", "members", "keys", "data", "zookeeper", "http", "peer", "protocol", "election", "totem", "storage",
@@ -22,26 +23,18 @@ internal static class ServeCommand
         foreach (string key in s_flags)
         {
             var setting = Settings.Find(key)!;
-            flags.Add((key, new Option<string?>(FlagOf(key)) { Description = HelpOf(setting), HelpName = setting.Value }));
+            flags.Add((key, Flag.Optional<string?>(FlagOf(key), setting.Value, HelpOf(setting))));
         }
-        var config = new Option<string?>("--config") { Description = "JSON settings file", HelpName = "FILE" };
-        var set =
-            new Option<string[]>("--set") { Description = "Set any setting listed by `quorate settings`; the last value wins",
-            HelpName = "KEY=VALUE", AllowMultipleArgumentsPerToken = false, Arity = ArgumentArity.ZeroOrMore };
+        var config = Flag.Optional<string?>("--config", "FILE", "JSON settings file");
+        var set = Flag.Repeated("--set", "KEY=VALUE", "Set any setting listed by `quorate settings`; the last value wins");
         var labels = Settings.Find("labels")!;
-        var label = new Option<string[]>("--label", "--labels")
-        {
-            Description = HelpOf(labels), HelpName = "KEY=VALUE", Arity = ArgumentArity.ZeroOrMore,
-        };
+        var label = Flag.Repeated("--label", "KEY=VALUE", HelpOf(labels), "--labels");
         var parent = new Option<bool>("--until-input-ends")
         {
             Description = "Stop when standard input is closed; for members that run as child processes", Hidden = true,
         };
         foreach (var (_, option) in flags) command.Options.Add(option);
-        command.Options.Add(label);
-        command.Options.Add(config);
-        command.Options.Add(set);
-        command.Options.Add(parent);
+        foreach (var option in new Option[] { label, config, set, parent }) command.Options.Add(option);
         command.SetAction(parsed =>
         {
             var given =
@@ -57,7 +50,7 @@ internal static class ServeCommand
 
     private static string HelpOf(Setting setting) => char.ToUpperInvariant(setting.About[0]) + setting.About[1..];
 
-    /// <summary>--record-size for recordSize.</summary>
+    /// <summary>Returns the option of a setting, such as --record-size for recordSize.</summary>
     private static string FlagOf(string setting) =>
         "--" + string.Concat(setting.Select(c => char.IsAsciiLetterUpper(c) ? "-" + char.ToLowerInvariant(c) : c.ToString()));
 

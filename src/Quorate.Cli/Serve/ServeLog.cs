@@ -36,7 +36,7 @@ internal sealed class ServeLog(QuorateOptions options) : ILogger
             formatter(state, exception));
     }
 
-    /// <summary>The line that scripts wait for, whatever the level is: in a text log it has nothing before it.</summary>
+    /// <summary>Writes the line that scripts wait for, at any log level. In the text format it has no prefix.</summary>
     public void Ready(string text)
     {
         if (options.LogFormat == "json") Write(DateTimeOffset.UtcNow, LogLevel.Information, new EventId((int)LogEvent.Serving, "Ready"),

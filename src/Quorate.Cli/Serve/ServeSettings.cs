@@ -11,7 +11,7 @@ internal static class ServeSettings
     /// <summary>Gets the defaults of <c>serve</c>. Its HTTP port is meant for operators, so it accepts cluster changes.</summary>
     public static QuorateOptions Defaults => new() { Http = "127.0.0.1:8080", HttpChanges = "anyone" };
 
-    /// <summary>Throws <see cref="CommandException"/> with one line.</summary>
+    /// <summary>Reads and validates the settings. Throws <see cref="CommandException"/> if they are invalid.</summary>
     public static QuorateOptions Read(string? configFile, IEnumerable<KeyValuePair<string, string>> environment, IEnumerable<string> sets,
         IEnumerable<GivenSetting> flags)
     {
@@ -21,7 +21,7 @@ internal static class ServeSettings
         try
         {
             var reader = new SettingsReader(options);
-            if (configFile is "") reader.Add($"--config or {EnvironmentSettings.ConfigFile} is empty: no file of settings is read");
+            if (configFile is "") reader.Add($"--config or {EnvironmentSettings.ConfigFile} is empty, so no settings file is read");
             else if (configFile is not null)
             {
                 var (inside, outside) = JsonSettings.Read(ReadFile(configFile), configFile);
@@ -43,7 +43,7 @@ internal static class ServeSettings
         }
     }
 
-    /// <summary>KEY=VALUE of a --set.</summary>
+    /// <summary>Parses the KEY=VALUE argument of --set.</summary>
     public static GivenSetting Parse(string set)
     {
         int equals = set.IndexOf('=', StringComparison.Ordinal);

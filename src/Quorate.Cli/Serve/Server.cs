@@ -17,7 +17,7 @@ namespace Quorate.Cli.Serve;
 /// </summary>
 internal static class Server
 {
-    /// <summary>DESIGN §8: SIGTERM ends within 5 s.</summary>
+    /// <summary>The process must exit within 5 s of SIGTERM (DESIGN §8).</summary>
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(4.5);
     private static readonly TimeSpan s_reloadInterval = TimeSpan.FromSeconds(1);
 
@@ -34,7 +34,7 @@ internal static class Server
         while (true)
         {
             options.Notices = given;
-            var ended = await RunOnceAsync(options, interrupt).ConfigureAwait(false);
+            var ended = await RunOnceAsync(options, interrupt);
             if (ended is null) return 0;
             bool beginsAnew = ended is DiskException { Failure: DiskFailure.OlderCopy } && !interrupt.Token.IsCancellationRequested;
             if (!beginsAnew) return Program.Fail(ended.Message.ReplaceLineEndings(" "), 1);
@@ -46,36 +46,37 @@ internal static class Server
     /// </summary>
     private static async Task<Exception?> RunOnceAsync(QuorateOptions options, Interrupt interrupt)
     {
-        var asked = interrupt.Token;
+        var stop = interrupt.Token;
         var http = options.Http is "" or "none" ? (HttpEndpoint?)null : HttpEndpoint.Parse(options.Http, out _);
         if (http is { } address && Listening.Refusal("http", address.Address) is { } refusal) throw new CommandException(refusal);
         var certificates = http is { Tls: true } ? ReadCertificates(options) : null;
-        using var look = certificates is null ? null
+        using var reload = certificates is null ? null
             : new Timer(_ => certificates.CheckForChanges(), null, s_reloadInterval, s_reloadInterval);
         var log = new ServeLog(options);
         var member = Create(options, log);
-        var (life, notes) = (MemberRunner.Of(member).Lifecycle, MemberRunner.Of(member).EventLog);
+        var (lifecycle, events) = (MemberRunner.Of(member).Lifecycle, MemberRunner.Of(member).EventLog);
         RequestDelegate answer = new PlainRouter(MemberHttp.RoutesOf(member)).AnswerAsync;
-        await using var stopping = asked.Register(() => life.Stopping(interrupt.Reason));
+        await using var stopping = stop.Register(() => lifecycle.Stopping(interrupt.Reason));
         using var pid = PidFile.Write(options.PidFile);
         // The HTTP server starts in parallel with the member.
-        var opening = http is { } at ? Task.Run(() => HttpServer.StartAsync(at, answer, certificates, notes), CancellationToken.None)
+        var opening = http is { } at ? Task.Run(() => HttpServer.StartAsync(at, answer, certificates, events), CancellationToken.None)
             : null;
-        HttpServer? side = null;
+        var interrupted = Task.Delay(Timeout.Infinite, stop);
+        HttpServer? httpServer = null;
         Exception? ended;
         try
         {
             // The member advertises its HTTP address, so port 0 must be bound first.
-            if (http is { } where) member.Http = where.Address.Port == 0 ? (await opening!.ConfigureAwait(false)).Bound : where.ToString();
+            if (http is { } where) member.Http = where.Address.Port == 0 ? (await opening!).Bound : where.ToString();
             member.Start();
             OperatorKey.Prepare(options);
-            side = opening is null ? null : await opening.ConfigureAwait(false);
-            await Task.WhenAny(member.Ready, member.Ended, WhenCanceled(asked)).ConfigureAwait(false);
+            httpServer = opening is null ? null : await opening;
+            await Task.WhenAny(member.Ready, member.Ended, interrupted);
             string secure = member is QuorateMember { SecureClients: { Length: > 0 } bound } ? " tls=" + bound : "";
-            if (member.Ready.IsCompleted && !asked.IsCancellationRequested)
+            if (member.Ready.IsCompleted && !stop.IsCancellationRequested)
                 log.Ready(string.Create(CultureInfo.InvariantCulture,
-                    $"ready: id={options.Id} zookeeper={member.ZooKeeper} http={side?.Bound ?? "none"}{secure}"));
-            await Task.WhenAny(member.Ended, WhenCanceled(asked)).ConfigureAwait(false);
+                    $"ready: id={options.Id} zookeeper={member.ZooKeeper} http={httpServer?.Bound ?? "none"}{secure}"));
+            await Task.WhenAny(member.Ended, interrupted);
         }
         catch (QuorateConfigurationException error)
         {
@@ -87,8 +88,8 @@ internal static class Server
         }
         finally
         {
-            if (asked.IsCancellationRequested) life.Stopping(interrupt.Reason);
-            ended = await StopAsync(member, side ?? await OpenedAsync(opening).ConfigureAwait(false)).ConfigureAwait(false);
+            if (stop.IsCancellationRequested) lifecycle.Stopping(interrupt.Reason);
+            ended = await StopAsync(member, httpServer ?? await OpenedAsync(opening));
         }
         return ended;
     }
@@ -115,24 +116,18 @@ internal static class Server
     private static async Task<HttpServer?> OpenedAsync(Task<HttpServer>? opening)
     {
         if (opening is null) return null;
-        await Task.WhenAny(opening).ConfigureAwait(false);
+        await Task.WhenAny(opening);
         return opening.IsCompletedSuccessfully ? opening.Result : null;
     }
 
-    private static async Task<Exception?> StopAsync(IServed member, HttpServer? side)
+    private static async Task<Exception?> StopAsync(IServed member, HttpServer? httpServer)
     {
         var stopped = member.StopAsync();
-        if (await Task.WhenAny(stopped, Task.Delay(s_stopTimeout)).ConfigureAwait(false) != stopped) return new TimeoutException("the member did not stop in time; what it acknowledged is on disk");
-        if (side is not null) await side.DisposeAsync().ConfigureAwait(false);
-        await member.DisposeAsync().ConfigureAwait(false);
-        return await member.Ended.ConfigureAwait(false);
-    }
-
-    private static Task WhenCanceled(CancellationToken token)
-    {
-        var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        token.Register(() => asked.TrySetResult());
-        return asked.Task;
+        if (await Task.WhenAny(stopped, Task.Delay(s_stopTimeout)) != stopped)
+            return new TimeoutException("the member did not stop in time; all acknowledged writes are on disk");
+        if (httpServer is not null) await httpServer.DisposeAsync();
+        await member.DisposeAsync();
+        return await member.Ended;
     }
 
     /// <summary>Stops the member when standard input is closed, so that it does not outlive its parent process.</summary>

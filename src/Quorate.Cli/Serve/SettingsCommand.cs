@@ -11,22 +11,15 @@ internal static class SettingsCommand
 {
     public static Command Create()
     {
-        var word =
-            new Argument<string?>("WORD")
-            {
-                Description = "Show only settings whose name or description contains this word", Arity = ArgumentArity.ZeroOrOne,
-            };
-        var config = new Option<string?>("--config")
+        var word = new Argument<string?>("WORD")
         {
-            Description = "JSON settings file to validate and apply as `serve` would", HelpName = "FILE",
+            Description = "Show only settings whose name or description contains this word", Arity = ArgumentArity.ZeroOrOne,
         };
-        var command =
-            new Command("settings",
+        var config = Flag.Optional<string?>("--config", "FILE", "JSON settings file to validate and apply as `serve` would");
+        var markdown = new Option<bool>("--markdown") { Description = "Print the settings table of the documentation", Hidden = true };
+        var command = new Command("settings",
             "List all settings and their effective values. The values are those that `serve` would use in the current environment.")
-                { word, config };
-        var markdown =
-            new Option<bool>("--markdown") { Description = "Print the settings table of the documentation", Hidden = true };
-        command.Options.Add(markdown);
+            { word, config, markdown };
         command.SetAction(parsed =>
         {
             if (parsed.GetValue(markdown))
@@ -47,13 +40,13 @@ internal static class SettingsCommand
         return command;
     }
 
-    /// <summary>The table for the page of operations: | setting | default | what it is for |.</summary>
+    /// <summary>Returns the settings table of the documentation.</summary>
     public static string Markdown()
     {
         var page = new StringBuilder("| setting | default | what it is for |\n|---|---|---|\n");
         foreach (var setting in Settings.All)
         {
-            string value = DefaultOf(setting), about = setting.About + FormatHint(setting);
+            string value = setting.Get(ServeSettings.Defaults), about = setting.About + FormatHint(setting);
             page.Append(CultureInfo.InvariantCulture, $"| {setting.Name} | {(value.Length > 0 ? $"`{value}`" : "none")} | ");
             page.Append(about.Replace("|", "\\|", StringComparison.Ordinal)).Append(" |\n");
         }
@@ -67,8 +60,6 @@ internal static class SettingsCommand
         var value when value.Contains('|', StringComparison.Ordinal) => $" (`{value}`)",
         _ => "",
     };
-
-    private static string DefaultOf(Setting setting) => setting.Get(ServeSettings.Defaults);
 
     private static bool Has(Setting setting, string word) =>
         setting.Name.Contains(word, StringComparison.OrdinalIgnoreCase) || setting.About.Contains(word, StringComparison.OrdinalIgnoreCase);

@@ -22,14 +22,14 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
 
     public string DataOf(int index) => Path.Combine(directory, (index + 1).ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>Three runs of free ports next to one another, for so many members.</summary>
+    /// <summary>Reserves three ranges of <paramref name="count"/> consecutive ports, and returns the first port of each.</summary>
     public static (int ZooKeeper, int Peer, int Http) FreePorts(int count) => PortClaims.Claim(3 * count) is { } at
         ? (at, at + count, at + (2 * count)) : throw new CommandException("no free ports were found on 127.0.0.1", 1);
 
     /// <summary>The common keys file of a pbft cluster.</summary>
     public string KeysFile => Path.Combine(directory, "group.keys");
 
-    /// <summary>Before the first start: makes the members' keys where their protocol needs some and none were made here yet.</summary>
+    /// <summary>Creates the members' keys if the protocol needs them and they do not exist. Call it before the first start.</summary>
     public void CreateKeys()
     {
         if (!IsKeyed) return;
@@ -48,7 +48,7 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
 
     private bool IsKeyed => LocalKeys.AreNeededBy(Of("protocol") ?? "raft");
 
-    /// <summary>What the members are told of a setting; null when nothing.</summary>
+    /// <summary>Returns the value of a setting that is passed to the members, or null if it is not set.</summary>
     private string? Of(string setting) => sets.LastOrDefault(s => s.StartsWith(setting + "=", StringComparison.Ordinal))?[(setting.Length + 1)..];
 
     public void DeleteData()
@@ -62,48 +62,29 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
     public Process Start(int index, params IReadOnlyList<string> under)
     {
         System.IO.Directory.CreateDirectory(directory);
-        string[] command = [.. under, Environment.ProcessPath!];
-        var start = new ProcessStartInfo(command[0]) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false };
-        foreach (string argument in command.Skip(1).Concat(Arguments(index))) start.ArgumentList.Add(argument);
+        string[] command = [.. under, Environment.ProcessPath!, .. Arguments(index)];
+        var start = new ProcessStartInfo(command[0], command[1..]);
+        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         // Per-member settings must not be inherited from the environment.
         foreach (string key in start.Environment.Keys.Where(IsPerMemberSetting).ToArray()) start.Environment.Remove(key);
         return Process.Start(start)!;
     }
 
-    private IEnumerable<string> Arguments(int index)
+    private List<string> Arguments(int index)
     {
-        string id = (index + 1).ToString(CultureInfo.InvariantCulture);
-        yield return "serve";
-        yield return "--id";
-        yield return id;
-        yield return "--data";
-        yield return DataOf(index);
-        yield return "--zookeeper";
-        yield return ZooKeeper(index).ToString();
-        yield return "--http";
-        yield return Http(index).ToString();
-        yield return "--until-input-ends";
-        if (IsKeyed)
-        {
-            yield return "--keys";
-            yield return KeysFile;
-        }
-        else if (count > 1)
-        {
-            yield return "--members";
-            yield return string.Join(',', Enumerable.Range(0, count).Select(i => (i + 1).ToString(CultureInfo.InvariantCulture) + "=" + Loopback(peerPort + i)));
-        }
+        List<string> arguments =
+        [
+            "serve", "--id", $"{index + 1}", "--data", DataOf(index), "--zookeeper", ZooKeeper(index).ToString(),
+            "--http", Http(index).ToString(), "--until-input-ends",
+        ];
+        string members = string.Join(',', Enumerable.Range(0, count).Select(i => $"{i + 1}={Loopback(peerPort + i)}"));
+        if (IsKeyed) arguments.AddRange("--keys", KeysFile);
+        else if (count > 1) arguments.AddRange("--members", members);
+        // The default segment is too small for nine members. The user's own --set comes later, so it takes precedence.
         long min = new WindowCapacity(Limits.StreamWindowBytes, Limits.MaxEntryBytes, Limits.SegmentBytes).MinSegmentBytes(count);
-        if (min > Limits.SegmentBytes)
-        {
-            yield return "--set"; // nine members do not fit into the default; a --set of the user's comes behind it and wins
-            yield return "segmentBytes=" + min.ToString(CultureInfo.InvariantCulture);
-        }
-        foreach (string set in sets.Where(s => !IsRule(s)))
-        {
-            yield return "--set";
-            yield return set;
-        }
+        if (min > Limits.SegmentBytes) arguments.AddRange("--set", $"segmentBytes={min}");
+        foreach (string set in sets.Where(s => !IsRule(s))) arguments.AddRange("--set", set);
+        return arguments;
     }
 
     private static bool IsPerMemberSetting(string variable) =>

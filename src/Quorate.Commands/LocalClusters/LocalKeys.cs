@@ -10,22 +10,31 @@ internal static class LocalKeys
     public static bool AreNeededBy(string protocol) => GroupProtocol.Find(protocol, new AgreementOptions()) is { Keyed: true };
 
     /// <summary>Creates each member's key and directory and the keys file, unless it exists. The rules are fixed at bootstrap.</summary>
-    public static void Create(string file, int count, string storage, Func<int, string> dataOf, Func<int, Address> dialledAt, params IReadOnlyList<string> rules)
+    public static void Create(
+        string file, int count, string storage, Func<int, string> dataOf, Func<int, Address> addressOf, params IReadOnlyList<string> rules)
     {
         foreach (string rule in rules)
             if (new GroupRules().With(rule, out string reason) is null) throw new CommandException(reason);
         if (File.Exists(file))
         {
             string[] lines = File.ReadAllLines(file);
-            if (rules.FirstOrDefault(r => !lines.Contains(r)) is { } other) throw new CommandException($"{other}: the group of {file} was formed without it");
+            if (rules.FirstOrDefault(r => !lines.Contains(r)) is { } other)
+                throw new CommandException($"cannot apply {other}: the cluster in {file} was created without this setting");
             return;
         }
         Directory.CreateDirectory(Path.GetDirectoryName(file)!);
+        string part = file + ".part";
+        var members = Enumerable.Range(0, count).Select(i => CreateMember(i + 1, dataOf(i), storage, addressOf(i)));
+        File.WriteAllLines(part, rules.Concat(members));
+        File.Move(part, file);
+    }
+
+    /// <summary>Creates the key and directory of one member, and returns its line for the keys file.</summary>
+    public static string CreateMember(int id, string directory, string storage, Address address)
+    {
         try
         {
-            string part = file + ".part";
-            File.WriteAllLines(part, rules.Concat(Enumerable.Range(0, count).Select(i => KeysFile.LineOf(NewMember.Create((byte)(i + 1), dataOf(i), storage, dialledAt(i))))));
-            File.Move(part, file);
+            return KeysFile.LineOf(NewMember.Create((byte)id, directory, storage, address));
         }
         catch (QuorateConfigurationException error)
         {

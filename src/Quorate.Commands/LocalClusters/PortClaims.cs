@@ -9,12 +9,12 @@ namespace Quorate.Commands;
 /// </summary>
 internal static class PortClaims
 {
-    /// <summary>Below the ports that the system gives to outgoing connections: one of those could sit on a killed member's port.</summary>
+    /// <summary>The range lies below the ephemeral ports, so an outgoing connection cannot take a killed member's port.</summary>
     private const int First = 10_000, End = 32_000;
 
     private static readonly List<Socket> s_held = [];
 
-    /// <summary>The first of so many ports next to one another; null when there are none.</summary>
+    /// <summary>Reserves consecutive ports and returns the first, or null if no free range was found.</summary>
     public static int? Claim(int count)
     {
         for (int tries = 0; tries < 1000; tries++)
@@ -40,7 +40,7 @@ internal static class PortClaims
         return true;
     }
 
-    /// <summary>Null when the port is taken.</summary>
+    /// <summary>Returns a bound socket, or null if the port is in use.</summary>
     private static Socket? Bound(SocketType type, int port)
     {
         var socket = new Socket(AddressFamily.InterNetwork, type, ProtocolType.Unspecified);

@@ -19,51 +19,25 @@ internal static class BenchCommand
             Description = "Workload: set, get, create or mix, optionally followed by the node size, as in set100 or get1k",
                 DefaultValueFactory = _ => "set100",
         };
-        var servers = ServersOption.Create();
-        var conns = new Option<int>("--conns")
-        {
-            Description = "Number of connections, spread over the servers", DefaultValueFactory = _ => 30, HelpName = "N",
-        };
-        var pipeline = new Option<int>("--pipeline")
-        {
-            Description = "Requests in flight per connection", DefaultValueFactory = _ => 16, HelpName = "N",
-        };
-        var seconds = new Option<double>("--seconds")
-        {
-            Description = "Duration of the measurement, after a 2-second warm-up", DefaultValueFactory = _ => 10, HelpName = "S",
-            CustomParser = DurationOption.Seconds,
-        };
-        var size = new Option<int?>("--size") { Description = "Node size in bytes", HelpName = "BYTES" };
-        var keys = new Option<int>("--keys") { Description = "Number of nodes", DefaultValueFactory = _ => 1000, HelpName = "N" };
-        var reads = new Option<int>("--read-pct")
-        {
-            Description = "Percentage of reads in the mix workload", DefaultValueFactory = _ => 90, HelpName = "N",
-        };
-        var root = new Option<string>("--root")
-        {
-            Description = "Parent node of the test data; it is not deleted afterwards", DefaultValueFactory = _ => "/bench",
-                HelpName = "PATH",
-        };
-        var direct = new Option<bool>("--direct")
-        {
-            Description = "Use direct pbft clients, which sign each request and send it to all members; one client per request in flight",
-        };
-        var keysFile = new Option<string?>("--keys-file")
-        {
-            Description = "Shared keys file of the cluster, for --direct", HelpName = "FILE",
-        };
-        var json = new Option<bool>("--json") { Description = "Print one line of JSON instead of a table" };
+        var servers = Flag.Servers();
+        var conns = Flag.WithDefault("--conns", "N", 30, "Number of connections, spread over the servers");
+        var pipeline = Flag.WithDefault("--pipeline", "N", 16, "Requests in flight per connection");
+        var seconds = Flag.Seconds("--seconds", 10, "Duration of the measurement, after a 2-second warm-up");
+        var size = Flag.Optional<int?>("--size", "BYTES", "Node size in bytes");
+        var keys = Flag.WithDefault("--keys", "N", 1000, "Number of nodes");
+        var reads = Flag.WithDefault("--read-pct", "N", 90, "Percentage of reads in the mix workload");
+        var root = Flag.WithDefault("--root", "PATH", "/bench", "Parent node of the test data; it is not deleted afterwards");
+        var direct = Flag.Switch("--direct",
+            "Use direct pbft clients, which sign each request and send it to all members; one client per request in flight");
+        var keysFile = Flag.Optional<string?>("--keys-file", "FILE", "Shared keys file of the cluster, for --direct");
+        var json = Flag.Switch("--json", "Print one line of JSON instead of a table");
         var command = new Command("bench", "Benchmark a cluster. Works with any ZooKeeper-compatible server, and verifies every reply.")
-            { mode, servers, conns, pipeline, seconds, size, keys, reads, root, direct, keysFile, json };
+        {
+            mode, servers, conns, pipeline, seconds, size, keys, reads, root, direct, keysFile, json,
+            FailoverCommand.Create(), ProtocolsCommand.Create(), ClientCommand.Create(), GroupsBenchCommand.Create(),
+            MemoryCommand.Create(), MembersBench.Create(), MessagesBench.Create(), PartitionBench.Create(),
+        };
         var tls = new TlsFlags(command);
-        command.Subcommands.Add(FailoverCommand.Create());
-        command.Subcommands.Add(ProtocolsCommand.Create());
-        command.Subcommands.Add(ClientCommand.Create());
-        command.Subcommands.Add(GroupsBenchCommand.Create());
-        command.Subcommands.Add(MemoryCommand.Create());
-        command.Subcommands.Add(MembersBench.Create());
-        command.Subcommands.Add(MessagesBench.Create());
-        command.Subcommands.Add(PartitionBench.Create());
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
             if (LoadOptions.Parse(parsed.GetValue(mode)!) is not var (kind, bytes))
@@ -71,12 +45,14 @@ internal static class BenchCommand
                     + $"followed by the node size");
             var options = new LoadOptions
             {
-                Servers = ParseServers(parsed.GetValue(servers)!), Tls = tls.Of(parsed), Mode = kind, Size = parsed.GetValue(size) ?? bytes ?? 100, Connections = Positive(conns, parsed), Pipeline = Positive(pipeline, parsed),
-                Keys = Positive(keys, parsed), ReadPercent = parsed.GetValue(reads), Seconds = parsed.GetValue(seconds), Root = parsed.GetValue(root)!,
+                Servers = ParseServers(parsed.GetValue(servers)!), Tls = tls.Of(parsed), Mode = kind,
+                Size = parsed.GetValue(size) ?? bytes ?? 100, Connections = parsed.GetPositive(conns),
+                Pipeline = parsed.GetPositive(pipeline), Keys = parsed.GetPositive(keys), ReadPercent = parsed.GetValue(reads),
+                Seconds = parsed.GetPositive(seconds), Root = parsed.GetValue(root)!,
             };
-            if (options.Seconds <= 0) throw new CommandException("--seconds: must be more than 0");
             if (!options.Root.StartsWith('/') || options.Root.Length is < 2 or > 200) throw new CommandException("--root: must be a path like /bench");
-            var result = parsed.GetValue(direct) ? MeasureDirect(options, parsed.GetValue(keysFile), cancelled) : await MeasureAsync(options, cancelled).ConfigureAwait(false);
+            var result = parsed.GetValue(direct) ? MeasureDirect(options, parsed.GetValue(keysFile), cancelled)
+                : await MeasureAsync(options, cancelled);
             if (parsed.GetValue(json)) Console.WriteLine(JsonSerializer.Serialize(result, s_json));
             else Show(result);
             return result.Clean ? 0 : 1;
@@ -86,8 +62,6 @@ internal static class BenchCommand
 
     public static IReadOnlyList<Address> ParseServers(string text) =>
         [.. text.Split(',').Select(part => Address.Parse(part.Trim(), out string reason) ?? throw new CommandException($"--servers: '{part}': {reason}"))];
-
-    private static int Positive(Option<int> option, ParseResult parsed) => parsed.GetValue(option) is var value && value > 0 ? value : throw new CommandException($"{option.Name}: must be more than 0");
 
     private static async Task<LoadResult> MeasureAsync(LoadOptions options, CancellationToken cancelled)
     {
@@ -102,14 +76,17 @@ internal static class BenchCommand
             throw new CommandException($"{string.Join(',', options.Servers)}: {error.Message}", 1);
         }
         bool shown = !Console.IsErrorRedirected;
-        var result = await load.MeasureAsync(shown ? (elapsed, done) => Console.Error.Write(string.Create(CultureInfo.InvariantCulture, $"\r{elapsed,5:0.0} of {options.Seconds:0.0} s  {done / elapsed,12:#,0} operations/s")) : null, cancelled).ConfigureAwait(false);
+        void ShowProgress(double elapsed, long done) => Console.Error.Write(string.Create(CultureInfo.InvariantCulture,
+            $"\r{elapsed,5:0.0} of {options.Seconds:0.0} s  {done / elapsed,12:#,0} operations/s"));
+        var result = await load.MeasureAsync(shown ? ShowProgress : null, cancelled);
         if (shown) Console.Error.Write("\r" + new string(' ', 60) + "\r");
         return result;
     }
 
     private static LoadResult MeasureDirect(LoadOptions options, string? keysFile, CancellationToken cancelled)
     {
-        if (options.Mode is not (LoadMode.Set or LoadMode.Get)) throw new CommandException("--direct: must be set or get");
+        if (options.Mode is not (LoadMode.Set or LoadMode.Get))
+            throw new CommandException("--direct: supports only the modes set and get");
         if (keysFile is null) throw new CommandException("--direct: requires --keys-file to authenticate the members");
         try
         {
@@ -127,13 +104,13 @@ internal static class BenchCommand
     {
         var table = new Table().Border(TableBorder.Rounded).AddColumns("load", "operations/s", "p50", "p99", "p99.9", "max", "longest gap");
         table.AddRow(
-            string.Create(CultureInfo.InvariantCulture, $"{result.Mode} {result.Size} B, {result.Conns} x {result.Pipeline}"),
+            $"{result.Mode} {result.Size} B, {result.Conns} x {result.Pipeline}",
             result.OpsPerS.ToString("#,0", CultureInfo.InvariantCulture), Micros(result.P50Us), Micros(result.P99Us), Micros(result.P999Us), Micros(result.MaxUs), Micros(result.LongestGapMs * 1000));
         AnsiConsole.Write(table);
         if (!result.Clean)
-            Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"not clean: {result.Errors} errors (first "
-                + $"{result.FirstError}), {result.LostConns} connections lost, violations: {result.OrderBreaches} of order, "
-                + $"{result.ZxidBreaches} of zxid, {result.SizeBreaches} of size"));
+            Console.Error.WriteLine($"the run had failures: {result.Errors} errors (first error code: {result.FirstError}), "
+                + $"{result.LostConns} lost connections, {result.OrderBreaches} replies out of order, "
+                + $"{result.ZxidBreaches} with a decreasing zxid, {result.SizeBreaches} with wrong data");
     }
 
     private static string Micros(double micros) => micros >= 10_000

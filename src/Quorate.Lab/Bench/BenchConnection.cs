@@ -17,7 +17,7 @@ internal sealed class BenchConnection : IDisposable
 
     public Socket Socket { get; }
 
-    /// <summary>What encrypts; null: nothing.</summary>
+    /// <summary>Gets or sets the TLS stream, or null for a plain connection.</summary>
     private SslStream? Secure { get; set; }
 
     /// <summary>Connects and opens a session; throws <see cref="IOException"/> or <see cref="SocketException"/>.</summary>
@@ -70,9 +70,9 @@ internal sealed class BenchConnection : IDisposable
 
     public async ValueTask SendAsync(ReadOnlyMemory<byte> bytes)
     {
-        if (Secure is not null) await Secure.WriteAsync(bytes).ConfigureAwait(false);
+        if (Secure is not null) await Secure.WriteAsync(bytes);
         else
-            for (int sent = 0; sent < bytes.Length;) sent += await Socket.SendAsync(bytes[sent..]).ConfigureAwait(false);
+            for (int sent = 0; sent < bytes.Length;) sent += await Socket.SendAsync(bytes[sent..]);
     }
 
     private static SslStream Handshake(Socket socket, Address server, SslClientAuthenticationOptions tls)
@@ -88,7 +88,7 @@ internal sealed class BenchConnection : IDisposable
         }
     }
 
-    /// <summary>Sends what was written and waits for the next frame; valid until the next call.</summary>
+    /// <summary>Sends the buffered request and returns the next frame, which is valid until the next call.</summary>
     private ReadOnlySpan<byte> Exchange()
     {
         if (Secure is not null) Secure.Write(_out.Written);

@@ -8,7 +8,7 @@ internal sealed record BenchMeasurement(string What, double Value, string Unit);
 
 /// <summary>Benchmarks Quorate.Client, and the ZooKeeper protocol in the same run for comparison.</summary>
 internal sealed class ClientBench(
-    IReadOnlyList<Address> servers, string group, int clients, int callers, double seconds, Action<string> say)
+    IReadOnlyList<Address> servers, string group, int clients, int callers, double seconds, Action<string> report)
 {
     public const int WarmSeconds = 1;
     private const int Bytes = 100, Keys = 1000, Followers = 10_000;
@@ -21,76 +21,56 @@ internal sealed class ClientBench(
         void Add(string what, double value, string unit)
         {
             metrics.Add(new BenchMeasurement(what, value, unit));
-            say(what);
+            report(what);
         }
 
-        Add("writes through the ZooKeeper protocol, 100 bytes", await ZooKeeperAsync(cancelled).ConfigureAwait(false), "/s");
-        var all = Enumerable.Range(0, clients).Select(_ => QuorateClient.Create(_connection)).ToList();
-        try
-        {
-            var maps = all.Select((client, i) => MapOf(client, i)).ToList();
-            Add("map set, 100 bytes", await ManyAsync(maps, (map, key) => map.SetAsync(key, _value, cancelled), cancelled)
-                .ConfigureAwait(false), "/s");
-            if (writesOnly) return metrics;
-            Add("map get, linearizable", await ManyAsync(maps, (map, key) => map.GetAsync(key, cancelled), cancelled)
-                .ConfigureAwait(false), "/s");
-            maps = [.. maps.Select(map => map.WithReads(ReadConsistency.Session))];
-            Add("map get, session", await ManyAsync(maps, (map, key) => map.GetAsync(key, cancelled), cancelled)
-                .ConfigureAwait(false), "/s");
+        Add("writes through the ZooKeeper protocol, 100 bytes", await ZooKeeperAsync(cancelled), "/s");
+        await using var all = new BenchClients(clients, _ => _connection);
+        var maps = all.Select((client, i) => MapOf(client, i)).ToList();
+        Add("map set, 100 bytes", await ManyAsync(maps, (map, key) => map.SetAsync(key, _value, cancelled), cancelled), "/s");
+        if (writesOnly) return metrics;
+        Add("map get, linearizable", await ManyAsync(maps, (map, key) => map.GetAsync(key, cancelled), cancelled), "/s");
+        maps = [.. maps.Select(map => map.WithReads(ReadConsistency.Session))];
+        Add("map get, session", await ManyAsync(maps, (map, key) => map.GetAsync(key, cancelled), cancelled), "/s");
 
-            var alone = MapOf(all[0], 0);
-            Add("one set at a time, median", await OneAsync(() => alone.SetAsync(1, _value, cancelled), cancelled)
-                .ConfigureAwait(false), "us");
-            Add("lock acquire and release, median", await OneAsync(async () =>
-            {
-                await using var grant = (await In(all[0]).GetLock("bench").AcquireAsync(cancelled).ConfigureAwait(false)).ConfigureAwait(false);
-            }, cancelled).ConfigureAwait(false), "us");
-            Add("lock handoff to the next waiter, median", await HandOverAsync(all, cancelled).ConfigureAwait(false), "us");
-            Add("10,000 followers notified of a change, median", await FollowersAsync(all, cancelled).ConfigureAwait(false), "ms");
-        }
-        finally
+        var alone = MapOf(all[0], 0);
+        Add("one set at a time, median", await OneAsync(() => alone.SetAsync(1, _value, cancelled), cancelled), "us");
+        Add("lock acquire and release, median", await OneAsync(async () =>
         {
-            foreach (var client in all) await client.DisposeAsync().ConfigureAwait(false);
-        }
+            await using var grant = await In(all[0]).GetLock("bench").AcquireAsync(cancelled);
+        }, cancelled), "us");
+        Add("lock handoff to the next waiter, median", await HandOverAsync(all, cancelled), "us");
+        Add("10,000 followers notified of a change, median", await FollowersAsync(all, cancelled), "ms");
         return metrics;
     }
 
-    /// <summary>Changes of maps alone.</summary>
+    /// <summary>Measures only the rate of map writes.</summary>
     public async Task<double> SetsAsync(CancellationToken cancelled)
     {
-        var all = Enumerable.Range(0, clients).Select(_ => QuorateClient.Create(_connection)).ToList();
-        try
-        {
-            var maps = all.Select((client, i) => MapOf(client, i)).ToList();
-            return await ManyAsync(maps, (map, key) => map.SetAsync(key, _value, cancelled), cancelled).ConfigureAwait(false);
-        }
-        finally
-        {
-            foreach (var client in all) await client.DisposeAsync().ConfigureAwait(false);
-        }
+        await using var all = new BenchClients(clients, _ => _connection);
+        var maps = all.Select((client, i) => MapOf(client, i)).ToList();
+        return await ManyAsync(maps, (map, key) => map.SetAsync(key, _value, cancelled), cancelled);
     }
 
     private async Task<double> ZooKeeperAsync(CancellationToken cancelled)
     {
-        var load = new Load(new LoadOptions
+        var load = Load.Start(new LoadOptions
         {
             Servers = servers, Connections = clients, Pipeline = callers, Size = Bytes, Keys = Keys, Seconds = seconds,
             WarmSeconds = WarmSeconds,
         });
-        load.Prepare();
-        load.Open();
-        var result = await load.MeasureAsync(null, cancelled).ConfigureAwait(false);
+        var result = await load.MeasureAsync(null, cancelled);
         return result.Clean ? result.OpsPerS
-            : throw new CommandException($"replies through the ZooKeeper protocol were wrong: {result}", 1);
+            : throw new CommandException($"the load through the ZooKeeper protocol failed: {result}", 1);
     }
 
     private QuorateGroup In(QuorateClient client) => client.GetGroup(group);
 
-    /// <summary>In a group each client has a map of its own, so that they are spread over its partitions.</summary>
+    /// <summary>Returns a client's map. In a partition group each client has its own, which spreads the load over the partitions.</summary>
     private QuorateMap<int, byte[]> MapOf(QuorateClient client, int place) =>
         In(client).GetMap<int, byte[]>(group == "default" ? "bench" : "bench" + place);
 
-    /// <summary>As many callers at once as the other protocol has requests in flight, after as long a warm-up.</summary>
+    /// <summary>Measures calls per second, with the same concurrency and warm-up as the ZooKeeper load.</summary>
     private async Task<double> ManyAsync(
         List<QuorateMap<int, byte[]>> maps, Func<QuorateMap<int, byte[]>, int, Task> act, CancellationToken cancelled)
     {
@@ -101,13 +81,13 @@ internal sealed class ClientBench(
             long mine = 0;
             for (int key = caller * 7; ; key++)
             {
-                await act(map, key % Keys).ConfigureAwait(false);
+                await act(map, key % Keys);
                 double elapsed = Stopwatch.GetElapsedTime(began).TotalSeconds;
                 if (elapsed >= seconds) break;
                 if (elapsed >= 0) mine++;
             }
             Interlocked.Add(ref done, mine);
-        }, cancelled))).ConfigureAwait(false);
+        }, cancelled)));
         return done / seconds;
     }
 
@@ -118,60 +98,60 @@ internal sealed class ClientBench(
         while (Stopwatch.GetElapsedTime(began).TotalSeconds < seconds && !cancelled.IsCancellationRequested)
         {
             long start = Stopwatch.GetTimestamp();
-            await act().ConfigureAwait(false);
+            await act();
             took.Add(Stopwatch.GetElapsedTime(start).TotalMicroseconds);
         }
-        return FailoverCommand.Median(took);
+        return LatencyTable.Median(took);
     }
 
-    /// <summary>From the call that gives it back to the next holder's grant, which has waited for it.</summary>
+    /// <summary>Measures the time from releasing a lock until the next waiter is granted it.</summary>
     private async Task<double> HandOverAsync(List<QuorateClient> all, CancellationToken cancelled)
     {
         var took = new List<double>();
-        var held = await In(all[0]).GetLock("bench").AcquireAsync(cancelled).ConfigureAwait(false);
+        var held = await In(all[0]).GetLock("bench").AcquireAsync(cancelled);
         for (int turn = 1; took.Count < 500; turn++)
         {
             var next = In(all[turn % all.Count]).GetLock("bench").AcquireAsync(cancelled);
-            await Task.Delay(2, cancelled).ConfigureAwait(false); // it is in the line
+            await Task.Delay(2, cancelled); // let it join the wait queue
             long start = Stopwatch.GetTimestamp();
             var leaving = held.DisposeAsync();
-            held = await next.ConfigureAwait(false);
+            held = await next;
             took.Add(Stopwatch.GetElapsedTime(start).TotalMicroseconds);
-            await leaving.ConfigureAwait(false);
+            await leaving;
         }
-        await held.DisposeAsync().ConfigureAwait(false);
-        return FailoverCommand.Median(took);
+        await held.DisposeAsync();
+        return LatencyTable.Median(took);
     }
 
-    /// <summary>From the call that sets the value until each follower has it.</summary>
+    /// <summary>Measures the time from setting a value until all followers have received it.</summary>
     private async Task<double> FollowersAsync(List<QuorateClient> all, CancellationToken cancelled)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
         var map = In(all[0]).GetMap<string, long>("bench-followed");
-        await map.SetAsync("a", 0, cancelled).ConfigureAwait(false);
+        await map.SetAsync("a", 0, cancelled);
         long latest = 0;
         int left = Followers;
-        var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var notified = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var following = Enumerable.Range(0, Followers).Select(i => Task.Run(async () =>
         {
             var followed = In(all[i % all.Count]).GetMap<string, long>("bench-followed");
-            await foreach (var entry in followed.FollowAsync("a", end.Token).ConfigureAwait(false))
-                if (entry?.Value == Volatile.Read(ref latest) && Interlocked.Decrement(ref left) == 0) told.TrySetResult();
+            await foreach (var entry in followed.FollowAsync("a", end.Token))
+                if (entry?.Value == Volatile.Read(ref latest) && Interlocked.Decrement(ref left) == 0) notified.TrySetResult();
         }, end.Token)).ToList();
-        await told.Task.WaitAsync(cancelled).ConfigureAwait(false);
+        await notified.Task.WaitAsync(cancelled);
         var took = new List<double>();
         for (int round = 1; round <= 15; round++)
         {
-            told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            notified = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             Volatile.Write(ref left, Followers);
             Volatile.Write(ref latest, round);
             long start = Stopwatch.GetTimestamp();
-            await map.SetAsync("a", round, cancelled).ConfigureAwait(false);
-            await told.Task.WaitAsync(cancelled).ConfigureAwait(false);
+            await map.SetAsync("a", round, cancelled);
+            await notified.Task.WaitAsync(cancelled);
             took.Add(Stopwatch.GetElapsedTime(start).TotalMilliseconds);
         }
-        await end.CancelAsync().ConfigureAwait(false);
+        await end.CancelAsync();
         await Task.WhenAll(following).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return FailoverCommand.Median(took);
+        return LatencyTable.Median(took);
     }
 }

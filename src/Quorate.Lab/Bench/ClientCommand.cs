@@ -11,25 +11,14 @@ internal static class ClientCommand
 {
     public static Command Create()
     {
-        var dev = new Option<bool>("--dev") { Description = "Start three temporary members on free ports" };
-        var servers = ServersOption.Create();
-        var group = new Option<string>("--group")
-        {
-            Description = "Group to use; each client gets its own map in it", DefaultValueFactory = _ =>
-                "default", HelpName = "NAME",
-        };
-        var clients = new Option<int>("--clients") { Description = "Number of clients", DefaultValueFactory = _ => 30, HelpName = "N" };
-        var callers = new Option<int>("--callers")
-        {
-            Description = "Concurrent callers per client", DefaultValueFactory = _ => 16, HelpName = "N",
-        };
-        var seconds = new Option<double>("--seconds")
-        {
-            Description = "Duration of each measurement", DefaultValueFactory = _ => 5, HelpName = "S",
-            CustomParser = DurationOption.Seconds,
-        };
-        var writesOnly = new Option<bool>("--writes-only") { Description = "Measure only the two write rates" };
-        var json = new Option<bool>("--json") { Description = "Print one line of JSON instead of a table" };
+        var dev = Flag.Switch("--dev", "Start three temporary members on free ports");
+        var servers = Flag.Servers();
+        var group = Flag.WithDefault("--group", "NAME", "default", "Group to use; each client gets its own map in it");
+        var clients = Flag.WithDefault("--clients", "N", 30, "Number of clients");
+        var callers = Flag.WithDefault("--callers", "N", 16, "Concurrent callers per client");
+        var seconds = Flag.Seconds("--seconds", 5, "Duration of each measurement");
+        var writesOnly = Flag.Switch("--writes-only", "Measure only the two write rates");
+        var json = Flag.Switch("--json", "Print one line of JSON instead of a table");
         var command = new Command(
             "client", "Benchmark maps, locks and followers through Quorate.Client. Also measures the ZooKeeper protocol for comparison.")
         {
@@ -38,18 +27,17 @@ internal static class ClientCommand
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
             int count = parsed.GetValue(clients), each = parsed.GetValue(callers);
-            double length = parsed.GetValue(seconds);
+            double length = parsed.GetPositive(seconds);
             if (count < 2 || each < 1) throw new CommandException("--clients and --callers: at least 2 clients with 1 caller are needed");
-            if (!(length > 0)) throw new CommandException("--seconds: must be more than 0");
-            var members = parsed.GetValue(dev) ? new LocalBenchCluster("raft") : null;
+            await using var members = parsed.GetValue(dev) ? new LocalBenchCluster("raft") : null;
             try
             {
                 var at = members?.Servers ?? BenchCommand.ParseServers(parsed.GetValue(servers)!);
-                if (members is not null) await Failover.WaitUntilAllServeAsync(at, 0, cancelled).ConfigureAwait(false);
+                if (members is not null) await Failover.WaitUntilAllServeAsync(at, 0, cancelled);
                 bool asJson = parsed.GetValue(json);
-                Action<string> say = asJson ? _ => { } : what => Console.Error.WriteLine("measured: " + what);
-                var bench = new ClientBench(at, parsed.GetValue(group)!, count, each, length, say);
-                var metrics = await bench.RunAsync(parsed.GetValue(writesOnly), cancelled).ConfigureAwait(false);
+                Action<string> report = asJson ? _ => { } : what => Console.Error.WriteLine("measured: " + what);
+                var bench = new ClientBench(at, parsed.GetValue(group)!, count, each, length, report);
+                var metrics = await bench.RunAsync(parsed.GetValue(writesOnly), cancelled);
                 if (asJson) Console.WriteLine(JsonSerializer.Serialize(metrics.ToDictionary(f => f.What, f => Math.Round(f.Value, 1))));
                 else
                 {
@@ -61,10 +49,6 @@ internal static class ClientCommand
             catch (Exception error) when (error is SocketException or IOException or QuorateException)
             {
                 throw new CommandException($"the load failed: {error.Message}", 1);
-            }
-            finally
-            {
-                if (members is not null) await members.DisposeAsync().ConfigureAwait(false);
             }
         }));
         return command;

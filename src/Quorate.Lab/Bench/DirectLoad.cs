@@ -28,7 +28,7 @@ internal sealed class DirectLoad : IDisposable
         public long SentAt { get; set; }
         public DirectKind Asked { get; set; }
 
-        /// <summary>What it asked last makes one of the nodes.</summary>
+        /// <summary>Gets or sets whether the request in flight creates one of the test nodes.</summary>
         public bool IsCreate { get; set; }
     }
 
@@ -70,7 +70,7 @@ internal sealed class DirectLoad : IDisposable
         }
     }
 
-    /// <summary>These clients bear members that are gone, as long as a quorum is left; each is counted as a lost connection.</summary>
+    /// <summary>Runs a network step. A failed member counts as a lost connection, and is tolerated while a quorum remains.</summary>
     private bool Try(Action step, DirectMember? of = null)
     {
         try
@@ -92,7 +92,7 @@ internal sealed class DirectLoad : IDisposable
         new(string.Create(CultureInfo.InvariantCulture, $"{_options.Servers.Count - _lost} of the group's {_size} members responded, but "
             + $"{_needed} are required: list all of them in --servers{(reason is null ? "" : $" ({reason.Message})")}"));
 
-    /// <summary>Opens every client's session, makes the nodes, warms up, measures.</summary>
+    /// <summary>Opens the sessions, creates the nodes, warms up and measures.</summary>
     public LoadResult Measure(CancellationToken cancelled)
     {
         foreach (var loadClient in _clients.Values) Send(loadClient, DirectOperation.Open(SessionMillis, 0));
@@ -161,7 +161,7 @@ internal sealed class DirectLoad : IDisposable
         if (answer is { } said) OnAnswer(loadClient, said);
     }
 
-    /// <summary>Once for all members.</summary>
+    /// <summary>Signs a request, and reuses the signature for all members.</summary>
     private static ClientRequest Signed(LoadClient loadClient, ClientRequest request)
     {
         if (loadClient.Newest?.Plain != request.Envelope) loadClient.Newest = (request.Envelope, loadClient.Keys.Sign(request.Envelope));
@@ -183,14 +183,14 @@ internal sealed class DirectLoad : IDisposable
         if (_measuring)
         {
             _done++;
-            _latencies.Add(Nanos(now - loadClient.SentAt));
-            _longestGap = Math.Max(_longestGap, Nanos(now - _lastDone));
+            _latencies.Add(LatencyTable.Nanos(now - loadClient.SentAt));
+            _longestGap = Math.Max(_longestGap, LatencyTable.Nanos(now - _lastDone));
             _lastDone = now;
         }
         Send(loadClient, Next(loadClient));
     }
 
-    /// <summary>Nodes are made first; that one is there already is no error, nor is that one was not when it was asked for before all were.</summary>
+    /// <summary>Counts wrong replies. NodeExists is not an error, nor is the failure of a request sent before the measurement.</summary>
     private void CheckReply(LoadClient loadClient, ReadOnlySpan<byte> record)
     {
         var asked = loadClient.Asked;
@@ -236,8 +236,6 @@ internal sealed class DirectLoad : IDisposable
     private string KeyOf(long k) => _options.Root + "/k" + k.ToString(CultureInfo.InvariantCulture);
 
     private static Instant Now() => new(Stopwatch.GetTimestamp() / (Stopwatch.Frequency / 1_000_000), 0);
-
-    private static long Nanos(long ticks) => (long)(ticks * (1e9 / Stopwatch.Frequency));
 
     public void Dispose()
     {

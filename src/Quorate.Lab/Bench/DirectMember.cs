@@ -16,7 +16,7 @@ internal sealed class DirectMember : IDisposable
     private byte[] _in = new byte[256 * 1024];
     private int _buffered;
 
-    /// <summary>Throws <see cref="SocketException"/>, or <see cref="IOException"/> when nobody of the group answers there.</summary>
+    /// <summary>Connects and authenticates. Throws <see cref="SocketException"/> or <see cref="IOException"/> on failure.</summary>
     public DirectMember(Address server, ClientKeys keys, KeyedGroup group, long number)
     {
         Socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = 10_000 };
@@ -26,7 +26,9 @@ internal sealed class DirectMember : IDisposable
         ReadOnlySpan<byte> answer;
         int took;
         while ((took = _link.Read(_in.AsSpan(0, _buffered), out answer)) == 0) Receive();
-        if (took < 0 || ClientLink.ReadWelcome(answer) is not { } answerer || keys.SecretWith(answerer) is not { } secret || !_link.VerifyProof(secret, answer)) throw new IOException($"{server} does not answer as a member of this group");
+        if (took < 0 || ClientLink.ReadWelcome(answer) is not { } answerer || keys.SecretWith(answerer) is not { } secret
+            || !_link.VerifyProof(secret, answer))
+            throw new IOException($"{server} failed to authenticate as a member of this cluster");
         Identity = Array.Find(group.Latest.Members, m => m.Id == answerer.Id && m.Directory == answerer.Directory) is { } m
             ? new Signer(m.Id, m.Directory)
             : throw new IOException($"{server} is not a member of the group that the keys file describes");
@@ -49,7 +51,7 @@ internal sealed class DirectMember : IDisposable
         _out.Clear();
     }
 
-    /// <summary>Takes what came; call it when the socket has something.</summary>
+    /// <summary>Reads the available bytes. Blocks if there are none.</summary>
     public void Receive()
     {
         if (_buffered == _in.Length) Array.Resize(ref _in, 2 * _in.Length);
@@ -58,7 +60,7 @@ internal sealed class DirectMember : IDisposable
         _buffered += n;
     }
 
-    /// <summary>The replies that came whole.</summary>
+    /// <summary>Decodes and returns the replies that have arrived completely.</summary>
     public List<Reply> Replies()
     {
         var replies = new List<Reply>();

@@ -10,27 +10,28 @@ namespace Quorate.Lab.Bench;
 /// and kills the leader. It measures from the kill to the reply to the probe's next write, reconnecting if the server disconnects it, as
 /// ZooKeeper does.
 /// </summary>
-internal sealed class Failover(IBenchCluster cluster, int loadConnections, Action<string> say)
+internal sealed class Failover(IBenchCluster cluster, int loadConnections, Action<string> report)
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
     private static readonly byte[] s_data = [.. Enumerable.Repeat((byte)'f', 100)];
 
-    /// <summary>Milliseconds of each kill.</summary>
+    /// <summary>Returns the failover time of each round, in milliseconds.</summary>
     public async Task<IReadOnlyList<double>> RunAsync(int rounds, CancellationToken cancelled)
     {
         var results = new List<double>();
         for (int round = 1; round <= rounds && !cancelled.IsCancellationRequested; round++)
         {
-            int leader = await WaitUntilAllServeAsync(cluster.Servers, round, cancelled).ConfigureAwait(false);
-            await PrepareAsync(leader, cancelled).ConfigureAwait(false);
-            var (took, reconnects) = await RoundAsync(leader, cancelled).ConfigureAwait(false);
+            int leader = await WaitUntilAllServeAsync(cluster.Servers, round, cancelled);
+            await PrepareAsync(leader, cancelled);
+            var (took, reconnects) = await RoundAsync(leader, cancelled);
             string who = string.Create(CultureInfo.InvariantCulture, $"round {round,2}: killed {cluster.Servers[leader]}");
             if (took is { } millis)
             {
                 results.Add(millis);
-                say(string.Create(CultureInfo.InvariantCulture, $"{who}, reply after {millis:0.0} ms{(reconnects ? " and a new connection" : "")}"));
+                report(string.Create(CultureInfo.InvariantCulture,
+                    $"{who}, reply after {millis:0.0} ms{(reconnects ? " and a new connection" : "")}"));
             }
-            else say(who + ", and the survivor's client had no reply in time");
+            else report(who + ", but no write was acknowledged in time");
             if (round < rounds) cluster.Restart(leader);
         }
         return results;
@@ -43,29 +44,33 @@ internal sealed class Failover(IBenchCluster cluster, int loadConnections, Actio
         var running = Task.CompletedTask;
         if (loadConnections > 0)
         {
-            var load = await OpenLoadAsync(survivors, cancelled).ConfigureAwait(false);
+            var options = new LoadOptions { Servers = survivors, Connections = loadConnections, Root = "/failover" };
+            var load = await TryAgainAsync(() => Load.Start(options), cancelled);
             running = load.RunAsync(stop.Token);
         }
         try
         {
-            using var probe = await TryAgainAsync(() => new Probe(survivors[0]), cancelled).ConfigureAwait(false);
-            await Task.Delay(1500, cancelled).ConfigureAwait(false);
-            if (!Signals.Send(cluster.PidOf(leader), Signals.Kill)) throw new CommandException($"the process {cluster.PidOf(leader).ToString(CultureInfo.InvariantCulture)} could not be killed", 1);
+            using var probe = await TryAgainAsync(() => new Probe(survivors[0]), cancelled);
+            await Task.Delay(1500, cancelled);
+            if (!Signals.Send(cluster.PidOf(leader), Signals.Kill))
+                throw new CommandException($"the process {cluster.PidOf(leader)} could not be killed", 1);
             long killed = Stopwatch.GetTimestamp();
-            return (await probe.FirstReplyToAWriteSentAfterAsync(killed, s_timeout).ConfigureAwait(false), probe.Reconnected);
+            return (await probe.FirstReplyToAWriteSentAfterAsync(killed, s_timeout), probe.Reconnected);
         }
         finally
         {
-            await stop.CancelAsync().ConfigureAwait(false);
-            await running.ConfigureAwait(false);
+            await stop.CancelAsync();
+            await running;
         }
     }
 
-    /// <summary>Asks `srvr` until every server serves; the leader's place. Where the members say that nobody leads, each has its turn.</summary>
+    /// <summary>
+    /// Waits until all servers are serving, and returns the leader's index. Without a leader, the round selects a server.
+    /// </summary>
     public static async Task<int> WaitUntilAllServeAsync(IReadOnlyList<Address> servers, int round, CancellationToken cancelled)
     {
         int leaderless = 0;
-        for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < s_timeout; await Task.Delay(100, cancelled).ConfigureAwait(false))
+        for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < s_timeout; await Task.Delay(100, cancelled))
         {
             string[] answers = [.. servers.Select(s => FourLetterClient.Send(s, "srvr"))];
             int leader = Array.FindIndex(answers, a => a.Contains("Mode: leader", StringComparison.Ordinal));
@@ -73,9 +78,7 @@ internal sealed class Failover(IBenchCluster cluster, int loadConnections, Actio
             else if (leader >= 0) return leader;
             else if (++leaderless == 30) return round % servers.Count;
         }
-        throw new CommandException(
-            $"not all of {string.Join(',', servers)} are serving after {s_timeout.TotalSeconds.ToString(CultureInfo.InvariantCulture)} s",
-            1);
+        throw new CommandException($"not all of {string.Join(',', servers)} are serving after {s_timeout.TotalSeconds} s", 1);
     }
 
     private Task<bool> PrepareAsync(int leader, CancellationToken cancelled) => TryAgainAsync(() =>
@@ -86,15 +89,7 @@ internal sealed class Failover(IBenchCluster cluster, int loadConnections, Actio
         return true;
     }, cancelled);
 
-    private Task<Load> OpenLoadAsync(Address[] survivors, CancellationToken cancelled) => TryAgainAsync(() =>
-    {
-        var load = new Load(new LoadOptions { Servers = survivors, Connections = loadConnections, Root = "/failover" });
-        load.Prepare();
-        load.Open();
-        return load;
-    }, cancelled);
-
-    /// <summary>A server that has just said that it serves may hang up once more before a round begins: on a busy machine its leader changes again.</summary>
+    /// <summary>Retries a connection attempt. On a busy machine the leader may change again, which disconnects clients.</summary>
     private static async Task<T> TryAgainAsync<T>(Func<T> attempt, CancellationToken cancelled)
     {
         for (int tries = 1; ; tries++)
@@ -106,12 +101,12 @@ internal sealed class Failover(IBenchCluster cluster, int loadConnections, Actio
             catch (Exception error) when (error is SocketException or IOException)
             {
                 if (tries == 50) throw new CommandException($"the servers do not accept clients: {error.Message}", 1);
-                await Task.Delay(200, cancelled).ConfigureAwait(false);
+                await Task.Delay(200, cancelled);
             }
         }
     }
 
-    /// <summary>Writes, one in flight, on a thread of its own, and remembers when what was answered.</summary>
+    /// <summary>Writes sequentially on its own thread, and reports the first write that succeeds after the kill.</summary>
     private sealed class Probe : IDisposable
     {
         private readonly Address _server;
@@ -132,7 +127,7 @@ internal sealed class Failover(IBenchCluster cluster, int loadConnections, Actio
         public async Task<double?> FirstReplyToAWriteSentAfterAsync(long killed, TimeSpan timeout)
         {
             Volatile.Write(ref _killed, killed);
-            return await Task.WhenAny(_found.Task, Task.Delay(timeout)).ConfigureAwait(false) == _found.Task ? await _found.Task.ConfigureAwait(false) : null;
+            return await Task.WhenAny(_found.Task, Task.Delay(timeout)) == _found.Task ? await _found.Task : null;
         }
 
         public void Dispose()
@@ -152,7 +147,7 @@ internal sealed class Failover(IBenchCluster cluster, int loadConnections, Actio
             }
         }
 
-        /// <summary>False when the connection broke.</summary>
+        /// <summary>Returns false if the connection failed.</summary>
         private bool WriteUntilFound()
         {
             try
@@ -183,7 +178,7 @@ internal sealed class Failover(IBenchCluster cluster, int loadConnections, Actio
             }
             catch (Exception refused) when (refused is SocketException or IOException)
             {
-                Thread.Sleep(5); // it does not serve yet; the next write fails on the closed connection and comes here again
+                Thread.Sleep(5); // not serving yet; the next write fails and retries
             }
         }
     }

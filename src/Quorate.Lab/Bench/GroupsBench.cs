@@ -7,30 +7,27 @@ using Quorate.Wire;
 namespace Quorate.Lab.Bench;
 
 /// <summary>Benchmarks partition groups through Quorate.Client on a local cluster.</summary>
-internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> tell)
+internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> report)
 {
     private const int Clients = 30, Callers = 16, Idle = 10, Rounds = 5;
 
-    /// <summary>Seconds until what runs once a second has run so often that it was compiled anew, which is no cost of idling.</summary>
+    /// <summary>The seconds until tiered compilation has finished with periodic code, which must not count as idle cost.</summary>
     private const int Compiling = 35;
 
-    /// <summary>What can be measured, each on new members.</summary>
+    /// <summary>Gets the parts of the benchmark. Each runs on a new cluster.</summary>
     public static IReadOnlyList<string> Parts { get; } = ["idle", "sets", "kills", "memory"];
 
     public async Task RunAsync(string part, CancellationToken cancelled)
     {
-        var members = part == "memory" ? new LocalBenchCluster("raft", "storage=memory") : new LocalBenchCluster("raft");
-        await using (members.ConfigureAwait(false))
+        await using var members = part == "memory" ? new LocalBenchCluster("raft", "storage=memory") : new LocalBenchCluster("raft");
+        await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled);
+        await (part switch
         {
-            await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled).ConfigureAwait(false);
-            await (part switch
-            {
-                "idle" => IdleAsync(members, cancelled),
-                "sets" => SetsAsync(members, cancelled),
-                "kills" => KillsAsync(members, cancelled),
-                _ => InMemoryAsync(members, cancelled),
-            }).ConfigureAwait(false);
-        }
+            "idle" => IdleAsync(members, cancelled),
+            "sets" => SetsAsync(members, cancelled),
+            "kills" => KillsAsync(members, cancelled),
+            _ => InMemoryAsync(members, cancelled),
+        });
     }
 
     private async Task IdleAsync(LocalBenchCluster members, CancellationToken cancelled)
@@ -42,48 +39,45 @@ internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> tell)
             if (more > 0)
             {
                 groups.Add(("raft" + held, more));
-                await CreateAsync(members, groups[^1].Name, more, "raft", cancelled).ConfigureAwait(false);
+                await CreateAsync(members, groups[^1].Name, more, "raft", cancelled);
             }
-            await IdleAsync(members, $"{held} partitions of groups", held < 32 ? Compiling : 1, cancelled).ConfigureAwait(false);
+            await IdleAsync(members, $"{held} partitions of groups", held < 32 ? Compiling : 1, cancelled);
         }
-        var client = QuorateClient.Create(string.Join(',', members.Servers));
-        await using (client.ConfigureAwait(false))
-        {
-            foreach (var (name, partitions) in groups)
-                for (int partition = 0; partition < partitions; partition++)
-                    await client.GetGroup(name).GetCounter(NameIn(partition, partitions)).AddAsync(1, cancelled).ConfigureAwait(false);
-            await IdleAsync(members, "a client in each of them", Idle, cancelled).ConfigureAwait(false);
-        }
+        await using var client = members.Connect();
+        foreach (var (name, partitions) in groups)
+            for (int partition = 0; partition < partitions; partition++)
+                await client.GetGroup(name).GetCounter(NameIn(partition, partitions)).AddAsync(1, cancelled);
+        await IdleAsync(members, "a client in each of them", Idle, cancelled);
     }
 
     private async Task IdleAsync(LocalBenchCluster members, string what, int pause, CancellationToken cancelled)
     {
-        await Task.Delay(TimeSpan.FromSeconds(pause), cancelled).ConfigureAwait(false);
+        await Task.Delay(TimeSpan.FromSeconds(pause), cancelled);
         double[] before = members.ProcessorSeconds();
-        await Task.Delay(TimeSpan.FromSeconds(Idle), cancelled).ConfigureAwait(false);
+        await Task.Delay(TimeSpan.FromSeconds(Idle), cancelled);
         double max = members.ProcessorSeconds().Zip(before, static (now, then) => now - then).Max();
-        tell(new($"CPU of the busiest idle member, {what}", 100 * max / Idle, "%"));
+        report(new($"CPU of the busiest idle member, {what}", 100 * max / Idle, "%"));
     }
 
     private async Task SetsAsync(LocalBenchCluster members, CancellationToken cancelled)
     {
         int[] sizes = [1, 8, 32];
-        foreach (int size in sizes) await CreateAsync(members, "raft" + size, size, "raft", cancelled).ConfigureAwait(false);
-        var loads = await InTurnAsync(members, [.. sizes.Select(static size => "raft" + size)], cancelled).ConfigureAwait(false);
+        foreach (int size in sizes) await CreateAsync(members, "raft" + size, size, "raft", cancelled);
+        var loads = await InTurnAsync(members, [.. sizes.Select(static size => "raft" + size)], cancelled);
         foreach (var (size, load) in sizes.Zip(loads))
         {
-            tell(new($"map set, 100 bytes, a group of {size}", load.Sets, "/s"));
-            tell(new("    syncs per member", load.Syncs, "/s"));
+            report(new($"map set, 100 bytes, a group of {size}", load.Sets, "/s"));
+            report(new("    syncs per member", load.Syncs, "/s"));
         }
-        await TransactAsync(members, "raft32", 32, cancelled).ConfigureAwait(false);
+        await TransactAsync(members, "raft32", 32, cancelled);
     }
 
     private async Task KillsAsync(LocalBenchCluster members, CancellationToken cancelled)
     {
-        await CreateAsync(members, "raft32", 32, "raft", cancelled).ConfigureAwait(false);
-        await KillAsync(members, "raft32", 32, cancelled).ConfigureAwait(false);
-        await CreateAsync(members, "backup", 3, GroupRow.PrimaryBackup, cancelled).ConfigureAwait(false);
-        await KillAsync(members, "backup", 3, cancelled).ConfigureAwait(false);
+        await CreateAsync(members, "raft32", 32, "raft", cancelled);
+        await KillAsync(members, "raft32", 32, cancelled);
+        await CreateAsync(members, "backup", 3, GroupRow.PrimaryBackup, cancelled);
+        await KillAsync(members, "backup", 3, cancelled);
     }
 
     private async Task InMemoryAsync(LocalBenchCluster members, CancellationToken cancelled)
@@ -93,82 +87,75 @@ internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> tell)
             ("raft", "raft", 3), ("backups", GroupRow.PrimaryBackup, 3), ("backup", GroupRow.PrimaryBackup, 2),
         };
         foreach (var (group, protocol, replicas) in kinds)
-            await CreateAsync(members, group, 1, protocol, cancelled, replicas).ConfigureAwait(false);
-        var loads = await InTurnAsync(members, [.. kinds.Select(static kind => kind.Group)], cancelled).ConfigureAwait(false);
+            await CreateAsync(members, group, 1, protocol, cancelled, replicas);
+        var loads = await InTurnAsync(members, [.. kinds.Select(static kind => kind.Group)], cancelled);
         foreach (var ((_, protocol, replicas), load) in kinds.Zip(loads))
         {
-            tell(new($"map set, 100 bytes, {protocol} in memory, {replicas} replicas", load.Sets, "/s"));
-            tell(new("    CPU time per write, all members", load.Micros, "us"));
+            report(new($"map set, 100 bytes, {protocol} in memory, {replicas} replicas", load.Sets, "/s"));
+            report(new("    CPU time per write, all members", load.Micros, "us"));
         }
     }
 
-    /// <param name="Sets">A second.</param>
-    /// <param name="Syncs">A second and member.</param>
-    /// <param name="Micros">Of the members' processors, for each set.</param>
+    /// <summary>Writes per second, syncs per second and member, and microseconds of all members' CPU time per write.</summary>
     private sealed record Loaded(double Sets, double Syncs, double Micros);
 
-    /// <summary>Medians of some rounds, in each of which every group is loaded: so all of them meet the same machine.</summary>
+    /// <summary>Returns each group's medians. Every round loads all groups in turn, so that noise affects them equally.</summary>
     private async Task<Loaded[]> InTurnAsync(LocalBenchCluster members, string[] groups, CancellationToken cancelled)
     {
         var rounds = Array.ConvertAll(groups, static _ => new List<Loaded>());
         for (int round = 0; round < Rounds; round++)
             foreach (var (group, loads) in groups.Zip(rounds))
-                loads.Add(await LoadAsync(members, group, cancelled).ConfigureAwait(false));
+                loads.Add(await LoadAsync(members, group, cancelled));
         return Array.ConvertAll(rounds, static loads =>
             new Loaded(Median(loads, static l => l.Sets), Median(loads, static l => l.Syncs), Median(loads, static l => l.Micros)));
-        static double Median(List<Loaded> loads, Converter<Loaded, double> of) => FailoverCommand.Median(loads.ConvertAll(of));
+        static double Median(List<Loaded> loads, Converter<Loaded, double> of) => LatencyTable.Median(loads.ConvertAll(of));
     }
 
     private async Task<Loaded> LoadAsync(LocalBenchCluster members, string group, CancellationToken cancelled)
     {
         var sets = new ClientBench(members.Servers, group, Clients, Callers, seconds, static _ => { }).SetsAsync(cancelled);
-        await Task.Delay(TimeSpan.FromSeconds(ClientBench.WarmSeconds), cancelled).ConfigureAwait(false);
-        var before = await CountAsync().ConfigureAwait(false);
-        await Task.Delay(TimeSpan.FromSeconds(seconds * 0.9), cancelled).ConfigureAwait(false); // the load lasts until it is counted
-        var after = await CountAsync().ConfigureAwait(false);
-        double rate = await sets.ConfigureAwait(false), span = Stopwatch.GetElapsedTime(before.At, after.At).TotalSeconds;
+        await Task.Delay(TimeSpan.FromSeconds(ClientBench.WarmSeconds), cancelled);
+        var before = await CountAsync();
+        await Task.Delay(TimeSpan.FromSeconds(seconds * 0.9), cancelled); // count before the load ends
+        var after = await CountAsync();
+        double rate = await sets, span = Stopwatch.GetElapsedTime(before.At, after.At).TotalSeconds;
         return new Loaded(rate, (after.Syncs - before.Syncs) / span, 1e6 * (after.Worked - before.Worked) / span / rate);
 
         async Task<(double Syncs, double Worked, long At)> CountAsync() =>
-            ((await members.MetricAsync(LocalBenchCluster.Syncs, cancelled).ConfigureAwait(false)).Average(),
-                members.ProcessorSeconds().Sum(),
+            ((await members.MetricAsync(LocalBenchCluster.Syncs, cancelled)).Average(), members.ProcessorSeconds().Sum(),
                 Stopwatch.GetTimestamp());
     }
 
     private static async Task CreateAsync(
         LocalBenchCluster members, string group, int partitions, string protocol, CancellationToken cancelled, int replicas = 0)
     {
-        var client = QuorateClient.Create(string.Join(',', members.Servers));
-        await using (client.ConfigureAwait(false))
+        await using (var client = members.Connect())
         {
             var options = new QuorateGroupOptions { Partitions = partitions, Protocol = protocol, Replicas = replicas };
-            await client.Groups.CreateAsync(group, options, cancelled).ConfigureAwait(false);
+            await client.Groups.CreateAsync(group, options, cancelled);
         }
-        await Task.Delay(TimeSpan.FromSeconds(5), cancelled).ConfigureAwait(false); // until those lead who should
+        await Task.Delay(TimeSpan.FromSeconds(5), cancelled); // until the preferred leaders have taken over
     }
 
-    /// <summary>One after the other: a write of one counter, and a transaction over counters in two partitions.</summary>
+    /// <summary>Compares the latency of a counter write with that of a transaction over two partitions.</summary>
     private async Task TransactAsync(LocalBenchCluster members, string group, int partitions, CancellationToken cancelled)
     {
-        var client = QuorateClient.Create(string.Join(',', members.Servers));
-        await using (client.ConfigureAwait(false))
+        await using var client = members.Connect();
+        var (one, other) = (client.GetGroup(group).GetCounter(NameIn(0, partitions)),
+            client.GetGroup(group).GetCounter(NameIn(1, partitions)));
+        List<double> writes = [], transactions = [];
+        for (var all = Stopwatch.StartNew(); all.Elapsed.TotalSeconds < 2 * seconds;) // alternate, so that noise affects both
         {
-            var (one, other) = (client.GetGroup(group).GetCounter(NameIn(0, partitions)),
-                client.GetGroup(group).GetCounter(NameIn(1, partitions)));
-            List<double> writes = [], transactions = [];
-            for (var all = Stopwatch.StartNew(); all.Elapsed.TotalSeconds < 2 * seconds;) // in turn, so that both meet the same machine
+            await TimeAsync(writes, () => one.AddAsync(1, cancelled));
+            await TimeAsync(transactions, () => client.TransactAsync((transaction, _) =>
             {
-                await TimeAsync(writes, () => one.AddAsync(1, cancelled)).ConfigureAwait(false);
-                await TimeAsync(transactions, () => client.TransactAsync((transaction, _) =>
-                {
-                    transaction.Add(one, -1);
-                    transaction.Add(other, 1);
-                    return Task.FromResult(true);
-                }, cancelled)).ConfigureAwait(false);
-            }
-            tell(new("one write at a time, median", FailoverCommand.Median(writes), "ms"));
-            tell(new("one transaction over two partitions at a time, median", FailoverCommand.Median(transactions), "ms"));
+                transaction.Add(one, -1);
+                transaction.Add(other, 1);
+                return Task.FromResult(true);
+            }, cancelled));
         }
+        report(new("one write at a time, median", LatencyTable.Median(writes), "ms"));
+        report(new("one transaction over two partitions at a time, median", LatencyTable.Median(transactions), "ms"));
     }
 
     private static async Task TimeAsync(List<double> millis, Func<Task> call)
@@ -176,16 +163,15 @@ internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> tell)
         for (int i = 0; i < 100; i++)
         {
             long began = Stopwatch.GetTimestamp();
-            await call().ConfigureAwait(false);
+            await call();
             millis.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
         }
     }
 
-    /// <summary>One writer for each partition, at the other members; from the kill to each partition's next acknowledged write.</summary>
+    /// <summary>Kills member 1 while each partition has a writer, and measures the time to each partition's next write.</summary>
     private async Task KillAsync(LocalBenchCluster members, string group, int partitions, CancellationToken cancelled)
     {
-        var client = QuorateClient.Create(string.Join(',', members.Servers.Skip(1)));
-        await using (client.ConfigureAwait(false))
+        await using (var client = QuorateClient.Create(string.Join(',', members.Servers.Skip(1))))
         {
             long killed = long.MaxValue;
             using var end = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
@@ -195,22 +181,22 @@ internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> tell)
                 for (int i = 0; ; i++)
                 {
                     long began = Stopwatch.GetTimestamp();
-                    await map.SetAsync(1, i, end.Token).ConfigureAwait(false);
-                    if (began < Volatile.Read(ref killed)) continue; // its answer may have been on the way already
+                    await map.SetAsync(1, i, end.Token);
+                    if (began < Volatile.Read(ref killed)) continue; // the reply may predate the kill
                     return Stopwatch.GetElapsedTime(Volatile.Read(ref killed)).TotalMilliseconds;
                 }
             }).ToList();
-            await Task.Delay(TimeSpan.FromSeconds(2), cancelled).ConfigureAwait(false);
+            await Task.Delay(TimeSpan.FromSeconds(2), cancelled);
             Volatile.Write(ref killed, Stopwatch.GetTimestamp());
             Signals.Send(members.PidOf(0), Signals.Kill);
-            double[] waited = await Task.WhenAll(writing).ConfigureAwait(false);
+            double[] waited = await Task.WhenAll(writing);
             Array.Sort(waited);
-            var led = waited[^Math.Max(1, partitions / members.Servers.Count)..]; // who waited longest had lost their leader
-            tell(new($"{group}: next write after the leader is killed, median", led[led.Length / 2], "ms"));
-            tell(new($"{group}: next write after the leader is killed, max", led[^1], "ms"));
+            var led = waited[^Math.Max(1, partitions / members.Servers.Count)..]; // the slowest had lost their leader
+            report(new($"{group}: next write after the leader is killed, median", led[led.Length / 2], "ms"));
+            report(new($"{group}: next write after the leader is killed, max", led[^1], "ms"));
         }
         members.Restart(0);
-        await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled).ConfigureAwait(false);
+        await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled);
     }
 
     private static string NameIn(int partition, int partitions)

@@ -9,15 +9,8 @@ internal static class GroupsBenchCommand
 {
     public static Command Create()
     {
-        var seconds = new Option<double>("--seconds")
-        {
-            Description = "Duration of each measurement", DefaultValueFactory = _ => 2, HelpName = "S",
-            CustomParser = DurationOption.Seconds,
-        };
-        var only = new Option<string>("--only")
-        {
-            Description = "Run only one part: " + string.Join(", ", GroupsBench.Parts), HelpName = "PART",
-        };
+        var seconds = Flag.Seconds("--seconds", 2, "Duration of each measurement");
+        var only = Flag.Optional<string>("--only", "PART", "Run only one part: " + string.Join(", ", GroupsBench.Parts));
         var command = new Command(
             "groups", "Benchmark groups of 1, 8 and 32 partitions. Uses a temporary cluster, and also measures failover.")
         {
@@ -25,13 +18,11 @@ internal static class GroupsBenchCommand
         };
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
-            if (!(parsed.GetValue(seconds) > 0)) throw new CommandException("--seconds: must be more than 0");
-            var bench = new GroupsBench(parsed.GetValue(seconds), Show);
+            var bench = new GroupsBench(parsed.GetPositive(seconds), Show);
             string? asked = parsed.GetValue(only)?.Trim().ToLowerInvariant();
-            if (asked is not null && !GroupsBench.Parts.Contains(asked))
-                throw new CommandException($"--only: '{asked}' is not one of {string.Join(", ", GroupsBench.Parts)}");
+            if (asked is not null) CommandException.ThrowIfNotAllowed(GroupsBench.Parts, "--only", asked);
             foreach (string part in asked is null ? GroupsBench.Parts : [asked])
-                await bench.RunAsync(part, cancelled).ConfigureAwait(false);
+                await bench.RunAsync(part, cancelled);
             return 0;
         }));
         return command;

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Numerics;
 
 namespace Quorate.Lab.Bench;
@@ -25,7 +26,7 @@ internal sealed class LatencyTable
         Max = Math.Max(Max, other.Max);
     }
 
-    /// <summary>The latency in nanoseconds below which this part of all lies; 0 of nothing.</summary>
+    /// <summary>Returns a quantile in nanoseconds, or 0 if the table is empty.</summary>
     public long Quantile(double part)
     {
         long rank = Math.Min(Count - 1, (long)(part * Count));
@@ -33,6 +34,15 @@ internal sealed class LatencyTable
             if ((rank -= _buckets[i]) < 0) return Math.Min(MiddleOf(i), Max);
         return 0;
     }
+
+    public static double Median(IReadOnlyList<double> values)
+    {
+        double[] sorted = [.. values.Order()];
+        return sorted.Length % 2 == 1 ? sorted[sorted.Length / 2] : (sorted[(sorted.Length / 2) - 1] + sorted[sorted.Length / 2]) / 2;
+    }
+
+    /// <summary>Converts <see cref="Stopwatch"/> ticks to nanoseconds.</summary>
+    public static long Nanos(long ticks) => (long)(ticks * (1e9 / Stopwatch.Frequency));
 
     private static int BucketOf(long value)
     {

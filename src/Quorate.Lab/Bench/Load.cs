@@ -18,13 +18,22 @@ internal sealed class Load(LoadOptions options)
     private volatile bool _stopping;
     private long _created;
 
-    /// <summary>Replies since the start, all connections.</summary>
+    /// <summary>Gets the number of replies on all connections since the start.</summary>
     public long Done => _loops.Sum(l => Volatile.Read(ref l.Replies));
 
     /// <summary>Replies with an error, and requests lost with their connection.</summary>
     public long Errors => _loops.Sum(l => Volatile.Read(ref l.Errors));
 
-    /// <summary>Makes the nodes that the load touches; throws what the network throws.</summary>
+    /// <summary>Creates the nodes and opens the connections of a load.</summary>
+    public static Load Start(LoadOptions options)
+    {
+        var load = new Load(options);
+        load.Prepare();
+        load.Open();
+        return load;
+    }
+
+    /// <summary>Creates the nodes that the load uses.</summary>
     public void Prepare()
     {
         using var connection = BenchConnection.Open(options.Servers[0], tls: options.Tls);
@@ -35,7 +44,7 @@ internal sealed class Load(LoadOptions options)
                 else Expect(made);
     }
 
-    /// <summary>Opens every connection and lets each see what was prepared; all of them or, when one fails, none.</summary>
+    /// <summary>Opens and syncs all connections. If one fails, all are closed.</summary>
     public void Open()
     {
         try
@@ -43,7 +52,7 @@ internal sealed class Load(LoadOptions options)
             for (int i = 0; i < options.Connections; i++)
             {
                 var connection = BenchConnection.Open(options.Servers[i % options.Servers.Count], tls: options.Tls);
-                _loops.Add(new Loop(this, connection, (ulong)i));
+                _loops.Add(new Loop(this, options, connection, (ulong)i));
                 connection.Sync(options.Root);
             }
         }
@@ -54,32 +63,32 @@ internal sealed class Load(LoadOptions options)
         }
     }
 
-    /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancelled)
     {
         using var stop = cancelled.Register(Stop);
-        await Task.WhenAll(_loops.Select(l => Task.Run(l.RunAsync, CancellationToken.None))).ConfigureAwait(false);
+        await Task.WhenAll(_loops.Select(l => Task.Run(l.RunAsync, CancellationToken.None)));
     }
 
-    /// <summary>Warms up, measures for the given time, and tells each second how far it is.</summary>
+    /// <summary>Warms up and measures. Reports the elapsed seconds and completed operations once per second.</summary>
     public async Task<LoadResult> MeasureAsync(Action<double, long>? progress, CancellationToken cancelled)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
         var running = RunAsync(stop.Token);
-        await Task.WhenAny(running, Task.Delay(TimeSpan.FromSeconds(options.WarmSeconds), cancelled)).ConfigureAwait(false);
+        await Task.WhenAny(running, Task.Delay(TimeSpan.FromSeconds(options.WarmSeconds), cancelled));
         long before = Done, start = Stopwatch.GetTimestamp();
         _measuring = true;
         double elapsed;
         while ((elapsed = Stopwatch.GetElapsedTime(start).TotalSeconds) < options.Seconds && !running.IsCompleted && !cancelled.IsCancellationRequested)
         {
-            await Task.WhenAny(running, Task.Delay(TimeSpan.FromSeconds(Math.Clamp(options.Seconds - elapsed, 0.001, 1)), CancellationToken.None)).ConfigureAwait(false);
+            var pause = TimeSpan.FromSeconds(Math.Clamp(options.Seconds - elapsed, 0.001, 1));
+            await Task.WhenAny(running, Task.Delay(pause, CancellationToken.None));
             progress?.Invoke(Stopwatch.GetElapsedTime(start).TotalSeconds, Done - before);
         }
         _measuring = false;
         elapsed = Stopwatch.GetElapsedTime(start).TotalSeconds;
         long ops = Done - before;
-        await stop.CancelAsync().ConfigureAwait(false);
-        await running.ConfigureAwait(false);
+        await stop.CancelAsync();
+        await running;
         return Result(ops, elapsed);
     }
 
@@ -107,10 +116,10 @@ internal sealed class Load(LoadOptions options)
 
     private static void Expect(ReplyHeader reply)
     {
-        if (reply.Error != 0) throw new IOException($"the server answered error {reply.Error.ToString(CultureInfo.InvariantCulture)}");
+        if (reply.Error != 0) throw new IOException($"the server returned ZooKeeper error {reply.Error}");
     }
 
-    private sealed class Loop(Load load, BenchConnection connection, ulong number)
+    private sealed class Loop(Load load, LoadOptions options, BenchConnection connection, ulong number)
     {
         public long Replies, Errors, OrderBreaches, ZxidBreaches, SizeBreaches, LongestGap;
         public int FirstError;
@@ -130,19 +139,19 @@ internal sealed class Load(LoadOptions options)
         {
             try
             {
-                for (int i = 0; i < load.Pipelined; i++) Enqueue();
-                await FlushAsync().ConfigureAwait(false);
+                for (int i = 0; i < options.Pipeline; i++) Enqueue();
+                await FlushAsync();
                 long last = Stopwatch.GetTimestamp();
                 while (!load._stopping)
                 {
-                    int n = await connection.ReceiveAsync(_in.AsMemory(_have)).ConfigureAwait(false);
+                    int n = await connection.ReceiveAsync(_in.AsMemory(_have));
                     if (n == 0) throw new IOException("the server closed the connection");
                     _have += n;
                     long now = Stopwatch.GetTimestamp();
-                    if (load._measuring) LongestGap = Math.Max(LongestGap, Nanos(now - last));
+                    if (load._measuring) LongestGap = Math.Max(LongestGap, LatencyTable.Nanos(now - last));
                     last = now;
                     TakeReplies(now);
-                    await FlushAsync().ConfigureAwait(false);
+                    await FlushAsync();
                 }
             }
             catch (Exception gone) when (gone is SocketException or IOException or ObjectDisposedException)
@@ -180,7 +189,7 @@ internal sealed class Load(LoadOptions options)
                 if (FirstError == 0) FirstError = reply.Error;
             }
             else if (request.Read && BinaryPrimitives.ReadInt32BigEndian(frame[20..]) != load._payload.Length) SizeBreaches++;
-            if (load._measuring) Latencies.Add(Nanos(now - request.Sent));
+            if (load._measuring) Latencies.Add(LatencyTable.Nanos(now - request.Sent));
             Volatile.Write(ref Replies, Replies + 1);
             if (!load._stopping) Enqueue();
         }
@@ -188,13 +197,13 @@ internal sealed class Load(LoadOptions options)
         private void Enqueue()
         {
             int xid = ++_xid;
-            bool read = load.Mode == LoadMode.Get || (load.Mode == LoadMode.Mix && _prng.Below(100) < load.ReadPercent);
-            if (load.Mode == LoadMode.Create) RawRequests.CreateNode(_out, xid, Encoding.UTF8.GetBytes(load.NextName()), load._payload);
+            bool read = options.Mode == LoadMode.Get || (options.Mode == LoadMode.Mix && _prng.Below(100) < options.ReadPercent);
+            if (options.Mode == LoadMode.Create) RawRequests.CreateNode(_out, xid, Encoding.UTF8.GetBytes(load.NextName()), load._payload);
             else
             {
-                int length = Encoding.UTF8.GetBytes(load.Root, _path);
+                int length = Encoding.UTF8.GetBytes(options.Root, _path);
                 "/k"u8.CopyTo(_path.AsSpan(length));
-                _prng.Below(load.Keys).TryFormat(_path.AsSpan(length + 2), out int digits, provider: CultureInfo.InvariantCulture);
+                _prng.Below(options.Keys).TryFormat(_path.AsSpan(length + 2), out int digits, provider: CultureInfo.InvariantCulture);
                 var path = _path.AsSpan(0, length + 2 + digits);
                 if (read) RawRequests.Get(_out, xid, path);
                 else RawRequests.Set(_out, xid, path, load._payload);
@@ -204,18 +213,10 @@ internal sealed class Load(LoadOptions options)
 
         private async Task FlushAsync()
         {
-            await connection.SendAsync(_out.Array.AsMemory(0, _out.Length)).ConfigureAwait(false);
+            await connection.SendAsync(_out.Array.AsMemory(0, _out.Length));
             _out.Clear();
         }
-
-        private static long Nanos(long ticks) => (long)(ticks * (1e9 / Stopwatch.Frequency));
     }
 
-    private int Pipelined => options.Pipeline;
-    private LoadMode Mode => options.Mode;
-    private int ReadPercent => options.ReadPercent;
-    private int Keys => options.Keys;
-    private string Root => options.Root;
-
-    private string NextName() => string.Create(CultureInfo.InvariantCulture, $"{options.Root}/c{Interlocked.Increment(ref _created)}-{Environment.ProcessId}");
+    private string NextName() => $"{options.Root}/c{Interlocked.Increment(ref _created)}-{Environment.ProcessId}";
 }

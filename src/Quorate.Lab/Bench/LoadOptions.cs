@@ -20,7 +20,7 @@ internal sealed record LoadOptions
     public double WarmSeconds { get; init; } = 2;
     public string Root { get; init; } = "/bench";
 
-    /// <summary>"set100" is set with 100 bytes; a bare "mix" keeps the size. Null when it is no mode.</summary>
+    /// <summary>Parses a mode with an optional size, such as "set100" or "mix". Returns null if the text is invalid.</summary>
     public static (LoadMode Mode, int? Size)? Parse(string text)
     {
         string word = text.TrimEnd("0123456789k".ToCharArray()), size = text[word.Length..];
@@ -52,7 +52,7 @@ internal sealed record LoadResult
     public required double P999Us { get; init; }
     public required double MaxUs { get; init; }
 
-    /// <summary>The longest time without any reply: what a closed loop hides.</summary>
+    /// <summary>Gets the longest time without a reply, which the percentiles of a closed loop hide.</summary>
     public required double LongestGapMs { get; init; }
 
     public bool Clean => Errors == 0 && OrderBreaches == 0 && ZxidBreaches == 0 && SizeBreaches == 0 && LostConns == 0;

@@ -13,16 +13,12 @@ internal sealed class MembersBench(int clients)
 
     public static Command Create()
     {
-        var count = new Option<int>("--clients")
-        {
-            Description = "Number of watching clients", DefaultValueFactory = _ => 200, HelpName = "N",
-        };
+        var count = Flag.WithDefault("--clients", "N", 200, "Number of watching clients");
         var command = new Command("members",
             "Measure how quickly clients learn of membership changes. Uses a temporary cluster.") { count };
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
-            if (parsed.GetValue(count) is not (> 1 and <= 2_900)) throw new CommandException("--clients: must be 2 to 2900");
-            await new MembersBench(parsed.GetValue(count)).RunAsync(cancelled).ConfigureAwait(false);
+            await new MembersBench(parsed.GetInRange(count, 2, 2_900)).RunAsync(cancelled);
             return 0;
         }));
         return command;
@@ -30,48 +26,44 @@ internal sealed class MembersBench(int clients)
 
     private async Task RunAsync(CancellationToken cancelled)
     {
-        var members = new LocalBenchCluster("raft");
-        await using (members.ConfigureAwait(false))
+        await using var members = new LocalBenchCluster("raft");
+        await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled);
+        await MeasureIdleAsync(members, "no client", cancelled);
+        using var ends = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
+        Watcher[] all = [.. Enumerable.Range(0, clients).Select(i => new Watcher(members.Servers, i, ends.Token))];
+        try
         {
-            await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled).ConfigureAwait(false);
-            await MeasureIdleAsync(members, "no client", cancelled).ConfigureAwait(false);
-            using var ends = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
-            Watcher[] all = [.. Enumerable.Range(0, clients).Select(i => new Watcher(members.Servers, i, ends.Token))];
-            try
-            {
-                await MeasureAsync($"{clients} clients and {Members} members have discovered each other", all,
-                    w => w.There == clients + Members, cancelled).ConfigureAwait(false);
-                await MeasureIdleAsync(members, $"{clients} clients", cancelled).ConfigureAwait(false);
-                await all[^1].DisposeAsync().ConfigureAwait(false);
-                await MeasureAsync("all clients see that a client left", all[..^1], w => w.There == clients - 1 + Members, cancelled)
-                    .ConfigureAwait(false);
-                Signals.Send(members.PidOf(Members - 1), Signals.Kill);
-                await MeasureAsync("all clients see that a member was killed", all[..^1], w => w.HasLost(Members),
-                    cancelled).ConfigureAwait(false);
-            }
-            finally
-            {
-                await ends.CancelAsync().ConfigureAwait(false);
-                foreach (var watcher in all) await watcher.DisposeAsync().ConfigureAwait(false);
-            }
-            members.Restart(Members - 1); // it is ended with the others
+            await MeasureAsync($"{clients} clients and {Members} members have discovered each other", all,
+                w => w.There == clients + Members, cancelled);
+            await MeasureIdleAsync(members, $"{clients} clients", cancelled);
+            await all[^1].DisposeAsync();
+            await MeasureAsync("all clients see that a client left", all[..^1], w => w.There == clients - 1 + Members, cancelled);
+            Signals.Send(members.PidOf(Members - 1), Signals.Kill);
+            await MeasureAsync("all clients see that a member was killed", all[..^1], w => w.HasLost(Members),
+                cancelled);
         }
+        finally
+        {
+            await ends.CancelAsync();
+            foreach (var watcher in all) await watcher.DisposeAsync();
+        }
+        members.Restart(Members - 1); // disposal expects all members to be running
     }
 
     private static async Task MeasureAsync(string what, Watcher[] watchers, Func<Watcher, bool> knows, CancellationToken cancelled)
     {
         long began = Stopwatch.GetTimestamp();
-        while (!watchers.All(knows)) await Task.Delay(5, cancelled).ConfigureAwait(false);
+        while (!watchers.All(knows)) await Task.Delay(5, cancelled);
         Show(what, Stopwatch.GetElapsedTime(began).TotalSeconds, "s");
     }
 
-    /// <summary>What a member has to do while nobody comes or goes.</summary>
+    /// <summary>Measures the traffic and CPU use of a member while the membership is stable.</summary>
     private static async Task MeasureIdleAsync(LocalBenchCluster members, string what, CancellationToken cancelled)
     {
-        await Task.Delay(TimeSpan.FromSeconds(IdleSeconds), cancelled).ConfigureAwait(false); // what is new is compiled anew meanwhile
-        var (bytes, times) = (await members.MetricAsync(Traffic, cancelled).ConfigureAwait(false), members.ProcessorSeconds());
-        await Task.Delay(TimeSpan.FromSeconds(IdleSeconds), cancelled).ConfigureAwait(false);
-        double sent = (await members.MetricAsync(Traffic, cancelled).ConfigureAwait(false))
+        await Task.Delay(TimeSpan.FromSeconds(IdleSeconds), cancelled); // wait for tiered compilation
+        var (bytes, times) = (await members.MetricAsync(Traffic, cancelled), members.ProcessorSeconds());
+        await Task.Delay(TimeSpan.FromSeconds(IdleSeconds), cancelled);
+        double sent = (await members.MetricAsync(Traffic, cancelled))
             .Zip(bytes, static (now, then) => now - then).Max();
         double worked = members.ProcessorSeconds().Zip(times, static (now, then) => now - then).Max();
         Show($"membership traffic of an idle member, {what}", sent / IdleSeconds, "bytes/s");
@@ -81,7 +73,7 @@ internal sealed class MembersBench(int clients)
     private static void Show(string what, double value, string unit) =>
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{what,-72} {value,10:#,0.##} {unit}"));
 
-    /// <summary>A client, and what it has heard.</summary>
+    /// <summary>A client that tracks which members and clients are present.</summary>
     private sealed class Watcher : IAsyncDisposable
     {
         private readonly QuorateClient _client;
@@ -93,7 +85,7 @@ internal sealed class MembersBench(int clients)
             string nearest = string.Join(',', servers.Skip(number % servers.Count).Concat(servers.Take(number % servers.Count)));
             _client = QuorateClient.Create(new QuorateClientOptions
             {
-                ConnectionString = nearest, ClientName = string.Create(CultureInfo.InvariantCulture, $"c{number}"),
+                ConnectionString = nearest, ClientName = $"c{number}",
             });
             _watching = WatchAsync(stop);
         }
@@ -113,13 +105,13 @@ internal sealed class MembersBench(int clients)
 
         private async Task WatchAsync(CancellationToken stop)
         {
-            await foreach (var peer in _client.Members.WatchAsync(stop).ConfigureAwait(false))
+            await foreach (var peer in _client.Members.WatchAsync(stop))
                 lock (_there) _there[peer.Id] = peer.IsThere;
         }
 
         public async ValueTask DisposeAsync()
         {
-            await _client.DisposeAsync().ConfigureAwait(false);
+            await _client.DisposeAsync();
             await _watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -13,15 +13,9 @@ internal static class MemoryCommand
 
     public static Command Create()
     {
-        var entries = new Option<int>("--entries")
-        {
-            Description = "Number of map entries", DefaultValueFactory = _ => 1_000_000, HelpName = "N",
-        };
-        var size = new Option<int>("--size")
-        {
-            Description = "Size of each value in bytes", DefaultValueFactory = _ => 100, HelpName = "BYTES",
-        };
-        var json = new Option<bool>("--json") { Description = "Print one line of JSON instead of a table" };
+        var entries = Flag.WithDefault("--entries", "N", 1_000_000, "Number of map entries");
+        var size = Flag.WithDefault("--size", "BYTES", 100, "Size of each value in bytes");
+        var json = Flag.Switch("--json", "Print one line of JSON instead of a table");
         var command = new Command(
             "memory", "Measure the memory use of a large map. Uses a temporary three-member cluster.")
         {
@@ -29,22 +23,16 @@ internal static class MemoryCommand
         };
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
-            int count = parsed.GetValue(entries), bytes = parsed.GetValue(size);
-            if (count < 1) throw new CommandException("--entries: must be more than 0");
-            if (bytes is < 0 or > Limits.MaxEntryBytes / 2)
-                throw new CommandException($"--size: must be 0 to {(Limits.MaxEntryBytes / 2).ToString(CultureInfo.InvariantCulture)}");
-            var members = new LocalBenchCluster("raft");
-            await using (members.ConfigureAwait(false))
-            {
-                await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled).ConfigureAwait(false);
-                long[] empty = Each(members, process => process.WorkingSet64);
-                await FillAsync(members.Servers, count, bytes, cancelled).ConfigureAwait(false);
-                long[] full = Each(members, process => process.WorkingSet64), most = Each(members, process => process.PeakWorkingSet64);
-                if (parsed.GetValue(json))
-                    Console.WriteLine(JsonSerializer.Serialize(new { entries = count, size = bytes, empty, full, most }));
-                else
-                    for (int i = 0; i < full.Length; i++) Console.WriteLine(Line(i + 1, empty[i], full[i], most[i]));
-            }
+            int count = parsed.GetPositive(entries), bytes = parsed.GetInRange(size, 0, Limits.MaxEntryBytes / 2);
+            await using var members = new LocalBenchCluster("raft");
+            await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled);
+            long[] empty = Each(members, process => process.WorkingSet64);
+            await FillAsync(members.Servers, count, bytes, cancelled);
+            long[] full = Each(members, process => process.WorkingSet64), most = Each(members, process => process.PeakWorkingSet64);
+            if (parsed.GetValue(json))
+                Console.WriteLine(JsonSerializer.Serialize(new { entries = count, size = bytes, empty, full, most }));
+            else
+                for (int i = 0; i < full.Length; i++) Console.WriteLine(Line(i + 1, empty[i], full[i], most[i]));
             return 0;
         }));
         return command;
@@ -64,20 +52,13 @@ internal static class MemoryCommand
     private static async Task FillAsync(IReadOnlyList<Address> servers, int entries, int size, CancellationToken cancelled)
     {
         byte[] value = new byte[size];
-        var clients = Enumerable.Range(0, Clients).Select(_ => QuorateClient.Create(string.Join(',', servers))).ToList();
-        try
+        await using var clients = new BenchClients(Clients, _ => string.Join(',', servers));
+        int next = -1;
+        await Task.WhenAll(Enumerable.Range(0, Clients * Callers).Select(caller => Task.Run(async () =>
         {
-            int next = -1;
-            await Task.WhenAll(Enumerable.Range(0, Clients * Callers).Select(caller => Task.Run(async () =>
-            {
-                var map = clients[caller % Clients].GetMap<int, byte[]>("memory");
-                for (int key = Interlocked.Increment(ref next); key < entries; key = Interlocked.Increment(ref next))
-                    await map.SetAsync(key, value, cancelled).ConfigureAwait(false);
-            }, cancelled))).ConfigureAwait(false);
-        }
-        finally
-        {
-            foreach (var client in clients) await client.DisposeAsync().ConfigureAwait(false);
-        }
+            var map = clients[caller % Clients].GetMap<int, byte[]>("memory");
+            for (int key = Interlocked.Increment(ref next); key < entries; key = Interlocked.Increment(ref next))
+                await map.SetAsync(key, value, cancelled);
+        }, cancelled)));
     }
 }

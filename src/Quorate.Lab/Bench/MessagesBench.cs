@@ -18,11 +18,8 @@ internal sealed class MessagesBench(int clients, int messages)
 
     public static Command Create()
     {
-        var count = new Option<int>("--clients") { Description = "Number of subscribers", DefaultValueFactory = _ => 200, HelpName = "N" };
-        var number = new Option<int>("--messages")
-        {
-            Description = "Number of messages to measure", DefaultValueFactory = _ => 1_000, HelpName = "N",
-        };
+        var count = Flag.WithDefault("--clients", "N", 200, "Number of subscribers");
+        var number = Flag.WithDefault("--messages", "N", 1_000, "Number of messages to measure");
         var command = new Command("messages",
             "Measure how quickly a message reaches all subscribers. Uses a temporary three-member cluster.")
         {
@@ -30,9 +27,7 @@ internal sealed class MessagesBench(int clients, int messages)
         };
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
-            if (parsed.GetValue(count) is not (> 0 and <= 2_900)) throw new CommandException("--clients: must be 1 to 2900");
-            if (parsed.GetValue(number) is not (> 0 and <= 1_000_000)) throw new CommandException("--messages: must be 1 to 1000000");
-            await new MessagesBench(parsed.GetValue(count), parsed.GetValue(number)).RunAsync(cancelled).ConfigureAwait(false);
+            await new MessagesBench(parsed.GetInRange(count, 1, 2_900), parsed.GetInRange(number, 1, 1_000_000)).RunAsync(cancelled);
             return 0;
         }));
         return command;
@@ -40,29 +35,19 @@ internal sealed class MessagesBench(int clients, int messages)
 
     private async Task RunAsync(CancellationToken cancelled)
     {
-        var members = new LocalBenchCluster("raft");
-        await using (members.ConfigureAwait(false))
-        {
-            await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled).ConfigureAwait(false);
-            using var ends = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
-            QuorateClient[] all = [.. Enumerable.Range(0, clients + 1).Select(i => Connect(members.Servers, i))];
-            try
-            {
-                var subscribed = await Task.WhenAll(all[1..].Select(c => c.Messages.SubscribeAsync<int>(Topic, ends.Token)))
-                    .ConfigureAwait(false);
-                Task[] listening = [.. subscribed.Select(ListenAsync)];
-                _wanted = clients;
-                for (int i = -WarmUpMessages; i < messages; i++) await PublishAsync(all[0], i, cancelled).ConfigureAwait(false);
-                Show();
-                await StreamAsync(all[0], cancelled).ConfigureAwait(false);
-                await ends.CancelAsync().ConfigureAwait(false);
-                await Task.WhenAll(listening).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-            finally
-            {
-                foreach (var client in all) await client.DisposeAsync().ConfigureAwait(false);
-            }
-        }
+        await using var members = new LocalBenchCluster("raft");
+        await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled);
+        using var ends = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
+        // Each client is given one address, so that the clients are spread evenly.
+        await using var all = new BenchClients(clients + 1, i => members.Servers[i % members.Servers.Count].ToString());
+        var subscribed = await Task.WhenAll(all.Skip(1).Select(c => c.Messages.SubscribeAsync<int>(Topic, ends.Token)));
+        Task[] listening = [.. subscribed.Select(ListenAsync)];
+        _wanted = clients;
+        for (int i = -WarmUpMessages; i < messages; i++) await PublishAsync(all[0], i, cancelled);
+        Show();
+        await StreamAsync(all[0], cancelled);
+        await ends.CancelAsync();
+        await Task.WhenAll(listening).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private void Show()
@@ -73,22 +58,16 @@ internal sealed class MessagesBench(int clients, int messages)
                 $"until all {clients} subscribers have a message, {what} {_latencies[(int)(share * (messages - 1))],10:0.00} ms"));
     }
 
-    private static QuorateClient Connect(IReadOnlyList<Address> servers, int number)
-    {
-        int first = number % servers.Count;
-        return QuorateClient.Create(string.Join(',', servers.Skip(first).Take(1))); // they stay where they are
-    }
-
     private async Task PublishAsync(QuorateClient client, int number, CancellationToken cancelled)
     {
         (_received, _all) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         _began = Stopwatch.GetTimestamp();
-        await client.Messages.PublishAsync(Topic, number, cancelled).ConfigureAwait(false);
-        await _all.Task.WaitAsync(TimeSpan.FromSeconds(10), cancelled).ConfigureAwait(false);
+        await client.Messages.PublishAsync(Topic, number, cancelled);
+        await _all.Task.WaitAsync(TimeSpan.FromSeconds(10), cancelled);
         if (number >= 0) _latencies[number] = Stopwatch.GetElapsedTime(_began, _ended).TotalMilliseconds;
     }
 
-    /// <summary>As fast as one client can, with some on their way at a time.</summary>
+    /// <summary>Measures the throughput of one publisher with many messages in flight.</summary>
     private async Task StreamAsync(QuorateClient client, CancellationToken cancelled)
     {
         (_received, _wanted, _lost) = (0, Stream * clients, 0);
@@ -97,21 +76,21 @@ internal sealed class MessagesBench(int clients, int messages)
         var open = new Queue<Task>();
         for (int i = 0; i < Stream; i++)
         {
-            if (open.Count == MaxInFlight) await open.Dequeue().ConfigureAwait(false);
+            if (open.Count == MaxInFlight) await open.Dequeue();
             open.Enqueue(client.Messages.PublishAsync(Topic, i, cancelled));
         }
-        await Task.WhenAll(open).ConfigureAwait(false);
+        await Task.WhenAll(open);
         double published = Stopwatch.GetElapsedTime(_began).TotalSeconds;
-        await _all.Task.WaitAsync(TimeSpan.FromSeconds(60), cancelled).ConfigureAwait(false);
-        double heard = Stopwatch.GetElapsedTime(_began, _ended).TotalSeconds;
+        await _all.Task.WaitAsync(TimeSpan.FromSeconds(60), cancelled);
+        double delivered = Stopwatch.GetElapsedTime(_began, _ended).TotalSeconds;
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"one client publishes {Stream / published:#,0} messages per second; "
-                + $"{(_wanted - _lost) / heard:#,0} per second arrive, and {100.0 * _lost / _wanted:0.0} % are lost"));
+                + $"{(_wanted - _lost) / delivered:#,0} per second arrive, and {100.0 * _lost / _wanted:0.0} % are lost"));
     }
 
-    private async Task ListenAsync(IAsyncEnumerable<Message<int>> heard)
+    private async Task ListenAsync(IAsyncEnumerable<Message<int>> delivered)
     {
-        await foreach (var message in heard.ConfigureAwait(false))
+        await foreach (var message in delivered)
         {
             int more = (int)message.Missed + 1;
             if (more > 1) Interlocked.Add(ref _lost, more - 1);

@@ -16,24 +16,20 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
 
     public static Command Create()
     {
-        var length = new Option<double>("--seconds")
-        {
-            Description = "Duration of the network partition", DefaultValueFactory = _ => 6, HelpName = "S",
-            CustomParser = DurationOption.Seconds,
-        };
+        var length = Flag.Seconds("--seconds", 6, "Duration of the network partition");
         var command = new Command("partition",
             "Compare a raft map and a gossip map during a network partition. Isolates one of three members, and shows the responses on "
                 + "both sides.") { length };
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
-            if (parsed.GetValue(length) is not (>= 3 and <= 600)) throw new CommandException("--seconds: must be 3 to 600");
+            double seconds = parsed.GetInRange(length, 3, 600);
             string directory = Directory.CreateTempSubdirectory("quorate-partition-").FullName;
             try
             {
                 using var members = new QuorateEnsemble(Members, directory, "raft");
                 using var proxies = new Proxies(Members, members.Routes, members.IdentifyCaller);
-                for (int i = 0; i < Members; i++) members.Start(i); // on the thread that lives as long as they do
-                await new PartitionBench(parsed.GetValue(length), cancelled).RunAsync(members, proxies).ConfigureAwait(false);
+                for (int i = 0; i < Members; i++) members.Start(i); // the members die with the thread that starts them
+                await new PartitionBench(seconds, cancelled).RunAsync(members, proxies);
             }
             finally
             {
@@ -47,47 +43,41 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
     private async Task RunAsync(QuorateEnsemble members, Proxies proxies)
     {
         Address[] servers = [.. Enumerable.Range(0, Members).Select(members.ClientOf)];
-        await Failover.WaitUntilAllServeAsync(servers, 0, cancelled).ConfigureAwait(false);
-        QuorateClient[] clients = [.. servers.Select(static s => QuorateClient.Create(AsOfAnotherMachine(s)))];
-        try
+        await Failover.WaitUntilAllServeAsync(servers, 0, cancelled);
+        await using var clients = new BenchClients(Members, i => AsRemote(servers[i]));
+        await clients[0].Groups.CreateAsync(Group, new QuorateGroupOptions { Protocol = "gossip" }, cancelled);
+        foreach (var client in clients) await WarmUpAsync(client);
+        long micros = (long)(seconds * Instant.MicrosPerMilli * 1_000);
+        proxies.Post(links =>
         {
-            await clients[0].Groups.CreateAsync(Group, new QuorateGroupOptions { Protocol = "gossip" }, cancelled).ConfigureAwait(false);
-            foreach (var client in clients) await WarmUpAsync(client).ConfigureAwait(false);
-            long micros = (long)(seconds * Instant.MicrosPerMilli * 1_000);
-            proxies.Post(links =>
+            for (int other = 1; other < Members; other++)
             {
-                for (int other = 1; other < Members; other++)
-                {
-                    links.Stall(Members, other, proxies.Now + micros);
-                    links.Stall(other, Members, proxies.Now + micros);
-                }
-            });
-            var answers = await Task.WhenAll(clients.Select(ProbeAllAsync)).ConfigureAwait(false);
-            ShowAnswers(answers);
-            await ShowAfterwardsAsync(clients).ConfigureAwait(false);
-        }
-        finally
-        {
-            foreach (var client in clients) await client.DisposeAsync().ConfigureAwait(false);
-        }
+                links.Stall(Members, other, proxies.Now + micros);
+                links.Stall(other, Members, proxies.Now + micros);
+            }
+        });
+        var answers = await Task.WhenAll(clients.Select(ProbeAllAsync));
+        ShowAnswers(answers);
+        await ShowAfterwardsAsync(clients);
     }
 
     /// <summary>
-    /// Who does not dial a loopback address learns none from a member, so each client stays at its member, on its side of the cut.
+    /// Returns a non-loopback address of the server. A client that uses it is not told the other members' loopback addresses, so it stays
+    /// on its side of the partition.
     /// </summary>
-    private static string AsOfAnotherMachine(Address server) =>
-        string.Create(CultureInfo.InvariantCulture, $"0.0.0.0:{server.Port}");
+    private static string AsRemote(Address server) =>
+        $"0.0.0.0:{server.Port}";
 
     private async Task WarmUpAsync(QuorateClient client)
     {
-        await client.GetMap<string, string>(Name).SetAsync(Shared, "nobody", cancelled).ConfigureAwait(false);
-        await client.GetGossip(Group).GetMap<string, string>(Name).PutAsync(Shared, "nobody", null, cancelled).ConfigureAwait(false);
+        await client.GetMap<string, string>(Name).SetAsync(Shared, "nobody", cancelled);
+        await client.GetGossip(Group).GetMap<string, string>(Name).PutAsync(Shared, "nobody", null, cancelled);
     }
 
-    /// <summary>Writes and reads of both maps at one member, side by side.</summary>
+    /// <summary>Writes and reads both maps concurrently through one member.</summary>
     private Task<(int Answered, int Asked)[]> ProbeAllAsync(QuorateClient client, int index)
     {
-        string own = string.Create(CultureInfo.InvariantCulture, $"member {index + 1}'s client");
+        string own = $"member {index + 1}'s client";
         var raft = client.GetMap<string, string>(Name);
         var gossip = client.GetGossip(Group).GetMap<string, string>(Name);
         return Task.WhenAll(
@@ -95,24 +85,24 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
             ProbeAsync(stop => gossip.PutAsync(Shared, own, null, stop)), ProbeAsync(stop => gossip.SeeAsync(Shared, stop)));
     }
 
-    /// <summary>One call after the other while the partition lasts. No answer within a second is none.</summary>
+    /// <summary>Repeats a call while the partition lasts. A call that takes more than a second counts as unanswered.</summary>
     private async Task<(int Answered, int Asked)> ProbeAsync(Func<CancellationToken, Task> call)
     {
         int answered = 0, asked = 0;
         var last = TimeSpan.FromSeconds(seconds) - TimeSpan.FromMilliseconds(Timeout + Pause);
-        for (var all = Stopwatch.StartNew(); all.Elapsed < last; await Task.Delay(Pause, cancelled).ConfigureAwait(false))
+        for (var all = Stopwatch.StartNew(); all.Elapsed < last; await Task.Delay(Pause, cancelled))
         {
             asked++;
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
             timeout.CancelAfter(Timeout);
             try
             {
-                await call(timeout.Token).ConfigureAwait(false);
+                await call(timeout.Token);
                 answered++;
             }
             catch (Exception none) when (none is QuorateException or OperationCanceledException && !cancelled.IsCancellationRequested)
             {
-                // It is among those that were asked and not answered.
+                // The call counts as unanswered.
             }
         }
         return (answered, asked);
@@ -129,13 +119,13 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
         AnsiConsole.Write(table);
     }
 
-    /// <summary>What stands in the entry that all of them wrote, as soon as the three members say the same.</summary>
-    private async Task ShowAfterwardsAsync(QuorateClient[] clients)
+    /// <summary>Waits until the three members agree on the entry that all clients wrote, and prints it.</summary>
+    private async Task ShowAfterwardsAsync(BenchClients clients)
     {
-        for (var healing = Stopwatch.StartNew(); ; await Task.Delay(Pause, cancelled).ConfigureAwait(false))
+        for (var healing = Stopwatch.StartNew(); ; await Task.Delay(Pause, cancelled))
         {
-            string[] raft = await Task.WhenAll(clients.Select(RaftAsync)).ConfigureAwait(false);
-            string[] gossip = await Task.WhenAll(clients.Select(GossipAsync)).ConfigureAwait(false);
+            string[] raft = await Task.WhenAll(clients.Select(RaftAsync));
+            string[] gossip = await Task.WhenAll(clients.Select(GossipAsync));
             if (gossip.Distinct().Count() == 1 && raft.Distinct().Count() == 1)
             {
                 Console.WriteLine("afterwards all three members show, as the last writer:");
@@ -149,11 +139,11 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
     }
 
     private async Task<string> RaftAsync(QuorateClient client) =>
-        await client.GetMap<string, string>(Name).GetValueOrDefaultAsync(Shared, cancelled).ConfigureAwait(false) ?? "nobody";
+        await client.GetMap<string, string>(Name).GetValueOrDefaultAsync(Shared, cancelled) ?? "nobody";
 
     private async Task<string> GossipAsync(QuorateClient client)
     {
-        var seen = await client.GetGossip(Group).GetMap<string, string>(Name).SeeAsync(Shared, cancelled).ConfigureAwait(false);
+        var seen = await client.GetGossip(Group).GetMap<string, string>(Name).SeeAsync(Shared, cancelled);
         return seen is null ? "nobody" : string.Join(" and ", seen.Values.Order(StringComparer.Ordinal));
     }
 }

@@ -14,9 +14,9 @@ internal sealed class ProtocolRow(string name)
     public List<double> Set { get; } = [];
     public List<double> Get { get; } = [];
     public List<double> Single { get; } = [];
-    public double Writes => FailoverCommand.Median(Set);
-    public double Reads => FailoverCommand.Median(Get);
-    public double WriteMicros => FailoverCommand.Median(Single);
+    public double Writes => LatencyTable.Median(Set);
+    public double Reads => LatencyTable.Median(Get);
+    public double WriteMicros => LatencyTable.Median(Single);
     public double FramesPerWrite { get; set; } = double.NaN;
     public double SyncsPerWrite { get; set; } = double.NaN;
     public double IdleFrames { get; set; } = double.NaN;
@@ -47,24 +47,24 @@ internal static class ProtocolsBench
         try
         {
             foreach (string name in names) groups.Add(new LocalBenchCluster(name));
-            for (int i = 0; i < groups.Count; i++) await Failover.WaitUntilAllServeAsync(groups[i].Servers, 0, cancelled).ConfigureAwait(false);
+            for (int i = 0; i < groups.Count; i++) await Failover.WaitUntilAllServeAsync(groups[i].Servers, 0, cancelled);
             for (int round = 1; round <= rounds; round++)
                 for (int i = 0; i < groups.Count; i++)
                 {
                     ShowProgress(string.Create(CultureInfo.InvariantCulture, $"round {round} of {rounds}: {names[i]}"));
-                    await LoadAsync(groups[i], rows[i], seconds, cancelled).ConfigureAwait(false);
+                    await LoadAsync(groups[i], rows[i], seconds, cancelled);
                 }
         }
         finally
         {
-            foreach (var group in groups) await group.DisposeAsync().ConfigureAwait(false);
+            foreach (var group in groups) await group.DisposeAsync();
         }
         foreach (var row in rows)
         {
-            ShowProgress("strikes: " + row.Name);
-            await InjectFaultsAsync(row, seconds, kills, cancelled).ConfigureAwait(false);
-            if (SlowSyncs.ArePossible) await SlowDisksAsync(row, seconds, cancelled).ConfigureAwait(false);
-            await ThroughProxiesAsync(row, cancelled).ConfigureAwait(false);
+            ShowProgress("injecting faults: " + row.Name);
+            await InjectFaultsAsync(row, seconds, kills, cancelled);
+            if (SlowSyncs.ArePossible) await SlowDisksAsync(row, seconds, cancelled);
+            await ThroughProxiesAsync(row, cancelled);
         }
         ShowProgress("");
         return rows;
@@ -72,79 +72,73 @@ internal static class ProtocolsBench
 
     private static async Task LoadAsync(LocalBenchCluster group, ProtocolRow row, double seconds, CancellationToken cancelled)
     {
-        await CountsAsync(group, cancelled).ConfigureAwait(false);
-        await Task.Delay(TimeSpan.FromSeconds(5), cancelled).ConfigureAwait(false); // what was compiled for the start and for the first count is no idleness
-        var before = await CountsAsync(group, cancelled).ConfigureAwait(false);
-        await Task.Delay(TimeSpan.FromSeconds(10), cancelled).ConfigureAwait(false);
-        var idle = await CountsAsync(group, cancelled).ConfigureAwait(false);
+        await CountsAsync(group, cancelled);
+        await Task.Delay(TimeSpan.FromSeconds(5), cancelled); // wait for tiered compilation
+        var before = await CountsAsync(group, cancelled);
+        await Task.Delay(TimeSpan.FromSeconds(10), cancelled);
+        var idle = await CountsAsync(group, cancelled);
         double quiet = idle.Seconds - before.Seconds, framesASecond = (idle.Frames - before.Frames) / quiet, batchesASecond = (idle.Batches - before.Batches) / quiet;
         (row.IdleFrames, row.IdleCpu) = (framesASecond / group.Servers.Count, (idle.Cpu - before.Cpu) / quiet / group.Servers.Count * 100);
 
         var one = new LoadOptions { Servers = group.Servers, Connections = 1, Pipeline = 1, Seconds = seconds / group.Servers.Count, WarmSeconds = 0 };
-        for (int i = 0; i < group.Servers.Count; i++) // a client of each member: some are one hop nearer
+        for (int i = 0; i < group.Servers.Count; i++) // connect to each member, because some are one hop closer
         {
-            var load = new Load(one with { Servers = [group.Servers[i]], Keys = 10 });
-            load.Prepare();
-            load.Open();
-            before = await CountsAsync(group, cancelled).ConfigureAwait(false);
-            var result = Clean(await load.MeasureAsync(null, cancelled).ConfigureAwait(false), row);
-            var after = await CountsAsync(group, cancelled).ConfigureAwait(false);
+            var load = Load.Start(one with { Servers = [group.Servers[i]], Keys = 10 });
+            before = await CountsAsync(group, cancelled);
+            var result = Clean(await load.MeasureAsync(null, cancelled), row);
+            var after = await CountsAsync(group, cancelled);
             row.Single.Add(result.P50Us);
             double took = after.Seconds - before.Seconds;
             if (i == 0) (row.FramesPerWrite, row.SyncsPerWrite) = (0, 0);
             row.FramesPerWrite += (after.Frames - before.Frames - (took * framesASecond)) / load.Done / group.Servers.Count;
             row.SyncsPerWrite += (after.Batches - before.Batches - (took * batchesASecond)) / load.Done / group.Servers.Count;
         }
-        row.Set.Add(Clean(await MeasureAsync(new LoadOptions { Servers = group.Servers, Seconds = seconds }, cancelled).ConfigureAwait(false), row).OpsPerS);
-        row.Get.Add(Clean(await MeasureAsync(new LoadOptions { Servers = group.Servers, Seconds = seconds, Mode = LoadMode.Get }, cancelled).ConfigureAwait(false), row).OpsPerS);
+        var many = new LoadOptions { Servers = group.Servers, Seconds = seconds };
+        row.Set.Add(Clean(await MeasureAsync(many, cancelled), row).OpsPerS);
+        row.Get.Add(Clean(await MeasureAsync(many with { Mode = LoadMode.Get }, cancelled), row).OpsPerS);
     }
 
     private static async Task InjectFaultsAsync(ProtocolRow row, double seconds, int kills, CancellationToken cancelled)
     {
-        var group = new LocalBenchCluster(row.Name);
-        await using (group.ConfigureAwait(false))
+        await using var group = new LocalBenchCluster(row.Name);
+        int leader = await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled), follower = (leader + 1) % group.Servers.Count;
+        Address[] others = [.. group.Servers.Where((_, i) => i != follower)];
+        Signals.Send(group.PidOf(follower), Signals.Stop);
+        try
         {
-            int leader = await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled).ConfigureAwait(false), follower = (leader + 1) % group.Servers.Count;
-            Address[] others = [.. group.Servers.Where((_, i) => i != follower)];
-            Signals.Send(group.PidOf(follower), Signals.Stop);
-            try
-            {
-                row.WritesWithOneStopped = (await MeasureAsync(new LoadOptions { Servers = others, Seconds = seconds }, cancelled).ConfigureAwait(false)).OpsPerS;
-            }
-            finally
-            {
-                Signals.Send(group.PidOf(follower), Signals.Continue);
-            }
-            await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled).ConfigureAwait(false);
-            row.FollowerKilledMillis = await LongestGapAsync(others, () => Signals.Send(group.PidOf(follower), Signals.Kill), cancelled).ConfigureAwait(false);
-            group.Restart(follower);
-            var results = await new Failover(group, 6, _ => { }).RunAsync(kills, cancelled).ConfigureAwait(false);
-            if (results.Count > 0) (row.LeaderKilledMillis, row.LeaderKilledWorst) = (FailoverCommand.Median(results), results.Max());
+            row.WritesWithOneStopped = (await MeasureAsync(new LoadOptions { Servers = others, Seconds = seconds }, cancelled)).OpsPerS;
         }
+        finally
+        {
+            Signals.Send(group.PidOf(follower), Signals.Continue);
+        }
+        await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled);
+        row.FollowerKilledMillis = await LongestGapAsync(others, () => Signals.Send(group.PidOf(follower), Signals.Kill), cancelled);
+        group.Restart(follower);
+        var results = await new Failover(group, 6, _ => { }).RunAsync(kills, cancelled);
+        if (results.Count > 0) (row.LeaderKilledMillis, row.LeaderKilledWorst) = (LatencyTable.Median(results), results.Max());
     }
 
-    /// <summary>First one member's disk is slow, then everybody's. Few nodes: each is made by a write of its own.</summary>
+    /// <summary>Measures writes with one slow disk, then with all disks slow. It uses few nodes, because each costs a write.</summary>
     private static async Task SlowDisksAsync(ProtocolRow row, double seconds, CancellationToken cancelled)
     {
-        var group = new LocalBenchCluster(row.Name);
-        await using (group.ConfigureAwait(false))
+        await using var group = new LocalBenchCluster(row.Name);
+        int leader = await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled);
+        for (int next = 1; next <= group.Servers.Count; next++) // the leader last
         {
-            int leader = await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled).ConfigureAwait(false);
-            for (int next = 1; next <= group.Servers.Count; next++) // the leader last
-            {
-                int member = (leader + next) % group.Servers.Count;
-                Signals.Send(group.PidOf(member), Signals.Term);
-                group.RestartSlow(member);
-                await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled).ConfigureAwait(false);
-                if (next != 1 && next != group.Servers.Count) continue;
-                double writes = (await MeasureAsync(new LoadOptions { Servers = group.Servers, Keys = 100, Seconds = seconds }, cancelled).ConfigureAwait(false)).OpsPerS;
-                if (next == 1) row.WritesWithASlowDisk = writes;
-                else row.WritesWithSlowDisks = writes;
-            }
+            int member = (leader + next) % group.Servers.Count;
+            Signals.Send(group.PidOf(member), Signals.Term);
+            group.RestartSlow(member);
+            await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled);
+            if (next != 1 && next != group.Servers.Count) continue;
+            var options = new LoadOptions { Servers = group.Servers, Keys = 100, Seconds = seconds };
+            double writes = (await MeasureAsync(options, cancelled)).OpsPerS;
+            if (next == 1) row.WritesWithASlowDisk = writes;
+            else row.WritesWithSlowDisks = writes;
         }
     }
 
-    /// <summary>Members whose links are slow, and then a leader whose words do not arrive.</summary>
+    /// <summary>Measures message delays per write, then the outage when the leader's outgoing messages are stalled.</summary>
     private static async Task ThroughProxiesAsync(ProtocolRow row, CancellationToken cancelled)
     {
         string directory = Directory.CreateTempSubdirectory("quorate-protocols-").FullName;
@@ -155,14 +149,14 @@ internal static class ProtocolsBench
             using var proxies = new Proxies(members, ensemble.Routes, ensemble.IdentifyCaller);
             for (int i = 0; i < members; i++) ensemble.Start(i);
             Address[] servers = [.. Enumerable.Range(0, members).Select(ensemble.ClientOf)];
-            int leader = await Failover.WaitUntilAllServeAsync(servers, 0, cancelled).ConfigureAwait(false);
-            var delays = await DelaysAsync(servers, proxies, cancelled).ConfigureAwait(false);
+            int leader = await Failover.WaitUntilAllServeAsync(servers, 0, cancelled);
+            var delays = await DelaysAsync(servers, proxies, cancelled);
             (row.DelaysNear, row.DelaysFar) = (delays.Min(), delays.Max());
-            leader = await Failover.WaitUntilAllServeAsync(servers, 0, cancelled).ConfigureAwait(false);
+            leader = await Failover.WaitUntilAllServeAsync(servers, 0, cancelled);
             row.OneWayMillis = await LongestGapAsync([.. servers.Where((_, i) => i != leader)], () => proxies.Post(links => ForEachLink(links, (from, to) =>
             {
                 if (from == leader + 1) links.Stall(from, to, proxies.Now + (5_000 * Instant.MicrosPerMilli));
-            })), cancelled).ConfigureAwait(false);
+            })), cancelled);
         }
         finally
         {
@@ -176,14 +170,15 @@ internal static class ProtocolsBench
         const int LinkMillis = 20;
         async Task<double[]> MedianOfEachAsync()
         {
+            var options = new LoadOptions { Servers = servers, Connections = 1, Pipeline = 1, Keys = 10, Seconds = 1, WarmSeconds = 0.5 };
             var medians = new double[servers.Length];
             for (int i = 0; i < servers.Length; i++)
-                medians[i] = (await MeasureAsync(new LoadOptions { Servers = [servers[i]], Connections = 1, Pipeline = 1, Keys = 10, Seconds = 1, WarmSeconds = 0.5 }, cancelled).ConfigureAwait(false)).P50Us;
+                medians[i] = (await MeasureAsync(options with { Servers = [servers[i]] }, cancelled)).P50Us;
             return medians;
         }
-        double[] near = await MedianOfEachAsync().ConfigureAwait(false);
+        double[] near = await MedianOfEachAsync();
         proxies.Post(links => ForEachLink(links, (from, to) => links.Delay(from, to, LinkMillis * Instant.MicrosPerMilli)));
-        double[] far = await MedianOfEachAsync().ConfigureAwait(false);
+        double[] far = await MedianOfEachAsync();
         proxies.Post(links => links.Heal());
         return [.. far.Zip(near, (late, early) => (late - early) / (LinkMillis * Instant.MicrosPerMilli))];
     }
@@ -196,38 +191,31 @@ internal static class ProtocolsBench
     }
 
     /// <summary>Injects a fault while two clients write, and returns the longest time in which neither received a reply.</summary>
-    private static async Task<double> LongestGapAsync(IReadOnlyList<Address> servers, Action strike, CancellationToken cancelled)
+    private static async Task<double> LongestGapAsync(IReadOnlyList<Address> servers, Action inject, CancellationToken cancelled)
     {
-        var load = new Load(new LoadOptions { Servers = servers, Connections = 2, Pipeline = 1, Keys = 10, Seconds = 5, WarmSeconds = 1 });
-        load.Prepare();
-        load.Open();
-        bool struck = false;
+        var load = Load.Start(new() { Servers = servers, Connections = 2, Pipeline = 1, Keys = 10, Seconds = 5, WarmSeconds = 1 });
+        bool injected = false;
         var result = await load.MeasureAsync((_, _) =>
         {
-            if (!struck) strike();
-            struck = true;
-        }, cancelled).ConfigureAwait(false);
+            if (!injected) inject();
+            injected = true;
+        }, cancelled);
         return result.LongestGapMs;
     }
 
-    private static async Task<LoadResult> MeasureAsync(LoadOptions options, CancellationToken cancelled)
-    {
-        var load = new Load(options);
-        load.Prepare();
-        load.Open();
-        return await load.MeasureAsync(null, cancelled).ConfigureAwait(false);
-    }
+    private static Task<LoadResult> MeasureAsync(LoadOptions options, CancellationToken cancelled) =>
+        Load.Start(options).MeasureAsync(null, cancelled);
 
     private static LoadResult Clean(LoadResult result, ProtocolRow row) => result.Clean ? result
-        : throw new CommandException($"{row.Name}: the load failed ({result.Errors.ToString(CultureInfo.InvariantCulture)} errors, "
-        + $"{result.LostConns.ToString(CultureInfo.InvariantCulture)} connections lost)", 1);
+        : throw new CommandException($"{row.Name}: the load failed ({result.Errors} errors, "
+        + $"{result.LostConns} connections lost)", 1);
 
-    /// <summary>Of all members together. They publish ten times a second: what stands there a moment later holds everything.</summary>
+    /// <summary>Sums the counters of all members. It waits first, because members publish metrics only ten times per second.</summary>
     private static async Task<Count> CountsAsync(LocalBenchCluster group, CancellationToken cancelled)
     {
-        await Task.Delay(250, cancelled).ConfigureAwait(false);
-        double[] frames = await group.MetricAsync("quorate_mesh_frames_total", cancelled).ConfigureAwait(false);
-        double[] batches = await group.MetricAsync(LocalBenchCluster.Syncs, cancelled).ConfigureAwait(false);
+        await Task.Delay(250, cancelled);
+        double[] frames = await group.MetricAsync("quorate_mesh_frames_total", cancelled);
+        double[] batches = await group.MetricAsync(LocalBenchCluster.Syncs, cancelled);
         return new Count(Stopwatch.GetTimestamp() / (double)Stopwatch.Frequency, frames.Sum(), batches.Sum(),
             group.ProcessorSeconds().Sum());
     }

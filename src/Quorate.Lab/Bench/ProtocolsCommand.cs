@@ -11,36 +11,19 @@ internal static class ProtocolsCommand
 {
     public static Command Create()
     {
-        var only = new Option<string>("--protocols")
-        {
-            Description = "Comma-separated protocols to compare", DefaultValueFactory = _ => string.Join(',', GroupProtocol.Names),
-                HelpName = "NAME,...",
-        };
-        var rounds = new Option<int>("--rounds")
-        {
-            Description = "Number of rounds per protocol; medians are reported", DefaultValueFactory = _ => 3, HelpName = "N",
-        };
-        var seconds = new Option<double>("--seconds")
-        {
-            Description = "Duration of each measurement", DefaultValueFactory = _ => 4, HelpName = "S",
-            CustomParser = DurationOption.Seconds,
-        };
-        var kills = new Option<int>("--kills")
-        {
-            Description = "Number of times to kill each leader", DefaultValueFactory = _ => 8, HelpName = "N",
-        };
+        var only = Flag.WithDefault("--protocols", "NAME,...", string.Join(',', GroupProtocol.Names),
+            "Comma-separated protocols to compare");
+        var rounds = Flag.WithDefault("--rounds", "N", 3, "Number of rounds per protocol; medians are reported");
+        var seconds = Flag.Seconds("--seconds", 4, "Duration of each measurement");
+        var kills = Flag.WithDefault("--kills", "N", 8, "Number of times to kill each leader");
         var command = new Command("protocols", "Compare the protocols under the same loads and faults. Uses three members per protocol "
             + "(four for pbft).") { only, rounds, seconds, kills };
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
             string[] names = parsed.GetValue(only)!.Split(',');
-            foreach (string name in names)
-                if (!GroupProtocol.Names.Contains(name))
-                    throw new CommandException($"--protocols: '{name}' is not allowed; it must be one of "
-                        + $"{string.Join(", ", GroupProtocol.Names)}");
-            if (parsed.GetValue(rounds) < 1 || parsed.GetValue(kills) < 1 || parsed.GetValue(seconds) <= 0) throw new CommandException("--rounds, --kills, --seconds: must be more than 0");
-            var rows = await ProtocolsBench.RunAsync(names, parsed.GetValue(rounds), parsed.GetValue(seconds), parsed.GetValue(kills), cancelled).ConfigureAwait(false);
-            Show(rows);
+            foreach (string name in names) CommandException.ThrowIfNotAllowed(GroupProtocol.Names, "--protocols", name);
+            Show(await ProtocolsBench.RunAsync(
+                names, parsed.GetPositive(rounds), parsed.GetPositive(seconds), parsed.GetPositive(kills), cancelled));
             return 0;
         }));
         return command;

@@ -58,7 +58,7 @@ internal static class RawRequests
         End(w, at);
     }
 
-    /// <summary>The length of the whole first frame, prefix included; 0 when it is not all there.</summary>
+    /// <summary>Returns the length of the first frame including its prefix, or 0 if it is incomplete.</summary>
     public static int FrameLength(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length < 4) return 0;
@@ -93,7 +93,7 @@ internal static class RawRequests
 /// <summary>The header of a reply.</summary>
 internal readonly record struct ReplyHeader(int Xid, long Zxid, int Error)
 {
-    /// <summary>From a whole frame, length prefix included.</summary>
+    /// <summary>Reads the header from a frame that includes its length prefix.</summary>
     public static ReplyHeader Read(ReadOnlySpan<byte> frame) => frame.Length < 20
         ? throw new IOException("the server sent a reply that is too short")
         : new(BinaryPrimitives.ReadInt32BigEndian(frame[4..]), BinaryPrimitives.ReadInt64BigEndian(frame[8..]), BinaryPrimitives.ReadInt32BigEndian(frame[16..]));

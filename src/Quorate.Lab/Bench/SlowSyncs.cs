@@ -11,7 +11,7 @@ internal static class SlowSyncs
 
     public static bool ArePossible => File.Exists(Strace);
 
-    /// <summary>The command that starts a member in its own place (-D: the tracer is a grandchild, and the process keeps its id).</summary>
+    /// <summary>Gets the wrapper command. With -D the tracer is a grandchild, so the member keeps the process ID.</summary>
     public static IReadOnlyList<string> Under =>
         [Strace, "-D", "-f", "--seccomp-bpf", "-qqq", "-o", "/dev/null", "-e", "trace=fdatasync", "-e", "inject=fdatasync:delay_exit=" + (Millis * 1000).ToString(CultureInfo.InvariantCulture)];
 }

@@ -5,7 +5,6 @@ internal sealed record ChaosOptions
 {
     public required int Nodes { get; init; }
 
-    /// <summary>How our members agree.</summary>
     public string Protocol { get; init; } = "raft";
 
     public required ulong Seed { get; init; }
@@ -18,6 +17,6 @@ internal sealed record ChaosOptions
 
     public required int Clients { get; init; }
 
-    /// <summary>Data, logs and files stand below it.</summary>
+    /// <summary>Gets the parent directory of all data and logs.</summary>
     public required string Directory { get; init; }
 }

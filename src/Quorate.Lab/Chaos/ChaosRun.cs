@@ -13,7 +13,7 @@ namespace Quorate.Lab.Chaos;
 /// Runs one chaos test: starts a cluster behind the proxy, applies load and faults, and heals it. It then checks that all requests
 /// complete, ephemeral nodes disappear, replicas are equal and the history is linearizable.
 /// </summary>
-internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<string> say, CancellationToken cancelled)
+internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<string> report, CancellationToken cancelled)
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(90);
 
@@ -53,16 +53,16 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
 
     private void InjectFaults(Proxies proxies, ChaosWorkload clients)
     {
-        using var weather = new NetworkFaultInjector(proxies, clients, Tally, options.Seed ^ 0x3EA7);
+        using var network = new NetworkFaultInjector(proxies, clients, Tally, options.Seed ^ 0x3EA7);
         var probes = Enumerable.Range(0, ensemble.Count).Select(i => new Probe(clients, i, ensemble.ClientOf(i).ToString())).ToList();
-        var injector = new ProcessFaultInjector(ensemble, clients, probes, weather, Tally, options, say, cancelled);
+        var injector = new ProcessFaultInjector(ensemble, clients, probes, network, Tally, options, report, cancelled);
         try
         {
             injector.WaitUntilAllServe();
             Prepare(clients, probes);
-            weather.Start();
+            network.Start();
             injector.Run();
-            weather.Calm();
+            network.Calm();
             injector.WaitUntilAllServe();
         }
         finally
@@ -97,10 +97,10 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
         });
     }
 
-    /// <summary>Everything outstanding completes; half of the sessions are closed, the others left to die.</summary>
+    /// <summary>Waits for all outstanding requests. Then closes half of the sessions and lets the others expire.</summary>
     private void Finish(ChaosWorkload clients, List<Probe> probes)
     {
-        say($"{ensemble.Name}: waiting for outstanding requests");
+        report($"{ensemble.Name}: waiting for outstanding requests");
         clients.Post(() =>
         {
             clients.Loaded = false;
@@ -122,25 +122,20 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
 
     private SortedDictionary<string, string> ReadTree(ChaosWorkload clients, int member, string root)
     {
-        var treeReader = clients.Invoke(() =>
-        {
-            var actor = new TreeReader(clients, ensemble.ClientOf(member).ToString(), root);
-            clients.Add(actor);
-            return actor;
-        });
-        if (!treeReader.Done.Wait(s_timeout)) throw new BreachException("Progress", string.Create(CultureInfo.InvariantCulture, $"member {member + 1} could not be read"));
+        var treeReader = clients.Launch(() => new TreeReader(clients, ensemble.ClientOf(member).ToString(), root));
+        if (!treeReader.Done.Wait(s_timeout)) throw new BreachException("Progress", $"cannot read the tree of member {member + 1}");
         return treeReader.Done.Result;
     }
 
     private List<SortedDictionary<string, string>> ReadAllTrees(ChaosWorkload clients)
     {
-        say($"{ensemble.Name}: reading every replica");
+        report($"{ensemble.Name}: reading every replica");
         return [.. Enumerable.Range(0, ensemble.Count).Select(i => ReadTree(clients, i, ChaosWorkload.Root))];
     }
 
     private void Check(ChaosWorkload clients, List<SortedDictionary<string, string>> trees)
     {
-        say($"{ensemble.Name}: judging");
+        report($"{ensemble.Name}: checking the history");
         var tree = new TreeChecker();
         Try(() =>
         {
@@ -196,11 +191,11 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
         Tally.Checked.Add(("Linearizable: " + what, string.Create(CultureInfo.InvariantCulture, $"{history.Count:#,0} operations on {keys:#,0} keys{(result == LinearizabilityResult.Undecided ? ", not all decided" : "")}")));
     }
 
-    private void Try(Action judge)
+    private void Try(Action check)
     {
         try
         {
-            judge();
+            check();
         }
         catch (BreachException breach)
         {

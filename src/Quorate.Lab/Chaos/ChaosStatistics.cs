@@ -3,10 +3,7 @@ using Quorate.Simulation;
 namespace Quorate.Lab.Chaos;
 
 /// <summary>The time from a signal to the leader until another member acknowledges a later write.</summary>
-/// <param name="What">kill or pause.</param>
 /// <param name="Calm">Whether no other fault was active.</param>
-/// <param name="Millis">How long.</param>
-/// <param name="Reconnected">Whether the client had to reconnect.</param>
 internal readonly record struct FailoverTime(string What, bool Calm, double Millis, bool Reconnected);
 
 /// <summary>Thread-safe counts of the faults, requests and violations of a run.</summary>
@@ -22,7 +19,7 @@ internal sealed class ChaosStatistics
     public long Unknown => Volatile.Read(ref _unknown);
     public long Refused => Volatile.Read(ref _refused);
 
-    /// <summary>Each promise with what was judged by it.</summary>
+    /// <summary>Gets each guarantee that was checked, with a description of the evidence.</summary>
     public List<(string Promise, string Judged)> Checked { get; } = [];
 
     public IReadOnlyList<(string What, int Count)> Faults

@@ -20,7 +20,7 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
 
     public void Start() => Begin("network faults", Run);
 
-    /// <summary>Nothing is wrong with any link from now on.</summary>
+    /// <summary>Heals all links, and injects no faults until <see cref="Resume"/>.</summary>
     public void Calm()
     {
         _mayInject.Reset();
@@ -32,7 +32,7 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
     public void Dispose()
     {
         _ending.Cancel();
-        while (NextAlive() is { } thread) thread.Join(); // the first may begin others until it ends
+        while (NextAlive() is { } thread) thread.Join(); // the main thread may start others until it exits
         _ending.Dispose();
         _mayInject.Dispose();
     }
@@ -67,7 +67,7 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
         if (_ending.Token.WaitHandle.WaitOne((int)millis)) throw new OperationCanceledException();
     }
 
-    /// <summary>How many milliseconds it lasts; 0: it is done already.</summary>
+    /// <summary>Injects a random fault, and returns its duration in milliseconds, or 0 if it is instantaneous.</summary>
     private int Inject()
     {
         int members = proxies.Links.Members, one = 1 + (int)_prng.Below(members), other = 1 + (int)_prng.Below(members - 1);
@@ -138,13 +138,13 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
 
     private void HoldNow(LinkTable links, int one, int other, int millis, bool both)
     {
-        // What is to be cut stays held until then.
+        // A link that will be cut stays stalled until then.
         long until = proxies.Now + ((millis + (millis > HeldMillis ? 200 : 0)) * 1_000L);
         links.Stall(one, other, until);
         if (both) links.Stall(other, one, until);
     }
 
-    /// <summary>A member with its clients hears nobody else, and nobody else hears it.</summary>
+    /// <summary>Partitions a member and its clients from the other members.</summary>
     private int Isolate(int member)
     {
         statistics.RecordFault("a member with its clients cut off from the others");

@@ -10,30 +10,31 @@ namespace Quorate.Lab.Chaos;
 /// Injects process faults: SIGKILL or SIGSTOP of the leader, a follower, a quorum or all members, and a full disk. It waits for all members
 /// to recover after each. Leader faults are timed, and 60% of them run without network faults, to measure failover in isolation.
 /// </summary>
-internal sealed class ProcessFaultInjector(Ensemble ensemble, ChaosWorkload clients, IReadOnlyList<Probe> probes, NetworkFaultInjector injector, ChaosStatistics statistics, ChaosOptions options, Action<string> say, CancellationToken cancelled)
+internal sealed class ProcessFaultInjector(
+    Ensemble ensemble, ChaosWorkload clients, IReadOnlyList<Probe> probes, NetworkFaultInjector injector, ChaosStatistics statistics,
+    ChaosOptions options, Action<string> report, CancellationToken cancelled)
 {
     /// <summary>The time limit for a failover, and for a member to recover from a fault.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
 
     private readonly long _began = Stopwatch.GetTimestamp();
     private Prng _prng = new(options.Seed ^ 0xA4D);
-    private bool _fullDiskLeftOut;
 
     /// <summary>Gets the number of kills and pauses. A fault that affects several members counts once.</summary>
     public int FaultCount { get; private set; }
 
-    /// <summary>Signals sent: a strike at all members is several.</summary>
+    /// <summary>Gets the number of signals sent, one per affected member.</summary>
     public int SignalCount { get; private set; }
 
-    /// <summary>Why there was no full disk, if there was none.</summary>
-    public string? SkippedFaults => _fullDiskLeftOut ? "a full disk: mounting a tmpfs needs root" : null;
+    /// <summary>Gets the reason that the full-disk fault was skipped, or null.</summary>
+    public string? SkippedFaults { get; private set; }
 
     public void Run()
     {
         WaitUntilAllServe();
         for (int fullDisks = 0; FaultCount < options.Kills && Elapsed < options.Seconds && !cancelled.IsCancellationRequested;)
         {
-            // One in twenty-five; the first early, so that a short run has one as well.
+            // One fault in 25 is a full disk. The first comes early, so that a short run includes one.
             if (ensemble.IsQuorate && fullDisks < 1 + (FaultCount / 25) && FaultCount >= 5 + (25 * fullDisks))
             {
                 fullDisks++;
@@ -41,7 +42,9 @@ internal sealed class ProcessFaultInjector(Ensemble ensemble, ChaosWorkload clie
             }
             else Inject();
             if (statistics.Violations.Count > 0 && ensemble.IsQuorate) return;
-            say(string.Create(CultureInfo.InvariantCulture, $"{ensemble.Name}: {FaultCount} of {options.Kills} kills and pauses, {statistics.Acknowledged:#,0} operations, {Elapsed:0} s"));
+            report(string.Create(CultureInfo.InvariantCulture,
+                $"{ensemble.Name}: {FaultCount} of {options.Kills} kills and pauses, "
+                + $"{statistics.Acknowledged:#,0} operations, {Elapsed:0} s"));
         }
     }
 
@@ -53,8 +56,9 @@ internal sealed class ProcessFaultInjector(Ensemble ensemble, ChaosWorkload clie
             int leaders = 0, followers = 0;
             for (int i = 0; i < ensemble.Count; i++)
             {
-                if (ensemble.ExitCodeOf(i) is { } code) throw new BreachException("MemberLives", string.Create(CultureInfo.InvariantCulture,
-                    $"member {i + 1} exited unexpectedly with code {code}:\n{ensemble.LogTailOf(i)}"));
+                if (ensemble.ExitCodeOf(i) is { } code)
+                    throw new BreachException("MemberLives",
+                        $"member {i + 1} exited unexpectedly with code {code}:\n{ensemble.LogTailOf(i)}");
                 string role = ensemble.RoleOf(i);
                 if (role == "leader") leaders++;
                 else if (role.Length > 0) followers++;
@@ -73,6 +77,7 @@ internal sealed class ProcessFaultInjector(Ensemble ensemble, ChaosWorkload clie
     {
         int leader = Leader();
         int other = (leader + 1 + (int)_prng.Below(ensemble.Count - 1)) % ensemble.Count;
+        int[] quorum = [.. Enumerable.Range(0, (ensemble.Count / 2) + 1).Select(i => (leader + i) % ensemble.Count)];
         switch (_prng.Below(20))
         {
             case < 8:
@@ -91,16 +96,13 @@ internal sealed class ProcessFaultInjector(Ensemble ensemble, ChaosWorkload clie
                 Inject("SIGSTOP of the leader for less than the election timeout", [leader], kill: false, (int)_prng.Between(10, 200));
                 break;
             case < 18:
-                Inject("kill -9 of a quorum, including the leader",
-                    [.. Enumerable.Range(0, (ensemble.Count / 2) + 1).Select(i => (leader + i) % ensemble.Count)], kill: true);
+                Inject("kill -9 of a quorum, including the leader", quorum, kill: true);
                 break;
             case < 19:
                 Inject("kill -9 of all members", [.. Enumerable.Range(0, ensemble.Count)], kill: true);
                 break;
             default:
-                Inject("SIGSTOP of a quorum, including the leader",
-                    [.. Enumerable.Range(0, (ensemble.Count / 2) + 1).Select(i => (leader + i) % ensemble.Count)], kill: false,
-                    (int)_prng.Between(100, 1_500));
+                Inject("SIGSTOP of a quorum, including the leader", quorum, kill: false, (int)_prng.Between(100, 1_500));
                 break;
         }
         WaitUntilAllServe();
@@ -114,7 +116,7 @@ internal sealed class ProcessFaultInjector(Ensemble ensemble, ChaosWorkload clie
         if (calm)
         {
             injector.Calm();
-            Thread.Sleep(300); // what the weather did is over, and everybody is connected
+            Thread.Sleep(300); // let all connections recover
             WaitUntilAllServe();
             leader = Leader();
             probe = probes[(leader + 1) % ensemble.Count];
@@ -156,7 +158,6 @@ internal sealed class ProcessFaultInjector(Ensemble ensemble, ChaosWorkload clie
             {
                 ensemble.WaitForExit(member);
                 ensemble.Start(member);
-                // Now and then struck again in the middle of its start.
                 if (_prng.Chance(0.2)) KillDuringStartup(member);
             }
             else ensemble.Continue(member);
@@ -185,24 +186,19 @@ internal sealed class ProcessFaultInjector(Ensemble ensemble, ChaosWorkload clie
         using var disk = SmallDisk.Mount(Path.Combine(ensemble.DirectoryOf(member), "small"), SmallDisk.MebibytesOf(own) + SpareMebibytes);
         if (disk is null)
         {
-            _fullDiskLeftOut = true;
+            SkippedFaults = "a full disk: mounting a tmpfs needs root";
             return;
         }
         Move(member, own, disk.Path, (member, disk.Path));
         statistics.RecordFault("a full disk");
-        var diskFiller = clients.Invoke(() =>
-        {
-            var actor = new DiskFiller(clients, [.. Enumerable.Range(0, ensemble.Count).Select(i => ensemble.ClientOf(i).ToString())]);
-            clients.Add(actor);
-            return actor;
-        });
+        var diskFiller = clients.Launch(() => new DiskFiller(clients, ensemble.ClientAddresses));
         try
         {
             disk.Fill(1 << 20);
             for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start).TotalSeconds < 20 && clients.Invoke(() => diskFiller.Refused) == 0; Thread.Sleep(50))
                 if (ensemble.ExitCodeOf(member) is { } code)
-                    throw new BreachException("MemberLives", string.Create(CultureInfo.InvariantCulture,
-                        $"member {member + 1} exited with code {code} on a full disk:\n{ensemble.LogTailOf(member)}"));
+                    throw new BreachException("MemberLives",
+                        $"member {member + 1} exited with code {code} on a full disk:\n{ensemble.LogTailOf(member)}");
             if (clients.Invoke(() => diskFiller.Refused) > 0) statistics.RecordFault("a full disk: writes refused");
             Thread.Sleep(500);
             disk.Empty();
@@ -236,8 +232,8 @@ internal sealed class ProcessFaultInjector(Ensemble ensemble, ChaosWorkload clie
     private int Leader()
     {
         int leader = -1;
-        WaitFor(() => (leader = Enumerable.Range(0, ensemble.Count).Cast<int?>().FirstOrDefault(i => ensemble.RoleOf(i!.Value) == "leader")
-            ?? -1) >= 0, "no leader was elected");
+        int Find() => Enumerable.Range(0, ensemble.Count).FirstOrDefault(i => ensemble.RoleOf(i) == "leader", -1);
+        WaitFor(() => (leader = Find()) >= 0, "no leader was elected");
         return leader;
     }
 

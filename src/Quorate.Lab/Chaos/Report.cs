@@ -24,12 +24,12 @@ internal static class Report
         ShowFailovers(runs);
     }
 
-    /// <summary>The q-th part of sorted values lies at or below it (nearest rank).</summary>
+    /// <summary>Returns a quantile of sorted values, by nearest rank.</summary>
     public static double Quantile(double[] sorted, double part) => sorted[Math.Clamp((int)Math.Ceiling(part * sorted.Length) - 1, 0, sorted.Length - 1)];
 
     private static void ShowInvariants(IReadOnlyList<ChaosRun> runs)
     {
-        var table = Columns("promises", runs);
+        var table = Columns("guarantees", runs);
         foreach (string promise in runs.SelectMany(r => r.Tally.Checked.Select(c => c.Promise)).Distinct())
             Row(table, Markup.Escape(promise), runs, r => r.Tally.Checked.FirstOrDefault(c => c.Promise == promise).Judged ?? "");
         Row(table, "violations", runs, r => r.Tally.Violations.Count == 0 ? "none"

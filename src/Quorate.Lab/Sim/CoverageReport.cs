@@ -15,25 +15,19 @@ internal static class CoverageReport
         var tally = new CoverageTally();
         var broken = new List<SimOutcome>();
         ulong next = from;
-        var threads = new List<Thread>();
-        for (int i = 0; i < workers; i++)
+        var threads = SimThreads.Start(workers, () =>
         {
-            var thread = new Thread(() =>
+            ulong seed;
+            while (!cancelled.IsCancellationRequested && (seed = Interlocked.Increment(ref next) - 1) < to)
             {
-                ulong seed;
-                while (!cancelled.IsCancellationRequested && (seed = Interlocked.Increment(ref next) - 1) < to)
+                var outcome = SimRun.Run(seed, options);
+                lock (tally)
                 {
-                    var outcome = SimRun.Run(seed, options);
-                    lock (tally)
-                    {
-                        tally.Add(outcome);
-                        if (outcome.Broken is not null) broken.Add(outcome);
-                    }
+                    tally.Add(outcome);
+                    if (outcome.Broken is not null) broken.Add(outcome);
                 }
-            }, 16 * 1024 * 1024) { Name = "world " + i.ToString(CultureInfo.InvariantCulture) };
-            thread.Start();
-            threads.Add(thread);
-        }
+            }
+        });
         foreach (var thread in threads) thread.Join();
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{tally.Seeds} seeds of the world `{options.World.ToString().ToLowerInvariant()}`, {options.FaultMicros / 1e6} s of faults each"));
         var never = new List<string>();
@@ -42,21 +36,22 @@ internal static class CoverageReport
         PrintFaults(tally, never);
         Console.WriteLine($"\n## "
             + $"Never\n\n{(never.Count == 0 ? "everything above was reached" : string.Join('\n', never.Select(n => "- " + n)))}");
-        foreach (var outcome in broken) Console.WriteLine($"seed {outcome.Seed.ToString(CultureInfo.InvariantCulture)}: {outcome.Broken}: {outcome.Detail.Split('\n')[0]}");
+        foreach (var outcome in broken) Console.WriteLine($"seed {outcome.Seed}: {outcome.Broken}: {outcome.Detail.Split('\n')[0]}");
         return broken.Count == 0 ? 0 : 1;
     }
 
     private static void PrintRules(CoverageTally tally, SimOptions options, List<string> never)
     {
 #if MUTANTS
-        string room = "";
+        string section = "";
         foreach (var rule in RuleCatalog.All)
         {
             if (!IsOf(options, rule.Section)) continue;
-            if (rule.Section != room) Console.WriteLine($"\n## {room = rule.Section}\n\n| rule | seeds | description |\n|---:|---:|---|");
+            if (rule.Section != section)
+                Console.WriteLine($"\n## {section = rule.Section}\n\n| rule | seeds | description |\n|---:|---:|---|");
             int seeds = tally.SeedsOf(rule.Rule);
-            Console.WriteLine($"| {rule.Number.ToString(CultureInfo.InvariantCulture)} | {PlantedBuild.Text(seeds)} | {rule.Text} |");
-            if (seeds == 0) never.Add($"{room.Split(' ')[0]} rule {rule.Number.ToString(CultureInfo.InvariantCulture)}: {rule.Text}");
+            Console.WriteLine($"| {rule.Number} | {PlantedBuild.Text(seeds)} | {rule.Text} |");
+            if (seeds == 0) never.Add($"{section.Split(' ')[0]} rule {rule.Number}: {rule.Text}");
         }
 #else
         never.Add($"{tally.Seeds} seeds of {options.World}: this build counts no rules");
@@ -64,8 +59,8 @@ internal static class CoverageReport
     }
 
 #if MUTANTS
-    /// <summary>Each world has its own protocol's rules and the storage's. The core world has no sessions and no membership service: their rules are the served world's.</summary>
-    private static bool IsOf(SimOptions options, string room) => room.Split(' ')[0] switch
+    /// <summary>Returns whether a section of rules applies to the world. Only served worlds have sessions.</summary>
+    private static bool IsOf(SimOptions options, string section) => section.Split(' ')[0] switch
     {
         "Storage" => true,
         "Sessions" => options.World == WorldKind.Served,
@@ -89,7 +84,7 @@ internal static class CoverageReport
     private static void PrintMessages(CoverageTally tally, List<string> never)
     {
         var names = tally.Classifier!.Names;
-        // A role that no message ever met is none of this protocol's.
+        // A role that received no message does not exist in this protocol.
         int[] roles = [.. Enumerable.Range(0, MessageCoverage.Roles).Where(role => Enumerable.Range(1, names.Count - 1).Any(kind => tally.SeedsOf(kind, (Role)role) > 0))];
         Console.WriteLine("\n## Messages by the receiver's role: seeds, and the replies that the same step produced "
             + "(some are sent after a disk write)\n\n| message | "

@@ -13,10 +13,8 @@ internal static class ExploreCommand
 
     private sealed class Options
     {
-        public readonly Option<string> Protocol = new("--protocol")
-        {
-            Description = "Protocol to check", DefaultValueFactory = _ => "raft", HelpName = string.Join('|', ExploreBounds.Protocols),
-        };
+        public readonly Option<string> Protocol = Flag.WithDefault("--protocol", string.Join('|', ExploreBounds.Protocols), "raft",
+            "Protocol to check");
         public readonly Option<int> Members = Number("--members", "Number of voters, 1 to 5; pbft defaults to 4, one of them Byzantine", 3);
         public readonly Option<int> Proposals = Number("--proposals", "Maximum number of proposals", 1);
         public readonly Option<int> Crashes = Number("--crashes", "Maximum number of crashes, each followed by a restart", 0);
@@ -29,27 +27,17 @@ internal static class ExploreCommand
             0);
         public readonly Option<int> Transfers = Number("--transfers", "Maximum number of leadership transfers", 0);
         public readonly Option<int> Resets = Number("--resets", "Maximum number of connection resets, each seen by one end", 0);
-        public readonly Option<bool> Led = new("--led") { Description = "Start with member 1 as the established leader of its first term" };
+        public readonly Option<bool> Led = Flag.Switch("--led", "Start with member 1 as the established leader of its first term");
         public readonly Option<int> Depth = Number("--depth", "Maximum search depth in steps", 1000);
-        public readonly Option<long> States = new("--states")
-        {
-            Description = "Maximum number of states to visit", DefaultValueFactory = _ => 20_000_000, HelpName = "N",
-        };
-        public readonly Option<string> Reduction = new("--reduction")
-        {
-            Description = "State-space reduction: order (skip reorderings of commuting steps), all (also skip steps without effect) or "
-                + "none", DefaultValueFactory = _ => "all", HelpName = "all|order|none",
-        };
-        public readonly Option<string?> File = new("--file")
-        {
-            Description = "Write the shortest counterexample to this file, for --replay", HelpName = "FILE",
-        };
-        public readonly Option<string?> Replay = new("--replay")
-        {
-            Description = "Replay a counterexample file instead of searching", HelpName = "FILE",
-        };
+        public readonly Option<long> States = Flag.WithDefault<long>("--states", "N", 20_000_000, "Maximum number of states to visit");
+        public readonly Option<string> Reduction = Flag.WithDefault("--reduction", "all|order|none", "all",
+            "State-space reduction: order (skip reorderings of commuting steps), all (also skip steps without effect) or none");
+        public readonly Option<string?> File = Flag.Optional<string?>("--file", "FILE",
+            "Write the shortest counterexample to this file, for --replay");
+        public readonly Option<string?> Replay = Flag.Optional<string?>("--replay", "FILE",
+            "Replay a counterexample file instead of searching");
 
-        private static Option<int> Number(string name, string description, int value) => new(name) { Description = description, DefaultValueFactory = _ => value, HelpName = "N" };
+        private static Option<int> Number(string name, string description, int value) => Flag.WithDefault(name, "N", value, description);
     }
 
     public static Command Create()
@@ -71,16 +59,17 @@ internal static class ExploreCommand
     private static ExploreBounds Bounds(Options o, ParseResult parsed)
     {
         string protocol = parsed.GetValue(o.Protocol)!, reduction = parsed.GetValue(o.Reduction)!;
-        if (!ExploreBounds.Protocols.Contains(protocol)) throw new CommandException($"--protocol: '{protocol}' is not allowed; it must be one of {string.Join(", ", ExploreBounds.Protocols)}");
-        if (!s_reductions.TryGetValue(reduction, out var reductions)) throw new CommandException($"--reduction: '{reduction}' is not allowed; it must be one of all, order, none");
-        int Within(Option<int> option, int from, int to) => parsed.GetValue(option) is var n && n >= from && n <= to ? n : throw new CommandException($"{option.Name}: '{n.ToString(CultureInfo.InvariantCulture)}' is not allowed; it must be a number from {from.ToString(CultureInfo.InvariantCulture)} to {to.ToString(CultureInfo.InvariantCulture)}");
-        int UpTo(Option<int> option) => Within(option, 0, ExploreBounds.Most);
-        bool IsOpen(Option<int> option) => protocol == "pbft" && parsed.GetResult(option) is not { Implicit: false };
+        CommandException.ThrowIfNotAllowed(ExploreBounds.Protocols, "--protocol", protocol);
+        CommandException.ThrowIfNotAllowed([.. s_reductions.Keys], "--reduction", reduction);
+        int UpTo(Option<int> option) => parsed.GetInRange(option, 0, ExploreBounds.Most);
+        bool UsesPbftDefault(Option<int> option) => protocol == "pbft" && parsed.GetResult(option) is not { Implicit: false };
         var bounds = new ExploreBounds
         {
-            Protocol = protocol, Members = IsOpen(o.Members) ? 4 : Within(o.Members, 1, 5), Proposals = UpTo(o.Proposals), Crashes = UpTo(o.Crashes), Timeouts = IsOpen(o.Timeouts) ? 0 : UpTo(o.Timeouts), Beats = UpTo(o.Heartbeats), Doubles = UpTo(o.Duplicates),
-            Snapshots = UpTo(o.Snapshots), Reads = UpTo(o.Reads), Changes = UpTo(o.Changes), Transfers = UpTo(o.Transfers), Resets = UpTo(o.Resets), Led = parsed.GetValue(o.Led), Depth = Within(o.Depth, 1, 1_000_000), Reductions = reductions,
-            States = parsed.GetValue(o.States) is var max and > 0 ? max : throw new CommandException("--states: must be more than 0"),
+            Protocol = protocol, Members = UsesPbftDefault(o.Members) ? 4 : parsed.GetInRange(o.Members, 1, 5),
+            Proposals = UpTo(o.Proposals), Crashes = UpTo(o.Crashes), Timeouts = UsesPbftDefault(o.Timeouts) ? 0 : UpTo(o.Timeouts),
+            Beats = UpTo(o.Heartbeats), Doubles = UpTo(o.Duplicates), Snapshots = UpTo(o.Snapshots), Reads = UpTo(o.Reads),
+            Changes = UpTo(o.Changes), Transfers = UpTo(o.Transfers), Resets = UpTo(o.Resets), Led = parsed.GetValue(o.Led),
+            Depth = parsed.GetInRange(o.Depth, 1, 1_000_000), Reductions = s_reductions[reduction], States = parsed.GetPositive(o.States),
         };
         return bounds.Meaningless is not { } nothing ? bounds : throw new CommandException($"--{nothing}: does not apply to {protocol}");
     }

@@ -10,9 +10,7 @@ namespace Quorate.Lab.Sim;
 /// <summary>Implements <c>quorate sim --mutants</c>, which reports how many seeds it takes to detect each planted bug.</summary>
 internal static class MutantsReport
 {
-    /// <param name="name">One bug, or empty: all of them.</param>
-    /// <param name="workers">Hunts at once.</param>
-    /// <param name="cancelled">Asked to end.</param>
+    /// <summary>Searches for the named bug, or for all bugs if the name is empty.</summary>
     public static int Run(string name, int workers, CancellationToken cancelled)
     {
         var bugs = name.Length == 0 ? PlantedBugCatalog.All : [PlantedBugCatalog.Find(name) ?? throw new CommandException($"--mutants: there is no planted bug '{name}'; docs/evidence/mutants.md lists them")];
@@ -24,8 +22,8 @@ internal static class MutantsReport
     {
         long start = Stopwatch.GetTimestamp();
         var caught = new (DetectionResult? Catch, double Seconds)[bugs.Count];
-        var told = new Lock();
-        int next = -1, shown = 0, missed = 0, simulated = 0, stories = 0;
+        var gate = new Lock();
+        int next = -1, shown = 0, missed = 0, simulated = 0, scripted = 0;
         Console.WriteLine($"{"mutant",-28} {"seeds",5} {"seconds",7}  {"caught by",-42} {"violated invariant; origin of the bug"}");
         void Work()
         {
@@ -34,7 +32,7 @@ internal static class MutantsReport
             {
                 long began = Stopwatch.GetTimestamp();
                 var found = MutantDetector.Run(bugs[at], seenFirst: false, () => cancelled.IsCancellationRequested);
-                lock (told)
+                lock (gate)
                 {
                     caught[at] = (found, Stopwatch.GetElapsedTime(began).TotalSeconds);
                     while (shown < bugs.Count && caught[shown].Catch is { } done) Print(done, caught[shown++].Seconds);
@@ -44,23 +42,16 @@ internal static class MutantsReport
 
         void Print(DetectionResult done, double seconds)
         {
-            if (done.By is null && !done.Bug.Simulated) stories++;
+            if (done.By is null && !done.Bug.Simulated) scripted++;
             else if (done.By is null || done.Honest is not null) missed++;
             else simulated++;
             Console.WriteLine(Line(done, seconds));
         }
 
-        var threads = new List<Thread>();
-        for (int i = 0; i < workers; i++)
-        {
-            var thread = new Thread(Work, 16 * 1024 * 1024) { Name = "hunt " + i.ToString(CultureInfo.InvariantCulture) };
-            thread.Start();
-            threads.Add(thread);
-        }
-        foreach (var thread in threads) thread.Join();
+        foreach (var thread in SimThreads.Start(workers, Work)) thread.Join();
         cancelled.ThrowIfCancellationRequested();
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{bugs.Count} planted bugs: {simulated} caught by the simulator, "
-            + $"{stories} by scripted tests, {missed} not caught; {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s"));
+            + $"{scripted} by scripted tests, {missed} not caught; {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s"));
         return missed == 0 ? 0 : 1;
     }
 

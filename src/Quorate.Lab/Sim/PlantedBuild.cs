@@ -10,7 +10,7 @@ namespace Quorate.Lab.Sim;
 /// </summary>
 internal static class PlantedBuild
 {
-    /// <summary>Whether this very build is that configuration.</summary>
+    /// <summary>Gets whether the running build is that configuration.</summary>
     public static bool IsThis =>
 #if MUTANTS
         true;
@@ -18,10 +18,10 @@ internal static class PlantedBuild
         false;
 #endif
 
-    /// <summary>Builds it and runs `sim` with these arguments there; its exit code.</summary>
+    /// <summary>Builds the configuration, runs <c>sim</c> in it with these arguments, and returns the exit code.</summary>
     public static int Run(IReadOnlyList<string> arguments, CancellationToken cancelled)
     {
-        string root = Root() ?? throw new CommandException("planted bugs are built from the sources: run this in a checkout of the repository");
+        string root = Root() ?? throw new CommandException("--mutants and --coverage need the sources: run them in a Quorate checkout");
         string folder = Path.Combine(root, ".build", "mutants");
         Directory.CreateDirectory(folder);
         using (Lock(Path.Combine(root, ".build", "mutants.lock"), cancelled))
@@ -41,7 +41,7 @@ internal static class PlantedBuild
         return null;
     }
 
-    // Two that build at once would write the same files.
+    // Concurrent builds would write the same files.
     private static FileStream Lock(string path, CancellationToken cancelled)
     {
         while (true)
@@ -57,11 +57,11 @@ internal static class PlantedBuild
         }
     }
 
-    // Ctrl-C reaches the child as well: it says what it has, and this one waits for its end.
+    // Ctrl-C also reaches the child, which prints its partial results, so this always waits for it to exit.
     private static int Start(string file, IReadOnlyList<string> arguments, string? log, CancellationToken cancelled)
     {
-        var start = new ProcessStartInfo(file) { UseShellExecute = false, RedirectStandardOutput = log is not null, RedirectStandardError = log is not null };
-        foreach (string argument in arguments) start.ArgumentList.Add(argument);
+        var start = new ProcessStartInfo(file, arguments);
+        start.RedirectStandardOutput = start.RedirectStandardError = log is not null;
         using var process = Process.Start(start) ?? throw new CommandException($"cannot start {file}");
         if (log is not null)
         {
@@ -73,6 +73,5 @@ internal static class PlantedBuild
         return process.ExitCode;
     }
 
-    /// <summary>The words of a number in these reports.</summary>
     public static string Text(long number) => number.ToString("#,0", CultureInfo.InvariantCulture);
 }

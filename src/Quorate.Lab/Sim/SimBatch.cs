@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using Quorate.Simulation;
 using Quorate.Simulation.Faults;
 
@@ -20,7 +19,7 @@ internal sealed class SimBatch(ulong from, ulong to, SimWorlds worlds, SimOption
     private long _operations, _faults, _undecided, _micros;
     private string _doing = "";
 
-    /// <summary>Runs one world; tests put others in its place.</summary>
+    /// <summary>Gets the function that runs one world. Tests replace it.</summary>
     internal Func<ulong, SimOptions, SimOutcome> RunOne { get; init; } = SimRun.Run;
 
     public readonly record struct Metrics(ulong Worlds, ulong Wanted, ulong Broken, long Operations, long Faults, long Undecided, long Micros, ulong Hash, double Seconds, string Doing, IReadOnlyList<(string Kind, long Count)> FaultsByKind);
@@ -37,7 +36,7 @@ internal sealed class SimBatch(ulong from, ulong to, SimWorlds worlds, SimOption
         }
     }
 
-    /// <summary>What is to be told, once, in order.</summary>
+    /// <summary>Removes and returns the pending output lines.</summary>
     public List<string> TakeLines()
     {
         lock (_lock)
@@ -48,16 +47,10 @@ internal sealed class SimBatch(ulong from, ulong to, SimWorlds worlds, SimOption
         }
     }
 
-    /// <summary>Runs all of them; <paramref name="watch"/> is called on this thread with what says whether they are done.</summary>
+    /// <summary>Runs all seeds. <paramref name="watch"/> runs on this thread, and receives a function that reports completion.</summary>
     public void Run(int workers, Action<Func<bool>> watch)
     {
-        var threads = new List<Thread>();
-        for (int i = 0; i < workers; i++)
-        {
-            var thread = new Thread(Work, 16 * 1024 * 1024) { Name = "world " + i.ToString(CultureInfo.InvariantCulture) };
-            thread.Start();
-            threads.Add(thread);
-        }
+        var threads = SimThreads.Start(workers, Work);
         watch(() => threads.TrueForAll(t => !t.IsAlive));
         foreach (var thread in threads) thread.Join();
     }

@@ -15,59 +15,32 @@ internal static class SimCommand
 {
     public static Command Create()
     {
-        var seed = new Option<ulong?>("--seed")
-        {
-            Description = "Run one seed and print each event (see docs/simulator.md)", HelpName = "N",
-        };
-        var seeds = new Option<string>("--seeds")
-        {
-            Description = "Range of seeds to run, excluding TO", DefaultValueFactory = _ => "0..400", HelpName = "FROM..TO",
-        };
-        var protocol = new Option<string>("--protocol")
-        {
-            Description = "Protocol to simulate; default: raft and caspaxos", HelpName = string.Join('|', SimWorlds.Protocols),
-        };
-        var world = new Option<string>("--world")
-        {
-            Description = "Kind of world: core (protocol and storage), calm or busy (few faults, at 100 operations per second or at full "
-                + "load), served (complete members with clients), and others; default: a mix in which one in four is served",
-                HelpName = string.Join('|', SimWorlds.Names),
-        };
-        var seconds = new Option<double>("--fault-seconds")
-        {
-            Description = "Simulated seconds of fault injection per world", DefaultValueFactory = _ => 3, HelpName = "S",
-            CustomParser = DurationOption.Seconds,
-        };
-        var workers = new Option<int>("--workers")
-        {
-            Description = "Number of worlds to run in parallel; default: one per CPU core",
-                DefaultValueFactory = _ => Environment.ProcessorCount, HelpName = "N",
-        };
-        var scenario = new Option<FileInfo>("--scenario") { Description = "Run a scenario file and print the result", HelpName = "FILE" };
-        var trace = new Option<bool>("--trace") { Description = "Print every event, also for a scenario" };
-        var picture = new Option<FileInfo>("--picture")
-        {
-            Description = "Write a diagram of a single run to this HTML file", HelpName = "FILE",
-        };
+        var seed = Flag.Optional<ulong?>("--seed", "N", "Run one seed and print each event (see docs/simulator.md)");
+        var seeds = Flag.WithDefault("--seeds", "FROM..TO", "0..400", "Range of seeds to run, excluding TO");
+        var protocol = Flag.Optional<string>("--protocol", string.Join('|', SimWorlds.Protocols),
+            "Protocol to simulate; default: raft and caspaxos");
+        var world = Flag.Optional<string>("--world", string.Join('|', SimWorlds.Names),
+            "Kind of world: core (protocol and storage), calm or busy (few faults, at 100 operations per second or at full load), served "
+            + "(complete members with clients), and others; default: a mix in which one in four is served");
+        var seconds = Flag.Seconds("--fault-seconds", 3, "Simulated seconds of fault injection per world");
+        var workers = Flag.WithDefault("--workers", "N", Environment.ProcessorCount,
+            "Number of worlds to run in parallel; default: one per CPU core");
+        var scenario = Flag.Optional<FileInfo>("--scenario", "FILE", "Run a scenario file and print the result");
+        var trace = Flag.Switch("--trace", "Print every event, also for a scenario");
+        var picture = Flag.Optional<FileInfo>("--picture", "FILE", "Write a diagram of a single run to this HTML file");
         var output = new Option<DirectoryInfo>("--out")
         {
             Description = "Directory for the scenario and diagram of a failed run",
                 DefaultValueFactory = _ => new DirectoryInfo("quorate-sim"), HelpName = "DIR",
         };
-        var shrink = new Option<double>("--shrink-seconds")
-        {
-            Description = "Time limit for shrinking a failed run; 0 disables shrinking", DefaultValueFactory = _ => 60, HelpName = "S",
-            CustomParser = DurationOption.Seconds,
-        };
+        var shrink = Flag.Seconds("--shrink-seconds", 60, "Time limit for shrinking a failed run; 0 disables shrinking");
         var mutants = new Option<string?>("--mutants")
         {
             Description = "Build with planted bugs (all, or the named one) and report how many seeds it takes to detect each",
                 HelpName = "NAME", Arity = ArgumentArity.ZeroOrOne,
         };
-        var coverage = new Option<bool>("--coverage")
-        {
-            Description = "Build with coverage counters and report which rules, messages, roles and faults the seeds exercised",
-        };
+        var coverage = Flag.Switch("--coverage",
+            "Build with coverage counters and report which rules, messages, roles and faults the seeds exercised");
         var command = new Command("sim", "Run deterministic simulations. Each simulated cluster (a world) suffers crashes, network "
             + "partitions, and lost or torn disk writes, while all invariants are checked.")
             { seed, seeds, protocol, world, seconds, workers, scenario, trace, picture, output, shrink, mutants, coverage };
@@ -76,22 +49,27 @@ internal static class SimCommand
             if (parsed.GetResult(mutants) is not null) return Task.FromResult(MutantsReport.Run(parsed.GetValue(mutants) ?? "", Math.Max(1, parsed.GetValue(workers)), cancelled));
             var wanted = new SimWorlds(parsed.GetValue(protocol), parsed.GetValue(world));
             bool tracing = parsed.GetValue(trace);
-            if (parsed.GetValue(seconds) is not (> 0 and < 100_000)) throw new CommandException("--fault-seconds: must be more than 0");
-            if (parsed.GetValue(shrink) is not (>= 0 and < 1_000_000)) throw new CommandException("--shrink-seconds: must not be negative");
+            if (parsed.GetValue(seconds) is not (> 0 and < 100_000))
+                throw new CommandException("--fault-seconds: must be more than 0 and less than 100000");
+            if (parsed.GetValue(shrink) is not (>= 0 and < 1_000_000))
+                throw new CommandException("--shrink-seconds: must be at least 0 and less than 1000000");
             if (parsed.GetValue(workers) < 1) throw new CommandException("--workers: must be more than 0");
             var (from, to) = parsed.GetValue(seed) is { } one ? (one, one + 1) : ParseSeeds(parsed.GetValue(seeds)!);
             bool single = parsed.GetValue(seed) is not null || tracing;
-            if (tracing && to - from != 1 && parsed.GetValue(scenario) is null) throw new CommandException("--trace: needs one seed");
-            if (parsed.GetValue(picture) is not null && !single && parsed.GetValue(scenario) is null) throw new CommandException("--picture: needs one seed or a scenario of one");
+            if (tracing && to - from != 1 && parsed.GetValue(scenario) is null)
+                throw new CommandException("--trace: needs one seed; add --seed N or --scenario FILE");
+            if (parsed.GetValue(picture) is not null && !single && parsed.GetValue(scenario) is null)
+                throw new CommandException("--picture: needs one seed; add --seed N or --scenario FILE");
             if (parsed.GetValue(scenario) is { } file) return Task.FromResult(Play(file, tracing, parsed.GetValue(picture)));
             var options = new SimOptions { FaultMicros = (long)(parsed.GetValue(seconds) * 1e6) };
             if (parsed.GetValue(coverage) && parsed.GetValue(protocol) == "swim")
-                throw new CommandException("--coverage: the rules of 'swim' are not counted; name another protocol");
+                throw new CommandException("--coverage: not available for swim; choose another --protocol");
             if (parsed.GetValue(coverage) && wanted.Of(from, options).World == WorldKind.Commit)
-                throw new CommandException("--coverage: the rules of atomic commit are not counted");
+                throw new CommandException("--coverage: not available for 2pc and 3pc; choose another --protocol");
             if (parsed.GetValue(coverage)) return Task.FromResult(CoverageReport.Run(from, to, options with { Protocol = wanted.Of(from, options).Protocol, World = parsed.GetValue(protocol) == "caspaxos" ? WorldKind.Cas : parsed.GetValue(protocol) == "pbft" ? WorldKind.Pbft : parsed.GetValue(world) == "served" ? WorldKind.Served : WorldKind.Core }, parsed.GetValue(workers), cancelled));
             var failures = new SimFailures(parsed.GetValue(output)!, parsed.GetValue(shrink), cancelled);
-            return Task.FromResult(single ? Show(from, wanted.Of(from, options), parsed.GetValue(picture), failures) : Hunt(from, to, wanted, options, parsed.GetValue(workers), failures, cancelled));
+            return Task.FromResult(single ? Show(from, wanted.Of(from, options), parsed.GetValue(picture), failures)
+                : RunBatch(new SimBatch(from, to, wanted, options, failures, cancelled), parsed.GetValue(workers)));
         }));
         return command;
     }
@@ -104,7 +82,7 @@ internal static class SimCommand
             if (ends.Length == 1) return (from, from + 1);
             if (ulong.TryParse(ends[1], NumberStyles.None, CultureInfo.InvariantCulture, out ulong to) && to > from) return (from, to);
         }
-        throw new CommandException($"--seeds: '{text}' is not allowed; it must be a number or FROM..TO");
+        throw new CommandException($"--seeds: '{text}' is not allowed; it must be a number, or FROM..TO with TO greater than FROM");
     }
 
     private static int Play(FileInfo file, bool trace, FileInfo? picture)
@@ -120,7 +98,8 @@ internal static class SimCommand
 
     private static void Draw(FileInfo file, string script, FileInfo picture)
     {
-        if (!SeededScenario.Is(script)) throw new CommandException("--picture: only a scenario of a seeded world can be drawn (its first command is 'world')");
+        if (!SeededScenario.Is(script))
+            throw new CommandException($"--picture: cannot draw {file.Name}; only a scenario that starts with 'world' can be drawn");
         var timeline = new RunTimeline();
         try
         {
@@ -134,14 +113,14 @@ internal static class SimCommand
         }
     }
 
-    // One world, a line an event.
+    // Runs one world and prints each event.
     private static int Show(ulong seed, SimOptions options, FileInfo? picture, SimFailures failures)
     {
         var timeline = picture is null ? null : new RunTimeline();
         SimOutcome outcome;
         using (var log = new StreamWriter(Console.OpenStandardOutput(), bufferSize: 64 * 1024))
         {
-            log.WriteLine(string.Create(CultureInfo.InvariantCulture, $"# {SimWorlds.NameOf(options)} world of seed {seed}"));
+            log.WriteLine($"# {SimWorlds.NameOf(options)} world of seed {seed}");
             outcome = SimRun.Run(seed, options with { Line = log.WriteLine, Timeline = timeline });
             log.WriteLine(string.Create(CultureInfo.InvariantCulture,
                 $"# {outcome.SimulatedMicros / 1e6:0.000} simulated seconds, {outcome.Steps:#,0} steps, {outcome.Faults} faults, "
@@ -151,18 +130,17 @@ internal static class SimCommand
         if (picture is not null)
         {
             SimFailures.Write(picture.FullName, TimelinePage.Of(timeline!, outcome, SimFailures.TitleOf(outcome, options), SimFailures.CommandOf(outcome, options)));
-            Console.Error.WriteLine($"drawn: {picture.FullName}");
+            Console.Error.WriteLine($"wrote the diagram to {picture.FullName}");
         }
         if (outcome.Broken is null) return 0;
         failures.Report(outcome, options, Console.WriteLine, text => Console.Error.WriteLine(text));
         return 1;
     }
 
-    private static int Hunt(ulong from, ulong to, SimWorlds worlds, SimOptions options, int workers, SimFailures failures, CancellationToken cancelled)
+    private static int RunBatch(SimBatch batch, int workers)
     {
-        var hunt = new SimBatch(from, to, worlds, options, failures, cancelled);
-        var progress = new SimProgress(hunt);
-        hunt.Run(workers, progress.Watch);
+        var progress = new SimProgress(batch);
+        batch.Run(workers, progress.Watch);
         return progress.Close();
     }
 }

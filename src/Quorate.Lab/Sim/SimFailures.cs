@@ -17,34 +17,33 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
     private readonly Lock _lock = new();
     private readonly SortedSet<string> _seen = new(StringComparer.Ordinal);
 
-    /// <summary>Makes one smaller; tests put others in its place.</summary>
+    /// <summary>Gets the function that shrinks a failed run. Tests replace it.</summary>
     internal Func<SimOutcome, SimOptions, Func<bool>, Action<WorldSize, int>, ShrinkResult?> Shrink { get; init; } = (broken, options, enough, progress) => Shrinker.Shrink(broken, options, MaxTries, enough, progress);
 
     public static string CommandOf(SimOutcome outcome, SimOptions options) =>
         string.Create(CultureInfo.InvariantCulture, $"./quorate sim {SimWorlds.FlagsOf(options)} --seed {outcome.Seed}{(options.FaultMicros == 3_000_000 ? "" : $" --fault-seconds {options.FaultMicros / 1e6:0.######}")}");
 
-    public static string TitleOf(SimOutcome outcome, SimOptions options) => string.Create(CultureInfo.InvariantCulture, $"The {SimWorlds.NameOf(options)} world of seed {outcome.Seed}.");
+    public static string TitleOf(SimOutcome outcome, SimOptions options) =>
+        $"The {SimWorlds.NameOf(options)} world of seed {outcome.Seed}.";
 
-    /// <param name="outcome">Broken.</param>
-    /// <param name="options">With which it broke.</param>
-    /// <param name="tell">Takes lines that stay.</param>
-    /// <param name="doing">Takes what goes on just now; empty: nothing.</param>
-    public void Report(SimOutcome outcome, SimOptions options, Action<string> tell, Action<string> doing)
+    /// <param name="print">Receives the lines of the report.</param>
+    /// <param name="doing">Receives the current activity, and an empty string when it ends.</param>
+    public void Report(SimOutcome outcome, SimOptions options, Action<string> print, Action<string> doing)
     {
-        tell(string.Create(CultureInfo.InvariantCulture, $"seed {outcome.Seed}: {outcome.Broken} was violated: {WithoutName(outcome)}"));
-        tell($"  to reproduce: {CommandOf(outcome, options)}");
+        print($"seed {outcome.Seed}: {outcome.Broken} was violated: {WithoutName(outcome)}");
+        print($"  to reproduce: {CommandOf(outcome, options)}");
         if (seconds == 0) return;
         lock (_lock)
             if (_seen.Count >= MaxShrunk || !_seen.Add($"{options.World} {outcome.Broken}")) return;
         try
         {
-            ShrinkAndSave(outcome, options, tell, doing);
+            ShrinkAndSave(outcome, options, print, doing);
         }
-#pragma warning disable CA1031 // Whatever goes wrong here, in the code under test or on the disk that the files are written to, the breach is told already and counts.
+#pragma warning disable CA1031 // The violation is already reported, so no failure to shrink or save it may end the run.
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            tell($"  it could not be shrunk: {e.GetType().Name}: {e.Message}");
+            print($"  the run could not be shrunk: {e.GetType().Name}: {e.Message}");
         }
         finally
         {
@@ -65,43 +64,46 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
         }
     }
 
-    private void ShrinkAndSave(SimOutcome outcome, SimOptions options, Action<string> tell, Action<string> doing)
+    private void ShrinkAndSave(SimOutcome outcome, SimOptions options, Action<string> print, Action<string> doing)
     {
-        if (options.World == WorldKind.Commit) return; // its trace tells it
+        if (options.World == WorldKind.Commit) return; // the trace is sufficient
         if (options.World is WorldKind.Pbft or WorldKind.Swim or WorldKind.Convergent or WorldKind.Tree)
         {
-            Draw(outcome, options, CommandOf(outcome, options), NameOf(outcome, options), tell); // what liars say cannot be left out one by one; peers ask nothing that could be
+            // The faults and requests of these worlds cannot be removed one by one.
+            Draw(outcome, options, CommandOf(outcome, options), NameOf(outcome, options), print);
             return;
         }
         long start = Stopwatch.GetTimestamp();
         var (shrunk, name) = (Shrink(outcome, options, () => cancelled.IsCancellationRequested || Stopwatch.GetElapsedTime(start).TotalSeconds > seconds, Progress), NameOf(outcome, options));
         if (shrunk is null)
         {
-            tell("  it could not be shrunk: the equivalent scenario does not violate the same invariant");
-            Draw(outcome, options, CommandOf(outcome, options), name, tell);
+            print("  the run could not be shrunk: the equivalent scenario does not violate the same invariant");
+            Draw(outcome, options, CommandOf(outcome, options), name, print);
             return;
         }
         string scenario = Path.Combine(folder.FullName, name + ".txt");
-        Write(scenario, shrunk.Scenario.Write(string.Create(CultureInfo.InvariantCulture, $"{SimWorlds.NameOf(options)} seed {outcome.Seed}: {outcome.Broken}; {shrunk.Before.To(shrunk.After)}")));
-        tell(string.Create(CultureInfo.InvariantCulture,
+        Write(scenario,
+            shrunk.Scenario.Write($"{SimWorlds.NameOf(options)} seed {outcome.Seed}: {outcome.Broken}; {shrunk.Before.To(shrunk.After)}"));
+        print(string.Create(CultureInfo.InvariantCulture,
             $"  shrunk in {shrunk.Tries} worlds{(shrunk.Whole ? "" : " (ended early)")}: {shrunk.Before.To(shrunk.After)}"));
-        tell($"  as a scenario: ./quorate sim --scenario {Relative(scenario)}");
-        Draw(shrunk.Outcome, shrunk.Scenario.Options, $"./quorate sim --scenario {Relative(scenario)} --trace", name, tell);
+        print($"  as a scenario: ./quorate sim --scenario {Relative(scenario)}");
+        Draw(shrunk.Outcome, shrunk.Scenario.Options, $"./quorate sim --scenario {Relative(scenario)} --trace", name, print);
 
         void Progress(WorldSize size, int tries) => doing(string.Create(CultureInfo.InvariantCulture, $"shrinking seed {outcome.Seed}: "
             + $"{size.Faults} faults, {size.Clients} clients, {size.Turns} turns, {size.Micros / 1e6:0.00} s after {tries} worlds"));
     }
 
-    private void Draw(SimOutcome outcome, SimOptions options, string command, string name, Action<string> tell)
+    private void Draw(SimOutcome outcome, SimOptions options, string command, string name, Action<string> print)
     {
         var timeline = new RunTimeline();
         var drawn = SimRun.Run(outcome.Seed, options with { Timeline = timeline, Line = null, Record = null });
         string picture = Path.Combine(folder.FullName, name + ".html");
         Write(picture, TimelinePage.Of(timeline, drawn, TitleOf(outcome, options), command));
-        tell($"  as a picture: {Relative(picture)}");
+        print($"  as a picture: {Relative(picture)}");
     }
 
-    private static string NameOf(SimOutcome outcome, SimOptions options) => string.Create(CultureInfo.InvariantCulture, $"{outcome.Broken}-{SimWorlds.KeywordOf(options.World)}-{outcome.Seed}");
+    private static string NameOf(SimOutcome outcome, SimOptions options) =>
+        $"{outcome.Broken}-{SimWorlds.KeywordOf(options.World)}-{outcome.Seed}";
 
     private static string Relative(string path) => Path.GetRelativePath(Environment.CurrentDirectory, path);
 

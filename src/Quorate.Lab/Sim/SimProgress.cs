@@ -7,7 +7,7 @@ namespace Quorate.Lab.Sim;
 /// <summary>
 /// Shows simulation progress, as a live table on a terminal and as periodic lines otherwise, and prints the final summary.
 /// </summary>
-internal sealed class SimProgress(SimBatch hunt)
+internal sealed class SimProgress(SimBatch batch)
 {
     private const int BarWidth = 32, KindsShown = 10;
 
@@ -20,27 +20,27 @@ internal sealed class SimProgress(SimBatch hunt)
                 while (!done())
                 {
                     Thread.Sleep(100);
-                    foreach (string line in hunt.TakeLines()) AnsiConsole.WriteLine(line);
+                    foreach (string line in batch.TakeLines()) AnsiConsole.WriteLine(line);
                     context.UpdateTarget(Table());
                 }
             });
         PrintLines();
     }
 
-    /// <summary>Says what came of all, and with which code the command ends.</summary>
+    /// <summary>Prints the summary and returns the exit code.</summary>
     public int Close()
     {
-        var f = hunt.Now;
+        var f = batch.Now;
         if (f.FaultsByKind.Count > 0) Console.WriteLine("faults by kind: " + string.Join(", ", f.FaultsByKind.Select(k => string.Create(CultureInfo.InvariantCulture, $"{k.Kind} {k.Count:#,0}"))));
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{f.Worlds} worlds, {f.Broken} broken; {f.Faults:#,0} faults, {f.Operations:#,0} operations checked, {f.Undecided} histories undecided; {f.Micros / 1e6:#,0} simulated seconds in {f.Seconds:0.0} s; trace hash {f.Hash:x16}"));
-        bool early = hunt.Cancelled && f.Worlds < f.Wanted;
+        bool early = batch.Cancelled && f.Worlds < f.Wanted;
         if (early)
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
                 $"stopped early: {f.Wanted - f.Worlds:#,0} of {f.Wanted:#,0} worlds were not run"));
         return f.Broken > 0 ? 1 : early ? 130 : 0;
     }
 
-    // The first line soon, then ever more seldom, so that a long hunt fills no log.
+    // The interval grows to 30 seconds, so that a long run does not flood the log.
     private void WatchInLines(Func<bool> done)
     {
         double next = 2;
@@ -48,7 +48,7 @@ internal sealed class SimProgress(SimBatch hunt)
         {
             Thread.Sleep(100);
             PrintLines();
-            var f = hunt.Now;
+            var f = batch.Now;
             if (f.Seconds < next) continue;
             next = Math.Min(next * 2, next + 30);
             Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{f.Seconds:0} s: {f.Worlds:#,0} of {f.Wanted:#,0} worlds, {f.Broken} broken, {f.Micros / 1e6:#,0} simulated seconds, {f.Operations:#,0} operations, {f.Faults:#,0} faults{(f.Doing.Length > 0 ? "; " + f.Doing : "")}"));
@@ -57,12 +57,12 @@ internal sealed class SimProgress(SimBatch hunt)
 
     private void PrintLines()
     {
-        foreach (string line in hunt.TakeLines()) Console.WriteLine(line);
+        foreach (string line in batch.TakeLines()) Console.WriteLine(line);
     }
 
     private Rows Table()
     {
-        var f = hunt.Now;
+        var f = batch.Now;
         double part = f.Wanted == 0 ? 1 : (double)f.Worlds / f.Wanted;
         int full = (int)(part * BarWidth);
         double left = f.Worlds == 0 ? 0 : f.Seconds / part - f.Seconds;

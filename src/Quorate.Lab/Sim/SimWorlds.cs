@@ -11,20 +11,20 @@ internal sealed class SimWorlds
 
     public SimWorlds(string? protocol, string? world)
     {
-        if (protocol is not null && Array.IndexOf(Protocols, protocol) < 0) throw new CommandException($"--protocol: '{protocol}' is not allowed; it must be {string.Join(" or ", Protocols)}");
-        if (world is not null && Array.IndexOf(Names, world) < 0) throw new CommandException($"--world: '{world}' is not allowed; it must be {string.Join(" or ", Names)}");
-        if (protocol == "caspaxos" && world is not (null or "core"))
-            throw new CommandException("--protocol: 'caspaxos' supports only the core world");
-        if (protocol == "pbft" && world is not (null or "served" or "typed" or "queues" or "busy"))
-            throw new CommandException("--protocol: 'pbft' has a world of its own; omit --world, or use busy, served, typed or queues");
-        if (protocol == "primary-backup" && world is not (null or "core" or "calm" or "busy"))
-            throw new CommandException("--protocol: 'primary-backup' has no served worlds yet; omit --world, or use core, calm or busy");
-        if (protocol is "2pc" or "3pc" or "3pc-cut" && world is not null)
-            throw new CommandException($"--protocol: '{protocol}' has one world; omit --world");
-        if (protocol is "swim" or "gossip" && world is not null)
-            throw new CommandException($"--protocol: '{protocol}' has a world of its own; omit --world");
-        if (protocol is not null && world == "tree")
-            throw new CommandException("--world: 'tree' does not use a protocol; omit --protocol");
+        if (protocol is not null) CommandException.ThrowIfNotAllowed(Protocols, "--protocol", protocol);
+        if (world is not null) CommandException.ThrowIfNotAllowed(Names, "--world", world);
+        string[] supported = protocol switch
+        {
+            null => Names,
+            "caspaxos" => ["core"],
+            "pbft" => ["busy", "served", "typed", "queues"],
+            "primary-backup" => ["core", "calm", "busy"],
+            "2pc" or "3pc" or "3pc-cut" or "swim" or "gossip" => [],
+            _ => [.. Names.Except(["tree"])],
+        };
+        if (world is not null && !supported.Contains(world))
+            throw new CommandException($"--world {world} cannot be used with --protocol {protocol}; omit --world"
+                + (supported.Length > 0 ? ", or use one of: " + string.Join(", ", supported) : ""));
         _core = protocol is null or "caspaxos" or "swim" or "gossip" || (protocol == "pbft" && world is null) ? "raft" : protocol;
         _kindOf = (protocol, world) switch
         {
@@ -58,7 +58,7 @@ internal sealed class SimWorlds
 
     public SimOptions Of(ulong seed, SimOptions options) => options with { World = _kindOf(seed), Protocol = _core };
 
-    /// <summary>In words.</summary>
+    /// <summary>Returns the display name of a world.</summary>
     public static string NameOf(SimOptions options) =>
         options.World switch
         {
@@ -72,10 +72,10 @@ internal sealed class SimWorlds
             _ => options.Protocol + " " + KeywordOf(options.World),
         };
 
-    /// <summary>In a file's name, and as a scenario's <c>world</c> has it.</summary>
+    /// <summary>Returns the name that file names and the <c>world</c> command of a scenario use.</summary>
     public static string KeywordOf(WorldKind kind) => kind.ToString().ToLowerInvariant();
 
-    /// <summary>The options that ask for it.</summary>
+    /// <summary>Returns the command-line options that select a world.</summary>
     public static string FlagsOf(SimOptions options) => options.World switch
     {
         WorldKind.Cas => "--protocol caspaxos",

@@ -66,7 +66,7 @@ public class LockCommandTests(ServedMember member) : IClassFixture<ServedMember>
         Assert.True(Signals.Send(started, 0));
         mortal.Kill();
         Assert.Equal(123, command.WaitForEnd(30));
-        Assert.StartsWith("quorate: the lock lost was lost while the command ran", command.Error, StringComparison.Ordinal);
+        Assert.StartsWith("quorate: the command was killed because the lock lost was lost", command.Error, StringComparison.Ordinal);
         Assert.True(HasEnded(started));
     }
 

@@ -96,8 +96,6 @@ internal sealed partial class ChaosClient
                 if (reply.Ok || reply.Error == ErrorCode.NoNode) _watches.Shown(request.Path, reply.Ok, reply.Ok ? reply.Stat : default);
                 if (!unknown && _finishing) Done = !_pending.Values.Any(a => a.What == Doing.LastLook);
                 break;
-            default:
-                break;
         }
     }
 
@@ -105,7 +103,8 @@ internal sealed partial class ChaosClient
     {
         var operation = request.Operation!;
         if (unknown) World.RegisterHistory.Add(operation);
-        if (unknown || reply.Error is not (ErrorCode.Ok or ErrorCode.BadVersion)) return; // refused before it had a number: it never was
+        // Rejected before it was numbered, so it had no effect.
+        if (unknown || reply.Error is not (ErrorCode.Ok or ErrorCode.BadVersion)) return;
         operation.Output = reply.Ok ? 1 : 0;
         operation.Output2 = reply.Ok ? reply.Stat.Version : 0;
         operation.Returned = World.NextOrder();
@@ -141,7 +140,7 @@ internal sealed partial class ChaosClient
     private void HandleFound(int parent, in ClientReply reply)
     {
         _finding = false;
-        if (!reply.Ok) return; // once more, on the next connection
+        if (!reply.Ok) return; // retry on the next connection
         var found = new HashSet<long>();
         foreach (string name in reply.Names()) found.Add(NumberIn(name).Number);
         foreach (var (number, where) in _lost.ToArray())
@@ -157,7 +156,7 @@ internal sealed partial class ChaosClient
         }
     }
 
-    /// <summary>n-NUMBER.PLACE.</summary>
+    /// <summary>Parses the name of a sequential node, n-NUMBER.PLACE.</summary>
     public static (long Number, long Place) NumberIn(string name)
     {
         int dot = name.IndexOf('.', StringComparison.Ordinal);
@@ -194,7 +193,7 @@ internal sealed partial class ChaosClient
             if (reply.Ok) World.Ephemerals.SawOwner(request.Path, Number, stat.EphemeralOwner, request.Operation!.Called);
             else World.Ephemerals.SawNone(request.Path, Number, request.Operation!.Called, World.NextOrder());
         }
-        // Made just now; or found to be its own: the answer to its creation had been lost.
+        // The client owns the lock: it just created the node, or the reply to an earlier create was lost.
         if (!reply.Ok || stat.EphemeralOwner != Client.Session || _holds[number].Session != 0 || _lockAsked[number]) return;
         _holds[number] = (Client.Session, stat.Czxid);
         World.Ephemerals.Made(request.Path, Client.Session, World.NextOrder());

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Globalization;
 using System.Text;
 using Quorate.Simulation.Checkers;
 using Quorate.Simulation.ZooKeeperClients;
@@ -10,13 +9,13 @@ namespace Quorate.Lab.Chaos.Clients;
 /// <summary>The client library whose behavior after a lost connection is imitated.</summary>
 internal enum ClientBehavior
 {
-    /// <summary>Java's own: watches come along with setWatches; what was lost is lost.</summary>
+    /// <summary>The Java client, which restores watches with setWatches and does not retry lost requests.</summary>
     Plain,
 
-    /// <summary>Watches are let go with the connection and set again by who reads again; pauses from 100 ms, doubled.</summary>
+    /// <summary>Kazoo, which drops watches on a disconnect and backs off exponentially from 100 ms.</summary>
     Kazoo,
 
-    /// <summary>As Java's; a create whose answer was lost is looked for behind a sync, and asked for again when it is not there (protected creates).</summary>
+    /// <summary>Curator, whose protected creates look for the node after a sync if the reply was lost, and retry if it is absent.</summary>
     Curator,
 }
 
@@ -24,7 +23,8 @@ internal enum ClientBehavior
 /// A client of the mixed workload: versioned registers, node creation and deletion, sequential nodes, ephemeral locks and all three kinds
 /// of watches. This part sends the requests.
 /// </summary>
-internal sealed partial class ChaosClient : WorkloadClient
+internal sealed partial class ChaosClient(ChaosWorkload world, int id, IReadOnlyList<string> servers, ulong seed)
+    : WorkloadClient(world, OptionsOf(id, servers, seed))
 {
     private enum Doing { Sync, Write, SyncedRead, Read, Number, Find, Raise, Lower, LookAtFlag, ListFlags, Lock, Unlock, LookAtLock, LastLook }
 
@@ -32,31 +32,22 @@ internal sealed partial class ChaosClient : WorkloadClient
         bool Watch);
 
     private const int Pipelined = 3, ThinkMicros = 6_000;
-    private readonly ClientBehavior _behavior;
-    private readonly SessionChecker _session;
-    private readonly WatchChecker _watches;
+    private readonly ClientBehavior _behavior = BehaviorOf(id);
+    private readonly SessionChecker _session = new(id, 16);
+    private readonly WatchChecker _watches = new(id);
     private readonly Dictionary<long, PendingRequest> _pending = [];
     private readonly HashSet<string> _arming = new(StringComparer.Ordinal);
     private readonly Dictionary<int, int> _lastVersion = [];
     private readonly (long Session, long Token)[] _holds = new (long, long)[ChaosWorkload.Locks];
     private readonly bool[] _lockAsked = new bool[ChaosWorkload.Locks];
     private readonly List<(long Number, int Parent)> _lost = [];
-    private Prng _prng;
+    private Prng _prng = new(seed);
     private long _tag, _nextAt, _lastSession, _lookAgainAt;
     private bool _finding, _finishing;
 
-    public ChaosClient(ChaosWorkload world, int number, IReadOnlyList<string> servers, ulong seed) : base(world, OptionsOf(number, servers, seed))
-    {
-        Number = number;
-        _behavior = BehaviorOf(number);
-        _prng = new Prng(seed);
-        _session = new SessionChecker(number, 16);
-        _watches = new WatchChecker(number);
-    }
+    public int Number { get; } = id;
 
-    public int Number { get; }
-
-    /// <summary>Told to finish, and everything that it asked, its last looks included, was answered.</summary>
+    /// <summary>Gets whether the client has finished and all of its requests, including the final reads, were answered.</summary>
     public bool Done { get; private set; }
 
     public long Events => _watches.Events;
@@ -80,7 +71,7 @@ internal sealed partial class ChaosClient : WorkloadClient
 
     public void Finish() => _finishing = true;
 
-    /// <summary>Walks away without a word; its session dies of its time-out.</summary>
+    /// <summary>Stops without closing the session, which then expires.</summary>
     public void Abandon()
     {
         for (int i = 0; i < ChaosWorkload.Locks; i++) InvalidateLocks(i, forGood: true);
@@ -150,11 +141,11 @@ internal sealed partial class ChaosClient : WorkloadClient
 
     private void CreateSequential(long number, int parent)
     {
-        string path = string.Create(CultureInfo.InvariantCulture, $"{ChaosWorkload.ParentPath(parent)}/n-{number}.");
+        string path = $"{ChaosWorkload.ParentPath(parent)}/n-{number}.";
         Send(Doing.Number, parent, path, new Operation { Client = Number, Key = number, Kind = 0, Called = 0 }, tag => Client.Create(path, default, 2, tag));
     }
 
-    // Behind this session's attachment and a sync: what its earlier connections had sent took effect before, or never will (sessions.md §4, §5).
+    // After the session is reattached and synced, requests of earlier connections have taken effect or never will (sessions.md §4, §5).
     private void Find()
     {
         _finding = true;
@@ -213,7 +204,7 @@ internal sealed partial class ChaosClient : WorkloadClient
         }
     }
 
-    // A lost watch would show here as a change that nobody told of.
+    // Reads all watched nodes. A lost watch shows up as a change without an event.
     private void SendFinalReads(long now)
     {
         var watched = _watches.Watched;
@@ -245,7 +236,7 @@ internal sealed partial class ChaosClient : WorkloadClient
         send(tag);
     }
 
-    /// <summary>Nothing is believed any more; for good: not even when the session comes back.</summary>
+    /// <summary>Stops assuming that a lock is held; with <paramref name="forGood"/>, even if the session reconnects.</summary>
     private void InvalidateLocks(int number, bool forGood)
     {
         if (forGood) _holds[number] = default;

@@ -18,7 +18,6 @@ internal sealed class ChaosWorkload : IPollable, IEventLog, IDisposable
 
     private readonly List<WorkloadClient> _actors = [];
     private readonly EventLoop _eventLoop;
-    private readonly ChaosStatistics _statistics;
     private readonly string[] _servers;
     private Prng _prng;
     private int _clients;
@@ -26,13 +25,13 @@ internal sealed class ChaosWorkload : IPollable, IEventLog, IDisposable
 
     public ChaosWorkload(Ensemble ensemble, ChaosStatistics statistics, ulong seed)
     {
-        _statistics = statistics;
+        Tally = statistics;
         _prng = new Prng(seed);
         _servers = [.. Enumerable.Range(0, ensemble.Count).Select(i => ensemble.ProxiedClientOf(i).ToString())];
         var network = SocketNetwork.ForThisPlatform(this);
         Network = network;
         _eventLoop = new EventLoop(network, this, this, "clients");
-        NodeCreator = new NodeCreator(this, [.. Enumerable.Range(0, ensemble.Count).Select(i => ensemble.ClientOf(i).ToString())]);
+        NodeCreator = new NodeCreator(this, ensemble.ClientAddresses);
         _actors.Add(NodeCreator);
         Registers = new KeySpace(6, 300, "/r/", NodeCreator);
         Flags = new KeySpace(3, 300, null, NodeCreator);
@@ -44,7 +43,9 @@ internal sealed class ChaosWorkload : IPollable, IEventLog, IDisposable
     public long Now { get; private set; }
     public NodeCreator NodeCreator { get; }
 
-    /// <summary>Versioned nodes; nodes that are made and deleted; parents of sequential nodes.</summary>
+    /// <summary>
+    /// Gets the keys of versioned nodes. Flags are nodes that are created and deleted, and Parents hold sequential nodes.
+    /// </summary>
     public KeySpace Registers { get; }
     public KeySpace Flags { get; }
     public KeySpace Parents { get; }
@@ -60,14 +61,11 @@ internal sealed class ChaosWorkload : IPollable, IEventLog, IDisposable
 
     public long NextValue() => ++_value;
 
-    public ulong NextSeed() => _prng.Next();
+    public ChaosStatistics Tally { get; }
 
-    public ChaosStatistics Tally => _statistics;
-
-    /// <summary>From any thread.</summary>
     public void Post(Action action) => _eventLoop.Post(action);
 
-    /// <summary>From any thread but the strand: waits for the answer.</summary>
+    /// <summary>Runs a query on the event loop and waits for the result. Call it from another thread.</summary>
     public T Invoke<T>(Func<T> query)
     {
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -83,7 +81,15 @@ internal sealed class ChaosWorkload : IPollable, IEventLog, IDisposable
         client.Client.Start(BootClock.Now());
     }
 
-    public void AddClient() => Add(new ChaosClient(this, ++_clients, _servers, NextSeed()));
+    /// <summary>Creates a client on the event loop and starts it. Call it from another thread.</summary>
+    public T Launch<T>(Func<T> create) where T : WorkloadClient => Invoke(() =>
+    {
+        var client = create();
+        Add(client);
+        return client;
+    });
+
+    public void AddClient() => Add(new ChaosClient(this, ++_clients, _servers, _prng.Next()));
 
     public void Start()
     {
@@ -91,14 +97,15 @@ internal sealed class ChaosWorkload : IPollable, IEventLog, IDisposable
             if (client.Client.State == ClientState.New) client.Client.Start(BootClock.Now());
     }
 
-    /// <summary>Any client that is still there.</summary>
+    /// <summary>Returns a random client that has not left, or null.</summary>
     public ChaosClient? Any()
     {
         var present = Clients.Where(c => !c.Gone).ToList();
         return present.Count == 0 ? null : present[(int)_prng.Below(present.Count)];
     }
 
-    // Before anything is read: who has heard nothing for too long doubts first, or a long stop of this process would let two clients believe in one lock.
+    // Clients check their timeouts before any input is read. Otherwise, after a long pause of this process, two clients could both assume
+    // that they hold a lock.
     public void BeginTurn(Instant now)
     {
         Now = now.Micros;

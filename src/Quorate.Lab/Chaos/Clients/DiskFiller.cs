@@ -19,7 +19,7 @@ internal sealed class DiskFiller(ChaosWorkload world, IReadOnlyList<string> serv
 
     public long Refused { get; private set; }
 
-    /// <summary>The last answer was an acknowledgement.</summary>
+    /// <summary>Gets whether the last write succeeded.</summary>
     public bool LastAccepted { get; private set; }
 
     public bool Cleared => _clearing && _made == 0;

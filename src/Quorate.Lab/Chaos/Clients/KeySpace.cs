@@ -5,10 +5,9 @@ namespace Quorate.Lab.Chaos.Clients;
 /// <summary>
 /// A rotating set of keys. Each is retired after a number of uses, to keep its history short enough for the linearizability check.
 /// </summary>
-/// <param name="width">Keys in use at once.</param>
-/// <param name="uses">How often each is used, about.</param>
+/// <param name="width">The number of keys in use at a time.</param>
+/// <param name="uses">The approximate number of uses of each key.</param>
 /// <param name="under">The parent path, with a slash, under which nodes are created in advance; null for none.</param>
-/// <param name="creator">Makes the nodes.</param>
 internal sealed class KeySpace(int width, int uses, string? under, NodeCreator creator)
 {
     private const int Ahead = 64;
@@ -17,10 +16,10 @@ internal sealed class KeySpace(int width, int uses, string? under, NodeCreator c
     private readonly HashSet<int> _ready = [];
     private int _next = width, _wanted;
 
-    /// <summary>Keys that were ever given out are below it.</summary>
+    /// <summary>Gets the exclusive upper bound of all keys used so far.</summary>
     public int End => _next;
 
-    /// <summary>The first ones are there.</summary>
+    /// <summary>Gets whether the nodes of the current keys exist.</summary>
     public bool IsReady => under is null || _keys.All(_ready.Contains);
 
     public void Prepare()

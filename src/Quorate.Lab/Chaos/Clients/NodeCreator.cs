@@ -26,11 +26,6 @@ internal sealed class NodeCreator(ChaosWorkload world, IReadOnlyList<string> ser
         return Client.State != ClientState.Connected || _wanted.Count == 0 ? Instant.Never : now + 5_000;
     }
 
-    public override void OnState(ZooKeeperClient client, ClientState state)
-    {
-        // What was lost is wanted again by its reply.
-    }
-
     public override void OnReply(ZooKeeperClient client, in ClientReply reply)
     {
         if (!_asked.Remove(reply.Tag, out var asked)) return;

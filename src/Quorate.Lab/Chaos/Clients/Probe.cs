@@ -23,7 +23,7 @@ internal sealed class Probe(ChaosWorkload world, int index, string server)
 
     public bool Ready => Client.State == ClientState.Connected;
 
-    /// <summary>From any thread: the time from this moment (a <see cref="Stopwatch"/>'s) to the acknowledgement.</summary>
+    /// <summary>Measures the time from a <see cref="Stopwatch"/> timestamp to an acknowledged write. Thread-safe.</summary>
     public Task<(double Millis, bool Reconnected)> FirstAcknowledgementAfter(long since)
     {
         var found = new TaskCompletionSource<(double, bool)>(TaskCreationOptions.RunContinuationsAsynchronously);

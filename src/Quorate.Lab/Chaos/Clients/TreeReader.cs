@@ -6,10 +6,10 @@ using Quorate.ZooKeeper;
 namespace Quorate.Lab.Chaos.Clients;
 
 /// <summary>Reads a subtree from one member after a sync, and starts over if the connection is lost.</summary>
-internal sealed class TreeReader : WorkloadClient
+internal sealed class TreeReader(ChaosWorkload world, string server, string root)
+    : WorkloadClient(world, new ClientOptions { Servers = [server], SessionTimeoutMillis = 15_000, LongestPauseMillis = 100 })
 {
     private const int Max = 400;
-    private readonly string _root;
     private readonly Stack<string> _wanted = new();
     private readonly Dictionary<long, (string Path, bool Children)> _asked = [];
     private readonly TaskCompletionSource<SortedDictionary<string, string>> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -17,9 +17,7 @@ internal sealed class TreeReader : WorkloadClient
     private bool _synced;
     private long _tag;
 
-    public TreeReader(ChaosWorkload world, string server, string root) : base(world, new ClientOptions { Servers = [server], SessionTimeoutMillis = 15_000, LongestPauseMillis = 100 }) => _root = root;
-
-    /// <summary>Each path with its stat and data; nodes below /seq by their names alone.</summary>
+    /// <summary>Gets the result: each path with its stat and data, except that nodes below /seq have only their path.</summary>
     public Task<SortedDictionary<string, string>> Done => _done.Task;
 
     public override long Act(long now)
@@ -42,7 +40,7 @@ internal sealed class TreeReader : WorkloadClient
         _wanted.Clear();
         _tree = new SortedDictionary<string, string>(StringComparer.Ordinal);
         _synced = false;
-        _wanted.Push(_root);
+        _wanted.Push(root);
         client.Sync("/"u8, ++_tag);
         _asked.Add(_tag, ("", false));
     }
@@ -50,7 +48,7 @@ internal sealed class TreeReader : WorkloadClient
     public override void OnReply(ZooKeeperClient client, in ClientReply reply)
     {
         if (!_asked.Remove(reply.Tag, out var asked) || reply.Error is ErrorCode.ConnectionLoss or ErrorCode.SessionExpired) return;
-        if (!reply.Ok && asked.Path.Length > 0 && reply.Error != ErrorCode.NoNode) client.Drop(); // refused: once more from the beginning
+        if (!reply.Ok && asked.Path.Length > 0 && reply.Error != ErrorCode.NoNode) client.Drop(); // rejected: start over
         else if (asked.Path.Length == 0) _synced = true;
         else if (reply.Ok && asked.Children) TakeChildren(asked.Path, reply.Names());
         else if (reply.Ok) _tree[asked.Path] = Format(reply.Stat, reply.Data);
@@ -59,7 +57,7 @@ internal sealed class TreeReader : WorkloadClient
         Leave(orderly: true);
     }
 
-    /// <summary>The version and the value of a register, as they stand in the text.</summary>
+    /// <summary>Parses the version and value of a register from the output of <see cref="Format"/>.</summary>
     public static (int Version, long Value) RegisterIn(string text)
     {
         string[] words = text.Split(' ');

@@ -16,22 +16,19 @@ internal abstract class WorkloadClient : IClientListener
 
     public ZooKeeperClient Client { get; }
 
-    /// <summary>It walked away.</summary>
+    /// <summary>Gets whether the client has closed or abandoned its session.</summary>
     public bool Gone { get; protected set; }
 
     protected ChaosWorkload World { get; }
 
-    /// <summary>Asks what it wants now; the moment at which it wants to be asked again.</summary>
+    /// <summary>Sends the requests that are due, and returns the time at which to call it again.</summary>
     public virtual long Act(long now) => Instant.Never;
 
-    public abstract void OnState(ZooKeeperClient client, ClientState state);
+    public virtual void OnState(ZooKeeperClient client, ClientState state) { }
 
     public abstract void OnReply(ZooKeeperClient client, in ClientReply reply);
 
-    public virtual void OnEvent(ZooKeeperClient client, int type, ReadOnlySpan<byte> path, long zxid)
-    {
-        // Who watches says what it makes of it.
-    }
+    public virtual void OnEvent(ZooKeeperClient client, int type, ReadOnlySpan<byte> path, long zxid) { }
 
     public void Leave(bool orderly)
     {

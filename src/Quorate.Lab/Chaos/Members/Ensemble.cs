@@ -6,48 +6,40 @@ using Quorate.Lab.Chaos.Proxy;
 namespace Quorate.Lab.Chaos.Members;
 
 /// <summary>A cluster of local processes behind the proxy. Member indexes start at 0, and their proxy endpoints at 1.</summary>
-internal abstract class Ensemble : IDisposable
+internal abstract class Ensemble(int count, string directory, int ports) : IDisposable
 {
-    private readonly MemberProcess?[] _processes;
+    private readonly MemberProcess?[] _processes = new MemberProcess?[count];
 
-    protected Ensemble(int count, string directory, int ports)
-    {
-        Count = count;
-        Directory = directory;
-        FirstPort = LocalCluster.FreePorts((ports + 2) / 3).ZooKeeper;
-        _processes = new MemberProcess?[count];
-    }
+    public int Count => count;
 
-    public int Count { get; }
-
-    public string Directory { get; }
+    public string Directory => directory;
 
     public abstract string Name { get; }
 
-    /// <summary>Every port of the proxy.</summary>
     public abstract IReadOnlyList<Route> Routes { get; }
 
-    /// <summary>How the proxy knows who dials; null: by the port.</summary>
+    /// <summary>Gets the function that identifies a caller by its first bytes, or null if the port identifies it.</summary>
     public virtual Func<ReadOnlySpan<byte>, int>? IdentifyCaller => null;
 
-    /// <summary>Ours: it must live on a full disk, and its first breach ends the run.</summary>
+    /// <summary>Gets whether this is Quorate, which must survive a full disk and whose first violation ends the run.</summary>
     public abstract bool IsQuorate { get; }
 
-    protected int FirstPort { get; }
+    protected int FirstPort { get; } = LocalCluster.FreePorts((ports + 2) / 3).ZooKeeper;
 
-    /// <summary>Where its clients connect, past the proxy.</summary>
+    /// <summary>Returns a member's client address that bypasses the proxy.</summary>
     public Address ClientOf(int index) => new("127.0.0.1", FirstPort + index);
 
-    /// <summary>The same through the proxy.</summary>
+    public string[] ClientAddresses => [.. Enumerable.Range(0, Count).Select(i => ClientOf(i).ToString())];
+
     public Address ProxiedClientOf(int index) => new("127.0.0.1", FirstPort + Count + index);
 
-    public string DirectoryOf(int index) => Path.Combine(Directory, (index + 1).ToString(CultureInfo.InvariantCulture));
+    public string DirectoryOf(int index) => Path.Combine(Directory, IdOf(index));
 
     public string LogOf(int index) => Path.Combine(DirectoryOf(index), "log");
 
     public string DataOf(int index) => Moved is { } moved && moved.Index == index ? moved.Path : Path.Combine(DirectoryOf(index), "data");
 
-    /// <summary>The member whose data stands elsewhere for a while.</summary>
+    /// <summary>Gets or sets the member whose data is temporarily in another directory.</summary>
     public (int Index, string Path)? Moved { get; set; }
 
     public void Start(int index)
@@ -59,7 +51,7 @@ internal abstract class Ensemble : IDisposable
 
     public bool IsRunning(int index) => _processes[index] is { Running: true };
 
-    /// <summary>Null while it runs.</summary>
+    /// <summary>Returns a member's exit code, or null while it is running.</summary>
     public int? ExitCodeOf(int index) => _processes[index] is { Running: false } process ? process.ExitCode : null;
 
     public long Kill(int index) => _processes[index]!.Kill();
@@ -70,7 +62,7 @@ internal abstract class Ensemble : IDisposable
 
     public void Continue(int index) => _processes[index]!.Continue();
 
-    /// <summary>leader, follower or empty. Not to be asked of a stopped one.</summary>
+    /// <summary>Returns leader, follower or an empty string. Do not call it for a paused member.</summary>
     public string RoleOf(int index)
     {
         if (!IsRunning(index)) return "";
@@ -79,7 +71,6 @@ internal abstract class Ensemble : IDisposable
         return at < 0 ? "" : answer[(at + 6)..].Split('\n')[0].Trim();
     }
 
-    /// <summary>The end of what it wrote.</summary>
     public string LogTailOf(int index) => File.Exists(LogOf(index)) ? string.Join('\n', File.ReadLines(LogOf(index)).TakeLast(12)) : "";
 
     public void Dispose()

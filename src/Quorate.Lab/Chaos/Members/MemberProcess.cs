@@ -16,9 +16,8 @@ internal sealed class MemberProcess : IDisposable
     {
         string[] shell = ["/bin/sh", "-c", "exec \"$@\" >>\"$0\" 2>&1", log];
         string[] all = [.. File.Exists(SetPriv) ? new[] { SetPriv, "--pdeathsig", "KILL" } : [], .. shell, .. command];
-        var start = new ProcessStartInfo(all[0]) { RedirectStandardInput = true, UseShellExecute = false };
-        foreach (string argument in all[1..]) start.ArgumentList.Add(argument);
-        // A setting of this process's environment would be every member's.
+        var start = new ProcessStartInfo(all[0], all[1..]) { RedirectStandardInput = true };
+        // The members must not inherit settings from the environment.
         foreach (string key in start.Environment.Keys.Where(k => k.StartsWith("QUORATE_", StringComparison.Ordinal)).ToArray()) start.Environment.Remove(key);
         _process = Process.Start(start)!;
     }
@@ -27,19 +26,9 @@ internal sealed class MemberProcess : IDisposable
 
     public int ExitCode => _process.ExitCode;
 
-    /// <summary>SIGKILL; the moment at which the system call had returned.</summary>
-    public long Kill()
-    {
-        Signals.Send(_process.Id, Signals.Kill);
-        return Stopwatch.GetTimestamp();
-    }
+    public long Kill() => Signal(Signals.Kill);
 
-    /// <summary>SIGSTOP; the moment at which the system call had returned.</summary>
-    public long Stop()
-    {
-        Signals.Send(_process.Id, Signals.Stop);
-        return Stopwatch.GetTimestamp();
-    }
+    public long Stop() => Signal(Signals.Stop);
 
     public void Continue() => Signals.Send(_process.Id, Signals.Continue);
 
@@ -56,5 +45,12 @@ internal sealed class MemberProcess : IDisposable
             WaitForExit();
         }
         _process.Dispose();
+    }
+
+    /// <summary>Sends a signal, and returns the <see cref="Stopwatch"/> timestamp at which the system call returned.</summary>
+    private long Signal(int signal)
+    {
+        Signals.Send(_process.Id, signal);
+        return Stopwatch.GetTimestamp();
     }
 }

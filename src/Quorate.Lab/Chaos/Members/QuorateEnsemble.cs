@@ -14,7 +14,7 @@ internal sealed class QuorateEnsemble : Ensemble
 {
     private readonly string _protocol;
 
-    // Clients, proxied clients, peers, proxied peers, HTTP: so many ports each.
+    // Each member has five ports: client, proxied client, peer, proxied peer and HTTP.
     private const int Runs = 5;
 
     public QuorateEnsemble(int count, string directory, string protocol) : base(count, directory, Runs * count)
@@ -39,7 +39,7 @@ internal sealed class QuorateEnsemble : Ensemble
         "--set", "tickTime=1000", "--set", "segmentBytes=" + SegmentBytes.ToString(CultureInfo.InvariantCulture), "--set", "snapshotDueBytes=2097152",
     ];
 
-    /// <summary>The least that so many members may have, so that segments change often and a disk is soon full.</summary>
+    /// <summary>Gets the minimum segment size, so that segments roll over often and a disk fills quickly.</summary>
     private long SegmentBytes => new WindowCapacity(Limits.StreamWindowBytes, Limits.MaxEntryBytes, Limits.SegmentBytes).MinSegmentBytes(Count);
 
     private string Keys => Path.Combine(Directory, "group.keys");
@@ -47,7 +47,8 @@ internal sealed class QuorateEnsemble : Ensemble
     private int PortOf(int run, int index) => FirstPort + (run * Count) + index;
 
     /// <summary>
-    /// A member's first frame is its greeting: length, checksum and kind, then the magic "QRM1", format (2), cluster (8), its id; in a group with keys the greeting's length (4) stands before it. What dials and says anything else is nobody's.
+    /// Returns the member ID in a hello frame, or -1. The frame has a length, checksum and kind, the hello's length (4 bytes, only with
+    /// keys), the magic "QRM1", the format (2), the cluster (8) and the ID.
     /// </summary>
     private static int CallerIn(ReadOnlySpan<byte> bytes)
     {

@@ -1,70 +1,60 @@
 using System.Diagnostics;
-using System.Globalization;
 using Quorate.Commands;
 
 namespace Quorate.Lab.Chaos.Members;
 
 /// <summary>A small tmpfs that holds a member's data during a full-disk fault. Mounting it requires root.</summary>
-internal sealed class SmallDisk : IDisposable
+internal sealed class SmallDisk(string mountPoint) : IDisposable
 {
-    private readonly string _path, _ballast;
+    private readonly string _ballast = System.IO.Path.Combine(mountPoint, "ballast");
 
-    private SmallDisk(string path)
-    {
-        _path = path;
-        _ballast = System.IO.Path.Combine(path, "ballast");
-    }
+    /// <summary>Gets the data directory on this disk.</summary>
+    public string Path => System.IO.Path.Combine(mountPoint, "data");
 
-    /// <summary>Where data may stand.</summary>
-    public string Path => System.IO.Path.Combine(_path, "data");
-
-    /// <summary>Null where this user may not mount.</summary>
+    /// <summary>Mounts a disk, or returns null if the user is not permitted to.</summary>
     public static SmallDisk? Mount(string path, int mebibytes)
     {
         if (Environment.UserName != "root") return null;
         Directory.CreateDirectory(path);
-        return Run("mount", "-t", "tmpfs", "-o", "mode=0700,size=" + mebibytes.ToString(CultureInfo.InvariantCulture) + "m", "tmpfs", path) ? new SmallDisk(path) : null;
+        return Run("mount", "-t", "tmpfs", "-o", $"mode=0700,size={mebibytes}m", "tmpfs", path) ? new SmallDisk(path) : null;
     }
 
-    /// <summary>How much stands in a directory.</summary>
     public static int MebibytesOf(string directory) => (int)(new DirectoryInfo(directory).EnumerateFiles("*", SearchOption.AllDirectories).Sum(static f => f.Length) >> 20) + 1;
 
-    /// <summary>Copies a directory, holes and all.</summary>
+    /// <summary>Copies a directory and preserves sparse files.</summary>
     public static void Copy(string from, string to)
     {
         if (!Run("cp", "-a", "--sparse=auto", from, to)) throw new CommandException($"{from} could not be copied to {to}", 1);
     }
 
-    /// <summary>Takes all room but so many bytes.</summary>
+    /// <summary>Fills the disk, except for <paramref name="leave"/> bytes.</summary>
     public void Fill(long leave)
     {
         using var file = new FileStream(_ballast, FileMode.Create);
         byte[] block = new byte[1 << 20];
         try
         {
-            for (long left = new DriveInfo(_path).AvailableFreeSpace - leave; left > 0; left -= block.Length) file.Write(block, 0, (int)Math.Min(left, block.Length));
+            for (long left = new DriveInfo(mountPoint).AvailableFreeSpace - leave; left > 0; left -= block.Length)
+                file.Write(block, 0, (int)Math.Min(left, block.Length));
         }
-        catch (IOException) when (new DriveInfo(_path).AvailableFreeSpace <= leave)
+        catch (IOException) when (new DriveInfo(mountPoint).AvailableFreeSpace <= leave)
         {
-            // The member took room meanwhile: it is full, as was wanted.
+            // The member used space in the meantime, so the disk is already full.
         }
     }
 
-    /// <summary>Gives the room back.</summary>
     public void Empty() => File.Delete(_ballast);
 
     public void Dispose()
     {
-        if (!Run("umount", "-l", _path)) Console.Error.WriteLine($"quorate: {_path} could not be unmounted");
+        if (!Run("umount", "-l", mountPoint)) Console.Error.WriteLine($"quorate: {mountPoint} could not be unmounted");
     }
 
     private static bool Run(params string[] command)
     {
-        var start = new ProcessStartInfo(command[0]) { UseShellExecute = false };
-        foreach (string argument in command[1..]) start.ArgumentList.Add(argument);
         try
         {
-            using var process = Process.Start(start)!;
+            using var process = Process.Start(command[0], command[1..]);
             process.WaitForExit();
             return process.ExitCode == 0;
         }

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Quorate.Commands;
 using Quorate.Lab.Chaos.Proxy;
 
 namespace Quorate.Lab.Chaos.Members;
@@ -11,7 +10,10 @@ namespace Quorate.Lab.Chaos.Members;
 /// </summary>
 internal sealed class ZooKeeperEnsemble : Ensemble
 {
-    /// <summary>A follower that is refused by a new leader which does not listen yet tries again; one whose connection stands and ends begins another election, and the leader waits initLimit for it.</summary>
+    /// <summary>
+    /// How long the proxy retries a peer. A follower retries a refused connection to a new leader, but an accepted and closed one starts
+    /// another election, and the leader then waits initLimit for the follower.
+    /// </summary>
     private const int PeersDialMillis = 1_000;
 
     private static readonly string[] s_jars =
@@ -23,7 +25,6 @@ internal sealed class ZooKeeperEnsemble : Ensemble
 
     public ZooKeeperEnsemble(int count, string directory) : base(count, directory, (4 * count) + (2 * count * count))
     {
-        if (Missing() is { } reason) throw new CommandException("--against zookeeper: " + reason);
         var routes = new List<Route>();
         for (int to = 0; to < count; to++)
         {
@@ -44,7 +45,7 @@ internal sealed class ZooKeeperEnsemble : Ensemble
 
     public override bool IsQuorate => false;
 
-    /// <summary>Why it cannot run here, or null.</summary>
+    /// <summary>Returns the missing prerequisite, or null.</summary>
     public static string? Missing() =>
         !File.Exists("/usr/bin/java") ? "needs java (Debian package default-jre-headless)" : !File.Exists("/usr/share/java/zookeeper.jar") ? "needs ZooKeeper (Debian package zookeeper)" : null;
 
@@ -53,7 +54,8 @@ internal sealed class ZooKeeperEnsemble : Ensemble
         string data = DataOf(index), file = Path.Combine(DirectoryOf(index), "zoo.cfg");
         System.IO.Directory.CreateDirectory(data);
         File.WriteAllText(Path.Combine(data, "myid"), IdOf(index));
-        var text = new StringBuilder($"tickTime=1000\ninitLimit=10\nsyncLimit=5\nclientPort={Number(ClientOf(index).Port)}\nclientPortAddress=127.0.0.1\ndataDir={data}\nadmin.enableServer=false\n4lw.commands.whitelist=*\nmaxClientCnxns=0\n");
+        var text = new StringBuilder($"tickTime=1000\ninitLimit=10\nsyncLimit=5\nclientPort={ClientOf(index).Port}\n"
+            + $"clientPortAddress=127.0.0.1\ndataDir={data}\nadmin.enableServer=false\n4lw.commands.whitelist=*\nmaxClientCnxns=0\n");
         for (int to = 0; to < Count; to++)
             text.Append(CultureInfo.InvariantCulture, $"server.{to + 1}=127.0.0.1:{(to == index ? OwnPort(0, to) : ProxiedPort(0, index, to))}:{(to == index ? OwnPort(1, to) : ProxiedPort(1, index, to))}\n");
         File.WriteAllText(file, text.ToString());
@@ -61,10 +63,8 @@ internal sealed class ZooKeeperEnsemble : Ensemble
         return ["/usr/bin/java", "-Xmx512m", "-cp", classes, "-Dzookeeper.admin.enableServer=false", "org.apache.zookeeper.server.quorum.QuorumPeerMain", file];
     }
 
-    // Behind the clients' ports: quorum and election ports of each, then the proxy's, a row a server and kind.
+    // The client ports are followed by each server's quorum and election ports, then by one row of proxy ports per server and kind.
     private int OwnPort(int kind, int index) => FirstPort + ((2 + kind) * Count) + index;
 
     private int ProxiedPort(int kind, int from, int to) => FirstPort + (4 * Count) + (((kind * Count) + from) * Count) + to;
-
-    private static string Number(int value) => value.ToString(CultureInfo.InvariantCulture);
 }

@@ -11,10 +11,10 @@ internal sealed class LinkTable(int members)
 
     public int Members => members;
 
-    /// <summary>Micros that bytes take longer.</summary>
+    /// <summary>Returns the added delay in microseconds.</summary>
     public long DelayOf(int from, int to) => from < 0 ? 0 : _delay[from, to];
 
-    /// <summary>Until this moment nothing passes; it is held, as a network's retransmission holds it.</summary>
+    /// <summary>Returns the time until which bytes are held back, as they are during retransmission.</summary>
     public long StalledUntil(int from, int to) => from < 0 ? 0 : _stalledUntil[from, to];
 
     public void Delay(int from, int to, long micros) => _delay[from, to] = micros;

@@ -1,9 +1,11 @@
+using Quorate.Commands;
+
 namespace Quorate.Lab.Chaos.Proxy;
 
 /// <summary>One proxied connection. It forwards bytes in order, and can delay or drop them.</summary>
 internal sealed class Pipe : IConnectionOwner
 {
-    /// <summary>Above so many bytes on their way nothing more is read, so that a stopped member's peers feel it.</summary>
+    /// <summary>The buffer size at which reading stops, so that the peers of a paused member see backpressure.</summary>
     private const int MaxBytes = 1024 * 1024;
 
     private readonly Proxies _proxies;
@@ -12,30 +14,23 @@ internal sealed class Pipe : IConnectionOwner
     private readonly long _dialsUntil;
     private readonly Connection _down;
     private Connection _up;
-    private bool _reached;      // the target has answered
+    private bool _reached; // the target has accepted the connection
     private long _redialAt = Instant.Never;
     private readonly Queue<(long Due, byte[] Bytes)>[] _ways = [new(), new()];
     private readonly int[] _bytes = new int[2];
     private readonly bool[] _ended = new bool[2];
     private readonly Func<ReadOnlySpan<byte>, int>? _identifyCaller;
 
-    /// <param name="proxies">Theirs.</param>
-    /// <param name="down">Who dialled.</param>
-    /// <param name="from">Its place; -1 until its first bytes say so.</param>
-    /// <param name="to">Whom it wants.</param>
-    /// <param name="target">Where that one listens.</param>
-    /// <param name="dialsUntil">Until when it is dialled again while it refuses.</param>
-    /// <param name="whoDials">The place that the first bytes name; -1: not yet.</param>
-    public Pipe(Proxies proxies, Connection down, int from, int to, string target, long dialsUntil, Func<ReadOnlySpan<byte>, int>? whoDials)
+    public Pipe(Proxies proxies, Connection down, Route route, Func<ReadOnlySpan<byte>, int>? identifyCaller)
     {
         _proxies = proxies;
         _down = down;
-        From = from;
-        To = to;
-        _identifyCaller = whoDials;
-        _target = target;
-        _dialsUntil = dialsUntil;
-        _up = proxies.Network.Connect(target, this);
+        From = route.From;
+        To = route.To;
+        _identifyCaller = identifyCaller;
+        _target = LocalCluster.Loopback(route.Target);
+        _dialsUntil = proxies.Now + route.DialsMillis * Instant.MicrosPerMilli;
+        _up = proxies.Network.Connect(_target, this);
     }
 
     public int From { get; private set; }
@@ -74,7 +69,7 @@ internal sealed class Pipe : IConnectionOwner
         if (_ways[way].Count == 0 || !_reached) End();
     }
 
-    /// <summary>Both ends hear of it at once; what was on its way is lost.</summary>
+    /// <summary>Aborts both ends immediately. Bytes in flight are lost.</summary>
     public void Cut()
     {
         if (Gone) return;
@@ -83,7 +78,7 @@ internal sealed class Pipe : IConnectionOwner
         _up.Abort();
     }
 
-    /// <summary>Lets go what is due; the next moment at which something will be.</summary>
+    /// <summary>Forwards the bytes that are due, and returns the next time at which any will be.</summary>
     public long Poll(long now)
     {
         if (now >= _redialAt)
@@ -129,12 +124,12 @@ internal sealed class Pipe : IConnectionOwner
         from.Reading = _bytes[way] + to.Unsent < (from.Reading ? MaxBytes : MaxBytes / 2);
     }
 
-    /// <summary>One end is gone and all that it sent was passed on: the other hears it.</summary>
+    /// <summary>Closes the connection after one end has closed and all of its bytes were forwarded.</summary>
     private void End()
     {
         if (Gone) return;
         Gone = true;
-        // Close sends what is left first; a second close of the end that is gone does nothing.
+        // Close flushes first, and does nothing at the end that is already closed.
         _down.Close();
         _up.Close();
     }

@@ -1,14 +1,15 @@
-using System.Globalization;
+using Quorate.Commands;
 using Quorate.Transport.Sockets;
 
 namespace Quorate.Lab.Chaos.Proxy;
 
 /// <summary>A listening port of the proxy and the member that it forwards to.</summary>
-/// <param name="Port">Where it listens on loopback.</param>
-/// <param name="From">The place of those who dial: 0 clients, 1.. a member; -1: their first bytes say so.</param>
-/// <param name="To">The member that it leads to.</param>
-/// <param name="Target">That member's own port.</param>
-/// <param name="DialsMillis">How long the proxy dials a target that does not listen yet. Without it "refused" reaches the dialler as a connection that stands and ends, and who waits for the one but not for the other is slower than without a proxy.</param>
+/// <param name="From">The caller's endpoint: 0 for clients, a member's ID, or -1 if the first bytes identify the caller.</param>
+/// <param name="Target">The real port of member <paramref name="To"/>.</param>
+/// <param name="DialsMillis">
+/// How long to retry a target that is not listening yet. Without retries, a caller sees an accepted and then closed connection instead of
+/// a refusal, which some callers take longer to recover from.
+/// </param>
 internal sealed record Route(int Port, int From, int To, int Target, int DialsMillis = 0);
 
 /// <summary>
@@ -21,13 +22,13 @@ internal sealed class Proxies : IPollable, IEventLog, IDisposable
     private readonly EventLoop _eventLoop;
     private readonly Func<ReadOnlySpan<byte>, int>? _identifyCaller;
 
-    public Proxies(int members, IReadOnlyList<Route> routes, Func<ReadOnlySpan<byte>, int>? whoDials)
+    public Proxies(int members, IReadOnlyList<Route> routes, Func<ReadOnlySpan<byte>, int>? identifyCaller)
     {
         Links = new LinkTable(members);
-        _identifyCaller = whoDials;
+        _identifyCaller = identifyCaller;
         var network = SocketNetwork.ForThisPlatform(this);
         Network = network;
-        foreach (var route in routes) network.Listen(Text(route.Port), down => Accept(route, down));
+        foreach (var route in routes) network.Listen(LocalCluster.Loopback(route.Port), down => Accept(route, down));
         _eventLoop = new EventLoop(network, this, this, "proxies");
         _eventLoop.Start();
     }
@@ -38,13 +39,13 @@ internal sealed class Proxies : IPollable, IEventLog, IDisposable
 
     public long Now { get; private set; }
 
-    /// <summary>What ended it, when something did.</summary>
+    /// <summary>Gets the exception that stopped the event loop, or null.</summary>
     public Exception? Failure => _eventLoop.Failure;
 
-    /// <summary>From any thread: at the beginning of the next turn.</summary>
+    /// <summary>Changes the links at the start of the next turn. Thread-safe.</summary>
     public void Post(Action<LinkTable> change) => _eventLoop.Post(() => change(Links));
 
-    /// <summary>Cuts what stands between two places, both ways; a member's place against 0: all of its clients.</summary>
+    /// <summary>Aborts all connections between two endpoints. Endpoint 0 stands for all clients.</summary>
     public void Cut(int one, int other) => _eventLoop.Post(() =>
     {
         foreach (var pipe in _pipes)
@@ -73,10 +74,8 @@ internal sealed class Proxies : IPollable, IEventLog, IDisposable
 
     private Pipe Accept(Route route, Connection down)
     {
-        var pipe = new Pipe(this, down, route.From, route.To, Text(route.Target), Now + route.DialsMillis * Instant.MicrosPerMilli, _identifyCaller);
+        var pipe = new Pipe(this, down, route, _identifyCaller);
         _pipes.Add(pipe);
         return pipe;
     }
-
-    private static string Text(int port) => "127.0.0.1:" + port.ToString(CultureInfo.InvariantCulture);
 }

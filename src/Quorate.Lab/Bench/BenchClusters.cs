@@ -24,7 +24,7 @@ internal sealed class ExternalBenchCluster : IBenchCluster
 
     public ExternalBenchCluster(IReadOnlyList<Address> servers, string[] pids, string? restart)
     {
-        if (servers.Count != pids.Length) throw new CommandException($"--pids: {pids.Length.ToString(CultureInfo.InvariantCulture)} are given for {servers.Count.ToString(CultureInfo.InvariantCulture)} servers");
+        if (servers.Count != pids.Length) throw new CommandException($"--pids: specify one for each of the {servers.Count} servers");
         Servers = servers;
         _pids = pids;
         _restart = restart;
@@ -49,11 +49,9 @@ internal sealed class ExternalBenchCluster : IBenchCluster
 
     public void Restart(int index)
     {
-        if (_restart is null) throw new CommandException("--restart: the killed member cannot be started again, so there is only one round", 1);
-        var start = new ProcessStartInfo("/bin/sh") { UseShellExecute = false };
-        start.ArgumentList.Add("-c");
-        start.ArgumentList.Add(_restart.Replace("{i}", index.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal));
-        _shells.Add(Process.Start(start)!);
+        if (_restart is null)
+            throw new CommandException("cannot restart the killed server for the next round: pass --restart, or --rounds 1", 1);
+        _shells.Add(Process.Start("/bin/sh", ["-c", _restart.Replace("{i}", $"{index}", StringComparison.Ordinal)]));
     }
 
     public ValueTask DisposeAsync()
@@ -72,13 +70,12 @@ internal sealed class LocalBenchCluster : IBenchCluster
     private readonly LocalCluster _cluster;
     private readonly Process[] _members;
 
-    /// <param name="protocol">How they agree; they are as many as bear the loss of one.</param>
-    /// <param name="settings">NAME=VALUE each, beside the protocol.</param>
+    /// <summary>Starts the smallest cluster that tolerates one fault. Each setting is NAME=VALUE.</summary>
     public LocalBenchCluster(string protocol, params string[] settings)
     {
         int count = GroupProtocol.Find(protocol, new AgreementOptions())!.MinMembersForOneFault;
         var (zookeeper, peer, http) = LocalCluster.FreePorts(count);
-        _cluster = new LocalCluster(count, System.IO.Directory.CreateTempSubdirectory("quorate-failover-").FullName, zookeeper, peer, http,
+        _cluster = new LocalCluster(count, Directory.CreateTempSubdirectory("quorate-failover-").FullName, zookeeper, peer, http,
             ["protocol=" + protocol, .. settings]);
         _cluster.CreateKeys();
         Servers = [.. Enumerable.Range(0, count).Select(_cluster.ZooKeeper)];
@@ -87,24 +84,23 @@ internal sealed class LocalBenchCluster : IBenchCluster
 
     public IReadOnlyList<Address> Servers { get; }
 
-    /// <summary>Where each answers /metrics.</summary>
-    public IReadOnlyList<Address> Http => [.. Enumerable.Range(0, _cluster.Count).Select(_cluster.Http)];
+    public QuorateClient Connect() => QuorateClient.Create(string.Join(',', Servers));
 
-    /// <summary>A metric as each member has it. They publish ten times a second.</summary>
+    /// <summary>Returns each member's value of a metric. Members publish metrics ten times per second.</summary>
     public async Task<double[]> MetricAsync(string name, CancellationToken cancelled)
     {
         using var client = new HttpClient();
         var values = new List<double>();
-        foreach (var place in Http)
+        foreach (var place in Enumerable.Range(0, _cluster.Count).Select(_cluster.Http))
         {
-            string text = await client.GetStringAsync(new Uri($"http://{place}/metrics"), cancelled).ConfigureAwait(false);
+            string text = await client.GetStringAsync(new Uri($"http://{place}/metrics"), cancelled);
             string line = text.Split('\n').First(l => l.StartsWith(name + "{", StringComparison.Ordinal));
             values.Add(double.Parse(line[(line.LastIndexOf(' ') + 1)..], CultureInfo.InvariantCulture));
         }
         return [.. values];
     }
 
-    /// <summary>Seconds of a processor that each has used.</summary>
+    /// <summary>Returns the CPU seconds that each member has used.</summary>
     public double[] ProcessorSeconds() => [.. _members.Select(static process =>
     {
         process.Refresh();
@@ -117,7 +113,7 @@ internal sealed class LocalBenchCluster : IBenchCluster
 
     public void Restart(int index) => Restart(index, []);
 
-    /// <summary>The member comes back, and each of its syncs takes <see cref="SlowSyncs.Millis"/> longer.</summary>
+    /// <summary>Restarts a member with each sync delayed by <see cref="SlowSyncs.Millis"/>.</summary>
     public void RestartSlow(int index) => Restart(index, SlowSyncs.Under);
 
     private void Restart(int index, IReadOnlyList<string> under)
@@ -132,13 +128,12 @@ internal sealed class LocalBenchCluster : IBenchCluster
         foreach (var member in _members) Signals.Send(member.Id, Signals.Term);
         foreach (var member in _members)
         {
-            using (member)
-            {
-                if (await Task.WhenAny(member.WaitForExitAsync(), Task.Delay(6000)).ConfigureAwait(false) is { } first && !member.HasExited) Signals.Send(member.Id, Signals.Kill);
-                await member.WaitForExitAsync().ConfigureAwait(false);
-            }
+            await Task.WhenAny(member.WaitForExitAsync(), Task.Delay(6000));
+            if (!member.HasExited) Signals.Send(member.Id, Signals.Kill);
+            await member.WaitForExitAsync();
+            member.Dispose();
         }
-        System.IO.Directory.Delete(_cluster.Directory, recursive: true);
+        Directory.Delete(_cluster.Directory, recursive: true);
     }
 
     private Process Start(int index, params IReadOnlyList<string> under)

@@ -1,0 +1,11 @@
+namespace Quorate.Lab.Bench;
+
+/// <summary>A list of clients that are disposed together.</summary>
+internal sealed class BenchClients(int count, Func<int, string> connectionOf)
+    : List<QuorateClient>(Enumerable.Range(0, count).Select(i => QuorateClient.Create(connectionOf(i)))), IAsyncDisposable
+{
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var client in this) await client.DisposeAsync();
+    }
+}
