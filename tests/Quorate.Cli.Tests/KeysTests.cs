@@ -75,7 +75,8 @@ public class KeysTests
         Assert.NotEqual((group.Domain(0), group.Formed.ClusterId), (without.Domain(0), without.Formed.ClusterId));
         Assert.Equal(without.Domain(0), KeysFile.Parse(text.Replace("1000", "0"), "pbft", out _)!.Domain(0));
         Cluster().CreateKeys();
-        Assert.Contains("without this setting", Assert.Throws<CommandException>(Cluster("rotateEvery=7").CreateKeys).Message, StringComparison.Ordinal);
+        Assert.Contains("without this setting", Assert.Throws<CommandException>(Cluster("rotateEvery=7").CreateKeys).Message,
+            StringComparison.Ordinal);
         foreach (string wrong in new[] { "rotateEvery=x", "rotateEvery=-1", "rotate=3", "fastReads=1" })
         {
             Assert.Null(KeysFile.Parse(wrong + "\n" + text, "pbft", out string reason));
