@@ -17,7 +17,7 @@ internal readonly record struct MemberSet(ulong A, ulong B, ulong C, ulong D) : 
 
     public int Count => BitOperations.PopCount(A) + BitOperations.PopCount(B) + BitOperations.PopCount(C) + BitOperations.PopCount(D);
 
-    /// <summary>The member with the lowest number; none of an empty set.</summary>
+    /// <summary>Gets the lowest ID, or none if the set is empty.</summary>
     public ReplicaId Lowest
     {
         get
@@ -37,7 +37,6 @@ internal readonly record struct MemberSet(ulong A, ulong B, ulong C, ulong D) : 
 
     public static MemberSet operator &(in MemberSet x, in MemberSet y) => new(x.A & y.A, x.B & y.B, x.C & y.C, x.D & y.D);
 
-    /// <summary>Without those of the other set.</summary>
     public static MemberSet operator -(in MemberSet x, in MemberSet y) => new(x.A & ~y.A, x.B & ~y.B, x.C & ~y.C, x.D & ~y.D);
 
     public static MemberSet operator -(in MemberSet x, ReplicaId id) => x - Of(id);

@@ -82,27 +82,78 @@ internal abstract class ConsensusState(ReadRounds reads) : ReplicaState(reads)
         Configurations.AddRange(recovered.Configurations);
     }
 
+    /// <summary>Gives a joining member an empty configuration to fall back on, because its first configuration entry may be lost.</summary>
+    public void EnsureBaseConfiguration()
+    {
+        if (Configurations.Count == 0 || Configurations[0].Index > Snapshot.Index)
+            Configurations.Insert(0, new ConfigurationAt(0, ClusterConfiguration.None));
+    }
+
+    /// <summary>Removes the configurations from an index on, and returns whether there were any.</summary>
+    public bool RollBackConfigurations(long first)
+    {
+        int count = Configurations.Count;
+        while (Configurations.Count > 1 && Configurations[^1].Index >= first) Configurations.RemoveAt(Configurations.Count - 1);
+        return Configurations.Count < count;
+    }
+
     /// <summary>Removes the configurations that were replaced at or before the start of the log.</summary>
     public void ForgetConfigurations()
     {
         while (Configurations.Count > 1 && Configurations[1].Index <= Log.BeginIndex) Configurations.RemoveAt(0);
     }
 
-    /// <summary>
-    /// Starts the log at a received snapshot. A tail that does not match the snapshot must not be kept, because it would hide a conflict
-    /// (raft.md, bug 14). Multi-Paxos, whose tail holds votes, has its own rule.
-    /// </summary>
+    /// <summary>Starts the log at a received snapshot, which brings its configuration and restores a lost base.</summary>
     public void SwitchTo(in SnapshotIdentity snapshot, ConfigurationAt configuration, bool keepTail, Ticket ticket)
     {
         long index = snapshot.Index;
-        if (keepTail) Log.BeginAt(index);
-        else Log.Reset(index, snapshot.Term);
+        SwitchTo(snapshot, keepTail, ticket);
         Configurations.RemoveAll(c => c.Index <= index || !keepTail);
         Configurations.Insert(0, configuration);
-        Spans.Clear();
-        Spans.Add(new WriteSpan(1, Log.Last, ticket)); // until the switch is durable nothing here is: a crash leaves the old log
-        Snapshot = snapshot;
         BaseLost = false;
+    }
+
+    /// <summary>
+    /// Records that no intact snapshot reaches the start of the log. The log map is kept, so that the replica never supports a candidate
+    /// whose log is behind what it acknowledged.
+    /// </summary>
+    public void LoseBase(string invariant)
+    {
+        Invariant.That(Damaged.Count > 0, invariant, "the log begins above every snapshot, and nothing is marked as damaged");
+        BaseLost = true;
+        Snapshot = default;
+    }
+
+    /// <summary>Returns whether the entry is the log's lost base.</summary>
+    public bool IsLostBase(in DamagedEntry entry) => BaseLost && entry.Index == Log.BeginIndex;
+
+    /// <summary>
+    /// Returns a term whose adoption stops a voter from acknowledging any leader to which this replica acknowledged a lost entry.
+    /// </summary>
+    public ulong TermAboveLosses(ulong term)
+    {
+        foreach (var d in Damaged) term = Math.Max(term, d.Term);
+        return term + 1;
+    }
+
+    /// <summary>Lists the highest damaged entries that fit into a loss query. Voters cannot help with a lost base.</summary>
+    public DamagedEntry[] EntriesToQuery() => [.. Damaged.Where(d => !IsLostBase(d)).TakeLast(Limits.MaxLossEntries)];
+
+    /// <summary>
+    /// Overwrites damaged entries in place and returns how many it repaired. Truncating and appending would be unsafe: a crash in between
+    /// would leave a log shorter than what was acknowledged, with no record of the damage.
+    /// </summary>
+    public int Repair(long first, ReadOnlySpan<TermedEntry> entries, EntryBatch batch, Outbox outbox)
+    {
+        ulong term = entries[0].Term;
+        int count = 0;
+        while (count < entries.Length && entries[count].Term == term && IsDamaged(first + count) && Log.Matches(first + count, term))
+            batch.Add(entries[count++].Entry);
+        // Writes complete in order, so this ticket also covers the earlier writes from the first repaired entry on.
+        Spans.TruncateFrom(first);
+        Spans.Add(new WriteSpan(first, Log.Last, outbox.PersistPut(first, term, batch.Entries)));
+        batch.Clear();
+        return count;
     }
 
     /// <summary>Returns why an operator may not accept the loss of these entries, or null.</summary>
@@ -110,7 +161,7 @@ internal abstract class ConsensusState(ReadRounds reads) : ReplicaState(reads)
     {
         if (Damaged.Count == 0) return "nothing is damaged at this member";
         if (indexes.Count == 0) return "no index was specified; the damaged indexes are " + FormatDamagedIndexes();
-        if (hasLeader) return $"member {Leader.Value} is the leader and will repair the damage: nothing needs to be accepted";
+        if (hasLeader) return $"member {Leader.Value} is the leader and will repair the damage, so there is no loss to accept";
         long lowest = indexes.Min();
         foreach (long index in indexes)
         {
@@ -124,8 +175,10 @@ internal abstract class ConsensusState(ReadRounds reads) : ReplicaState(reads)
         return null;
     }
 
+    /// <summary>Answers the operator's request to accept a loss, if there is one and its truncation is durable.</summary>
     public void AnswerAcceptedLoss(Outbox outbox)
     {
+        if (AcceptedLoss == 0 || AcceptedTicket > Durable) return;
         outbox.Answer(AcceptedLoss, AnswerKind.Done);
         AcceptedLoss = 0;
     }
@@ -148,6 +201,16 @@ internal abstract class ConsensusState(ReadRounds reads) : ReplicaState(reads)
         return text.ToString();
     }
 
+    /// <summary>Checks that the configurations are in ascending order and within the log.</summary>
+    public void CheckConfigurations(string invariant)
+    {
+        for (int i = 0; i < Configurations.Count; i++)
+        {
+            long index = Configurations[i].Index;
+            Invariant.That(index <= Log.Last && (i == 0 || index > Configurations[i - 1].Index), invariant, $"configuration at {index}");
+        }
+    }
+
     /// <summary>Adds the log, the configurations and the snapshot index to a fingerprint.</summary>
     public void AddLogTo(ref Fingerprint print)
     {
@@ -158,18 +221,6 @@ internal abstract class ConsensusState(ReadRounds reads) : ReplicaState(reads)
             print.Add(c.Configuration.Encode());
         }
         print.Add(Snapshot.Index);
-    }
-
-    /// <summary>Adds the order of the deadlines to a fingerprint, but not their values.</summary>
-    public static void AddDeadlineOrder(ref Fingerprint print, scoped ReadOnlySpan<long> deadlines)
-    {
-        foreach (long mine in deadlines)
-        {
-            int earlier = 0;
-            foreach (long other in deadlines)
-                if (other < mine) earlier++;
-            print.Add(mine == Instant.Never ? -1L : earlier);
-        }
     }
 
     protected bool IsOutgoingVoter(ClusterConfiguration configuration)

@@ -15,9 +15,11 @@ internal readonly record struct WindowLimits(int MaxMessages, long MaxBytes, int
 /// Tracks a leader's replication to one peer: what the peer has, what is in flight, and which rounds it acknowledged. Each protocol
 /// derives from it to add its own states. See README.md for the invariants.
 /// </summary>
-internal abstract class PeerWindow(ReplicaId id)
+internal abstract class PeerWindow(ReplicaId id, ulong directory)
 {
     public ReplicaId Id { get; } = id;
+    /// <summary>The peer's data directory according to the configuration. Messages from any other directory are ignored.</summary>
+    public ulong Directory { get; } = directory;
 
     /// <summary>The last index that the peer durably holds. In Multi-Paxos, all up to it is accepted in this ballot or chosen.</summary>
     public long Match;
@@ -95,6 +97,15 @@ internal abstract class PeerWindow(ReplicaId id)
     {
         NewestSent = Proven = 0;
         Array.Clear(SentAtRound);
+    }
+
+    /// <summary>Checks that the window's counters agree and stay within the message limit.</summary>
+    public void CheckFlights(int maxMessages, string invariant)
+    {
+        long bytes = 0;
+        foreach (var f in Flights) bytes += f.Bytes;
+        Invariant.That(bytes == FlightBytes && Flights.Count <= maxMessages, invariant,
+            $"{Id}: {FlightBytes} bytes counted, {bytes} in flight in {Flights.Count} messages");
     }
 
     public static T? Find<T>(T[] peers, ReplicaId id) where T : PeerWindow

@@ -14,7 +14,7 @@ internal enum ProgressState : byte
 }
 
 /// <summary>A window that finds where the peer's log matches the leader's by probing, as Raft and primary-backup do.</summary>
-internal abstract class ProbingWindow(ReplicaId id) : PeerWindow(id)
+internal abstract class ProbingWindow(ReplicaId id, ulong directory) : PeerWindow(id, directory)
 {
     public ProgressState State;
 

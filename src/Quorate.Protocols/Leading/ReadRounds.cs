@@ -44,11 +44,9 @@ internal abstract class ReadRounds
     /// <summary>Whether so many rounds are unconfirmed that new reads must wait for the next confirmation to start theirs.</summary>
     public bool IsSaturated => Round - Confirmed >= MaxUnconfirmed;
 
-    protected abstract ProtocolMessage NewRequest(ulong run, long token);
+    protected abstract ReadRequestMessage NewRequest(ulong run, long token);
 
-    protected abstract ProtocolMessage NewReply(ulong run, long token, long index, bool granted);
-
-    protected abstract bool IsRequest(ProtocolMessage? message, long token);
+    protected abstract ReadReplyMessage NewReply(ulong run, long token, long index, bool granted);
 
     // ---- Rounds
 
@@ -182,7 +180,8 @@ internal abstract class ReadRounds
         }
         foreach (ref readonly var v in outbox.Actions)
         {
-            if (v.Kind != OutboxActionKind.Send || v.To != leader || !IsRequest(v.Message, LastToken)) continue;
+            if (v.Kind != OutboxActionKind.Send || v.To != leader || v.Message is not ReadRequestMessage m || m.Token != LastToken)
+                continue;
             Forwarded.Add(new ForwardedRead(proposal, LastToken));
             return ForwardResult.Joined;
         }

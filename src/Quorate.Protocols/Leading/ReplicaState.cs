@@ -64,6 +64,72 @@ internal abstract class ReplicaState(ReadRounds reads)
     public long WakeTimeFor(long deadline, long maxGapMicros) =>
         deadline == Instant.Never ? Instant.Never : LastNow + Math.Clamp(deadline - CountedNow, 0, maxGapMicros * 3 / 4);
 
+    /// <summary>Returns the ticket that an acknowledgment up to this index must wait for: that of the entries or the promise.</summary>
+    public Ticket GateFor(long index)
+    {
+        var gate = Spans.Covering(index);
+        return PromisePending && PromiseTicket > gate ? PromiseTicket : gate;
+    }
+
+    /// <summary>Restarts a recovered log at the snapshot if it ends before it or conflicts with it (raft.md, bug 14).</summary>
+    public bool TryRestartLogAtSnapshot(Outbox outbox)
+    {
+        if (Snapshot.Index <= 0 || Log.Matches(Snapshot.Index, Snapshot.Term) || Snapshot.Index < Log.BeginIndex) return false;
+        Log.Reset(Snapshot.Index, Snapshot.Term);
+        outbox.PersistLogBegin(Snapshot.Index, Snapshot.Term, Snapshot);
+        return true;
+    }
+
+    /// <summary>Returns whether a stored snapshot was superseded by an installed one, or was already reported.</summary>
+    public bool IsSuperseded(in SnapshotIdentity stored) => stored.Index < Snapshot.Index || stored.Index <= Log.BeginIndex;
+
+    /// <summary>
+    /// Adopts a stored snapshot and compacts the log, keeping <paramref name="trailingBytes"/> before it for slow peers. It also keeps, up
+    /// to a limit, the entries that follow a snapshot in transit; otherwise its receiver would need one after another (raft.md §11.7).
+    /// </summary>
+    public void Compact(in SnapshotIdentity stored, long keepFrom, long trailingBytes, IEnumerable<PeerWindow> receivers, Outbox outbox)
+    {
+        Snapshot = stored;
+        long begin = Math.Max(Log.TrailingBegin(stored.Index, trailingBytes), Math.Min(keepFrom - 1, stored.Index));
+        long bound = Log.TrailingBegin(stored.Index, 4 * trailingBytes);
+        foreach (var p in receivers) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
+        if (begin > Log.BeginIndex) Log.BeginAt(begin);
+        outbox.PersistLogBegin(Log.BeginIndex, Log.BeginTerm, stored);
+        outbox.Log("log begins behind, snapshot", Log.BeginIndex, stored.Index);
+    }
+
+    /// <summary>
+    /// Starts the log at a received snapshot. A tail that does not match the snapshot must not be kept, because it would hide a conflict
+    /// (raft.md, bug 14). Multi-Paxos, whose tail holds votes, has its own rule.
+    /// </summary>
+    public void SwitchTo(in SnapshotIdentity snapshot, bool keepTail, Ticket ticket)
+    {
+        if (keepTail) Log.BeginAt(snapshot.Index);
+        else Log.Reset(snapshot.Index, snapshot.Term);
+        Spans.Clear();
+        Spans.Add(new WriteSpan(1, Log.Last, ticket)); // nothing is durable until the switch is: a crash restores the old log
+        Snapshot = snapshot;
+    }
+
+    public void CollectLogMetrics(CoreMetrics metrics, long durableIndex)
+    {
+        metrics.Gauge("log.begin", "the index just before the first log entry", Log.BeginIndex);
+        metrics.Gauge("log.last", "the last index of the log", Log.Last);
+        metrics.Gauge("log.durable", "the last index that is durable on this member", durableIndex);
+    }
+
+    /// <summary>Adds the order of the deadlines to a fingerprint, but not their values.</summary>
+    public static void AddDeadlineOrder(ref Fingerprint print, scoped ReadOnlySpan<long> deadlines)
+    {
+        foreach (long mine in deadlines)
+        {
+            int earlier = 0;
+            foreach (long other in deadlines)
+                if (other < mine) earlier++;
+            print.Add(mine == Instant.Never ? -1L : earlier);
+        }
+    }
+
     /// <summary>Copies the state. A derived class must still copy its own collections.</summary>
     protected virtual ReplicaState CopyShared()
     {

@@ -21,4 +21,13 @@ internal abstract record ReplicationOptions
     public long MaxUncommittedBytes { get; init; } = Limits.MaxUncommittedBytes;
     public long TrailingBytes { get; init; } = Limits.TrailingBytes;
     public int MaxPendingReads { get; init; } = 10_000;
+
+    public WindowLimits Window => new(MaxInflightMessages, MaxInflightBytes, MaxAppendBytes, MaxAppendEntries);
+
+    /// <summary>
+    /// Returns how many more bytes a leader may propose. Limits are checked only here (sessions.md §2.4). An idle leader, which has at most
+    /// the opening entry of its term uncommitted, always accepts one entry of the maximum size.
+    /// </summary>
+    public int ProposalCapacity(long uncommittedBytes, int openingBytes = 1) =>
+        (int)Math.Clamp(MaxUncommittedBytes - uncommittedBytes, uncommittedBytes <= openingBytes ? MaxEntryBytes : 0, int.MaxValue);
 }

@@ -27,7 +27,10 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
             case Accepted m: WriteAccepted(into, m); break;
             case Values m: return WriteValues(into, m, entries);
             case Promised m: WritePromised(into, m); break;
-            case Install m: WriteInstall(into, m); break;
+            case Install m:
+                Begin(into, Kind.Install, m.Ballot);
+                into.WriteSnapshot(m.Body.Snapshot, m.Configuration);
+                break;
             case PrePrepare m: Begin(into, Kind.PrePrepare, m.Ballot); break;
             case PrePrepareReply m:
                 Begin(into, Kind.PrePrepareReply, m.Ballot);
@@ -60,19 +63,9 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
                 into.Bool(m.TooOld);
                 break;
             case HandOver m: Begin(into, Kind.HandOver, m.Ballot); break;
-            case ReadIndex m:
-                into.Byte((byte)Kind.ReadIndex);
-                into.UInt64(m.Life);
-                into.Int64(m.Token);
-                break;
-            case ReadIndexReply m:
-                into.Byte((byte)Kind.ReadIndexReply);
-                into.UInt64(m.Life);
-                into.Int64(m.Token);
-                into.Int64(m.Index);
-                into.Bool(m.Granted);
-                break;
-            default: throw new ArgumentException($"{message.GetType().Name} is not one of Multi-Paxos's messages", nameof(message));
+            case ReadIndex m: m.Write(into, (byte)Kind.ReadIndex); break;
+            case ReadIndexReply m: m.Write(into, (byte)Kind.ReadIndexReply); break;
+            default: throw new ArgumentException($"{message.GetType().Name} is not a Multi-Paxos message", nameof(message));
         }
         return EntryRead.Here;
     }
@@ -309,12 +302,6 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
     };
 
     // ---- Snapshots
-
-    private static void WriteInstall(ByteWriter w, Install m)
-    {
-        Begin(w, Kind.Install, m.Ballot);
-        w.WriteSnapshot(m.Body.Snapshot, m.Configuration);
-    }
 
     /// <summary>Takes the snapshot's identity from the message, and the body's token and length from the receiving host.</summary>
     private static Install? ReadInstall(ref ByteReader r, BodyHandle body)

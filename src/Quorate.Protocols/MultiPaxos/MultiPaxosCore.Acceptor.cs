@@ -86,7 +86,7 @@ internal sealed partial class MultiPaxosCore
         Rules.Reached(Rule.ValuesHandedOver);
         bool forgotten = m.First <= S.Log.BeginIndex;
         if (forgotten && S.Snapshot.Index < m.First) return;
-        long last = forgotten ? m.First - 1 : Window.LastOfMessage(S.Log, m.First, Math.Min(m.Last, whole));
+        long last = forgotten ? m.First - 1 : _options.Window.LastOfMessage(S.Log, m.First, Math.Min(m.Last, whole));
         _out.Send(from.Id, new Values { Token = m.Token, Promised = S.Promised, First = m.First, Last = last, Chosen = S.Chosen });
         if (forgotten) _out.Send(from.Id, new Install(S.Promised, S.ConfigurationAsOf(S.Snapshot.Index), new BodyHandle(S.Snapshot, 0, 0)));
     }
@@ -122,7 +122,10 @@ internal sealed partial class MultiPaxosCore
             return;
         }
         TakeEntries(m.First, m.Entries.Span);
-        DeliverTo(ChosenAllowedBy(m, Math.Max(upTo, m.Last)));
+        // Only slots held from the leader's ballot count. An older vote may be for another value (paxos.md, bug 10).
+        long chosen = Math.Min(m.Chosen, Math.Max(upTo, m.Last));
+        Mutants.Swap(Mutant.SlotsChosenPastVerified, ref chosen, Math.Min(m.Chosen, S.Log.Last));
+        DeliverTo(chosen);
         DeliverKnown();
         Acknowledge(from, m);
     }
@@ -237,18 +240,6 @@ internal sealed partial class MultiPaxosCore
     }
 
     /// <summary>
-    /// Limits the chosen slot to what this replica holds from the leader's ballot. An older vote may be for another value (paxos.md, bug
-    /// 10).
-    /// </summary>
-    private long ChosenAllowedBy(Accept m, long verified)
-    {
-#if MUTANTS
-        if (Mutants.On(Mutant.SlotsChosenPastVerified)) return Math.Min(m.Chosen, S.Log.Last);
-#endif
-        return Math.Min(m.Chosen, verified);
-    }
-
-    /// <summary>
     /// Acknowledges slots once they are durable, even if the message had no entries. A new round is echoed at once with the current durable
     /// slot, so heartbeats never wait for the disk.
     /// </summary>
@@ -256,8 +247,7 @@ internal sealed partial class MultiPaxosCore
     {
         long upTo = S.AcceptedUpTo;
         Mutants.Swap(Mutant.SlotsAckOwnLast, ref upTo, S.Log.Last);
-        var gate = S.Spans.Covering(upTo);
-        if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
+        var gate = S.GateFor(upTo);
         Mutants.Swap(Mutant.SlotsVoteUngated, ref gate, Ticket.None);
         Rules.Reached(Rule.AcceptedWhenDurable, !gate.IsNone);
         bool newRound = m.Round > S.EchoedRound;

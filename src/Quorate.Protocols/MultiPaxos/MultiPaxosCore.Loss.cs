@@ -17,11 +17,8 @@ internal sealed partial class MultiPaxosCore
             Invariant.That(S.Snapshot.IsNone || S.Log.Matches(S.Snapshot.Index, S.Snapshot.Term), "BoundaryKnown", $"the log does not reach its snapshot ({S.Snapshot.Index}, {S.Snapshot.Term})");
             return;
         }
-        // No intact snapshot reaches the start of the log. Only another replica's snapshot can restore the lost state.
         Rules.Reached(Rule.StateLost);
-        Invariant.That(S.Damaged.Count > 0, "BoundaryKnown", "the log begins above every snapshot, and nothing is marked as damaged");
-        S.BaseLost = true;
-        S.Snapshot = default;
+        S.LoseBase("BoundaryKnown");
     }
 
     private void RecoverPromise(in Promise promise)
@@ -79,7 +76,7 @@ internal sealed partial class MultiPaxosCore
         S.AcceptedLoss = m.Proposal;
         DiscardFrom(m.Indexes.Min());
         S.AcceptedTicket = _out.LastTicket;
-        if (S.AcceptedTicket <= S.Durable) S.AnswerAcceptedLoss(_out);
+        S.AnswerAcceptedLoss(_out);
     }
 
     /// <summary>Truncates the log from this slot, because the later entries were computed from the lost ones.</summary>

@@ -1,3 +1,4 @@
+using Quorate.Protocols.Leading;
 using Quorate.Protocols.Quorums;
 using Ballot = Quorate.Protocols.Paxos.Ballot;
 
@@ -12,12 +13,8 @@ internal sealed partial class MultiPaxosCore
 {
     private void ProposeConfiguration(in Proposal p)
     {
-        if (S.Role != Role.Leader)
-        {
-            _out.Answer(p.Id, AnswerKind.Redirect);
-            return;
-        }
-        if (!S.TermIsOpen) _out.Answer(p.Id, AnswerKind.Busy, reason: "the leader is still completing earlier proposals");
+        if (S.Role != Role.Leader) _out.Answer(p.Id, AnswerKind.Redirect);
+        else if (!S.TermIsOpen) _out.Answer(p.Id, AnswerKind.Busy, reason: "the leader is still completing earlier proposals");
         else if (S.StopAt > 0) _out.Answer(p.Id, AnswerKind.Busy, reason: "another change is under way");
         else if (S.Transferring) _out.Answer(p.Id, AnswerKind.Busy, reason: "leadership is being handed over");
         else if (p.Configuration is not { } next) _out.Answer(p.Id, AnswerKind.Refused, reason: "no configuration was given");
@@ -34,18 +31,9 @@ internal sealed partial class MultiPaxosCore
 
     private string? ValidateConfiguration(ClusterConfiguration next)
     {
-        if (next.Outgoing.Length > 0) return "joint configurations cannot be proposed";
-        if (next.VoterCount == 0) return "a configuration needs a voter";
-        if (next.VoterCount > Limits.MaxVoters) return "more voters than MaxVoters";
-        if (QuorumSystem.Validate(next) is { } refusal) return refusal;
-        int changed = 0;
-        foreach (var m in S.Configuration.Members)
-            if (m.Voter && !next.IsVoter(m.Id, m.Directory)) changed++;
-        foreach (var m in next.Members)
-            if (m.Voter && !S.Configuration.IsVoter(m.Id, m.Directory)) changed++;
-
+        if ((ConfigurationChange.Validate(next) ?? QuorumSystem.Validate(next)) is { } refusal) return refusal;
         // Stop and switch would allow more, but a new voter must hold the log, and that is checked for one voter at a time.
-        return changed > 1 ? "more than one voter would change" : null;
+        return ConfigurationChange.CountVoters(S.Configuration, next) > 1 ? "more than one voter would change" : null;
     }
 
     /// <summary>Returns a learner that would be promoted but is too far behind or has not replied recently, or null.</summary>

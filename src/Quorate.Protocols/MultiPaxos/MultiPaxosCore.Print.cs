@@ -2,10 +2,7 @@ using Quorate.Protocols.Leading;
 
 namespace Quorate.Protocols.MultiPaxos;
 
-/// <summary>
-/// Computes the fingerprint of the canonical state (DESIGN §3). Deadlines count only by their order, tickets relative to the last durable
-/// one, and rounds relative to the confirmed one. Random state is omitted.
-/// </summary>
+/// <summary>Computes the fingerprint of the canonical state, by the rules in Leading/README.md.</summary>
 internal sealed partial class MultiPaxosCore
 {
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
@@ -25,7 +22,7 @@ internal sealed partial class MultiPaxosCore
         print.Add(S.LeaderSuspected);
         print.Add(S.Reads.Forwarded.Count);
         print.Add(S.LastNow < S.LeasedUntil);
-        ConsensusState.AddDeadlineOrder(ref print, [S.ElectionDeadline, S.HeartbeatDeadline, S.QuorumDeadline, S.TransferDeadline]);
+        ReplicaState.AddDeadlineOrder(ref print, [S.ElectionDeadline, S.HeartbeatDeadline, S.QuorumDeadline, S.TransferDeadline]);
         print.Add(S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros);
         if (S.Role is Role.PreCandidate or Role.Candidate) AddCandidate(ref print);
         if (S.Role == Role.Leader) AddLeader(ref print);

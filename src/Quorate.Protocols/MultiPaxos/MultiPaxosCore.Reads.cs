@@ -6,12 +6,10 @@ namespace Quorate.Protocols.MultiPaxos;
 /// <summary>Supplies the protocol's messages for forwarded reads.</summary>
 internal sealed class MultiPaxosReads : ReadRounds
 {
-    protected override ProtocolMessage NewRequest(ulong run, long token) => new ReadIndex(run, token);
+    protected override ReadRequestMessage NewRequest(ulong run, long token) => new ReadIndex(run, token);
 
-    protected override ProtocolMessage NewReply(ulong run, long token, long index, bool granted) =>
+    protected override ReadReplyMessage NewReply(ulong run, long token, long index, bool granted) =>
         new ReadIndexReply(run, token, index, granted);
-
-    protected override bool IsRequest(ProtocolMessage? message, long token) => message is ReadIndex m && m.Token == token;
 }
 
 /// <summary>Linearizable reads and the permission to serve clients, from rounds or a lease (paxos.md §4.6; sessions.md §6.2).</summary>
@@ -77,7 +75,7 @@ internal sealed partial class MultiPaxosCore
 
     private void OnReadIndex(Sender from, ReadIndex m)
     {
-        var read = PendingRead.Remote(from.Id, m.Life, m.Token);
+        var read = PendingRead.Remote(from.Id, m.Run, m.Token);
         if (S.Role != Role.Leader) S.Reads.Refuse(read, _out);
         else if (QueueRead(read)) StartReadRound();
     }
@@ -91,6 +89,6 @@ internal sealed partial class MultiPaxosCore
 
     private void OnReadIndexReply(ReadIndexReply m)
     {
-        if (m.Life == S.Incarnation) S.Reads.CompleteForwarded(m.Token, m.Index, m.Granted, _out);
+        if (m.Run == S.Incarnation) S.Reads.CompleteForwarded(m.Token, m.Index, m.Granted, _out);
     }
 }

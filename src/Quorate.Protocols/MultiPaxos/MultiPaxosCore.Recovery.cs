@@ -109,7 +109,9 @@ internal sealed partial class MultiPaxosCore
         var usable = S.Reports.FindAll(r => IsComplete(r) && r.Chosen.Index <= S.Chosen);
         Mutants.Swap(Mutant.SlotsForgottenIsFree, ref usable, S.Reports);
         usable.Add(OwnReport());
-        var choices = S.Chosen < S.ActiveConfigSlot ? null : OpenRange.Choose(S.Configuration, usable, S.Self, OpenFrom);
+        long openFrom = S.Chosen + 1; // not the end of the local log (paxos.md, bug 11)
+        Mutants.Swap(Mutant.SlotsOpenBehindOwnLast, ref openFrom, S.Log.Last + 1);
+        var choices = S.Chosen < S.ActiveConfigSlot ? null : OpenRange.Choose(S.Configuration, usable, S.Self, openFrom);
         if (choices is not null)
         {
             S.Choices = choices;
@@ -118,18 +120,6 @@ internal sealed partial class MultiPaxosCore
             TakeChoices();
         }
         else if (ahead is not null) FetchValues(ahead.From, S.Chosen + 1, ahead.Chosen.Index);
-    }
-
-    /// <summary>Gets the first slot of phase 1. It follows the last chosen slot, not the end of the local log (paxos.md, bug 11).</summary>
-    private long OpenFrom
-    {
-        get
-        {
-#if MUTANTS
-            if (Mutants.On(Mutant.SlotsOpenBehindOwnLast)) return S.Log.Last + 1;
-#endif
-            return S.Chosen + 1;
-        }
     }
 
     // ---- Accepting the selected values in the new ballot

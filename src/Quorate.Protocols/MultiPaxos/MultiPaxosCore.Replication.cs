@@ -1,4 +1,3 @@
-using Quorate.Protocols.Leading;
 using Quorate.Protocols.Quorums;
 using Ballot = Quorate.Protocols.Paxos.Ballot;
 
@@ -71,9 +70,6 @@ internal sealed partial class MultiPaxosCore
 
     // ---- Sending, in parallel with the local disk write
 
-    private WindowLimits Window =>
-        new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxAppendBytes, _options.MaxAppendEntries);
-
     private void Heartbeat()
     {
         S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
@@ -107,7 +103,7 @@ internal sealed partial class MultiPaxosCore
             if (HasRecentContact(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // a silent peer gets only heartbeats
             return;
         }
-        while (p.TryReserve(S.Log, S.LastProposed, Window, out long first, out long last)) SendAccept(p, first - 1, last);
+        while (p.TryReserve(S.Log, S.LastProposed, _options.Window, out long first, out long last)) SendAccept(p, first - 1, last);
     }
 
     /// <summary>Sends an empty Accept with the chosen slot and the round. It also detects lost messages when the window is full.</summary>
@@ -246,10 +242,7 @@ internal sealed partial class MultiPaxosCore
         return S.Log.LastOfTermAt(slot);
     }
 
-    /// <summary>
-    /// Pauses or resumes a peer whose entries the host must read from disk. The round and the commit position are sent at once in a
-    /// separate message, so that client reads and other peers do not wait for the disk.
-    /// </summary>
+    /// <summary>Pauses or resumes a peer whose entries must be read from disk. The round and commit position do not wait.</summary>
     private void OnDelayed(Delayed m)
     {
         if (S.Role != Role.Leader || S.Peer(m.To) is not { } p || p.Delayed == m.Waits) return;
@@ -307,10 +300,7 @@ internal sealed partial class MultiPaxosCore
         if (S.Role == Role.Leader) SendEntries(p);
     }
 
-    /// <summary>
-    /// Records contact with the sender and returns its progress. Returns null unless the message is from the latest run of a configured
-    /// member and directory.
-    /// </summary>
+    /// <summary>Records contact with the sender. Returns null unless it is the latest run of a configured member and directory.</summary>
     private PeerProgress? AcceptSender(Sender from, ulong run, long sentMicros)
     {
         if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !TrackRun(p, run)) return null;

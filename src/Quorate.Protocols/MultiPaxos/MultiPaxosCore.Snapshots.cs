@@ -12,36 +12,17 @@ internal sealed partial class MultiPaxosCore
 
     private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
     {
-        // Ignore a snapshot that was superseded by an installed one, was already reported, or was taken from state that is now lost.
-        if (snapshot.Index < S.Snapshot.Index || snapshot.Index <= S.Log.BeginIndex || S.BaseLost) return;
+        if (S.IsSuperseded(snapshot) || S.BaseLost) return;
         Invariant.That(snapshot.Index <= S.Chosen && S.Log.Matches(snapshot.Index, snapshot.Term), "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log");
         Rules.Reached(Rule.LogBeginsLater);
-        S.Snapshot = snapshot;
-        Compact(keepFrom);
-    }
-
-    /// <summary>
-    /// Compacts the log, keeping TrailingBytes before the snapshot for slow replicas. It also keeps, up to a limit, the entries that a peer
-    /// needs after a snapshot in transit.
-    /// </summary>
-    private void Compact(long keepFrom)
-    {
-        long begin = Math.Max(S.Log.TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
-        long bound = S.Log.TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
-        foreach (var p in S.Peers)
-            if (p.State == PeerMode.Snapshot && HasRecentContact(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
-        S.Log.BeginAt(begin);
+        var receivers = S.Peers.Where(p => p.State == PeerMode.Snapshot && HasRecentContact(p));
+        S.Compact(snapshot, keepFrom, _options.TrailingBytes, receivers, _out);
         S.ForgetConfigurations();
-        _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
-        _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
     }
 
     // ---- Leader
 
-    /// <summary>
-    /// Sends the stored snapshot, one at a time per peer, while heartbeats continue. The host streams the body and reports Undelivered if
-    /// that fails.
-    /// </summary>
+    /// <summary>Sends the stored snapshot while heartbeats continue. The host reports Undelivered if its transfer fails.</summary>
     private void SendSnapshot(PeerProgress p)
     {
         Rules.Reached(Rule.StateSent);

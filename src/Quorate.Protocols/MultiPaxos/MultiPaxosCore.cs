@@ -7,22 +7,13 @@ namespace Quorate.Protocols.MultiPaxos;
 /// The Multi-Paxos state machine. This file handles the inputs; the other parts cover elections, phase 1, the acceptor, replication, reads,
 /// membership, snapshots and damaged entries. See README.md for an overview.
 /// </summary>
-internal sealed partial class MultiPaxosCore : IProtocolCore
+internal sealed partial class MultiPaxosCore(MultiPaxosOptions options) : IProtocolCore
 {
-    private readonly MultiPaxosOptions _options;
+    private readonly MultiPaxosOptions _options = options;
     private MultiPaxosState S = new();
-    private readonly MultiPaxosShadow _shadow = new();
+    private MultiPaxosShadow _shadow = new();
     private Outbox _out = null!; // the current step's outbox
     private readonly EntryBatch _batch = new();
-
-    public MultiPaxosCore(MultiPaxosOptions options) => _options = options;
-
-    private MultiPaxosCore(MultiPaxosCore other)
-    {
-        _options = other._options;
-        S = other.S.Copy();
-        _shadow = other._shadow.Copy();
-    }
 
     public MultiPaxosOptions Options => _options;
 
@@ -31,7 +22,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
 
     public ClusterConfiguration Configuration => S.Configuration;
 
-    public IProtocolCore Fork() => new MultiPaxosCore(this);
+    public IProtocolCore Fork() => new MultiPaxosCore(_options) { S = S.Copy(), _shadow = _shadow.Copy() };
 
     public void CheckInvariants() => MultiPaxosInvariants.CheckLocal(this, _shadow);
 
@@ -42,8 +33,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         _out = outbox;
         S.Recover(now, recovered);
         RecoverBase();
-        // A joining member's first configuration is only a vote and may be replaced, which leaves it with an empty configuration.
-        if (S.Configurations.Count == 0 || S.Configurations[0].Index > S.Snapshot.Index) S.Configurations.Insert(0, new ConfigurationAt(0, ClusterConfiguration.None));
+        S.EnsureBaseConfiguration();
         RecoverPromise(recovered.Promise);
         S.Chosen = S.Applied = Math.Max(S.Snapshot.Index, S.Log.BeginIndex);
         DeliverKnown();
@@ -110,7 +100,7 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
         if (upTo <= S.Durable) return;
         S.Durable = upTo;
         S.Spans.RemoveDurable(upTo);
-        if (S.AcceptedLoss != 0 && S.AcceptedTicket <= upTo) S.AnswerAcceptedLoss(_out);
+        S.AnswerAcceptedLoss(_out);
         if (S.Role == Role.Candidate) LeadIfPromised();
         if (S.Role == Role.Leader) AdvanceChosen();
     }
@@ -148,17 +138,11 @@ internal sealed partial class MultiPaxosCore : IProtocolCore
             S.Damaged.Count, S.HighestDamagedIndex, leads && WantsSnapshot());
     }
 
-    /// <summary>
-    /// Returns how many bytes may be proposed: none after a stop. Limits are checked only here (sessions.md §2.4), and an idle leader
-    /// always accepts one entry of the maximum size.
-    /// </summary>
+    /// <summary>Returns how many bytes may be proposed, which is none after a stop.</summary>
     private int MayPropose()
     {
         if (S.Role != Role.Leader || S.Transferring || S.StopAt > 0 || S.LastProposed - S.Chosen >= _options.MaxOpenSlots) return 0;
-        long open = S.Log.BytesOf(S.Chosen + 1, S.LastProposed);
-        long room = _options.MaxUncommittedBytes - open;
-        if (open <= TermOpenedBytes) room = Math.Max(room, _options.MaxEntryBytes);
-        return (int)Math.Clamp(room, 0, int.MaxValue);
+        return _options.ProposalCapacity(S.Log.BytesOf(S.Chosen + 1, S.LastProposed), TermOpenedBytes);
     }
 
     // ---- Common input handling

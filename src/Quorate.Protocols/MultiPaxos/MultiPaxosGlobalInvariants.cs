@@ -77,13 +77,16 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
         HighestLed = s.Promised > HighestLed ? s.Promised : HighestLed;
         Invariant.That(QuorumSystem.Reached(_campaigns[ballot].Configuration, QuorumPhase.Election, new DurablePromises(witness, ballot)) >= 1, "PromiseDurable", $"{s.Self} leads {s.Promised} without a quorum of durable promises"); // P1a
         for (long slot = s.Log.First; slot <= Math.Min(s.LastProposed, _chosen.Count); slot++)
-            if (DecisionAt(slot) is { Ballot: > 0 } decision && decision.Ballot < ballot && s.Log.TryTermOf(slot, out ulong stamp) && Find(slot, stamp) is not null) Agrees(slot, stamp, "P2c", s.Self); // PMS §2.2; what this very step writes Written looks at
+            if (DecisionAt(slot) is { Ballot: > 0 } decision && decision.Ballot < ballot && s.Log.TryTermOf(slot, out ulong stamp)
+                && Find(slot, stamp) is not null) Agrees(slot, stamp, "P2c", s.Self); // PMS §2.2; Written checks this step's writes
         return true;
     }
 
     private readonly struct DurablePromises(IMultiPaxosWitness witness, ulong ballot) : IVoterValues
     {
-        public long ValueOf(ConfiguredMember voter) => witness.DurableLog(voter.Id, voter.Directory) is null || witness.DurablePromise(voter.Id).Term >= ballot ? 1 : 0; // what a lost directory promised it never breaks
+        // A lost directory can never break a promise.
+        public long ValueOf(ConfiguredMember voter) =>
+            witness.DurableLog(voter.Id, voter.Directory) is null || witness.DurablePromise(voter.Id).Term >= ballot ? 1 : 0;
     }
 
     // ---- Votes

@@ -77,8 +77,7 @@ internal static class MultiPaxosInvariants
             Invariant.That(w.Ticket > ticket && w.Last >= w.First, "VoteDurable", "pending writes out of order");
             ticket = w.Ticket;
         }
-        for (int i = 0; i < s.Configurations.Count; i++)
-            Invariant.That(s.Configurations[i].Index <= log.Last && (i == 0 || s.Configurations[i].Index > s.Configurations[i - 1].Index), "ConfigurationIsAVote", $"configuration at {s.Configurations[i].Index}");
+        s.CheckConfigurations("ConfigurationIsAVote");
         Invariant.That(s.ActiveConfigSlot <= s.Chosen || s.Damaged.Count > 0, "OnlyChosenRules", $"ruled by {s.ActiveConfigSlot}, chosen {s.Chosen}"); // paxos.md §4.7.2
         Invariant.That(s.ConfigurationAsOf(Math.Max(s.Chosen, s.ActiveConfigSlot)).Index <= s.ActiveConfigSlot, "OnlyChosenRules", $"ruled by {s.ActiveConfigSlot}, though {s.ConfigurationAsOf(s.Chosen).Index} is chosen");
     }
@@ -89,7 +88,7 @@ internal static class MultiPaxosInvariants
         Invariant.That(s.Damaged.Count > 0 || !s.BaseLost, "MarkHoldsTheLostBase", $"the log begins at {s.Log.BeginIndex} on nothing, and the mark is empty");
         for (int i = 0; i < s.Damaged.Count; i++)
         {
-            bool isBase = s.BaseLost && s.Damaged[i].Index == s.Log.BeginIndex;
+            bool isBase = s.IsLostBase(s.Damaged[i]);
             Invariant.That(isBase || (s.Damaged[i].Index > s.Chosen && s.Damaged[i].Index <= s.Log.Last), "NothingDeliveredOverTheMark", $"{s.Damaged[i].Index} is damaged, chosen {s.Chosen}, last {s.Log.Last}");
             Invariant.That(i == 0 || s.Damaged[i].Index > s.Damaged[i - 1].Index, "MarkAscends",
                 $"{s.Damaged[i]} behind {s.Damaged[i - 1]}");
@@ -116,9 +115,7 @@ internal static class MultiPaxosInvariants
             Invariant.That(p.State != PeerMode.Fed || (p.Match < p.Next && p.Next <= s.LastProposed + 1), "UpToBelowNext",
                 $"{p.Id}: up to {p.Match}, next {p.Next}, proposed {s.LastProposed}");
             Invariant.That(p.AckedRound <= s.Round, "ReadFresh", $"{p.Id} acknowledged round {p.AckedRound}, {s.Round} began last");
-            long bytes = 0;
-            foreach (var f in p.Flights) bytes += f.Bytes;
-            Invariant.That(bytes == p.FlightBytes && p.Flights.Count <= core.Options.MaxInflightMessages, "WindowBounded", $"{p.Id}: {p.FlightBytes} bytes counted, {bytes} in flight in {p.Flights.Count} messages");
+            p.CheckFlights(core.Options.MaxInflightMessages, "WindowBounded");
         }
     }
 }

@@ -1,3 +1,4 @@
+using Quorate.Protocols.Leading;
 using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Protocols.MultiPaxos;
@@ -231,21 +232,8 @@ internal sealed class HandOver(Ballot ballot) : MultiPaxosMessage
     public Ballot Ballot { get; } = ballot;
 }
 
-/// <summary>Requests a read index for linearizable reads at the sender.</summary>
-internal sealed class ReadIndex(ulong life, long token) : MultiPaxosMessage
-{
-    /// <summary>
-    /// The sender's <see cref="MultiPaxosState.Incarnation"/>, then its request number. Replies to earlier ones are ignored.
-    /// </summary>
-    public ulong Life { get; } = life;
-    public long Token { get; } = token;
-}
+/// <summary>Requests a read index from the leader. Its run is the sender's <see cref="MultiPaxosState.Incarnation"/>.</summary>
+internal sealed class ReadIndex(ulong run, long token) : ReadRequestMessage(run, token);
 
-/// <summary>Returns a read index. If the request was refused, the read must be retried later.</summary>
-internal sealed class ReadIndexReply(ulong life, long token, long index, bool granted) : MultiPaxosMessage
-{
-    public ulong Life { get; } = life;
-    public long Token { get; } = token;
-    public long Index { get; } = index;
-    public bool Granted { get; } = granted;
-}
+/// <summary>Answers a <see cref="ReadIndex"/>.</summary>
+internal sealed class ReadIndexReply(ulong run, long token, long index, bool granted) : ReadReplyMessage(run, token, index, granted);

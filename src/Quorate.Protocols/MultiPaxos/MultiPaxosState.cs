@@ -49,7 +49,7 @@ internal sealed class MultiPaxosState() : ConsensusState(new MultiPaxosReads())
     /// <summary>The highest round seen. This replica's next ballot must be higher (paxos.md §2.4).</summary>
     public long SeenRound;
 
-    /// <summary>Deadlines are in counted time, and <see cref="Instant.Never"/> when not set.</summary>
+    /// <summary>The deadline in counted time, or <see cref="Instant.Never"/>.</summary>
     public long ElectionDeadline = Instant.Never;
 
     /// <summary>When this replica last heard from a leader that is in contact with a quorum.</summary>

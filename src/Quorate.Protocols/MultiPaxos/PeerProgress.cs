@@ -17,11 +17,8 @@ internal enum PeerMode : byte
 }
 
 /// <summary>A leader's record of one peer. Invariant while entries are streamed: 0 &lt;= Match &lt; Next &lt;= LastProposed + 1.</summary>
-internal sealed class PeerProgress(ReplicaId id, ulong directory) : PeerWindow(id)
+internal sealed class PeerProgress(ReplicaId id, ulong directory) : PeerWindow(id, directory)
 {
-    /// <summary>The peer's data directory according to the configuration. Messages from any other directory are ignored.</summary>
-    public ulong Directory { get; } = directory;
-
     public PeerMode State;
 
     /// <summary>The round after which the promise was requested, or -1 if the next heartbeat must request it.</summary>

@@ -3,7 +3,7 @@ using Quorate.Protocols.Leading;
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>A primary's record of one incarnation of a peer. Invariant: 0 &lt;= Match &lt; Next &lt;= Log.Last + 1.</summary>
-internal sealed class PeerProgress(ReplicaIncarnation incarnation) : ProbingWindow(incarnation.Id)
+internal sealed class PeerProgress(ReplicaIncarnation incarnation) : ProbingWindow(incarnation.Id, incarnation.Directory)
 {
     public ReplicaIncarnation Identity { get; } = incarnation;
 

@@ -16,33 +16,23 @@ internal sealed class PrimaryBackupCodec(int maxEntryBytes = Limits.MaxEntryByte
         into.Byte(Format);
         switch (message)
         {
-            case Append m: return WriteAppend(into, m, entries);
-            case AppendReply m: WriteReply(into, m); return EntryRead.Here;
+            case Append m: return m.Write(into, (byte)Kind.Append, entries);
+            case AppendReply m: WriteReply(into, m); break;
             case ViewNews m:
                 into.Byte((byte)Kind.ViewNews);
                 into.Sized(m.Row.Span);
-                return EntryRead.Here;
+                break;
             case InstallSnapshot m:
-                into.Byte((byte)Kind.InstallSnapshot);
-                into.UInt64(m.Term);
+                Begin(into, Kind.InstallSnapshot, m.Term);
                 into.Int64(m.Body.Snapshot.Index);
                 into.UInt64(m.Body.Snapshot.Term);
                 into.UInt64(m.Body.Snapshot.Digest);
-                return EntryRead.Here;
-            case ReadIndex m:
-                into.Byte((byte)Kind.ReadIndex);
-                into.UInt64(m.Run);
-                into.Int64(m.Token);
-                return EntryRead.Here;
-            case ReadIndexReply m:
-                into.Byte((byte)Kind.ReadIndexReply);
-                into.UInt64(m.Run);
-                into.Int64(m.Token);
-                into.Int64(m.Index);
-                into.Bool(m.Granted);
-                return EntryRead.Here;
-            default: throw new ArgumentException($"{message.GetType().Name} is not one of primary-backup's messages", nameof(message));
+                break;
+            case ReadIndex m: m.Write(into, (byte)Kind.ReadIndex); break;
+            case ReadIndexReply m: m.Write(into, (byte)Kind.ReadIndexReply); break;
+            default: throw new ArgumentException($"{message.GetType().Name} is not a primary-backup message", nameof(message));
         }
+        return EntryRead.Here;
     }
 
     public ProtocolMessage? Decode(ReadOnlySpan<byte> bytes, PayloadChunks chunks, BodyHandle body)
@@ -62,17 +52,10 @@ internal sealed class PrimaryBackupCodec(int maxEntryBytes = Limits.MaxEntryByte
         return r.Ok && r.AtEnd ? message : null;
     }
 
-    private static EntryRead WriteAppend(ByteWriter w, Append m, IEntrySource entries)
+    private static void Begin(ByteWriter w, Kind kind, ulong term)
     {
-        w.Byte((byte)Kind.Append);
-        w.UInt64(m.Term);
-        w.Int64(m.PrevIndex);
-        w.UInt64(m.PrevTerm);
-        w.Int64(m.Commit);
-        w.Int64(m.Round);
-        w.Int64(m.ProvenMicros);
-        w.UInt64(m.ProvenRun);
-        return EntryRun.Write(w, entries, m.First, m.Last, m.PrevTerm, m.Term);
+        w.Byte((byte)kind);
+        w.UInt64(term);
     }
 
     private Append? ReadAppend(ref ByteReader r, PayloadChunks chunks)
@@ -99,8 +82,7 @@ internal sealed class PrimaryBackupCodec(int maxEntryBytes = Limits.MaxEntryByte
 
     private static void WriteReply(ByteWriter w, AppendReply m)
     {
-        w.Byte((byte)Kind.AppendReply);
-        w.UInt64(m.Term);
+        Begin(w, Kind.AppendReply, m.Term);
         w.UInt64(m.Run);
         w.Byte((byte)m.Result);
         w.Int64(m.Match);

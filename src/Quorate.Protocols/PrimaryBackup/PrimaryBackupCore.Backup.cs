@@ -171,8 +171,7 @@ internal sealed partial class PrimaryBackupCore
     {
         long match = verified;
         Mutants.Swap(Mutant.AcksOwnLast, ref match, S.Log.Last);
-        var gate = S.Spans.Covering(match);
-        if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
+        var gate = S.GateFor(match);
         Mutants.Swap(Mutant.BackupAckUngated, ref gate, Ticket.None);
         bool newRound = m.Round > S.EchoedRound;
         S.EchoedRound = Math.Max(S.EchoedRound, m.Round);

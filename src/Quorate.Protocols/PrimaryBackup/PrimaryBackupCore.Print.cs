@@ -5,10 +5,7 @@ namespace Quorate.Protocols.PrimaryBackup;
 /// <summary>Computes the fingerprint of the canonical state and reports metrics.</summary>
 internal sealed partial class PrimaryBackupCore : ICoreMetricsSource
 {
-    /// <summary>
-    /// Adds the canonical state to a fingerprint (DESIGN §3). Deadlines count only by their order, tickets relative to the last durable
-    /// one, and rounds relative to the confirmed one. Random state is omitted.
-    /// </summary>
+    /// <summary>Adds the canonical state to a fingerprint, by the rules in Leading/README.md.</summary>
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
     {
         AddIncarnation(ref print, S.Self);
@@ -26,14 +23,7 @@ internal sealed partial class PrimaryBackupCore : ICoreMetricsSource
         print.Add(S.GrantUntil > S.LastNow);
         print.Add(S.CountedNow - S.PrimaryContactAt < _options.SilenceMicros);
         print.Add(S.Reads.Forwarded.Count);
-        ReadOnlySpan<long> deadlines = [S.ReportDeadline, S.RequestDeadline, S.HeartbeatDeadline, S.HandoverDeadline];
-        foreach (long mine in deadlines)
-        {
-            int earlier = 0;
-            foreach (long other in deadlines)
-                if (other < mine) earlier++;
-            print.Add(mine == Instant.Never ? -1L : earlier);
-        }
+        ReplicaState.AddDeadlineOrder(ref print, [S.ReportDeadline, S.RequestDeadline, S.HeartbeatDeadline, S.HandoverDeadline]);
         if (S.IsPrimary) AddPrimary(ref print);
     }
 
@@ -68,18 +58,16 @@ internal sealed partial class PrimaryBackupCore : ICoreMetricsSource
         }
     }
 
-    public void CollectMetrics(CoreMetrics words)
+    public void CollectMetrics(CoreMetrics metrics)
     {
-        words.Gauge("term", "the current term", (long)S.Term);
-        words.Gauge("version", "the version of the latest view that this member knows", S.View.Version);
-        words.Info("in.sync", "the replicas in the in-sync set", string.Join(' ', S.View.InSync));
-        words.Info("eligible", "out-of-sync replicas that still hold every committed entry", string.Join(' ', S.View.Eligible));
-        words.Gauge("log.begin", "the index just before the first log entry", S.Log.BeginIndex);
-        words.Gauge("log.last", "the last index of the log", S.Log.Last);
-        words.Gauge("log.durable", "the last index that is durable on this member", S.DurableIndex);
-        words.Counter("lost", "entries that this member delivered and the group then lost", S.Lost);
+        metrics.Gauge("term", "the current term", (long)S.Term);
+        metrics.Gauge("version", "the version of the latest view that this member knows", S.View.Version);
+        metrics.Info("in.sync", "the replicas in the in-sync set", string.Join(' ', S.View.InSync));
+        metrics.Info("eligible", "out-of-sync replicas that still hold every committed entry", string.Join(' ', S.View.Eligible));
+        S.CollectLogMetrics(metrics, S.DurableIndex);
+        metrics.Counter("lost", "entries that this member delivered and the group then lost", S.Lost);
         if (!S.IsPrimary) return;
-        words.Gauge("lease", "1 if the primary holds a read lease, otherwise 0", HoldsLease ? 1 : 0);
-        foreach (var p in S.Peers) words.Gauge($"match.{p.Id.Value}", "the last index that this peer has acknowledged", p.Match);
+        metrics.Gauge("lease", "1 if the primary holds a read lease, otherwise 0", HoldsLease ? 1 : 0);
+        foreach (var p in S.Peers) metrics.Gauge($"match.{p.Id.Value}", "the last index that this peer has acknowledged", p.Match);
     }
 }

@@ -5,12 +5,10 @@ namespace Quorate.Protocols.PrimaryBackup;
 /// <summary>Supplies the protocol's messages for forwarded reads.</summary>
 internal sealed class PrimaryBackupReads : ReadRounds
 {
-    protected override ProtocolMessage NewRequest(ulong run, long token) => new ReadIndex(run, token);
+    protected override ReadRequestMessage NewRequest(ulong run, long token) => new ReadIndex(run, token);
 
-    protected override ProtocolMessage NewReply(ulong run, long token, long index, bool granted) =>
+    protected override ReadReplyMessage NewReply(ulong run, long token, long index, bool granted) =>
         new ReadIndexReply(run, token, index, granted);
-
-    protected override bool IsRequest(ProtocolMessage? message, long token) => message is ReadIndex m && m.Token == token;
 }
 
 /// <summary>Linearizable reads, from the lease while it is valid and otherwise from a round (§5.2, §5.3).</summary>

@@ -26,9 +26,6 @@ internal sealed partial class PrimaryBackupCore
 
     // ---- Sending, in parallel with the local disk write
 
-    private WindowLimits Window =>
-        new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxAppendBytes, _options.MaxAppendEntries);
-
     private void Heartbeat()
     {
         S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
@@ -57,10 +54,10 @@ internal sealed partial class PrimaryBackupCore
         }
         if (p.State == ProgressState.Probe)
         {
-            SendAppend(p, p.Next, p.StartProbe(S.Log, Window));
+            SendAppend(p, p.Next, p.StartProbe(S.Log, _options.Window));
             return;
         }
-        while (p.TryReserve(S.Log, S.Log.Last, Window, out long first, out long last)) SendAppend(p, first, last);
+        while (p.TryReserve(S.Log, S.Log.Last, _options.Window, out long first, out long last)) SendAppend(p, first, last);
     }
 
     /// <summary>Sends an empty Append with the commit index and the round. It also detects lost messages when the window is full.</summary>
@@ -115,7 +112,7 @@ internal sealed partial class PrimaryBackupCore
     {
         StopReplicating(peer);
         if (S.Role != ReplicaRole.Backup || peer != S.View.Primary.Id) return;
-        S.PrimaryContactAt = S.CountedNow - _options.SilenceMicros; // only a hint: the management group needs more than one report
+        S.PrimaryContactAt = S.CountedNow - _options.SilenceMicros; // only a hint: the root needs more than one report
         S.ReportDeadline = S.CountedNow;
     }
 

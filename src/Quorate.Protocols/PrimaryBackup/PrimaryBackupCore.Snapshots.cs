@@ -12,27 +12,11 @@ internal sealed partial class PrimaryBackupCore
 
     private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
     {
-        // Ignore a snapshot that was superseded by an installed one, was already reported, or was taken from state that is now lost.
-        if (snapshot.Index < S.Snapshot.Index || snapshot.Index <= S.Log.BeginIndex || S.NeedsState) return;
+        if (S.IsSuperseded(snapshot) || S.NeedsState) return;
         bool sound = snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term);
         Invariant.That(sound, "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log");
-        S.Snapshot = snapshot;
-        Compact(keepFrom);
-    }
-
-    /// <summary>
-    /// Compacts the log, keeping TrailingBytes before the snapshot for slow peers. It also keeps, up to a limit, the entries that a peer
-    /// needs after a snapshot in transit; otherwise that peer would need one snapshot after another.
-    /// </summary>
-    private void Compact(long keepFrom)
-    {
-        long begin = Math.Max(S.Log.TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
-        long bound = S.Log.TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
-        foreach (var p in S.Peers)
-            if (p.State == ProgressState.Snapshot && HasRecentContact(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
-        if (begin > S.Log.BeginIndex) S.Log.BeginAt(begin);
-        _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
-        _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
+        var receivers = S.Peers.Where(p => p.State == ProgressState.Snapshot && HasRecentContact(p));
+        S.Compact(snapshot, keepFrom, _options.TrailingBytes, receivers, _out);
     }
 
     // ---- Sender
@@ -48,10 +32,7 @@ internal sealed partial class PrimaryBackupCore
         return false;
     }
 
-    /// <summary>
-    /// Sends the stored snapshot, one at a time per peer, while heartbeats continue. The host streams the body and reports Undelivered if
-    /// that fails.
-    /// </summary>
+    /// <summary>Sends the stored snapshot while heartbeats continue. The host reports Undelivered if its transfer fails.</summary>
     private void SendSnapshot(PeerProgress p)
     {
         p.State = ProgressState.Snapshot;
@@ -76,8 +57,7 @@ internal sealed partial class PrimaryBackupCore
         if (S.NeedsState || snapshot.Index > S.Commit) Install(m);
         // The reported index must be durable, so also wait for earlier pending writes.
         long match = S.MayLose ? snapshot.Index : Math.Max(snapshot.Index, S.Commit);
-        var gate = S.Spans.Covering(match);
-        if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
+        var gate = S.GateFor(match);
         Mutants.Swap(Mutant.InstalledUngated, ref gate, Ticket.None);
         _out.Send(from.Id, NewReply(AppendResult.Holds, 0, match), gate);
     }
@@ -96,11 +76,7 @@ internal sealed partial class PrimaryBackupCore
         bool keepTail = !S.NeedsState && S.Log.Matches(snapshot.Index, snapshot.Term);
         var ticket = _out.PersistSwitch(m.Body, keepTail);
         _out.DeliverInstall(m.Body);
-        if (keepTail) S.Log.BeginAt(snapshot.Index);
-        else S.Log.Reset(snapshot.Index, snapshot.Term);
-        S.Spans.Clear();
-        S.Spans.Add(new WriteSpan(1, S.Log.Last, ticket)); // nothing is durable until the switch is: a crash restores the old log
-        S.Snapshot = snapshot;
+        S.SwitchTo(snapshot, keepTail, ticket);
         S.NeedsState = false;
         S.Commit = S.Applied = snapshot.Index;
         S.AckedMatch = 0;

@@ -1,9 +1,9 @@
 namespace Quorate.Protocols.PrimaryBackup;
 
-/// <summary>Registers the replica with the management group and applies new views (§3.4, §3.6).</summary>
+/// <summary>Registers the replica with the root and applies new views (§3.4, §3.6).</summary>
 internal sealed partial class PrimaryBackupCore
 {
-    // ---- Requests to the management group
+    // ---- Requests to the root
 
     private void SendRequest(ViewRequest request) => _out.Ask(request.Encode());
 

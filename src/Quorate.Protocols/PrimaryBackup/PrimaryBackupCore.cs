@@ -6,25 +6,14 @@ namespace Quorate.Protocols.PrimaryBackup;
 /// The primary-backup state machine. This file handles the inputs and recovery; the other parts cover views, takeover, replication, the
 /// in-sync set, reads and snapshots. Section numbers refer to primary-backup.md. See README.md for an overview.
 /// </summary>
-internal sealed partial class PrimaryBackupCore : IProtocolCore
+internal sealed partial class PrimaryBackupCore(PrimaryBackupOptions options) : IProtocolCore
 {
-    private readonly PrimaryBackupOptions _options;
+    private readonly PrimaryBackupOptions _options = options;
     private PrimaryBackupState S = new();
-    private readonly PrimaryBackupShadow _shadow = new();
+    private PrimaryBackupShadow _shadow = new();
     private ClusterConfiguration _initialConfiguration = ClusterConfiguration.None; // supplies addresses; the view defines membership
     private Outbox _out = null!; // the current step's outbox
     private readonly EntryBatch _batch = new();
-
-    public PrimaryBackupCore(PrimaryBackupOptions options) => _options = options;
-
-    private PrimaryBackupCore(PrimaryBackupCore other)
-    {
-        _options = other._options;
-        S = other.S.Copy();
-        _shadow = other._shadow.Copy();
-        _initialConfiguration = other._initialConfiguration;
-        Configuration = other.Configuration;
-    }
 
     public PrimaryBackupOptions Options => _options;
 
@@ -34,7 +23,10 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
     /// <summary>Gets the view as a configuration for the host, in which the in-sync replicas are voters.</summary>
     public ClusterConfiguration Configuration { get; private set; } = ClusterConfiguration.None;
 
-    public IProtocolCore Fork() => new PrimaryBackupCore(this);
+    public IProtocolCore Fork() => new PrimaryBackupCore(_options)
+    {
+        S = S.Copy(), _shadow = _shadow.Copy(), _initialConfiguration = _initialConfiguration, Configuration = Configuration,
+    };
 
     public void CheckInvariants() => PrimaryBackupInvariants.CheckLocal(this, _shadow);
 
@@ -156,22 +148,11 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
         bool alone = S.IsPrimary && S.Peers.Length == 0 && !S.IsResigning;
         long proven = Math.Max(S.ProvenCommit, S.IsPrimary ? S.Commit : 0);
         return new ReplicaStatus(role, S.Term, S.View.Primary.Id, MayPropose(), alone ? Instant.Never : S.MayServeUntil, S.Commit, proven,
-            0,
-            WantsSnapshot: S.IsPrimary && WantsSnapshot());
+            0, WantsSnapshot: S.IsPrimary && WantsSnapshot());
     }
 
-    /// <summary>
-    /// Returns how many bytes may be proposed. Limits are checked only here (sessions.md §2.4), and an idle primary always accepts one
-    /// entry of the maximum size.
-    /// </summary>
-    private int MayPropose()
-    {
-        if (!S.IsPrimary || !S.HandoverTarget.IsNone) return 0;
-        long uncommitted = S.Log.BytesOf(S.Commit + 1, S.Log.Last);
-        long room = _options.MaxUncommittedBytes - uncommitted;
-        if (uncommitted <= 1) room = Math.Max(room, _options.MaxEntryBytes);
-        return (int)Math.Clamp(room, 0, int.MaxValue);
-    }
+    private int MayPropose() =>
+        !S.IsPrimary || !S.HandoverTarget.IsNone ? 0 : _options.ProposalCapacity(S.Log.BytesOf(S.Commit + 1, S.Log.Last));
 
     // ---- Common input handling
 
@@ -209,18 +190,9 @@ internal sealed partial class PrimaryBackupCore : IProtocolCore
 
     private void RecoverLog()
     {
-        var snapshot = S.Snapshot;
-        if (snapshot.Index > 0 && !S.Log.Matches(snapshot.Index, snapshot.Term) && snapshot.Index >= S.Log.BeginIndex)
-        {
-            // The log ends before the snapshot or conflicts with it, so it restarts at the snapshot.
-            S.Log.Reset(snapshot.Index, snapshot.Term);
-            _out.PersistLogBegin(snapshot.Index, snapshot.Term, snapshot);
-        }
-        else if (snapshot.Index < S.Log.BeginIndex)
-        {
-            // No intact snapshot reaches the start of the log, so the state is lost (storage.md §4.5).
-            S.NeedsState = true;
-            S.Snapshot = default;
-        }
+        if (S.TryRestartLogAtSnapshot(_out) || S.Snapshot.Index >= S.Log.BeginIndex) return;
+        // No intact snapshot reaches the start of the log, so the state is lost (storage.md §4.5).
+        S.NeedsState = true;
+        S.Snapshot = default;
     }
 }

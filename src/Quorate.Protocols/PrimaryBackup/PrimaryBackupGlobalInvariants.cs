@@ -18,12 +18,10 @@ internal interface IPrimaryBackupWitness
 /// </summary>
 internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witness, View founded)
 {
-    private readonly record struct Written(ulong PrevTerm, EntryKind Kind, uint Checksum);
-
     private readonly record struct Decided(ulong Term, EntryKind Kind, uint Checksum);
 
     private SortedDictionary<ulong, ReplicaIncarnation> _primaries = [];
-    private SortedDictionary<(long Index, ulong Term), Written> _appended = [];
+    private AppendedEntries _appended = new();
     private SortedDictionary<byte, long> _delivered = [];
     private List<Decided> _decided = [];
 
@@ -42,7 +40,7 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     public PrimaryBackupGlobalInvariants Copy(IPrimaryBackupWitness witness) =>
         new(witness, Row)
         {
-            _primaries = new(_primaries), _appended = new(_appended), _delivered = new(_delivered), _decided = [.. _decided], Lost = Lost,
+            _primaries = new(_primaries), _appended = _appended.Copy(), _delivered = new(_delivered), _decided = [.. _decided], Lost = Lost,
         };
 
     /// <summary>Adds the history that can still affect an invariant: the view and the committed entries.</summary>
@@ -107,12 +105,8 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     /// Records an entry written to a replica's journal after an entry of term <paramref name="prevTerm"/>. PB4 follows by induction on the
     /// previous entry.
     /// </summary>
-    public void Appended(long index, ulong term, ulong prevTerm, EntryKind kind, uint checksum)
-    {
-        var entry = new Written(prevTerm, kind, checksum);
-        if (!_appended.TryGetValue((index, term), out var other)) _appended.Add((index, term), entry);
-        else Invariant.That(other == entry, "LogMatching", $"two entries ({index}, {term})");
-    }
+    public void Appended(long index, ulong term, ulong prevTerm, EntryKind kind, uint checksum) =>
+        Invariant.That(_appended.Add(index, term, prevTerm, kind, checksum), "LogMatching", $"two entries ({index}, {term})");
 
     // ---- Deliveries
 
@@ -169,9 +163,9 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
         if (message is not AppendReply { Result: AppendResult.Holds, Match: > 0 } m) return;
         var log = witness.DurableLog(from, directory);
         Invariant.That(log is not null && log.Last >= m.Match, "AckIsDurable", $"{from} acknowledges {m.Match}, durable is {log?.Last}");
-        if (witness.LogOfPrimary(m.Term) is not { } primarys || m.Match < log!.BeginIndex || m.Match < primarys.BeginIndex) return;
+        if (witness.LogOfPrimary(m.Term) is not { } primaryLog || m.Match < log!.BeginIndex || m.Match < primaryLog.BeginIndex) return;
         log.TryTermOf(m.Match, out ulong own);
-        Invariant.That(primarys.Matches(m.Match, own), "AckIsDurable",
+        Invariant.That(primaryLog.Matches(m.Match, own), "AckIsDurable",
             $"{from} acknowledges ({m.Match}, {own}), which is not its primary's");
     }
 

@@ -25,8 +25,8 @@ internal static class PrimaryBackupInvariants
         Invariant.That(s.Term >= shadow.Term, "TermMonotone", $"{shadow.Term} then {s.Term}");
         Invariant.That(s.View.Version >= shadow.Version, "ViewsAreOrdered", $"row {shadow.Version} then {s.View.Version}"); // PB2
         Invariant.That(s.Commit >= shadow.Commit || s.MayLose, "CommitSane", $"commit fell from {shadow.Commit} to {s.Commit}");
-        Invariant.That(s.Applied <= s.Commit && s.Commit <= s.Log.Last
-            || s.NeedsState, "CommitSane", $"applied {s.Applied}, commit {s.Commit}, last {s.Log.Last}");
+        Invariant.That(s.Applied <= s.Commit && s.Commit <= s.Log.Last || s.NeedsState, "CommitSane",
+            $"applied {s.Applied}, commit {s.Commit}, last {s.Log.Last}");
         Invariant.That(s.Round >= shadow.Round, "ReadsAreFresh", "a round number came back");
         s.Spans.Check(s.Log.Last, "AckIsDurable");
         if (s.IsPrimary) CheckPrimary(core, s, shadow);
@@ -50,13 +50,9 @@ internal static class PrimaryBackupInvariants
         if (commits) CheckCommit(s);
         foreach (var p in s.Peers)
         {
-            Invariant.That(p.Match < p.Next && p.Next <= s.Log.Last
-                + 1, "MatchBelowNext", $"{p.Id}: match {p.Match}, next {p.Next}, last {s.Log.Last}");
-            long bytes = 0;
-            foreach (ref readonly var f in CollectionsMarshal.AsSpan(p.Flights)) bytes += f.Bytes;
-            Invariant.That(bytes == p.FlightBytes
-                && p.Flights.Count <= core.Options.MaxInflightMessages, "BoundedPending",
-                $"{p.Id}: {p.FlightBytes} counted, {bytes} in flight"); // PB16
+            Invariant.That(p.Match < p.Next && p.Next <= s.Log.Last + 1, "MatchBelowNext",
+                $"{p.Id}: match {p.Match}, next {p.Next}, last {s.Log.Last}");
+            p.CheckFlights(core.Options.MaxInflightMessages, "BoundedPending"); // PB16
         }
     }
 

@@ -1,39 +1,18 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>A primary-backup message. The sender is passed separately, as a <see cref="Sender"/>.</summary>
 internal abstract class PrimaryBackupMessage : ProtocolMessage;
 
-/// <summary>Carries the sender's latest view, so that the receiver needs no link to the management group.</summary>
+/// <summary>Carries the sender's latest view, so that the receiver needs no link to the root.</summary>
 internal sealed class ViewNews(Payload row) : PrimaryBackupMessage
 {
     public Payload Row { get; } = row;
 }
 
-/// <summary>Carries entries, or serves as a probe, commit notification or heartbeat. Only the term's primary sends it (§4.1).</summary>
-internal sealed class Append : PrimaryBackupMessage
-{
-    public required ulong Term { get; init; }
-    public required long PrevIndex { get; init; }
-    public required ulong PrevTerm { get; init; }
-
-    /// <summary>The index of the last entry in the message, or <see cref="PrevIndex"/> if it has none.</summary>
-    public required long Last { get; init; }
-    public required long Commit { get; init; }
-
-    /// <summary>The primary's latest round. Echoing it confirms reads and grants a lease from the start of the round.</summary>
-    public required long Round { get; init; }
-
-    /// <summary>The receiver's last timestamp (own clock and run) before a round that is now confirmed (sessions.md §6.2).</summary>
-    public long ProvenMicros { get; init; }
-    public ulong ProvenRun { get; init; }
-
-    /// <summary>The received entries, valid until the codec decodes again. At the sender, they are in the journal instead.</summary>
-    public ReadOnlyMemory<TermedEntry> Entries { get; init; }
-
-    public long First => PrevIndex + 1;
-    public int Count => (int)(Last - PrevIndex);
-    public override (long First, long Last) Range => (First, Last);
-}
+/// <summary>The primary's Append (§4.1). Echoing its round confirms reads and grants a lease from the start of the round.</summary>
+internal sealed class Append : AppendMessage;
 
 /// <summary>The outcome that an <see cref="AppendReply"/> reports.</summary>
 internal enum AppendResult : byte
@@ -87,18 +66,8 @@ internal sealed class InstallSnapshot(ulong term, BodyHandle body) : BodyMessage
     public ulong Term { get; } = term;
 }
 
-/// <summary>Requests a read index for linearizable reads at the sender.</summary>
-internal sealed class ReadIndex(ulong run, long token) : PrimaryBackupMessage
-{
-    public ulong Run { get; } = run;
-    public long Token { get; } = token;
-}
+/// <summary>Requests a read index from the primary.</summary>
+internal sealed class ReadIndex(ulong run, long token) : ReadRequestMessage(run, token);
 
-/// <summary>Returns a read index. If the request was refused, the read must be retried later.</summary>
-internal sealed class ReadIndexReply(ulong run, long token, long index, bool granted) : PrimaryBackupMessage
-{
-    public ulong Run { get; } = run;
-    public long Token { get; } = token;
-    public long Index { get; } = index;
-    public bool Granted { get; } = granted;
-}
+/// <summary>Answers a <see cref="ReadIndex"/>.</summary>
+internal sealed class ReadIndexReply(ulong run, long token, long index, bool granted) : ReadReplyMessage(run, token, index, granted);

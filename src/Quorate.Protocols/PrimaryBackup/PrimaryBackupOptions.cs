@@ -32,7 +32,7 @@ internal sealed record PrimaryBackupOptions : ReplicationOptions
     /// </summary>
     public long AsyncMaxLag { get; init; } = 10_000;
 
-    /// <summary>The interval for repeating an unanswered request to the management group.</summary>
+    /// <summary>The interval for repeating an unanswered request to the root.</summary>
     public long RetryMicros { get; init; } = 100_000;
 
     /// <summary>The interval at which each replica reports that it is alive.</summary>

@@ -25,7 +25,7 @@ internal enum ReplicationMode : byte
 }
 
 /// <summary>
-/// The management group's record of a partition's primary and replicas (primary-backup.md §13). It is immutable; <see cref="ViewRules"/>
+/// The root's record of a partition's primary and replicas (primary-backup.md §13). It is immutable; <see cref="ViewRules"/>
 /// creates the next one. Each replica is in one of the three lists, which are sorted by id.
 /// </summary>
 internal sealed record View

@@ -12,7 +12,7 @@ internal enum ViewRequestKind : byte
     /// <summary>Removes <c>Of</c> from the in-sync set, at the request of the primary <c>By</c>.</summary>
     Remove,
 
-    /// <summary>Makes <c>Of</c> the primary, because the management group's leader found the current one to be silent.</summary>
+    /// <summary>Makes <c>Of</c> the primary, because the root's leader found the current one to be silent.</summary>
     Elect,
 
     /// <summary>Hands the primary role over from <c>By</c> to <c>Of</c>.</summary>
@@ -31,7 +31,7 @@ internal enum ViewRequestKind : byte
     Report,
 }
 
-/// <summary>A request about a partition's view, from a replica, an operator or the management group's leader.</summary>
+/// <summary>A request about a partition's view, from a replica, an operator or the root's leader.</summary>
 /// <param name="Kind">The requested change.</param>
 /// <param name="By">The replica that sends the request.</param>
 /// <param name="Of">The replica that the request is about.</param>

@@ -4,8 +4,9 @@ namespace Quorate.Protocols.PrimaryBackup;
 internal readonly record struct ViewResult(View View, string? Refusal);
 
 /// <summary>
-/// Validates and applies changes to a partition's view. It is a pure function, called in the order of the management group's log
-/// (primary-backup.md §13). It relies on every in-sync or eligible replica durably holding all committed entries.
+/// Validates and applies changes to a partition's view. It is a pure function, called in the order of the root's log
+/// (primary-backup.md §13). It relies on every in-sync or eligible replica durably holding all committed entries. The refusal texts
+/// are replicated and must not change; the client rewords them.
 /// </summary>
 internal static class ViewRules
 {
@@ -71,7 +72,7 @@ internal static class ViewRules
         };
         if (!keeps && Array.IndexOf(next.Learners, incarnation) < 0) next = next with { Learners = With(next.Learners, incarnation) };
         if (former == now.Primary) next = AfterPrimaryRestarted(next, keeps ? incarnation : default);
-        // The management group's state was rolled back (primary-backup.md §13), so continue above the reported term.
+        // The root's state was rolled back (primary-backup.md §13), so continue above the reported term.
         if (r.Term > next.Term) next = next with { Term = r.Term, Primary = default };
         return NextView(next);
     }
@@ -106,9 +107,7 @@ internal static class ViewRules
     {
         if (r.By != now.Primary) return Refuse(now, "only the primary changes the in-sync set");
         var incarnation = r.Of;
-#if MUTANTS
-        if (Mutants.On(Mutant.OldRunJoins)) incarnation = now.IncarnationOf(r.Of.Id);
-#endif
+        Mutants.Swap(Mutant.OldRunJoins, ref incarnation, now.IncarnationOf(r.Of.Id));
         if (now.IsInSync(incarnation)) return Refuse(now, "it is in sync");
         if (!now.Lists(incarnation)) return Refuse(now, "this life of it is not registered"); // race 9
         return NextView(Settle(now with

@@ -1,7 +1,7 @@
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>
-/// Detects, at the management group's leader, that a partition needs a new primary. It uses the replicas' reports and never acts on a
+/// Detects, at the root's leader, that a partition needs a new primary. It uses the replicas' reports and never acts on a
 /// single one (primary-backup.md §13). Its state is not replicated, and it only proposes changes, which <see cref="ViewRules"/> validates.
 /// </summary>
 /// <param name="began">When this leader took office, in monotonic microseconds. Earlier silence does not count.</param>
@@ -32,24 +32,24 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
     /// <summary>Returns the change to propose now, or null.</summary>
     public ViewRequest? Next(long now, View row)
     {
-        bool patient = now - began >= timeoutMicros;
-        Mutants.Swap(Mutant.SilentBeforeItsTerm, ref patient, true);
+        bool hasWaited = now - began >= timeoutMicros;
+        Mutants.Swap(Mutant.SilentBeforeItsTerm, ref hasWaited, true);
         if (Array.Exists(row.InSync, s => IsReporting(now, s)) || Array.Exists(row.Eligible, s => IsReporting(now, s))) _reportedAt = now;
         bool givesUp = GivesUp(now, row);
         if (!row.Primary.IsNone && !givesUp)
         {
             if (IsReporting(now, row.Primary)) _suspectedAt = Instant.Never;
-            if (!patient || IsReporting(now, row.Primary)) return null;
+            if (!hasWaited || IsReporting(now, row.Primary)) return null;
             bool isMissed = Array.Exists(row.InSync, s => SuspectsPrimary(now, s))
                 || Array.Exists(row.Eligible, s => SuspectsPrimary(now, s));
             Mutants.Swap(Mutant.OneWordIsEnough, ref isMissed, true);
             if (!isMissed) return Vacancy(now, row);
         }
         var candidate = Best(now, row, row.InSync);
-        if (candidate.IsNone && patient && !Array.Exists(row.InSync, s => IsReporting(now, s))) candidate = Best(now, row, row.Eligible);
+        if (candidate.IsNone && hasWaited && !Array.Exists(row.InSync, s => IsReporting(now, s))) candidate = Best(now, row, row.Eligible);
         if (candidate.IsNone) return Vacancy(now, row);
         _suspectedAt = Math.Min(_suspectedAt, now);
-        if (row.Mode == ReplicationMode.Async && Gathers(now, row)) return null;
+        if (row.Mode == ReplicationMode.Async && AwaitsReports(now, row)) return null;
         var silent = row.InSync.Where(s => !IsReporting(now, s) || (givesUp && s == row.Primary)).ToArray();
         return new ViewRequest(ViewRequestKind.Elect, Of: candidate) { Term = row.Term, Version = row.Version, Silent = silent };
     }
@@ -58,12 +58,12 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
     /// Returns whether to wait for newer reports. A backup that still heard the primary may have received more since its report and have
     /// the longest log. The wait is limited, because that backup may be the only one that can reach the primary (§7).
     /// </summary>
-    private bool Gathers(long now, View row)
+    private bool AwaitsReports(long now, View row)
     {
-        bool gathers = now - _suspectedAt < timeoutMicros
+        bool awaits = now - _suspectedAt < timeoutMicros
             && Array.Exists(row.InSync, s => s != row.Primary && IsReporting(now, s) && !SuspectsPrimary(now, s));
-        Mutants.Swap(Mutant.ElectsByOldReports, ref gathers, false);
-        return gathers;
+        Mutants.Swap(Mutant.ElectsByOldReports, ref awaits, false);
+        return awaits;
     }
 
     /// <summary>Returns whether the primary reported, in its current term, that it cannot commit. This needs no confirmation.</summary>
@@ -84,11 +84,11 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
     public ReplicaIncarnation MinBehind(long now, View row)
     {
         var best = ReplicaIncarnation.None;
-        ViewRequest? bests = null;
+        ViewRequest? bestReport = null;
         foreach (var incarnation in row.Learners)
             if (IsReporting(now, incarnation) && ReportOf(incarnation)!.Value.Report is { LastTerm: > 0 } report
-                && (bests is null || IsLonger(report, bests)))
-                (best, bests) = (incarnation, report);
+                && (bestReport is null || IsLonger(report, bestReport)))
+                (best, bestReport) = (incarnation, report);
         return best;
     }
 
@@ -96,14 +96,14 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
     private ReplicaIncarnation Best(long now, View row, ReplicaIncarnation[] of)
     {
         var best = ReplicaIncarnation.None;
-        ViewRequest? bests = null;
+        ViewRequest? bestReport = null;
         var heard = Array.FindAll(of, s => s != row.Primary && IsReporting(now, s));
         for (int i = 0; i < heard.Length; i++)
         {
             var incarnation = heard[(i + rotation) % heard.Length];
             var report = ReportOf(incarnation)!.Value.Report;
-            if (bests is not null && (row.Mode == ReplicationMode.Sync || !IsLonger(report, bests))) continue;
-            (best, bests) = (incarnation, report);
+            if (bestReport is not null && (row.Mode == ReplicationMode.Sync || !IsLonger(report, bestReport))) continue;
+            (best, bestReport) = (incarnation, report);
         }
         return best;
     }

@@ -15,15 +15,17 @@ internal static class Overlap
         for (uint set = 0; set < 1u << voters.Count; set++)
         {
             Chosen some = new(voters, set), rest = new(voters, ~set);
-            if (Decides(before, some) && BeginsAnew(after, rest)) return false;
-            if (Decides(after, some) && BeginsAnew(before, rest)) return false;
+            if (Decides(before, some) && CanElectAndDecide(after, rest)) return false;
+            if (Decides(after, some) && CanElectAndDecide(before, rest)) return false;
         }
         return true;
     }
 
-    private static bool Decides(ClusterConfiguration configuration, in Chosen chosen) => QuorumSystem.Reached(configuration, QuorumPhase.Write, chosen) >= 1;
+    private static bool Decides(ClusterConfiguration configuration, in Chosen chosen) =>
+        QuorumSystem.Reached(configuration, QuorumPhase.Write, chosen) >= 1;
 
-    private static bool BeginsAnew(ClusterConfiguration configuration, in Chosen chosen) => Decides(configuration, chosen) && QuorumSystem.Reached(configuration, QuorumPhase.Election, chosen) >= 1;
+    private static bool CanElectAndDecide(ClusterConfiguration configuration, in Chosen chosen) =>
+        Decides(configuration, chosen) && QuorumSystem.Reached(configuration, QuorumPhase.Election, chosen) >= 1;
 
     private readonly struct Chosen(List<(ReplicaId, ulong)> voters, uint set) : IVoterValues
     {

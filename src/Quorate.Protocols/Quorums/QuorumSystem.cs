@@ -103,18 +103,10 @@ internal static class QuorumSystem
     {
         QuorumKind.Weighted => HasMoreThanHalf(members, holds, zone: -1),
         QuorumKind.Zones => WinsMoreThanHalf(members, holds),
-        QuorumKind.Flexible => Count(holds) >= (phase == QuorumPhase.Election ? rule.Election : rule.Write),
-        QuorumKind.Byzantine => Count(holds) >= Byzantine.Quorum(members.Count(m => m.Voter)),
-        _ => Count(holds) >= Majorities.Of(members.Count(m => m.Voter)),
+        QuorumKind.Flexible => holds.Count(true) >= (phase == QuorumPhase.Election ? rule.Election : rule.Write),
+        QuorumKind.Byzantine => holds.Count(true) >= Byzantine.Quorum(members.Count(m => m.Voter)),
+        _ => holds.Count(true) >= Majorities.Of(members.Count(m => m.Voter)),
     };
-
-    private static int Count(ReadOnlySpan<bool> holds)
-    {
-        int count = 0;
-        foreach (bool h in holds)
-            if (h) count++;
-        return count;
-    }
 
     private static bool HasMoreThanHalf(ConfiguredMember[] members, ReadOnlySpan<bool> holds, int zone)
     {

@@ -16,53 +16,41 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
         into.Byte(Format);
         switch (message)
         {
-            case PreVote m: WriteAsk(into, Kind.PreVote, m.NextTerm, m.LastIndex, m.LastTerm, false); return EntryRead.Here;
-            case PreVoteReply m: WriteResult(into, Kind.PreVoteReply, m.Term, m.Granted); return EntryRead.Here;
-            case RequestVote m: WriteAsk(into, Kind.RequestVote, m.Term, m.LastIndex, m.LastTerm, m.Transfer); return EntryRead.Here;
-            case VoteReply m: WriteResult(into, Kind.VoteReply, m.Term, m.Granted); return EntryRead.Here;
-            case Append m: return WriteAppend(into, m, entries);
-            case AppendReply m: WriteAppendReply(into, m); return EntryRead.Here;
-            case InstallSnapshot m: WriteInstall(into, m); return EntryRead.Here;
+            case PreVote m: WriteVoteRequest(into, Kind.PreVote, m.NextTerm, m.LastIndex, m.LastTerm, false); break;
+            case PreVoteReply m: WriteVoteReply(into, Kind.PreVoteReply, m.Term, m.Granted); break;
+            case RequestVote m: WriteVoteRequest(into, Kind.RequestVote, m.Term, m.LastIndex, m.LastTerm, m.Transfer); break;
+            case VoteReply m: WriteVoteReply(into, Kind.VoteReply, m.Term, m.Granted); break;
+            case Append m: return m.Write(into, (byte)Kind.Append, entries);
+            case AppendReply m: WriteAppendReply(into, m); break;
+            case InstallSnapshot m:
+                Begin(into, Kind.InstallSnapshot, m.Term);
+                into.WriteSnapshot(m.Body.Snapshot, m.Configuration);
+                break;
             case InstallReply m:
-                into.Byte((byte)Kind.InstallReply);
-                into.UInt64(m.Term);
+                Begin(into, Kind.InstallReply, m.Term);
                 into.Int64(m.Match);
                 into.UInt64(m.Run);
                 into.Int64(m.SentMicros);
                 into.Bool(m.TooOld);
-                return EntryRead.Here;
-            case TimeoutNow m:
-                into.Byte((byte)Kind.TimeoutNow);
-                into.UInt64(m.Term);
-                return EntryRead.Here;
-            case ReadIndex m:
-                into.Byte((byte)Kind.ReadIndex);
-                into.UInt64(m.Run);
-                into.Int64(m.Token);
-                return EntryRead.Here;
-            case ReadIndexReply m:
-                into.Byte((byte)Kind.ReadIndexReply);
-                into.UInt64(m.Run);
-                into.Int64(m.Token);
-                into.Int64(m.Index);
-                into.Bool(m.Granted);
-                return EntryRead.Here;
+                break;
+            case TimeoutNow m: Begin(into, Kind.TimeoutNow, m.Term); break;
+            case ReadIndex m: m.Write(into, (byte)Kind.ReadIndex); break;
+            case ReadIndexReply m: m.Write(into, (byte)Kind.ReadIndexReply); break;
             case LossQuestion m:
-                into.Byte((byte)Kind.LossQuestion);
-                into.UInt64(m.Term);
+                Begin(into, Kind.LossQuestion, m.Term);
                 into.UInt64(m.Run);
                 into.WriteDamaged(m.Entries);
-                return EntryRead.Here;
+                break;
             case LossAnswer m:
-                into.Byte((byte)Kind.LossAnswer);
-                into.UInt64(m.Term);
+                Begin(into, Kind.LossAnswer, m.Term);
                 into.UInt64(m.Asked);
                 into.UInt64(m.Run);
                 into.WriteDamaged(m.Entries);
                 foreach (var word in m.Words) into.Byte((byte)word);
-                return EntryRead.Here;
-            default: throw new ArgumentException($"{message.GetType().Name} is not one of Raft's messages", nameof(message));
+                break;
+            default: throw new ArgumentException($"{message.GetType().Name} is not a Raft message", nameof(message));
         }
+        return EntryRead.Here;
     }
 
     public ProtocolMessage? Decode(ReadOnlySpan<byte> bytes, PayloadChunks chunks, BodyHandle body)
@@ -71,9 +59,9 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
         if (r.Byte() != Format) return null;
         ProtocolMessage? message = (Kind)r.Byte() switch
         {
-            Kind.PreVote => new PreVote(r.UInt64(), r.Int64(), ReadAskEnd(ref r, out _)),
+            Kind.PreVote => new PreVote(r.UInt64(), r.Int64(), ReadVoteRequestEnd(ref r, out _)),
             Kind.PreVoteReply => new PreVoteReply(r.UInt64(), r.Bool()),
-            Kind.RequestVote => new RequestVote(r.UInt64(), r.Int64(), ReadAskEnd(ref r, out bool transfer), transfer),
+            Kind.RequestVote => new RequestVote(r.UInt64(), r.Int64(), ReadVoteRequestEnd(ref r, out bool transfer), transfer),
             Kind.VoteReply => new VoteReply(r.UInt64(), r.Bool()),
             Kind.Append => ReadAppend(ref r, chunks),
             Kind.AppendReply => ReadAppendReply(ref r),
@@ -89,40 +77,31 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
         return r.Ok && r.AtEnd ? message : null;
     }
 
-    private static void WriteAsk(ByteWriter w, Kind kind, ulong term, long lastIndex, ulong lastTerm, bool transfer)
+    private static void Begin(ByteWriter w, Kind kind, ulong term)
     {
         w.Byte((byte)kind);
         w.UInt64(term);
+    }
+
+    private static void WriteVoteRequest(ByteWriter w, Kind kind, ulong term, long lastIndex, ulong lastTerm, bool transfer)
+    {
+        Begin(w, kind, term);
         w.Int64(lastIndex);
         w.UInt64(lastTerm);
         w.Bool(transfer);
     }
 
-    private static ulong ReadAskEnd(ref ByteReader r, out bool transfer)
+    private static ulong ReadVoteRequestEnd(ref ByteReader r, out bool transfer)
     {
         ulong lastTerm = r.UInt64();
         transfer = r.Bool();
         return lastTerm;
     }
 
-    private static void WriteResult(ByteWriter w, Kind kind, ulong term, bool granted)
+    private static void WriteVoteReply(ByteWriter w, Kind kind, ulong term, bool granted)
     {
-        w.Byte((byte)kind);
-        w.UInt64(term);
+        Begin(w, kind, term);
         w.Bool(granted);
-    }
-
-    private static EntryRead WriteAppend(ByteWriter w, Append m, IEntrySource entries)
-    {
-        w.Byte((byte)Kind.Append);
-        w.UInt64(m.Term);
-        w.Int64(m.PrevIndex);
-        w.UInt64(m.PrevTerm);
-        w.Int64(m.Commit);
-        w.Int64(m.Round);
-        w.Int64(m.ProvenMicros);
-        w.UInt64(m.ProvenRun);
-        return EntryRun.Write(w, entries, m.First, m.Last, m.PrevTerm, m.Term);
     }
 
     private Append? ReadAppend(ref ByteReader r, PayloadChunks chunks)
@@ -138,8 +117,7 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
 
     private static void WriteAppendReply(ByteWriter w, AppendReply m)
     {
-        w.Byte((byte)Kind.AppendReply);
-        w.UInt64(m.Term);
+        Begin(w, Kind.AppendReply, m.Term);
         w.Bool(m.Ok);
         w.Int64(m.Match);
         w.Int64(m.RejectedPrev);
@@ -162,13 +140,6 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
         Run = r.UInt64(),
         SentMicros = r.Int64(),
     };
-
-    private static void WriteInstall(ByteWriter w, InstallSnapshot m)
-    {
-        w.Byte((byte)Kind.InstallSnapshot);
-        w.UInt64(m.Term);
-        w.WriteSnapshot(m.Body.Snapshot, m.Configuration);
-    }
 
     /// <summary>Takes the snapshot's identity from the message, and the body's token and length from the receiving host.</summary>
     private static InstallSnapshot? ReadInstall(ref ByteReader r, BodyHandle body)

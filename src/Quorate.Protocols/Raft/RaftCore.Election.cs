@@ -15,14 +15,9 @@ internal sealed partial class RaftCore
         if (min < 0) min = _options.ElectionTimeoutMicros;
         // With low disk space it would win and then stall, so let others campaign first (raft.md §15.3.3).
         if (S.LogSpaceLow) min += _options.ElectionSpreadMicros;
-#if MUTANTS
-        if (Mutants.On(Mutant.NonVoterCampaigns) && !S.Electable)
-        {
-            S.ElectionDeadline = S.CountedNow + min + S.Rng.Below(_options.ElectionSpreadMicros);
-            return;
-        }
-#endif
-        S.ElectionDeadline = S.Electable ? S.CountedNow + min + S.Rng.Below(_options.ElectionSpreadMicros) : Instant.Never;
+        bool electable = S.Electable;
+        Mutants.Swap(Mutant.NonVoterCampaigns, ref electable, true);
+        S.ElectionDeadline = electable ? S.CountedNow + min + S.Rng.Below(_options.ElectionSpreadMicros) : Instant.Never;
     }
 
     /// <summary>Gets whether the replica may campaign: it is electable, has no damaged entries, and is not shutting down.</summary>
@@ -64,18 +59,13 @@ internal sealed partial class RaftCore
 
     private void OnElectionTimeout()
     {
-        if (S.Role == Role.Leader)
+        if (S.Role == Role.Leader) S.ElectionDeadline = Instant.Never;
+        else if (MayCampaign) BecomePreCandidate();
+        else
         {
-            S.ElectionDeadline = Instant.Never;
-            return;
+            if (S.Damaged.Count > 0 && !S.Retiring) SendLossQueries(); // there is no leader to repair the damage
+            ArmElection();
         }
-        if (MayCampaign)
-        {
-            BecomePreCandidate();
-            return;
-        }
-        if (S.Damaged.Count > 0 && !S.Retiring) SendLossQueries(); // there is no leader to repair the damage
-        ArmElection();
     }
 
     // ---- Campaign
@@ -332,10 +322,7 @@ internal sealed partial class RaftCore
     private void OpenTerm()
     {
         S.TermStart = S.Log.Last + 1;
-        int voters = 0;
-        foreach (var m in S.Configuration.Members)
-            if (m.Voter) voters++;
-        AppendEntry(new Entry(EntryKind.TermOpened, Payload.Of([voters > 1 ? (byte)1 : (byte)0])));
+        AppendEntry(new Entry(EntryKind.TermOpened, Payload.Of([S.Configuration.VoterCount > 1 ? (byte)1 : (byte)0])));
         PersistBatch(S.TermStart, S.Term);
         StartRound();
         Broadcast();
@@ -344,7 +331,7 @@ internal sealed partial class RaftCore
     /// <summary>Steps down, in the same term, if no quorum has replied within the minimum election timeout (T §6.2).</summary>
     private void CheckQuorum()
     {
-        long heard = Majorities.Reached(S.Configuration, new ContactValues(S));
+        long heard = Majorities.Reached(S.Configuration, new PeerValues(S, VoterValue.Contact, S.CountedNow));
         if (heard < S.CountedNow - _options.ElectionTimeoutMicros)
         {
             Rules.Reached(Rule.LeaderLostItsQuorum);
@@ -406,11 +393,7 @@ internal sealed partial class RaftCore
         }
         return best;
 
-        bool Better(PeerProgress a, PeerProgress b)
-        {
-            bool freshA = S.CountedNow - a.Contact < _options.ElectionTimeoutMicros, freshB = S.CountedNow - b.Contact < _options.ElectionTimeoutMicros;
-            return freshA != freshB ? freshA : a.Match > b.Match;
-        }
+        bool Better(PeerProgress a, PeerProgress b) => HasRecentContact(a) != HasRecentContact(b) ? HasRecentContact(a) : a.Match > b.Match;
     }
 
     private void BeginTransfer(PeerProgress target)

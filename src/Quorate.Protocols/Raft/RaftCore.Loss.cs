@@ -8,19 +8,6 @@ namespace Quorate.Protocols.Raft;
 /// </summary>
 internal sealed partial class RaftCore
 {
-    /// <summary>
-    /// Returns a term whose adoption stops a voter from acknowledging any leader to which this replica acknowledged a lost entry.
-    /// </summary>
-    private ulong TermAboveLosses()
-    {
-        ulong term = S.Term;
-        foreach (var d in S.Damaged) term = Math.Max(term, d.Term);
-        return term + 1;
-    }
-
-    /// <summary>Returns whether the entry is the log's lost base, which only a leader's snapshot can restore (storage.md §4.5).</summary>
-    private bool IsLostBase(in DamagedEntry entry) => S.BaseLost && entry.Index == S.Log.BeginIndex;
-
     // ---- Sending loss queries
 
     /// <summary>
@@ -30,10 +17,9 @@ internal sealed partial class RaftCore
     private void SendLossQueries()
     {
         BecomeFollower(ReplicaId.None, "it asks about its mark");
-        var entries = S.Damaged.FindAll(d => !IsLostBase(d));
-        if (entries.Count > Limits.MaxLossEntries) entries.RemoveRange(0, entries.Count - Limits.MaxLossEntries);
-        if (entries.Count == 0) return;
-        var query = new LossQuestion(S.LossTerm, S.Run, [.. entries]);
+        var entries = S.EntriesToQuery();
+        if (entries.Length == 0) return;
+        var query = new LossQuestion(S.LossTerm, S.Run, entries);
         var asked = new List<ReplicaId> { S.Self };
         foreach (var at in ConfigurationsFrom(entries[0].Index))
         {
@@ -114,7 +100,7 @@ internal sealed partial class RaftCore
         if (!S.Leader.IsNone) return; // the leader will repair the damage
 
         long lowest = 0;
-        for (int i = S.Damaged.Count - 1; i >= 0 && !IsLostBase(S.Damaged[i]) && NeverAcknowledged(S.Damaged[i]); i--)
+        for (int i = S.Damaged.Count - 1; i >= 0 && !S.IsLostBase(S.Damaged[i]) && NeverAcknowledged(S.Damaged[i]); i--)
         {
             Rules.Reached(Rule.DeniedEntryLeftTheMark);
             lowest = S.Damaged[i].Index;
@@ -181,6 +167,6 @@ internal sealed partial class RaftCore
         S.AcceptedLoss = m.Proposal;
         DiscardFrom(lowest);
         S.AcceptedTicket = _out.LastTicket;
-        if (S.AcceptedTicket <= S.Durable) S.AnswerAcceptedLoss(_out);
+        S.AnswerAcceptedLoss(_out);
     }
 }

@@ -40,16 +40,8 @@ internal sealed partial class RaftCore
 
     private string? ValidateConfiguration(ClusterConfiguration next)
     {
-        if (next.Outgoing.Length > 0) return "joint configurations cannot be proposed";
-        if (next.VoterCount == 0) return "a configuration needs a voter";
-        if (next.VoterCount > Limits.MaxVoters) return "more voters than MaxVoters";
-        int changed = 0;
-        foreach (var m in S.Configuration.Members)
-            if (m.Voter && !next.IsVoter(m.Id, m.Directory)) changed++;
-        foreach (var m in next.Members)
-            if (m.Voter && !S.Configuration.IsVoter(m.Id, m.Directory)) changed++;
-
-        // Replacing a voter's directory counts as two changes, because doing it in one step allows disjoint majorities (storage.md §6.3).
+        if (ConfigurationChange.Validate(next) is { } refusal) return refusal;
+        int changed = ConfigurationChange.CountVoters(S.Configuration, next);
         Rules.Reached(Rule.TwoVotersRefused, changed > 1);
         return changed > 1 ? "more than one voter would change" : null;
     }
@@ -83,9 +75,7 @@ internal sealed partial class RaftCore
 #if MUTANTS
         if (Mutants.On(Mutant.ConfigurationNotRolledBack)) return;
 #endif
-        int count = S.Configurations.Count;
-        while (S.Configurations.Count > 1 && S.Configurations[^1].Index >= first) S.Configurations.RemoveAt(S.Configurations.Count - 1);
-        if (S.Configurations.Count == count) return;
+        if (!S.RollBackConfigurations(first)) return;
         Rules.Reached(Rule.ConfigurationRolledBack);
         _out.Log("configuration rolled back to the one at", S.Latest.Index);
         OnConfigurationChanged();

@@ -8,9 +8,7 @@ internal sealed partial class RaftCore : ICoreMetricsSource
         metrics.Gauge("term", "the current term", (long)S.Term);
         metrics.Gauge("voted.for", "the member that this one voted for in the current term, or 0",
             S.VotedFor == RaftState.NoCandidate ? 0 : S.VotedFor.Value);
-        metrics.Gauge("log.begin", "the index just before the first log entry", S.Log.BeginIndex);
-        metrics.Gauge("log.last", "the last index of the log", S.Log.Last);
-        metrics.Gauge("log.durable", "the last index that is durable on this member", S.DurableIndex);
+        S.CollectLogMetrics(metrics, S.DurableIndex);
         if (S.Role != Role.Leader) return;
         metrics.Gauge("round", "the latest heartbeat round that the leader started", S.Round);
         metrics.Gauge("round.confirmed", "the latest round that a quorum acknowledged", S.Reads.Confirmed);

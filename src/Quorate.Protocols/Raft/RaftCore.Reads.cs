@@ -6,12 +6,10 @@ namespace Quorate.Protocols.Raft;
 /// <summary>Supplies the protocol's messages for forwarded reads.</summary>
 internal sealed class RaftReads : ReadRounds
 {
-    protected override ProtocolMessage NewRequest(ulong run, long token) => new ReadIndex(run, token);
+    protected override ReadRequestMessage NewRequest(ulong run, long token) => new ReadIndex(run, token);
 
-    protected override ProtocolMessage NewReply(ulong run, long token, long index, bool granted) =>
+    protected override ReadReplyMessage NewReply(ulong run, long token, long index, bool granted) =>
         new ReadIndexReply(run, token, index, granted);
-
-    protected override bool IsRequest(ProtocolMessage? message, long token) => message is ReadIndex m && m.Token == token;
 }
 
 /// <summary>Linearizable reads and the permission to serve clients (T §6.4; raft.md §8; sessions.md §6.2).</summary>
@@ -23,7 +21,7 @@ internal sealed partial class RaftCore
     private void ConfirmRounds()
     {
         if (S.Role != Role.Leader) return;
-        long round = Majorities.Reached(S.Configuration, new RoundValues(S));
+        long round = Majorities.Reached(S.Configuration, new PeerValues(S, VoterValue.Round, S.Round));
         if (!S.Reads.Confirm(round, S.Peers, _options.ServeWithoutLeaderMicros, ref S.MayServeUntil)) return;
         Rules.Reached(Rule.RoundConfirmed);
         if (S.Reads.AnswerConfirmed(_out)) StartReadRound();

@@ -27,9 +27,6 @@ internal sealed partial class RaftCore
 
     // ---- Leader: sending, in parallel with the local disk write (T §10.2.1)
 
-    private WindowLimits Window =>
-        new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxAppendBytes, _options.MaxAppendEntries);
-
     private void Heartbeat()
     {
         S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
@@ -61,10 +58,10 @@ internal sealed partial class RaftCore
         if (p.State == ProgressState.Probe)
         {
             Rules.Reached(Rule.Probed);
-            SendAppend(p, p.Next, p.StartProbe(S.Log, Window));
+            SendAppend(p, p.Next, p.StartProbe(S.Log, _options.Window));
             return;
         }
-        while (p.TryReserve(S.Log, S.Log.Last, Window, out long first, out long last))
+        while (p.TryReserve(S.Log, S.Log.Last, _options.Window, out long first, out long last))
         {
             Rules.Reached(Rule.AppendSplit, last < S.Log.Last);
             SendAppend(p, first, last);
@@ -104,10 +101,7 @@ internal sealed partial class RaftCore
         if (S.Role == Role.Leader && S.Peer(peer) is { } p) p.ProbeAfterLoss(S.Log);
     }
 
-    /// <summary>
-    /// Pauses or resumes a peer whose entries the host must read from disk. The round and the commit position are sent at once in a
-    /// separate message, so that client reads and other peers do not wait for the disk.
-    /// </summary>
+    /// <summary>Pauses or resumes a peer whose entries must be read from disk. The round and commit position do not wait.</summary>
     private void OnDelayed(Delayed m)
     {
         if (S.Role != Role.Leader || S.Peer(m.To) is not { } p || p.Delayed == m.Waits) return;
@@ -163,7 +157,10 @@ internal sealed partial class RaftCore
             // Report the term to the stale leader. With check-quorum, this also frees a node whose term ran ahead (raft.md §13.3). Do not
             // echo the round: the sender may have restarted and now lead this term, and the old number would confirm a round that it has
             // not started.
-            Reply(from.Id, new AppendReply { Term = S.Term, Ok = false, RejectedPrev = AppendReply.OnlyTheTerm, Round = 0, Run = S.Run, SentMicros = S.ClaimedMicros }, Ticket.None);
+            _out.Send(from.Id, new AppendReply
+            {
+                Term = S.Term, Ok = false, RejectedPrev = AppendReply.OnlyTheTerm, Round = 0, Run = S.Run, SentMicros = S.ClaimedMicros,
+            });
             return;
         }
 #if MUTANTS
@@ -186,7 +183,9 @@ internal sealed partial class RaftCore
         }
         long verified = TakeEntries(m);
         ClearRepaired(verified);
-        DeliverTo(CommitAllowedBy(m, verified));
+        long commit = Math.Min(m.Commit, verified); // the message may verify less than the local log holds (bug 8)
+        Mutants.Swap(Mutant.CommitPastVerified, ref commit, Math.Min(m.Commit, S.Log.Last));
+        DeliverTo(commit);
         Acknowledge(from, m, verified);
     }
 
@@ -227,10 +226,14 @@ internal sealed partial class RaftCore
         Invariant.That(entries.Length == m.Count, "LogShape", "an Append came without its entries");
         long verified = Math.Max(m.PrevIndex + entries.Length, S.Commit); // every leader has the committed entries
         int at = 0;
-        while (at < entries.Length && IsHeld(m.PrevIndex + 1 + at, entries[at].Term)) at += S.IsDamaged(m.PrevIndex + 1 + at) ? Repair(m.PrevIndex + 1 + at, entries[at..]) : 1;
+        while (at < entries.Length && IsHeld(m.First + at, entries[at].Term))
+        {
+            Rules.Reached(Rule.DamagedEntryPutBack, S.IsDamaged(m.First + at));
+            at += S.IsDamaged(m.First + at) ? S.Repair(m.First + at, entries[at..], _batch, _out) : 1;
+        }
         Mutants.Swap(Mutant.TruncateUnconditionally, ref at, entries.Length > 0 && m.PrevIndex >= S.Commit ? 0 : at);
         Rules.Reached(Rule.SkippedWhatItHas, at > 0);
-        if (at < entries.Length) AppendFrom(m.PrevIndex + 1 + at, entries[at..]);
+        if (at < entries.Length) AppendFrom(m.First + at, entries[at..]);
         return verified;
     }
 
@@ -239,32 +242,6 @@ internal sealed partial class RaftCore
     /// Machine Safety; raft.md §5.2.2).
     /// </summary>
     private bool IsHeld(long index, ulong term) => index <= S.Commit || S.Log.Matches(index, term);
-
-    /// <summary>
-    /// Overwrites damaged entries in place and returns how many it repaired. Truncating and appending would be unsafe: a crash in between
-    /// would leave a log shorter than what was acknowledged, with no record of the damage.
-    /// </summary>
-    private int Repair(long first, ReadOnlySpan<TermedEntry> entries)
-    {
-        ulong term = entries[0].Term;
-        int count = 0;
-        while (count < entries.Length && entries[count].Term == term && S.IsDamaged(first + count) && S.Log.Matches(first + count, term))
-            _batch.Add(entries[count++].Entry);
-        Rules.Reached(Rule.DamagedEntryPutBack);
-        HoldFrom(first, _out.PersistPut(first, term, _batch.Entries));
-        _batch.Clear();
-        return count;
-    }
-
-    /// <summary>
-    /// Treats the log from <paramref name="first"/> on as not durable until this write completes. Writes complete in order, so its ticket
-    /// also covers the earlier writes in that range.
-    /// </summary>
-    private void HoldFrom(long first, Ticket ticket)
-    {
-        S.Spans.TruncateFrom(first);
-        S.Spans.Add(new WriteSpan(first, S.Log.Last, ticket));
-    }
 
     private void AppendFrom(long first, ReadOnlySpan<TermedEntry> entries)
     {
@@ -300,15 +277,6 @@ internal sealed partial class RaftCore
         RollBackConfigurations(first);
     }
 
-    /// <summary>Limits the commit index to what this message verified, which may be less than the local log (bug 8).</summary>
-    private long CommitAllowedBy(Append m, long verified)
-    {
-#if MUTANTS
-        if (Mutants.On(Mutant.CommitPastVerified)) return Math.Min(m.Commit, S.Log.Last);
-#endif
-        return Math.Min(m.Commit, verified);
-    }
-
     /// <summary>Forgets the damaged entries that a leader has overwritten or moved this log past (storage.md §2.4).</summary>
     private void ClearRepaired(long verified)
     {
@@ -330,7 +298,12 @@ internal sealed partial class RaftCore
         long hint = S.BaseLost ? 0 : S.Log.LastAtMost(Math.Min(m.PrevIndex, S.IntactUpTo), m.PrevTerm);
         S.Log.TryTermOf(hint, out ulong hintTerm);
         S.EchoedRound = Math.Max(S.EchoedRound, m.Round);
-        Reply(leader, new AppendReply { Term = S.Term, Ok = false, Match = S.PromisePending || S.BaseLost ? 0 : Math.Min(S.Commit, Math.Min(S.DurableIndex, S.IntactUpTo)), RejectedPrev = m.PrevIndex, HintIndex = hint, HintTerm = hintTerm, Round = m.Round, Run = S.Run, SentMicros = S.ClaimedMicros }, Ticket.None);
+        long match = S.PromisePending || S.BaseLost ? 0 : Math.Min(S.Commit, Math.Min(S.DurableIndex, S.IntactUpTo));
+        _out.Send(leader, new AppendReply
+        {
+            Term = S.Term, Ok = false, Match = match, RejectedPrev = m.PrevIndex, HintIndex = hint, HintTerm = hintTerm, Round = m.Round,
+            Run = S.Run, SentMicros = S.ClaimedMicros,
+        });
     }
 
     /// <summary>
@@ -341,8 +314,7 @@ internal sealed partial class RaftCore
     {
         long match = verified;
         Mutants.Swap(Mutant.AckLastIndex, ref match, S.Log.Last);
-        var gate = S.Spans.Covering(match);
-        if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
+        var gate = S.GateFor(match);
         Mutants.Swap(Mutant.AckUngated, ref gate, Ticket.None);
         Rules.Reached(Rule.AcknowledgedWhenDurable, !gate.IsNone);
         bool newRound = m.Round > S.EchoedRound;
@@ -351,20 +323,18 @@ internal sealed partial class RaftCore
         {
             if (!newRound && m.Count == 0 && match == S.AckedMatch) return; // a commit notification needs no reply
             S.AckedMatch = match;
-            Reply(from.Id, OkReply(match, m.Round), Ticket.None);
+            _out.Send(from.Id, OkReply(match, m.Round));
             return;
         }
         Rules.Reached(Rule.RoundEchoedBeforeTheDisk, newRound);
-        if (newRound) Reply(from.Id, OkReply(S.PromisePending ? 0 : Math.Min(match, S.DurableIndex), m.Round), Ticket.None);
+        if (newRound) _out.Send(from.Id, OkReply(S.PromisePending ? 0 : Math.Min(match, S.DurableIndex), m.Round));
         if (m.Count == 0 && match <= S.AckedMatch && gate <= S.AckedGate) return; // an earlier reply waits for the same ticket
         S.AckedMatch = match;
         S.AckedGate = gate;
-        Reply(from.Id, OkReply(match, m.Round), gate);
+        _out.Send(from.Id, OkReply(match, m.Round), gate);
     }
 
     private AppendReply OkReply(long match, long round) => new() { Term = S.Term, Ok = true, Match = match, Round = round, Run = S.Run, SentMicros = S.ClaimedMicros };
-
-    private void Reply(ReplicaId to, AppendReply reply, Ticket after) => _out.Send(to, reply, after);
 
     // ---- Leader: replies
 
@@ -383,10 +353,7 @@ internal sealed partial class RaftCore
         SendEntries(p);
     }
 
-    /// <summary>
-    /// Records contact with the sender and returns its progress. Returns null unless the message is from the latest run of a configured
-    /// member and directory.
-    /// </summary>
+    /// <summary>Records contact with the sender. Returns null unless it is the latest run of a configured member and directory.</summary>
     private PeerProgress? AcceptSender(Sender from, ulong run, long sentMicros)
     {
         if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !TrackRun(p, run)) return null;
@@ -436,7 +403,7 @@ internal sealed partial class RaftCore
     {
         long own = S.DurableIndex;
         Mutants.Swap(Mutant.CountSelfAtAppend, ref own, S.Log.Last);
-        long index = Majorities.Reached(S.Configuration, new MatchValues(S, own));
+        long index = Majorities.Reached(S.Configuration, new PeerValues(S, VoterValue.Match, own));
         if (index <= S.Commit || !S.Log.TryTermOf(index, out ulong term)) return;
         bool ownTerm = term == S.Term;
         Mutants.Swap(Mutant.CommitOlderTermByCounting, ref ownTerm, true);

@@ -12,37 +12,18 @@ internal sealed partial class RaftCore
 
     private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
     {
-        // Ignore a snapshot that was superseded by an installed one, was already reported, or was taken from state that is now lost.
-        if (snapshot.Index < S.Snapshot.Index || snapshot.Index <= S.Log.BeginIndex || S.BaseLost) return;
+        if (S.IsSuperseded(snapshot) || S.BaseLost) return;
         Invariant.That(snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term), "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log");
         Rules.Reached(Rule.LogCompacted);
-        S.Snapshot = snapshot;
-        Compact(keepFrom);
-    }
-
-    /// <summary>
-    /// Compacts the log, keeping TrailingBytes before the snapshot for slow followers. It also keeps, up to a limit, the entries that a
-    /// peer needs after a snapshot in transit; otherwise that peer would need one snapshot after another (raft.md §11.7).
-    /// </summary>
-    private void Compact(long keepFrom)
-    {
-        long begin = Math.Max(S.Log.TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
-        long bound = S.Log.TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
-        foreach (var p in S.Peers)
-            if (p.State == ProgressState.Snapshot && HasRecentContact(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
-        Rules.Reached(Rule.LogHeldForAStream, S.Peers.Length > 0 && Array.Exists(S.Peers, p => p.State == ProgressState.Snapshot));
-        if (begin > S.Log.BeginIndex) S.Log.BeginAt(begin);
+        Rules.Reached(Rule.LogHeldForAStream, Array.Exists(S.Peers, p => p.State == ProgressState.Snapshot));
+        var receivers = S.Peers.Where(p => p.State == ProgressState.Snapshot && HasRecentContact(p));
+        S.Compact(snapshot, keepFrom, _options.TrailingBytes, receivers, _out);
         S.ForgetConfigurations();
-        _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
-        _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
     }
 
     // ---- Sender
 
-    /// <summary>
-    /// Sends the stored snapshot, one at a time per peer, while heartbeats continue. The host streams the body and reports Undelivered if
-    /// that fails.
-    /// </summary>
+    /// <summary>Sends the stored snapshot while heartbeats continue. The host reports Undelivered if its transfer fails.</summary>
     private void SendSnapshot(PeerProgress p)
     {
         p.State = ProgressState.Snapshot;
@@ -122,8 +103,7 @@ internal sealed partial class RaftCore
     private void AnswerInstall(ReplicaId leader, long match, bool tooOld)
     {
         if (S.BaseLost) match = 0;
-        var gate = S.Spans.Covering(match);
-        if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
+        var gate = S.GateFor(match);
         Mutants.Swap(Mutant.InstallAckUngated, ref gate, Ticket.None);
         _out.Send(leader, new InstallReply(S.Term, match, S.Run, S.ClaimedMicros, tooOld), gate);
     }

@@ -6,22 +6,13 @@ namespace Quorate.Protocols.Raft;
 /// The Raft state machine. This file handles the inputs and recovery; the other parts cover elections, replication, membership, reads,
 /// snapshots and damaged entries. Comments cite the paper as P and the thesis as T. See README.md for an overview.
 /// </summary>
-internal sealed partial class RaftCore : IProtocolCore
+internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
 {
-    private readonly RaftOptions _options;
+    private readonly RaftOptions _options = options;
     private RaftState S = new();
-    private readonly RaftShadow _shadow = new();
+    private RaftShadow _shadow = new();
     private Outbox _out = null!; // the current step's outbox
     private readonly EntryBatch _batch = new();
-
-    public RaftCore(RaftOptions options) => _options = options;
-
-    private RaftCore(RaftCore other)
-    {
-        _options = other._options;
-        S = other.S.Copy();
-        _shadow = other._shadow.Copy();
-    }
 
     public RaftOptions Options => _options;
 
@@ -30,7 +21,7 @@ internal sealed partial class RaftCore : IProtocolCore
 
     public ClusterConfiguration Configuration => S.Configuration;
 
-    public IProtocolCore Fork() => new RaftCore(this);
+    public IProtocolCore Fork() => new RaftCore(_options) { S = S.Copy(), _shadow = _shadow.Copy() };
 
     public void CheckInvariants() => RaftInvariants.CheckLocal(this, _shadow);
 
@@ -42,10 +33,9 @@ internal sealed partial class RaftCore : IProtocolCore
         S.Recover(now, recovered);
         RecoverLog();
 
-        // A joining member's first configuration entry may still be truncated, which leaves it with an empty configuration.
-        if (S.Configurations.Count == 0 || S.Configurations[0].Index > S.Snapshot.Index) S.Configurations.Insert(0, new ConfigurationAt(0, ClusterConfiguration.None));
+        S.EnsureBaseConfiguration();
         RecoverPromise(recovered);
-        S.LossTerm = TermAboveLosses();
+        S.LossTerm = S.TermAboveLosses(S.Term);
         S.Commit = S.Applied = Math.Max(S.Snapshot.Index, S.Log.BeginIndex);
         S.Role = Role.Follower;
 
@@ -111,7 +101,7 @@ internal sealed partial class RaftCore : IProtocolCore
         CompleteGhosts(upTo);
 #endif
         S.Spans.RemoveDurable(upTo);
-        if (S.AcceptedLoss != 0 && S.AcceptedTicket <= upTo) S.AnswerAcceptedLoss(_out);
+        S.AnswerAcceptedLoss(_out);
         if (S.Role == Role.Candidate) BecomeLeaderIfElected();
         if (S.Role == Role.Leader) AdvanceCommitIndex();
     }
@@ -149,18 +139,8 @@ internal sealed partial class RaftCore : IProtocolCore
             S.Damaged.Count, S.HighestDamagedIndex, leads && WantsSnapshot());
     }
 
-    /// <summary>
-    /// Returns how many bytes may be proposed. Limits are checked only here (sessions.md §2.4), and an idle leader always accepts one entry
-    /// of the maximum size.
-    /// </summary>
-    private int MayPropose()
-    {
-        if (S.Role != Role.Leader || S.Transferring) return 0;
-        long uncommitted = S.Log.BytesOf(S.Commit + 1, S.Log.Last);
-        long room = _options.MaxUncommittedBytes - uncommitted;
-        if (uncommitted <= 1) room = Math.Max(room, _options.MaxEntryBytes);
-        return (int)Math.Clamp(room, 0, int.MaxValue);
-    }
+    private int MayPropose() =>
+        S.Role != Role.Leader || S.Transferring ? 0 : _options.ProposalCapacity(S.Log.BytesOf(S.Commit + 1, S.Log.Last));
 
     // ---- Common input handling
 
@@ -215,23 +195,15 @@ internal sealed partial class RaftCore : IProtocolCore
 
     private void RecoverLog()
     {
-        var snapshot = S.Snapshot;
-        if (snapshot.Index > 0 && !S.Log.Matches(snapshot.Index, snapshot.Term) && snapshot.Index >= S.Log.BeginIndex)
+        if (S.TryRestartLogAtSnapshot(_out))
         {
             Rules.Reached(Rule.RecoveredOntoSnapshot);
-            // The log ends before the snapshot or conflicts with it, so it restarts at the snapshot (T §5.1, bug 14).
-            S.Log.Reset(snapshot.Index, snapshot.Term);
-            S.Configurations.RemoveAll(c => c.Index > snapshot.Index);
-            _out.PersistLogBegin(snapshot.Index, snapshot.Term, snapshot);
+            S.Configurations.RemoveAll(c => c.Index > S.Snapshot.Index);
         }
-        else if (snapshot.Index < S.Log.BeginIndex)
+        else if (S.Snapshot.Index < S.Log.BeginIndex)
         {
             Rules.Reached(Rule.BaseLost);
-            // No intact snapshot reaches the start of the log. Only a leader can restore the lost state (storage.md §4.5).
-            Invariant.That(S.Damaged.Count > 0, "BoundaryKnown", "the log begins above every snapshot, and nothing is marked as damaged");
-            // Keep the log map: the replica must not vote for a log that is behind what it acknowledged.
-            S.BaseLost = true;
-            S.Snapshot = default;
+            S.LoseBase("BoundaryKnown");
 #if MUTANTS
             if (Mutants.On(Mutant.LostBaseForgotten))
             {
@@ -264,10 +236,7 @@ internal sealed partial class RaftCore : IProtocolCore
 
     // ---- Fingerprint
 
-    /// <summary>
-    /// Adds the canonical state to a fingerprint (DESIGN §3). Deadlines count only by their order, tickets relative to the last durable
-    /// one, and rounds relative to the confirmed one. Random state is omitted.
-    /// </summary>
+    /// <summary>Adds the canonical state to a fingerprint, by the rules in Leading/README.md.</summary>
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
     {
         print.Add((ulong)S.Self.Value);
@@ -294,7 +263,7 @@ internal sealed partial class RaftCore : IProtocolCore
         }
         print.Add(S.LeaderSuspected);
         print.Add(S.Reads.Forwarded.Count);
-        ConsensusState.AddDeadlineOrder(ref print, [S.ElectionDeadline, S.HeartbeatDeadline, S.QuorumDeadline, S.TransferDeadline]);
+        ReplicaState.AddDeadlineOrder(ref print, [S.ElectionDeadline, S.HeartbeatDeadline, S.QuorumDeadline, S.TransferDeadline]);
         print.Add(S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros);
         if (S.Role == Role.Leader) AddLeader(ref print);
     }

@@ -63,7 +63,8 @@ internal static class RaftInvariants
         var log = s.Log;
         Invariant.That(s.Applied <= s.Commit && s.Commit <= log.Last && s.Commit >= s.Snapshot.Index, "CommitSane", $"snapshot {s.Snapshot.Index}, applied {s.Applied}, commit {s.Commit}, last {log.Last}");
         s.Spans.Check(s.Log.Last, "AckDurable");
-        if (log.Changes == shadow.LogChanges && s.Snapshot.Index == shadow.Snapshot && s.Term == shadow.Term && s.Role == shadow.Role && s.Commit == shadow.Commit && s.Latest.Index == shadow.ActiveConfig) return; // the rest speaks of nothing else
+        if (log.Changes == shadow.LogChanges && s.Snapshot.Index == shadow.Snapshot && s.Term == shadow.Term && s.Role == shadow.Role
+            && s.Commit == shadow.Commit && s.Latest.Index == shadow.ActiveConfig) return; // nothing below has changed
         Invariant.That(log.BeginIndex <= s.Snapshot.Index || (log.BeginIndex == 0 && s.Snapshot.IsNone) || s.BaseLost, "SnapshotSound", $"begin {log.BeginIndex}, snapshot {s.Snapshot.Index}"); // T §5.1
         Invariant.That(s.Snapshot.IsNone || log.Matches(s.Snapshot.Index, s.Snapshot.Term), "BoundaryKnown", $"snapshot ({s.Snapshot.Index}, {s.Snapshot.Term})"); // P §7
         ulong term = log.BeginTerm;
@@ -73,13 +74,10 @@ internal static class RaftInvariants
             Invariant.That(run.Term >= term && run.Term <= s.Term && run.First > index, "LogShape", $"run ({run.First}, {run.Term}) in term {s.Term}"); // P §5.3
             (term, index) = (run.Term, run.First);
         }
+        s.CheckConfigurations("ConfigIsLog"); // P §6
         int uncommitted = 0;
-        for (int i = 0; i < s.Configurations.Count; i++)
-        {
-            // Inherited ones may be committed without the leader knowing.
-            if (s.Configurations[i].Index > Math.Max(s.Commit, s.TermStart)) uncommitted++;
-            Invariant.That(s.Configurations[i].Index <= log.Last && (i == 0 || s.Configurations[i].Index > s.Configurations[i - 1].Index), "ConfigIsLog", $"configuration at {s.Configurations[i].Index}"); // P §6
-        }
+        foreach (var c in s.Configurations)
+            if (c.Index > Math.Max(s.Commit, s.TermStart)) uncommitted++; // inherited ones may be committed without the leader knowing
         Invariant.That(uncommitted <= 1 || s.Role != Role.Leader, "OneChangeInFlight", $"{uncommitted} uncommitted configurations"); // T §4.1
     }
 
@@ -95,7 +93,7 @@ internal static class RaftInvariants
         Invariant.That(s.Role == Role.Follower, "MarkedStandsAside", $"{s.Role} with {s.Damaged.Count} damaged entries");
         for (int i = 0; i < s.Damaged.Count; i++)
         {
-            bool isBase = s.BaseLost && s.Damaged[i].Index == s.Log.BeginIndex;
+            bool isBase = s.IsLostBase(s.Damaged[i]);
             Invariant.That(isBase || s.Damaged[i].Index > s.Commit, "NothingDeliveredOverTheMark", $"{s.Damaged[i].Index} is damaged, commit {s.Commit}");
             Invariant.That(i == 0 || s.Damaged[i].Index > s.Damaged[i - 1].Index, "MarkAscends",
                 $"{s.Damaged[i]} behind {s.Damaged[i - 1]}");
@@ -115,10 +113,7 @@ internal static class RaftInvariants
         {
             Invariant.That(p.Match < p.Next && p.Next <= s.Log.Last + 1, "MatchBelowNext", $"{p.Id}: match {p.Match}, next {p.Next}, last {s.Log.Last}"); // etcd PR 149
             Invariant.That(p.AckedRound <= s.Round, "ReadIndexFresh", $"{p.Id} acknowledged round {p.AckedRound}, {s.Round} began last"); // T §6.4
-            long bytes = 0;
-            foreach (ref readonly var f in CollectionsMarshal.AsSpan(p.Flights)) bytes += f.Bytes;
-            Invariant.That(bytes == p.FlightBytes, "WindowBounded", $"{p.Id}: {p.FlightBytes} counted, {bytes} in flight");
-            Invariant.That(p.Flights.Count <= core.Options.MaxInflightMessages, "WindowBounded", $"{p.Id}: {p.Flights.Count} messages in flight");
+            p.CheckFlights(core.Options.MaxInflightMessages, "WindowBounded");
         }
     }
 }

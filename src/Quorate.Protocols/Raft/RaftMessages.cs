@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.Raft;
 
 /// <summary>A Raft message. The sender is passed separately, as a <see cref="Sender"/>.</summary>
@@ -39,37 +41,8 @@ internal sealed class VoteReply(ulong term, bool granted) : RaftMessage
     public bool Granted { get; } = granted;
 }
 
-/// <summary>
-/// Carries entries, or serves as a probe, commit notification or heartbeat (P §5.3). The sender specifies the range First to Last (empty if
-/// Last is First - 1), which the codec copies from the journal. The receiver finds the entries in <see cref="Entries"/>.
-/// </summary>
-internal sealed class Append : RaftMessage
-{
-    public required ulong Term { get; init; }
-    public required long PrevIndex { get; init; }
-    public required ulong PrevTerm { get; init; }
-    public required long Last { get; init; }
-
-    /// <summary>The leader's commit index. The receiver adopts it only as far as this message verifies (raft.md §5.2.8).</summary>
-    public required long Commit { get; init; }
-
-    /// <summary>The leader's latest round, an increasing number that the reply echoes (raft.md §8.2).</summary>
-    public required long Round { get; init; }
-
-    /// <summary>
-    /// The receiver's latest timestamp (on its own clock, in run <see cref="ProvenRun"/>) after which the sender is proven to have been the
-    /// leader, or 0 (sessions.md §6.2).
-    /// </summary>
-    public required long ProvenMicros { get; init; }
-    public required ulong ProvenRun { get; init; }
-
-    /// <summary>The received entries. To avoid allocation, they are in the codec's buffer, valid until it decodes again.</summary>
-    public ReadOnlyMemory<TermedEntry> Entries { get; init; }
-
-    public long First => PrevIndex + 1;
-    public int Count => (int)(Last - PrevIndex);
-    public override (long First, long Last) Range => (First, Last);
-}
+/// <summary>AppendEntries (P §5.3).</summary>
+internal sealed class Append : AppendMessage;
 
 /// <summary>
 /// Answers an Append. On success, the log matches the leader's and is durable up to <see cref="Match"/>. On failure, the entry at
@@ -166,19 +139,8 @@ internal sealed class LossAnswer(ulong term, ulong asked, ulong run, DamagedEntr
     public LossEvidence[] Words { get; } = words;
 }
 
-/// <summary>Requests a read index for linearizable reads at the sender (T §6.4). It carries no term (raft.md §8.5).</summary>
-internal sealed class ReadIndex(ulong run, long token) : RaftMessage
-{
-    /// <summary>The sender's run, followed by its request number. Replies to an earlier run are ignored.</summary>
-    public ulong Run { get; } = run;
-    public long Token { get; } = token;
-}
+/// <summary>Requests a read index from the leader (T §6.4).</summary>
+internal sealed class ReadIndex(ulong run, long token) : ReadRequestMessage(run, token);
 
-/// <summary>Returns a read index. If the request was refused, the read must be retried later.</summary>
-internal sealed class ReadIndexReply(ulong run, long token, long index, bool granted) : RaftMessage
-{
-    public ulong Run { get; } = run;
-    public long Token { get; } = token;
-    public long Index { get; } = index;
-    public bool Granted { get; } = granted;
-}
+/// <summary>Answers a <see cref="ReadIndex"/>.</summary>
+internal sealed class ReadIndexReply(ulong run, long token, long index, bool granted) : ReadReplyMessage(run, token, index, granted);

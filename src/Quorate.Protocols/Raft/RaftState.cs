@@ -41,7 +41,7 @@ internal sealed class RaftState() : ConsensusState(new RaftReads())
     /// <summary>Each voter's latest answer about damaged entries in this run.</summary>
     public List<LossAnswerOf> LossAnswers = [];
 
-    /// <summary>Deadlines are in counted time, and <see cref="Instant.Never"/> when not set.</summary>
+    /// <summary>The deadline in counted time, or <see cref="Instant.Never"/>.</summary>
     public long ElectionDeadline = Instant.Never;
     public long LeaderContactAt;
 
@@ -104,44 +104,25 @@ internal sealed class RaftState() : ConsensusState(new RaftReads())
 }
 
 /// <summary>A leader's record of one peer. Invariant: 0 &lt;= Match &lt; Next &lt;= Log.Last + 1.</summary>
-internal sealed class PeerProgress(ReplicaId id, ulong directory) : ProbingWindow(id)
+internal sealed class PeerProgress(ReplicaId id, ulong directory) : ProbingWindow(id, directory)
 {
-    /// <summary>The peer's data directory according to the configuration. Messages from any other directory are ignored.</summary>
-    public ulong Directory { get; } = directory;
-
     public ulong Run;
 
     /// <summary>Whether the latest configuration removed the peer. It gets entries until that is committed, but is not counted.</summary>
     public bool Leaving;
 }
 
-/// <summary>Supplies each voter's match index.</summary>
-internal readonly struct MatchValues(RaftState state, long own) : IVoterValues
+/// <summary>Selects the value that the leader counts for each voter.</summary>
+internal enum VoterValue : byte { Match, Round, Contact }
+
+/// <summary>Supplies the selected value for each voter. The leader's own value is passed in.</summary>
+internal readonly struct PeerValues(RaftState state, VoterValue what, long own) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
     {
         if (voter.Id == state.Self) return voter.Directory == state.Directory ? own : -1;
-        return state.Peer(voter.Id) is { } p && p.Directory == voter.Directory ? p.Match : -1;
-    }
-}
-
-/// <summary>Supplies the latest round that each voter acknowledged. The leader acknowledges its own rounds immediately.</summary>
-internal readonly struct RoundValues(RaftState state) : IVoterValues
-{
-    public long ValueOf(ConfiguredMember voter)
-    {
-        if (voter.Id == state.Self) return voter.Directory == state.Directory ? state.Round : -1;
-        return state.Peer(voter.Id) is { } p && p.Directory == voter.Directory ? p.AckedRound : -1;
-    }
-}
-
-/// <summary>Supplies the time of each voter's last message to the leader.</summary>
-internal readonly struct ContactValues(RaftState state) : IVoterValues
-{
-    public long ValueOf(ConfiguredMember voter)
-    {
-        if (voter.Id == state.Self) return voter.Directory == state.Directory ? state.CountedNow : -1;
-        return state.Peer(voter.Id) is { } p && p.Directory == voter.Directory ? p.Contact : -1;
+        if (state.Peer(voter.Id) is not { } p || p.Directory != voter.Directory) return -1;
+        return what switch { VoterValue.Match => p.Match, VoterValue.Round => p.AckedRound, _ => p.Contact };
     }
 }
 

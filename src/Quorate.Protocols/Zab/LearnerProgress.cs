@@ -20,11 +20,8 @@ internal enum LearnerState : byte
 }
 
 /// <summary>A leader's record of one learner. Invariant: 0 &lt;= Match &lt; Next &lt;= Log.Last + 1.</summary>
-internal sealed class LearnerProgress(ReplicaId id, ulong directory) : PeerWindow(id)
+internal sealed class LearnerProgress(ReplicaId id, ulong directory) : PeerWindow(id, directory)
 {
-    /// <summary>The peer's data directory according to the configuration. Messages from any other directory are ignored.</summary>
-    public ulong Directory { get; } = directory;
-
     public LearnerState State;
 
     /// <summary>The discovery steps, in order: CEPOCH was received, NEWEPOCH was sent, and a valid ACK-E was received.</summary>

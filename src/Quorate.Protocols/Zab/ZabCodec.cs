@@ -27,7 +27,10 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
                 into.Int64(m.Sent);
                 break;
             case Ack m: WriteAck(into, m); break;
-            case Snap m: WriteSnap(into, m); break;
+            case Snap m:
+                Begin(into, Kind.Snap, m.Epoch);
+                into.WriteSnapshot(m.Body.Snapshot, m.Configuration);
+                break;
             case ElectionMessage m: WriteElection(into, m); break;
             case Call m:
                 into.Byte((byte)Kind.Call);
@@ -43,43 +46,29 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
                 into.Bool(m.Stands);
                 break;
             case NewEpoch m:
-                into.Byte((byte)Kind.NewEpoch);
-                into.UInt64(m.Epoch);
+                Begin(into, Kind.NewEpoch, m.Epoch);
                 Write(into, m.End);
                 into.Bool(m.Elected);
                 break;
             case AckEpoch m: WriteAckEpoch(into, m); break;
             case HandOver m:
-                into.Byte((byte)Kind.HandOver);
-                into.UInt64(m.Epoch);
+                Begin(into, Kind.HandOver, m.Epoch);
                 into.Byte(m.To.Value);
                 break;
-            case SyncRequest m:
-                into.Byte((byte)Kind.SyncRequest);
-                into.UInt64(m.Run);
-                into.Int64(m.Token);
-                break;
-            case SyncReply m:
-                into.Byte((byte)Kind.SyncReply);
-                into.UInt64(m.Run);
-                into.Int64(m.Token);
-                into.Int64(m.Index);
-                into.Bool(m.Granted);
-                break;
+            case SyncRequest m: m.Write(into, (byte)Kind.SyncRequest); break;
+            case SyncReply m: m.Write(into, (byte)Kind.SyncReply); break;
             case LossQuestion m:
-                into.Byte((byte)Kind.LossQuestion);
-                into.UInt64(m.Epoch);
+                Begin(into, Kind.LossQuestion, m.Epoch);
                 into.UInt64(m.Run);
                 into.WriteDamaged(m.Entries);
                 break;
             case LossAnswer m:
-                into.Byte((byte)Kind.LossAnswer);
-                into.UInt64(m.Asked);
+                Begin(into, Kind.LossAnswer, m.Asked);
                 into.UInt64(m.Run);
                 into.WriteDamaged(m.Entries);
                 foreach (bool had in m.Had) into.Bool(had);
                 break;
-            default: throw new ArgumentException($"{message.GetType().Name} is not one of ZAB's messages", nameof(message));
+            default: throw new ArgumentException($"{message.GetType().Name} is not a ZAB message", nameof(message));
         }
         return EntryRead.Here;
     }
@@ -110,6 +99,12 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
         return r.Ok && r.AtEnd ? message : null;
     }
 
+    private static void Begin(ByteWriter w, Kind kind, ulong epoch)
+    {
+        w.Byte((byte)kind);
+        w.UInt64(epoch);
+    }
+
     private static void Write(ByteWriter w, in LogEnd end)
     {
         w.UInt64(end.Epoch);
@@ -128,8 +123,7 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
 
     private static void WriteStream(ByteWriter w, Kind kind, StreamMessage m)
     {
-        w.Byte((byte)kind);
-        w.UInt64(m.Epoch);
+        Begin(w, kind, m.Epoch);
         w.UInt64(m.Run);
         w.Int64(m.Attempt);
         w.Int64(m.Commit);
@@ -166,8 +160,7 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
 
     private static void WriteAck(ByteWriter w, Ack m)
     {
-        w.Byte((byte)Kind.Ack);
-        w.UInt64(m.Epoch);
+        Begin(w, Kind.Ack, m.Epoch);
         w.UInt64(m.Run);
         w.Int64(m.Match);
         w.Int64(m.Round);
@@ -181,8 +174,7 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
 
     private static void WriteAckEpoch(ByteWriter w, AckEpoch m)
     {
-        w.Byte((byte)Kind.AckEpoch);
-        w.UInt64(m.Epoch);
+        Begin(w, Kind.AckEpoch, m.Epoch);
         w.UInt64(m.Run);
         w.Int64(m.Attempt);
         w.Byte((byte)m.Answer);
@@ -214,13 +206,6 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
         }
         if (r.Failed || runs.Length > AckEpoch.MaxRuns || answer is < EpochAnswer.Promised or > EpochAnswer.Marked || committed < 0 || whole < 0 || whole > end.Index || lostBase < 0) return null;
         return new AckEpoch { Epoch = epoch, Run = run, Attempt = attempt, Answer = answer, End = end, Committed = committed, Whole = whole, LostBase = lostBase, SentMicros = sent, Runs = runs };
-    }
-
-    private static void WriteSnap(ByteWriter w, Snap m)
-    {
-        w.Byte((byte)Kind.Snap);
-        w.UInt64(m.Epoch);
-        w.WriteSnapshot(m.Body.Snapshot, m.Configuration);
     }
 
     /// <summary>Takes the snapshot's identity from the message, and the body's token and length from the receiving host.</summary>

@@ -1,4 +1,3 @@
-using Quorate.Protocols.Leading;
 using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Zab;
@@ -39,9 +38,6 @@ internal sealed partial class ZabCore
 
     // ---- Sending, in parallel with the local disk write (zab.md §1.7)
 
-    private WindowLimits Window =>
-        new(_options.MaxInflightMessages, _options.MaxInflightBytes, _options.MaxAppendBytes, _options.MaxAppendEntries);
-
     /// <summary>Sends pending entries to every peer, and a heartbeat to each peer that has not been sent the latest round.</summary>
     private void Broadcast()
     {
@@ -77,7 +73,7 @@ internal sealed partial class ZabCore
         }
         long end = p.IsVoter ? S.Log.Last : Math.Max(S.Commit, p.Begin);
         if (!p.Opened && p.Next > end) SendPropose(p, p.Next - 1, p.Next - 1); // an empty message opens the stream
-        var limits = p.StopAndWait ? Window with { MaxMessages = 1 } : Window;
+        var limits = p.StopAndWait ? _options.Window with { MaxMessages = 1 } : _options.Window;
         while (p.TryReserve(S.Log, end, limits, out long first, out long last)) SendPropose(p, first - 1, last);
     }
 
@@ -139,10 +135,7 @@ internal sealed partial class ZabCore
         p.Next = Math.Max(p.Match, p.Begin) + 1;
     }
 
-    /// <summary>
-    /// Pauses or resumes a peer whose entries the host must read from disk. The round and the commit position are sent at once in a
-    /// separate message, so that client reads and other peers do not wait for the disk.
-    /// </summary>
+    /// <summary>Pauses or resumes a peer whose entries must be read from disk. The round and commit position do not wait.</summary>
     private void OnDelayed(Delayed m)
     {
         if (S.Role != Role.Leader || S.Learner(m.To) is not { } p || p.Delayed == m.Waits) return;

@@ -172,29 +172,16 @@ internal sealed partial class ZabCore
         var entries = m.Entries.Span;
         Invariant.That(entries.Length == m.Count, "Z-LOG-SHAPE", "a proposal came without its entries");
         int at = (int)Math.Clamp(S.Position - m.PrevIndex, 0, entries.Length);
-        while (at < entries.Length && IsHeld(m.First + at, entries[at].Term)) at += S.IsDamaged(m.First + at) ? Repair(m.First + at, entries[at..]) : 1;
+        while (at < entries.Length && IsHeld(m.First + at, entries[at].Term))
+        {
+            Rules.Reached(Rule.ZabDamagedEntryPutBack, S.IsDamaged(m.First + at));
+            at += S.IsDamaged(m.First + at) ? S.Repair(m.First + at, entries[at..], _batch, _out) : 1;
+        }
         if (at < entries.Length) AppendFrom(m.First + at, entries[at..]);
         S.Position = Math.Max(S.Position, m.Last);
     }
 
     private bool IsHeld(long index, ulong epoch) => index <= S.Commit || S.Log.Matches(index, epoch);
-
-    /// <summary>Overwrites damaged entries in place and returns how many it repaired (storage.md §2.4).</summary>
-    private int Repair(long first, ReadOnlySpan<TermedEntry> entries)
-    {
-        ulong epoch = entries[0].Term;
-        int count = 0;
-        while (count < entries.Length && entries[count].Term == epoch && S.IsDamaged(first + count) && S.Log.Matches(first + count, epoch))
-            _batch.Add(entries[count++].Entry);
-        Rules.Reached(Rule.ZabDamagedEntryPutBack);
-        var ticket = _out.PersistPut(first, epoch, _batch.Entries);
-        _batch.Clear();
-
-        // The log from this index on does not count as durable until this write completes.
-        S.Spans.TruncateFrom(first);
-        S.Spans.Add(new WriteSpan(first, S.Log.Last, ticket));
-        return count;
-    }
 
     private void AppendFrom(long first, ReadOnlySpan<TermedEntry> entries)
     {
@@ -249,8 +236,7 @@ internal sealed partial class ZabCore
     private void Acknowledge(Sender from, long round, bool brought)
     {
         long match = S.Opened ? S.Position : 0;
-        var gate = S.Spans.Covering(match);
-        if (S.PromisePending && S.PromiseTicket > gate) gate = S.PromiseTicket;
+        var gate = S.GateFor(match);
         Mutants.Swap(Mutant.ZabAckUngated, ref gate, Ticket.None);
         Mutants.Swap(Mutant.ZabAckGatedOnTheWriteBefore, ref gate, !gate.IsNone ? new Ticket(gate.Value - 1) : gate);
         bool newRound = round > S.EchoedRound;

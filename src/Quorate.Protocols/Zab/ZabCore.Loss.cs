@@ -10,32 +10,18 @@ namespace Quorate.Protocols.Zab;
 internal sealed partial class ZabCore
 {
     /// <summary>
-    /// Returns an epoch whose acceptance stops a voter from acknowledging any leader to which this member acknowledged a lost entry.
-    /// </summary>
-    private ulong EpochAboveLosses()
-    {
-        ulong epoch = S.Accepted;
-        foreach (var d in S.Damaged) epoch = Math.Max(epoch, d.Term);
-        return epoch + 1;
-    }
-
-    /// <summary>Returns whether the entry is the log's lost base, which only a leader's snapshot can restore (storage.md §4.5).</summary>
-    private bool IsLostBase(in DamagedEntry entry) => S.BaseLost && entry.Index == S.Log.BeginIndex;
-
-    /// <summary>
     /// Asks the voters about the damaged entries while there is no elected leader. An isolated member causes no disruption, because its
     /// accepted epoch does not increase and voters that are in contact with a leader do not answer.
     /// </summary>
     private void SendLossQueries()
     {
         S.LossDeadline = Instant.Never;
-        var entries = S.Damaged.FindAll(d => !IsLostBase(d));
-        if (entries.Count > Limits.MaxLossEntries) entries.RemoveRange(0, entries.Count - Limits.MaxLossEntries);
-        if (entries.Count == 0) return;
+        var entries = S.EntriesToQuery();
+        if (entries.Length == 0) return;
         S.LossDeadline = S.CountedNow + _options.SilenceMicros + S.Rng.Below(_options.SilenceMicros);
         Rules.Reached(Rule.ZabAskedAboutItsMark);
         _out.Log("asks the voters about its mark: entries, highest", S.Damaged.Count, S.HighestDamagedIndex);
-        var query = new LossQuestion(S.LossEpoch, S.Run, [.. entries]);
+        var query = new LossQuestion(S.LossEpoch, S.Run, entries);
         var asked = new List<ReplicaId> { S.Self };
         foreach (var at in S.Configurations)
             foreach (var m in at.Configuration.Members)
@@ -83,7 +69,7 @@ internal sealed partial class ZabCore
         if (S.FollowsElected) return; // the leader will repair the damage
 
         long lowest = 0;
-        for (int i = S.Damaged.Count - 1; i >= 0 && !IsLostBase(S.Damaged[i]) && WasNeverDecided(S.Damaged[i]); i--)
+        for (int i = S.Damaged.Count - 1; i >= 0 && !S.IsLostBase(S.Damaged[i]) && WasNeverDecided(S.Damaged[i]); i--)
         {
             lowest = S.Damaged[i].Index;
             Rules.Reached(Rule.ZabDeniedEntryLeftTheMark);
@@ -130,7 +116,7 @@ internal sealed partial class ZabCore
         S.AcceptedLoss = m.Proposal;
         DiscardFrom(lowest);
         S.AcceptedTicket = _out.LastTicket;
-        if (S.AcceptedTicket <= S.Durable) S.AnswerAcceptedLoss(_out);
+        S.AnswerAcceptedLoss(_out);
     }
 }
 

@@ -1,3 +1,4 @@
+using Quorate.Protocols.Leading;
 using Quorate.Protocols.Quorums;
 
 namespace Quorate.Protocols.Zab;
@@ -30,10 +31,7 @@ internal sealed partial class ZabCore
     }
 
     private static string? ValidateConfiguration(ClusterConfiguration next) =>
-        next.Outgoing.Length > 0 ? "joint configurations cannot be proposed"
-        : next.VoterCount == 0 ? "a configuration needs a voter"
-        : next.VoterCount > Limits.MaxVoters ? "more voters than MaxVoters"
-        : QuorumSystem.Validate(next);
+        ConfigurationChange.Validate(next) ?? QuorumSystem.Validate(next);
 
     /// <summary>Returns whether a quorum of the new configuration is connected and caught up, so commits will not stall (§4.2).</summary>
     private bool IsCaughtUp(ClusterConfiguration next) => QuorumSystem.Reached(next, QuorumPhase.Write, new CaughtUpValues(S, _options)) >= 1;
@@ -56,9 +54,7 @@ internal sealed partial class ZabCore
 #if MUTANTS
         if (Mutants.On(Mutant.ZabConfigurationNotRolledBack)) return;
 #endif
-        int count = S.Configurations.Count;
-        while (S.Configurations.Count > 1 && S.Configurations[^1].Index >= first) S.Configurations.RemoveAt(S.Configurations.Count - 1);
-        if (S.Configurations.Count == count) return;
+        if (!S.RollBackConfigurations(first)) return;
         Rules.Reached(Rule.ZabConfigurationRolledBack);
         SetActivated(Math.Max(S.Activated, S.Latest.Index));
         _out.Log("configuration rolled back to the one at", S.Latest.Index);

@@ -9,9 +9,7 @@ internal sealed partial class ZabCore : ICoreMetricsSource
         metrics.Info("election", "the leader election algorithm", _options.Election.ToString().ToLowerInvariant());
         metrics.Gauge("accepted.epoch", "the lowest epoch whose leader this member may follow", (long)S.Accepted);
         metrics.Gauge("current.epoch", "the epoch whose history this log holds", (long)S.Log.LastTerm);
-        metrics.Gauge("log.begin", "the index just before the first log entry", S.Log.BeginIndex);
-        metrics.Gauge("log.last", "the last index of the log", S.Log.Last);
-        metrics.Gauge("log.durable", "the last index that is durable on this member", S.DurableIndex);
+        S.CollectLogMetrics(metrics, S.DurableIndex);
         metrics.Gauge("configuration", "the index of the active configuration, or 0 for the initial one", S.Latest.Index);
         if (S.Role != Role.Leader) return;
         metrics.Gauge("round", "the latest heartbeat round that the leader started", S.Round);

@@ -2,10 +2,7 @@ using Quorate.Protocols.Leading;
 
 namespace Quorate.Protocols.Zab;
 
-/// <summary>
-/// Computes the fingerprint of the canonical state (DESIGN §3). Deadlines count only by their order, tickets relative to the last durable
-/// one, and rounds relative to the confirmed one. Random state is omitted.
-/// </summary>
+/// <summary>Computes the fingerprint of the canonical state, by the rules in Leading/README.md.</summary>
 internal sealed partial class ZabCore
 {
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
@@ -33,7 +30,7 @@ internal sealed partial class ZabCore
         print.Add((ulong)S.SuspectedLeader.Value);
         foreach (var e in S.EarlyCEpochs) print.Add((ulong)e.Id.Value);
         _election?.AddTo(ref print);
-        ConsensusState.AddDeadlineOrder(ref print,
+        ReplicaState.AddDeadlineOrder(ref print,
             [S.SilenceDeadline, S.InitDeadline, S.LossDeadline, S.HeartbeatDeadline, S.QuorumDeadline, S.TransferDeadline]);
         if (S.Learners.Length > 0 || S.Role == Role.Leader) AddLeader(ref print);
     }

@@ -6,12 +6,10 @@ namespace Quorate.Protocols.Zab;
 /// <summary>Supplies the protocol's messages for forwarded reads.</summary>
 internal sealed class ZabReads : ReadRounds
 {
-    protected override ProtocolMessage NewRequest(ulong run, long token) => new SyncRequest(run, token);
+    protected override ReadRequestMessage NewRequest(ulong run, long token) => new SyncRequest(run, token);
 
-    protected override ProtocolMessage NewReply(ulong run, long token, long index, bool granted) =>
+    protected override ReadReplyMessage NewReply(ulong run, long token, long index, bool granted) =>
         new SyncReply(run, token, index, granted);
-
-    protected override bool IsRequest(ProtocolMessage? message, long token) => message is SyncRequest m && m.Token == token;
 }
 
 /// <summary>

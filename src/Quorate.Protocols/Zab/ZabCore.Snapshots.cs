@@ -10,36 +10,18 @@ internal sealed partial class ZabCore
 
     private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
     {
-        // Ignore a snapshot that was superseded by an installed one, was already reported, or was taken from state that is now lost.
-        if (snapshot.Index < S.Snapshot.Index || snapshot.Index <= S.Log.BeginIndex || S.BaseLost) return;
-        Invariant.That(snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term), "Z-SNAPSHOT", $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log"); // ZOOKEEPER-1558: never of what is not decided
+        if (S.IsSuperseded(snapshot) || S.BaseLost) return;
+        Invariant.That(snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term), "Z-SNAPSHOT",
+            $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log"); // ZOOKEEPER-1558
         Rules.Reached(Rule.ZabLogCompacted);
-        S.Snapshot = snapshot;
-        Compact(keepFrom);
-    }
-
-    /// <summary>
-    /// Compacts the log, keeping TrailingBytes before the snapshot for slow learners. It also keeps, up to a limit, the entries that a
-    /// learner needs after a snapshot in transit; otherwise that learner would need one snapshot after another.
-    /// </summary>
-    private void Compact(long keepFrom)
-    {
-        long begin = Math.Max(S.Log.TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
-        long bound = S.Log.TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
-        foreach (var p in S.Learners)
-            if (p.State == LearnerState.Snapshot && HasRecentContact(p)) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
-        if (begin > S.Log.BeginIndex) S.Log.BeginAt(begin);
+        var receivers = S.Learners.Where(p => p.State == LearnerState.Snapshot && HasRecentContact(p));
+        S.Compact(snapshot, keepFrom, _options.TrailingBytes, receivers, _out);
         S.ForgetConfigurations();
-        _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
-        _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
     }
 
     // ---- Sender
 
-    /// <summary>
-    /// Sends the stored snapshot, one at a time per learner, while heartbeats continue. The host streams the body and reports Undelivered
-    /// if that fails.
-    /// </summary>
+    /// <summary>Sends the stored snapshot while heartbeats continue. The host reports Undelivered if its transfer fails.</summary>
     private void SendSnapshot(LearnerProgress p)
     {
         Rules.Reached(Rule.ZabSyncedBySnap);

@@ -97,10 +97,7 @@ internal sealed partial class ZabCore
         return Math.Min(m.Committed, S.Log.Last);
     }
 
-    /// <summary>
-    /// Records contact with the sender and returns its progress. Returns null unless the message is from the latest run of a configured
-    /// member and directory.
-    /// </summary>
+    /// <summary>Records contact with the sender. Returns null unless it is the latest run of a configured member and directory.</summary>
     private LearnerProgress? AcceptSender(in Sender from, ulong run, long sentMicros)
     {
         if (S.Learner(from.Id) is not { } p || p.Directory != from.Directory || !TrackRun(p, run)) return null;

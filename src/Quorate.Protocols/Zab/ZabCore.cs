@@ -6,32 +6,15 @@ namespace Quorate.Protocols.Zab;
 /// The ZAB state machine. This file handles the inputs and recovery; the other parts cover the phases, the learner, reads, membership,
 /// snapshots and damaged entries. Comments cite the leader (L) and follower (F) steps of zab.md §1.5. See README.md for an overview.
 /// </summary>
-internal sealed partial class ZabCore : IProtocolCore
+internal sealed partial class ZabCore(ZabOptions options, IElection? election = null) : IProtocolCore
 {
-    private readonly ZabOptions _options;
+    private readonly ZabOptions _options = options;
     private ZabState S = new();
-    private IElection? _election;
-    private readonly ZabShadow _shadow = new();
+    /// <summary>The leader oracle. Any is safe (DSN'11 §IV); progress needs one that names the same live leader to a quorum.</summary>
+    private IElection? _election = election;
+    private ZabShadow _shadow = new();
     private Outbox _out = null!; // the current step's outbox
     private readonly EntryBatch _batch = new();
-
-    /// <summary>
-    /// Creates a core, optionally with a custom leader oracle. ZAB is safe with any oracle (DSN'11 §IV), and makes progress when the oracle
-    /// names the same live leader to a quorum.
-    /// </summary>
-    public ZabCore(ZabOptions options, IElection? election = null)
-    {
-        _options = options;
-        _election = election;
-    }
-
-    private ZabCore(ZabCore other)
-    {
-        _options = other._options;
-        S = other.S.Copy();
-        _election = other._election?.Copy();
-        _shadow = other._shadow.Copy();
-    }
 
     public ZabOptions Options => _options;
 
@@ -40,7 +23,7 @@ internal sealed partial class ZabCore : IProtocolCore
 
     public ClusterConfiguration Configuration => S.Configuration;
 
-    public IProtocolCore Fork() => new ZabCore(this);
+    public IProtocolCore Fork() => new ZabCore(_options, _election?.Copy()) { S = S.Copy(), _shadow = _shadow.Copy() };
 
     public void CheckInvariants() => ZabInvariants.CheckLocal(this, _shadow);
 
@@ -58,10 +41,9 @@ internal sealed partial class ZabCore : IProtocolCore
         };
         RecoverLog();
 
-        // A joining member's first configuration entry may still be truncated, which leaves it with an empty configuration.
-        if (S.Configurations.Count == 0 || S.Configurations[0].Index > S.Snapshot.Index) S.Configurations.Insert(0, new ConfigurationAt(0, ClusterConfiguration.None));
+        S.EnsureBaseConfiguration();
         RecoverPromise(recovered.Promise);
-        S.LossEpoch = EpochAboveLosses();
+        S.LossEpoch = S.TermAboveLosses(S.Accepted);
         S.Commit = S.Applied = Math.Max(S.Snapshot.Index, S.Log.BeginIndex);
         _out.Log("recovered: accepted epoch, current epoch, last", (long)S.Accepted, (long)S.Log.LastTerm, S.Log.Last);
         StartLooking("it starts"); // a running ensemble answers without being disrupted
@@ -120,7 +102,7 @@ internal sealed partial class ZabCore : IProtocolCore
         if (upTo <= S.Durable) return;
         S.Durable = upTo;
         S.Spans.RemoveDurable(upTo);
-        if (S.AcceptedLoss != 0 && S.AcceptedTicket <= upTo) S.AnswerAcceptedLoss(_out);
+        S.AnswerAcceptedLoss(_out);
         if (S.EpochChosen && S.Role == Role.Candidate) LeadIfPromised();
         if (S.Role == Role.Leader)
         {
@@ -227,23 +209,15 @@ internal sealed partial class ZabCore : IProtocolCore
 
     private void RecoverLog()
     {
-        var snapshot = S.Snapshot;
-        if (snapshot.Index > 0 && !S.Log.Matches(snapshot.Index, snapshot.Term) && snapshot.Index >= S.Log.BeginIndex)
+        if (S.TryRestartLogAtSnapshot(_out))
         {
-            // The log ends before the snapshot or conflicts with it, so it restarts at the snapshot.
             Rules.Reached(Rule.ZabRecoveredOntoSnapshot);
-            S.Log.Reset(snapshot.Index, snapshot.Term);
-            S.Configurations.RemoveAll(c => c.Index > snapshot.Index);
-            _out.PersistLogBegin(snapshot.Index, snapshot.Term, snapshot);
+            S.Configurations.RemoveAll(c => c.Index > S.Snapshot.Index);
         }
-        else if (snapshot.Index < S.Log.BeginIndex)
+        else if (S.Snapshot.Index < S.Log.BeginIndex)
         {
-            // No intact snapshot reaches the start of the log. Only a leader can restore the lost state (storage.md §4.5). Keep the log
-            // map: the member must not promise an epoch to a log that is behind what it acknowledged.
-            Invariant.That(S.Damaged.Count > 0, "Z-LOG-SHAPE", "the log begins above every snapshot, and nothing is marked as damaged");
             Rules.Reached(Rule.ZabBaseLost);
-            S.BaseLost = true;
-            S.Snapshot = default;
+            S.LoseBase("Z-LOG-SHAPE");
         }
     }
 

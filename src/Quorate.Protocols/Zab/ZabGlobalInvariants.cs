@@ -116,7 +116,8 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
         bool matches = _appended.Add(index, epoch, prevEpoch, kind, checksum);
         // By induction on the previous entry, an equal index and epoch imply an equal history.
         Invariant.That(matches, "Z-INTEGRITY", $"two entries ({index}, {epoch})");
-        Invariant.That((kind == EntryKind.TermOpened) == (prevEpoch != epoch), "Z-LOG-SHAPE", $"{kind} of epoch {epoch} behind epoch {prevEpoch} at {index}"); // an epoch begins with its opening, and has one
+        Invariant.That((kind == EntryKind.TermOpened) == (prevEpoch != epoch), "Z-LOG-SHAPE",
+            $"{kind} of epoch {epoch} behind epoch {prevEpoch} at {index}"); // each epoch starts with exactly one opening
     }
 
     /// <summary>
@@ -220,7 +221,7 @@ internal sealed class ZabGlobalInvariants(IZabWitness witness)
 
     // ---- Messages
 
-    /// <summary>A message leaves its member: what it claims must survive a crash now.</summary>
+    /// <summary>Checks that everything an outgoing message claims would survive a crash.</summary>
     public void OnSend(ReplicaId from, ulong directory, ReplicaId to, ProtocolMessage message)
     {
         switch (message)

@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.Zab;
 
 /// <summary>The state at the previous check, for invariants that compare two consecutive states.</summary>
@@ -61,16 +63,8 @@ internal static class ZabInvariants
             Invariant.That(run.Term >= epoch && run.First > index, "Z-LOG-SHAPE", $"epoch {run.Term} at {run.First} behind epoch {epoch}");
             (epoch, index) = (run.Term, run.First);
         }
-        Ticket ticket = default;
-        long last = -1;
-        foreach (var w in s.Spans)
-        {
-            Invariant.That(w.Ticket > ticket && w.First > last && w.Last >= w.First, "Z-ACK-DURABLE", "pending writes out of order");
-            (ticket, last) = (w.Ticket, w.Last);
-        }
-        Invariant.That(s.Spans.Count == 0 || last == log.Last, "Z-ACK-DURABLE", $"the last pending write ends at {last}, the log at {log.Last}");
-        for (int i = 0; i < s.Configurations.Count; i++)
-            Invariant.That(s.Configurations[i].Index <= log.Last && (i == 0 || s.Configurations[i].Index > s.Configurations[i - 1].Index), "Z-CONFIG-LOG", $"configuration at {s.Configurations[i].Index}");
+        s.Spans.Check(log.Last, "Z-ACK-DURABLE");
+        s.CheckConfigurations("Z-CONFIG-LOG");
     }
 
     /// <summary>Checks the invariants for damaged entries and a lost base (storage.md §2.4, §4.5).</summary>
@@ -85,7 +79,7 @@ internal static class ZabInvariants
         Invariant.That(s.Role != Role.Leader && !s.EpochChosen, "Z-MARK", $"{s.Role} with {s.Damaged.Count} damaged entries");
         for (int i = 0; i < s.Damaged.Count; i++)
         {
-            bool isBase = s.BaseLost && s.Damaged[i].Index == s.Log.BeginIndex;
+            bool isBase = s.IsLostBase(s.Damaged[i]);
             Invariant.That(isBase || s.Damaged[i].Index > s.Commit, "Z-MARK", $"{s.Damaged[i].Index} is damaged, delivered {s.Commit}");
             Invariant.That(i == 0 || s.Damaged[i].Index > s.Damaged[i - 1].Index, "Z-MARK", $"{s.Damaged[i]} behind {s.Damaged[i - 1]}");
         }
@@ -102,7 +96,9 @@ internal static class ZabInvariants
         }
         if (s.Role != Role.Leader) return;
         Invariant.That(s.Leader == s.Self && s.PromisedTo == s.Self && s.EpochChosen, "Z-EPOCH-ONE", $"leads epoch {s.Accepted}, which it promised to {s.PromisedTo}");
-        Invariant.That((s.EpochStart <= s.Log.BeginIndex || s.Log.FirstOfTermAt(s.EpochStart) == s.EpochStart) && s.Log.LastTerm == s.Accepted, "Z-LEADER-QUIET", $"epoch {s.Accepted} opened at {s.EpochStart}"); // nothing of it stands before its opening
+        Invariant.That((s.EpochStart <= s.Log.BeginIndex || s.Log.FirstOfTermAt(s.EpochStart) == s.EpochStart)
+            && s.Log.LastTerm == s.Accepted, "Z-LEADER-QUIET",
+            $"epoch {s.Accepted} opened at {s.EpochStart}"); // no entry of the epoch precedes its opening
         if (s.Phase == ZabPhase.Synchronisation) Invariant.That(s.Log.Last == s.EpochStart && s.Commit < s.EpochStart, "Z-LEADER-QUIET", $"not established, and proposed up to {s.Log.Last}, delivered {s.Commit}"); // Alg. 3; L5
         Invariant.That(s.Counter <= s.Log.Last - s.EpochStart && s.Counter <= uint.MaxValue, "Z-CTR-LIMIT", $"{s.Counter} zxids behind the opening at {s.EpochStart}, last {s.Log.Last}"); // ZOOKEEPER-1277
         Invariant.That(s.Counter < core.Options.CounterLimit || !s.IsEstablished || !s.Successor.IsNone, "Z-CTR-LIMIT", $"counter {s.Counter}, limit {core.Options.CounterLimit}, and the epoch goes on");

@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.Zab;
 
 /// <summary>A ZAB message. The sender is passed separately, as a <see cref="Sender"/>. Message names follow the paper.</summary>
@@ -181,21 +183,11 @@ internal sealed class HandOver(ulong epoch, ReplicaId to) : ZabMessage
     public ReplicaId To { get; } = to;
 }
 
-/// <summary>SYNC: requests a read index for linearizable reads at the sender.</summary>
-internal sealed class SyncRequest(ulong run, long token) : ZabMessage
-{
-    public ulong Run { get; } = run;
-    public long Token { get; } = token;
-}
+/// <summary>SYNC: requests a read index from the leader.</summary>
+internal sealed class SyncRequest(ulong run, long token) : ReadRequestMessage(run, token);
 
-/// <summary>Returns a read index. If the request was refused, the read must be retried later.</summary>
-internal sealed class SyncReply(ulong run, long token, long index, bool granted) : ZabMessage
-{
-    public ulong Run { get; } = run;
-    public long Token { get; } = token;
-    public long Index { get; } = index;
-    public bool Granted { get; } = granted;
-}
+/// <summary>Answers a <see cref="SyncRequest"/>.</summary>
+internal sealed class SyncReply(ulong run, long token, long index, bool granted) : ReadReplyMessage(run, token, index, granted);
 
 /// <summary>
 /// Asks the voters whether they ever had the sender's damaged entries, when no leader repairs them (storage.md §2.4). The epoch is above

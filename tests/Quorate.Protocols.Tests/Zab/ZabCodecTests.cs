@@ -54,7 +54,8 @@ public class ZabCodecTests
     [Fact]
     public void Every_message_stands_in_the_list()
     {
-        var kinds = typeof(ZabMessage).Assembly.GetTypes().Where(t => !t.IsAbstract && (t.IsSubclassOf(typeof(ZabMessage)) || t == typeof(Snap)));
+        var kinds = typeof(ZabMessage).Assembly.GetTypes().Where(t => !t.IsAbstract && t.IsSubclassOf(typeof(ProtocolMessage))
+            && t.Namespace?.StartsWith(typeof(ZabMessage).Namespace!, StringComparison.Ordinal) == true);
         Assert.Equal(kinds.Select(t => t.Name).Order(StringComparer.Ordinal), Messages().Select(m => m.GetType().Name).Distinct().Order(StringComparer.Ordinal));
     }
 

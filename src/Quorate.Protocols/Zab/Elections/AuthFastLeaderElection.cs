@@ -64,7 +64,7 @@ internal sealed class AuthFastLeaderElection : IElection
     public void OnLeaderFound(ReplicaId leader, ulong epoch, in LogEnd end)
     {
         _votes.OnLeaderFound(leader, epoch, end);
-        _own = leader.IsNone ? default : new VoterState(leader == _electorate?.Self ? ElectionState.Leading : ElectionState.Following, new Vote(leader, end), _own.Round, epoch);
+        _own = VoterState.Settled(new Vote(leader, end), _electorate, _own.Round, epoch);
     }
 
     public void OnLinkUp(ReplicaId peer, Outbox outbox)

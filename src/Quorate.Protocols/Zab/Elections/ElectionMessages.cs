@@ -12,7 +12,12 @@ internal abstract class ElectionMessage : ZabMessage
 /// <param name="Vote">The leader that the sender proposes or, if it is not looking, has found.</param>
 /// <param name="Round">The sender's logical clock. Votes of different rounds are not compared.</param>
 /// <param name="Epoch">The leader's epoch, or 0 if the sender is looking or does not know it yet.</param>
-internal readonly record struct VoterState(ElectionState State, Vote Vote, long Round, ulong Epoch);
+internal readonly record struct VoterState(ElectionState State, Vote Vote, long Round, ulong Epoch)
+{
+    /// <summary>Returns the state of a voter that has stopped looking, which is the default value if it knows no leader.</summary>
+    public static VoterState Settled(in Vote leader, Electorate? electorate, long round, ulong epoch) => leader.Leader.IsNone ? default
+        : new(leader.Leader == electorate?.Self ? ElectionState.Leading : ElectionState.Following, leader, round, epoch);
+}
 
 /// <summary>The only message of FastLeaderElection (zab.md §3.1).</summary>
 internal sealed class Notification(VoterState voterState) : ElectionMessage

@@ -5,9 +5,8 @@ namespace Quorate.Protocols.Zab;
 /// when a quorum agrees and no better vote arrives for a short time. Votes from older rounds are discarded and their senders notified. A
 /// late voter joins an existing leader when a quorum, including that leader, reports it (rule J).
 /// </summary>
-internal sealed class FastLeaderElection : IElection
+internal sealed class FastLeaderElection(ElectionOptions options) : IElection
 {
-    private readonly ElectionOptions _options;
     private ReceivedVotes _proposed = new(); // this round's votes from looking voters (including this one) and from followers
     private ReceivedVotes _found = new();    // the states of members that are not looking, from any round
     private Electorate? _electorate;
@@ -16,8 +15,6 @@ internal sealed class FastLeaderElection : IElection
     private Vote _own, _proposal;
     private VoterState _leader;                 // the leader that was found, which is reported to looking voters
     private long _decideAt = Instant.Never, _repeatAt = Instant.Never, _pause;
-
-    public FastLeaderElection(ElectionOptions options) => _options = options;
 
     public long NextWake => Math.Min(_decideAt, _repeatAt);
 
@@ -35,7 +32,7 @@ internal sealed class FastLeaderElection : IElection
         _proposed.Clear();
         _found.Clear();
         _decideAt = Instant.Never;
-        _pause = _options.RepeatMicros;
+        _pause = options.RepeatMicros;
         Rules.Reached(Rule.ZabLooked);
         Broadcast(now, outbox);
         return Count(now);
@@ -45,7 +42,7 @@ internal sealed class FastLeaderElection : IElection
     {
         _looking = false;
         _decideAt = _repeatAt = Instant.Never;
-        _leader = leader.IsNone ? default : new VoterState(leader == _electorate?.Self ? ElectionState.Leading : ElectionState.Following, new Vote(leader, end), _round, epoch);
+        _leader = VoterState.Settled(new Vote(leader, end), _electorate, _round, epoch);
     }
 
     public void OnLinkUp(ReplicaId peer, Outbox outbox)
@@ -57,7 +54,7 @@ internal sealed class FastLeaderElection : IElection
     {
         if (now >= _decideAt) return Decide(_proposal);
         if (now < _repeatAt) return Vote.None;
-        _pause = Math.Min(2 * _pause, _options.MaxRepeatMicros);
+        _pause = Math.Min(2 * _pause, options.MaxRepeatMicros);
         Broadcast(now, outbox);
         return Vote.None;
     }
@@ -145,8 +142,8 @@ internal sealed class FastLeaderElection : IElection
     private Vote Count(long now)
     {
         if (_proposal.Leader.IsNone || !_electorate!.IsQuorum(new ProposersOf(_proposed, _proposal))) return Vote.None;
-        if (_proposed.Count == _electorate.Voters.Length || _options.WaitMicros == 0) return Decide(_proposal);
-        if (_decideAt == Instant.Never) _decideAt = now + _options.WaitMicros;
+        if (_proposed.Count == _electorate.Voters.Length || options.WaitMicros == 0) return Decide(_proposal);
+        if (_decideAt == Instant.Never) _decideAt = now + options.WaitMicros;
         return Vote.None;
     }
 

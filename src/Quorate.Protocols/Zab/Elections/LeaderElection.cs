@@ -6,9 +6,8 @@ namespace Quorate.Protocols.Zab;
 /// dead one. Unlike ZooKeeper, which ranked by zxid alone, it ranks by current epoch first; otherwise the winner could lack committed
 /// entries and be refused forever.
 /// </summary>
-internal sealed class LeaderElection : IElection
+internal sealed class LeaderElection(ElectionOptions options) : IElection
 {
-    private readonly ElectionOptions _options;
     private ReceivedVotes _heard = new();
     private Electorate? _electorate;
     private bool _looking;
@@ -17,8 +16,6 @@ internal sealed class LeaderElection : IElection
     private long _election; // replies from earlier elections are ignored
     private int _asked;     // the index of the voter being polled; past the last voter, the pause between rounds
     private long _deadline = Instant.Never;
-
-    public LeaderElection(ElectionOptions options) => _options = options;
 
     public long NextWake => _deadline;
 
@@ -41,7 +38,7 @@ internal sealed class LeaderElection : IElection
     {
         _looking = false;
         _deadline = Instant.Never;
-        _leader = leader.IsNone ? default : new VoterState(leader == _electorate?.Self ? ElectionState.Leading : ElectionState.Following, new Vote(leader, end), _election, epoch);
+        _leader = VoterState.Settled(new Vote(leader, end), _electorate, _election, epoch);
     }
 
     public void OnLinkUp(ReplicaId peer, Outbox outbox)
@@ -83,7 +80,7 @@ internal sealed class LeaderElection : IElection
             _asked++;
         }
         if (_asked >= _electorate.Voters.Length) return Tally(now);
-        _deadline = now + _options.AnswerMicros;
+        _deadline = now + options.AnswerMicros;
         outbox.Send(_electorate.Voters[_asked], new VoteQuery(_election));
         return Vote.None;
     }
@@ -102,7 +99,7 @@ internal sealed class LeaderElection : IElection
         Mutants.Swap(Mutant.ElectionVoteKept, ref best, best.Leader.IsNone ? _vote : best);
         // If no candidate replied, revert to the initial vote. Otherwise voters could keep voting for a dead member (ZOOKEEPER-569).
         _vote = best.Leader.IsNone ? _own : best;
-        _deadline = now + _options.PauseMicros;
+        _deadline = now + options.PauseMicros;
         return Vote.None;
     }
 

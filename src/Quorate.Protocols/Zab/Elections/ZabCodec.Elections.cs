@@ -40,7 +40,7 @@ internal sealed partial class ZabCodec
                 w.Int64(m.Tag);
                 Write(w, m.Word);
                 break;
-            default: throw new ArgumentException($"{message.GetType().Name} is no election's message", nameof(message));
+            default: throw new ArgumentException($"{message.GetType().Name} is not an election message", nameof(message));
         }
     }
 
