@@ -67,7 +67,8 @@ internal sealed class IdentityFile : IDisposable
     /// <summary>Replaces the bootstrap state. It is durable in both slots on return.</summary>
     public void Save(ulong clusterId, ReadOnlySpan<byte> bootstrap, bool formed)
     {
-        if (bootstrap.Length > MaxBootstrapBytes) throw new StorageRefusal($"the list of members is longer than {MaxBootstrapBytes} bytes");
+        if (bootstrap.Length > MaxBootstrapBytes)
+            throw new StorageRefusal($"the member list exceeds {MaxBootstrapBytes} bytes; use fewer members or shorter addresses");
         ClusterId = clusterId;
         _bootstrapState = bootstrap.ToArray();
         Formed = formed;
@@ -113,7 +114,7 @@ internal sealed class IdentityFile : IDisposable
         }
         catch
         {
-            identity.Dispose(); // no room: it may be tried again for hours
+            identity.Dispose(); // on a full disk, this may be retried for hours
             throw;
         }
     }
@@ -285,7 +286,7 @@ internal sealed class IdentityFile : IDisposable
         }
         catch (DiskException e) when (e.Failure == DiskFailure.Broken)
         {
-            return false; // an unreadable slot is a bad one
+            return false; // an unreadable slot counts as damaged
         }
         return System.Buffers.Binary.BinaryPrimitives.ReadUInt32LittleEndian(_slot.AsSpan(SlotBytes - 4)) == Crc32C.Of(_slot.AsSpan(0, SlotBytes - 4));
     }
@@ -309,8 +310,8 @@ internal sealed class IdentityFile : IDisposable
         Begun = r.Bool();
         BootId = r.Text();
         _bootstrapState = r.Sized().ToArray();
-        Seen.Read(ref r); // zeros, where the first release wrote it
-        return r.Failed ? "the identity cannot be parsed" : null;
+        Seen.Read(ref r); // all zeros if the first release wrote the slot
+        return r.Failed ? "the identity cannot be parsed; restore the file from a backup" : null;
     }
 
     private string? RefusalOf(StorageOptions options)

@@ -58,7 +58,7 @@ internal sealed partial class MemberStore
         try
         {
             if (ReadMappedIdentity(disk) is { } identity) Mapped = Recover(disk, identity, isNew: false);
-            else RemoveMapped(); // killed while it was made: nothing was promised, and a full disk may not have room for it now
+            else RemoveMapped(); // its creation was interrupted before it promised anything, and the disk may be full now
             return true;
         }
         catch (StorageRefusal refusal)
@@ -78,9 +78,8 @@ internal sealed partial class MemberStore
         string path = StorePaths.Identity(MappedRoot), assignments = StorePaths.Assignments(MappedFolder);
         var identity = (_disk.Exists(path) ? IdentityFile.Open(disk, path) : null)
             ?? throw new StorageRefusal($"{path} is missing or damaged");
-        string? missing = identity.Directory != Identity.Mapped ? $"{path} belongs to another directory id" : _disk.Exists(assignments)
-            ? null
-            : $"{assignments} is missing";
+        string? missing = identity.Directory != Identity.Mapped ? $"{path} belongs to another directory id"
+            : _disk.Exists(assignments) ? null : $"{assignments} is missing";
         if (identity.Begun && missing is null) return identity;
         bool isBegun = identity.Begun;
         identity.Dispose();
@@ -123,7 +122,7 @@ internal sealed partial class MemberStore
         Span<byte> mark = stackalloc byte[8];
         BinaryPrimitives.WriteUInt64LittleEndian(mark, Identity.Mapped);
         using var file = _disk.Open(MappedMark, create: true);
-        file.Write(0, mark); // not synced: after a reboot another id counts
+        file.Write(0, mark); // no sync is needed, because a reboot changes the id
     }
 
     private ulong ReadMark()

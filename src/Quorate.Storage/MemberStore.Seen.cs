@@ -19,9 +19,9 @@ internal sealed partial class MemberStore
 
     private void SaveSeen()
     {
-        if (_saving is not null || !Identity.Formed || Identity.Seen.Saved == Identity.Seen.Version) return; // formation writes it itself
+        if (_saving is not null || !Identity.Formed || Identity.Seen.Saved == Identity.Seen.Version) return; // formation saves it
         _saving = Identity.BeginSave(StorePaths.Identity(_root));
-        _disk.Submit(DiskQueue.Reads, _saving); // nothing else is written there, and a snapshot does not hold it up
+        _disk.Submit(DiskQueue.Reads, _saving); // snapshot writes do not delay this queue
     }
 
     private bool CompleteIdentitySave(DiskWork work)

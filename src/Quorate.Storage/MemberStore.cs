@@ -156,7 +156,7 @@ internal sealed partial class MemberStore : IDisposable
         _gossipGroups?.Poll(now);
         Journal.Poll(now);
         Mapped?.Poll(now);
-        TakeCompletions(); // a door that syncs on the strand has finished already
+        TakeCompletions(); // a sync that ran inline on the event loop has already finished
         Snapshots.Poll(now);
     }
 
@@ -167,7 +167,7 @@ internal sealed partial class MemberStore : IDisposable
         Mapped?.BeginClose();
     }
 
-    /// <summary>Everything is on the disk, or never will be.</summary>
+    /// <summary>Gets whether all writes have completed or failed.</summary>
     public bool IsClosed => Journal.IsClosed && Snapshots.ReadsUnderWay == 0 && _saving is null && _savingAssignments is null
         && _gossipGroups is not { IsSaving: true } && Mapped is not { IsClosed: false };
 
@@ -184,8 +184,7 @@ internal sealed partial class MemberStore : IDisposable
 
     private static StorageRefusal SoleReplicaError(StorageDamage d) =>
         new($"{d.Description}: file {d.File}, offset {d.Offset}. No other member has this partition. Delete its group and create it again, "
-            +
-            "or restore this member's entire data directory from a backup");
+            + "or restore this member's entire data directory from a backup");
 
     private static StorageRefusal SoleVoterError(StorageDamage d) =>
         new($"{d.Description}: file {d.File}, offset {d.Offset}. This member is the only voter, so there is no other copy. "
@@ -202,7 +201,7 @@ internal sealed partial class MemberStore : IDisposable
             string[] files = [.. _disk.List(folder).Select(file => Path.Join(folder, file))];
             if (files.Length == 0) continue;
             foreach (string file in MappedFiles(_disk, _root, name).Concat(files))
-                _disk.Submit(DiskQueue.Background, new RemoveFileWork(file, null)); // whole segments: not while clients wait
+                _disk.Submit(DiskQueue.Background, new RemoveFileWork(file, null)); // deleting large files must not delay clients
             _eventLog.Log(LogEvent.DataDirectory, 1, $"the old journal in {folder} is no longer needed: removing its {files.Length} files");
         }
     }
@@ -278,11 +277,11 @@ internal sealed partial class MemberStore : IDisposable
         var identity = IdentityFile.Load(disk, root, options);
         if (options.Level == StorageLevel.Mapped && identity.BootId != disk.BootId)
         {
-            // The machine was down: what was only written is lost, so this is another directory now (§5).
+            // The reboot lost the unsynced data, so the directory needs a new id (§5).
             if (options.Prepared)
             {
                 identity.Dispose();
-                throw LostPromisesError("the machine was down, and storage level mapped does not survive that");
+                throw LostPromisesError("the machine was down, which loses all data at storage level mapped");
             }
             identity.Regenerate(source);
             fresh = true;
@@ -357,7 +356,7 @@ internal sealed partial class MemberStore : IDisposable
         bool othersSuffice = recovery.Partitions.Count > 0;
         foreach (var p in recovery.Partitions.Values)
         {
-            if ((p.Facts.Partition & PartitionLog.RecordsBit) != 0) continue; // its partition names the voters
+            if ((p.Facts.Partition & PartitionLog.RecordsBit) != 0) continue; // the main log has the configuration
             int voters = p.Facts.Latest?.VoterCount ?? 0;
             bool self = p.Facts.Latest?.Find(options.Self) is { Voter: true };
             if (voters - (self ? 1 : 0) < voters / 2 + 1) othersSuffice = false;

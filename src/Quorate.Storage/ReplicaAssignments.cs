@@ -9,7 +9,7 @@ internal enum AssignmentState : byte
     /// <summary>The replica has started, and resumes after each restart without consulting the catalog.</summary>
     Begun = 2,
 
-    /// <summary>Given up: this incarnation never starts again, and recovery ignores its records.</summary>
+    /// <summary>The replica was given up. This incarnation never starts again, and recovery ignores its records.</summary>
     Over = 3,
 }
 
@@ -23,7 +23,7 @@ internal enum AssignmentState : byte
 internal sealed record ReplicaAssignment(int Partition, AssignmentState State, string Group, string Protocol, uint Epoch,
     ClusterConfiguration Formed)
 {
-    /// <summary>As <see cref="StorageOptions.EntriesAreVotes"/>, for its log.</summary>
+    /// <summary>Gets the value of <see cref="StorageOptions.EntriesAreVotes"/> for its log.</summary>
     public bool EntriesAreVotes { get; init; }
 
     /// <summary>Gets how often this store gave the partition up before. The replica adds it to the store's directory id.</summary>
@@ -44,10 +44,10 @@ internal sealed class ReplicaAssignments
 
     public IReadOnlyCollection<ReplicaAssignment> All => _assignments.Values;
 
-    /// <summary>Grows with each change.</summary>
+    /// <summary>Gets the number of changes.</summary>
     public long Version { get; private set; }
 
-    /// <summary>Changes up to this one are on the disk.</summary>
+    /// <summary>Gets the latest version that is durable.</summary>
     public long Saved { get; internal set; }
 
     public ReplicaAssignment? Find(int partition) => _assignments.GetValueOrDefault(partition);

@@ -11,10 +11,10 @@ internal sealed class SeenDirectories
 
     private readonly List<SeenDirectory> _seen = [];
 
-    /// <summary>Grows with each change.</summary>
+    /// <summary>Gets the number of changes.</summary>
     public long Version { get; private set; }
 
-    /// <summary>Changes up to this one are on the disk.</summary>
+    /// <summary>Gets the latest version that is durable.</summary>
     public long Saved { get; internal set; }
 
     public SeenDirectory? Of(ReplicaId member)

@@ -43,7 +43,7 @@ internal static class StorePaths
 
     public static string MappedMark(string folder) => Path.Join(folder, "mapped");
 
-    /// <summary>Where the mark of that store was up to commit c0e576c5, when it had no folder of its own.</summary>
+    /// <summary>Gets the path that builds up to commit c0e576c5 used for the companion store's marker.</summary>
     public static string FormerMappedMark(string root) => Path.Join(root, "mapped");
 
     public static string Assignments(string folder) => Path.Join(folder, "seats");
@@ -64,7 +64,7 @@ internal static class StorePaths
     public static string Snapshot(string folder, int partition, in SnapshotIdentity identity, bool installed) =>
         Path.Join(folder, string.Create(CultureInfo.InvariantCulture, $"p{partition}-{identity.Index:x16}-{identity.Term:x16}{(installed ? InstalledSuffix : SnapshotSuffix)}"));
 
-    /// <summary>Reads partition, index and term out of a snapshot's file name.</summary>
+    /// <summary>Parses the file name of a snapshot.</summary>
     public static bool TrySnapshot(string name, out int partition, out long index, out ulong term, out bool installed)
     {
         partition = 0;

@@ -11,7 +11,7 @@ namespace Quorate.Storage.FileSystem;
 internal sealed unsafe class AppendedFile : IDisposable
 {
     private readonly SafeFileHandle _handle;
-    private byte* _block; // what of the last, unfilled block is written already; then what waits
+    private byte* _block; // the written part of the last, partial block, followed by the pending bytes
     private int _capacity, _written, _filled;
     private long _offset; // of the unfilled block
 
@@ -20,11 +20,11 @@ internal sealed unsafe class AppendedFile : IDisposable
     {
         _handle = File.OpenHandle(path, FileMode.Create, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
         if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(_handle, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        // Refused where the file system has no such thing: then the same writes go through the cache.
+        // If the file system does not support direct I/O, this fails and the writes go through the cache.
         if (OperatingSystem.IsLinux()) _ = Libc.fcntl(_handle, Libc.F_SETFL, Libc.O_DIRECT);
     }
 
-    /// <summary>Bytes that wait for <see cref="Write"/>.</summary>
+    /// <summary>Gets the number of bytes that wait for <see cref="Write"/>.</summary>
     public int Waiting => _filled - _written;
 
     /// <summary>Appends bytes with undefined content, which the caller must fill before the next call.</summary>

@@ -119,7 +119,7 @@ internal sealed class FileDisk : IDisk, IDisposable
         }
         catch (IOException e)
         {
-            throw new DiskException(DiskFailure.Locked, $"{path} is held by another process", e);
+            throw new DiskException(DiskFailure.Locked, $"{path} is locked by another process", e);
         }
         catch (UnauthorizedAccessException e)
         {

@@ -10,7 +10,7 @@ internal static unsafe partial class Libc
     public const int EDQUOT = 122, EAGAIN = 11, EINVAL = 22, EOPNOTSUPP = 95;
     public const int LOCK_EX = 2, LOCK_NB = 4, POSIX_FADV_DONTNEED = 4, F_SETFL = 4;
 
-    /// <summary>O_DIRECT has a number of its own on ARM.</summary>
+    /// <summary>O_DIRECT has a different value on ARM.</summary>
     public static readonly int O_DIRECT = RuntimeInformation.ProcessArchitecture is Architecture.Arm64 or Architecture.Arm ? 0x10000 : 0x4000;
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
@@ -44,7 +44,7 @@ internal static unsafe partial class Libc
     [LibraryImport("libc", SetLastError = true)]
     public static partial int fcntl(SafeHandle fd, int command, int argument);
 
-    /// <summary>With 0 and 0: of the calling thread.</summary>
+    /// <summary>Sets the priority of the calling thread if the first two arguments are 0.</summary>
     [LibraryImport("libc", SetLastError = true)]
     public static partial int setpriority(int which, int who, int niceness);
 

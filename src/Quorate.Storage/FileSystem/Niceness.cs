@@ -5,7 +5,7 @@ namespace Quorate.Storage.FileSystem;
 /// </summary>
 internal static class Niceness
 {
-    /// <summary>Gives the calling thread about a quarter of a contended processor. It has no effect on other systems than Linux.</summary>
+    /// <summary>Gives the calling thread about a quarter of a contended processor. It has no effect except on Linux.</summary>
     public static void LowerPriority()
     {
         // Lowering the priority needs no privilege.

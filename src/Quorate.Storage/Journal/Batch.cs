@@ -6,7 +6,7 @@ namespace Quorate.Storage;
 /// </summary>
 internal sealed class Batch
 {
-    /// <summary>Bytes of the largest record of fixed length (the facts).</summary>
+    /// <summary>The size of the largest fixed-length record, which is the facts record.</summary>
     public const int OpBytes = 112;
 
     private BatchOp[] _ops = new BatchOp[16];
@@ -25,7 +25,7 @@ internal sealed class Batch
     public int Start { get; set; }
     public int FrontHeaderBytes { get; set; }
 
-    /// <summary>Where the next batch begins in the chunk, once this one is closed and waits; 0 before.</summary>
+    /// <summary>Gets or sets where the next batch begins in the chunk, or 0 until this one is closed.</summary>
     public int Limit { get; set; }
     public int RegionLength { get; set; }
     public int OpCount { get; private set; }

@@ -47,7 +47,7 @@ internal sealed class BatchHeader
     public ulong Previous { get; set; }
     public uint PreviousChecksum { get; set; }
 
-    /// <summary>The oldest batch still needed.</summary>
+    /// <summary>Gets or sets the oldest batch that is still needed.</summary>
     public ulong Needed { get; set; }
     public BatchOp[] Ops { get; set; } = [];
 
@@ -57,7 +57,7 @@ internal sealed class BatchHeader
 
     public static int RoundUp(int bytes) => (bytes + Limits.BlockBytes - 1) & -Limits.BlockBytes;
 
-    /// <summary>The fixed part; records follow, then <see cref="Seal"/>.</summary>
+    /// <summary>Writes the fixed part. The caller then writes the records and calls <see cref="Seal"/>.</summary>
     public void WriteFixed(ByteWriter w, ReadOnlySpan<byte> key)
     {
         w.Clear();
@@ -94,7 +94,7 @@ internal sealed class BatchHeader
         w.PatchUInt32(ChecksumAt, Checksum);
     }
 
-    /// <summary>Length of the header that begins here, 0 when none begins here.</summary>
+    /// <summary>Returns the length of the header that begins here, or 0 if none does.</summary>
     public static int Probe(ReadOnlySpan<byte> block, ReadOnlySpan<byte> key)
     {
 #if MUTANTS
@@ -127,7 +127,9 @@ internal sealed class BatchHeader
         h.Previous = r.UInt64();
         h.PreviousChecksum = r.UInt32();
         h.Needed = r.UInt64();
-        if (format > FormatNumber) throw new StorageRefusal($"a journal batch has format {format}; this version reads up to {FormatNumber}");
+        if (format > FormatNumber)
+            throw new StorageRefusal($"the journal was written by a newer version (format {format}, this version reads up to "
+                + $"{FormatNumber}); upgrade this member");
         if (h.Segment != segment || h.Length <= 0 || h.RegionOffset < h.HeaderLength || h.RegionLength < 0 || h.RegionOffset + h.RegionLength > h.BackOffset) return null;
         if (blockOffset != h.Offset && blockOffset != h.Offset + h.BackOffset) return null;
         h.Ops = new BatchOp[r.Count(6)];

@@ -28,18 +28,21 @@ internal struct BatchOp
 {
     public int Partition;
     public OpKind Kind;
-    public bool Flag;                 // Switch: keeps the tail. Moved: a staged run. Cut: of what is staged
+    public bool Flag;                 // Switch: keeps the tail. Moved: a staged run. Cut: applies to the staged entries
     public long First, Last;          // Cut: everything from First on. Configuration: First is its index. LogBegin: First is the index
     public ulong Term;
     public int Offset, Length;        // the run's bytes in the batch's region
     public uint Checksum;             // CRC-32C of them
     public Promise Promise;
-    public SnapshotIdentity Snapshot; // Switch; LogBegin and Facts: what the begin rests on
+    public SnapshotIdentity Snapshot; // Switch; LogBegin and Facts: the snapshot at the start of the log
     public SnapshotIdentity Installed; // Facts: the last snapshot that a switch adopted
     public ClusterConfiguration? Configuration;
     public DamagedEntry[]? Mark;
 
     public readonly bool HasBytes => Kind is OpKind.Append or OpKind.Put or OpKind.Stage or OpKind.Moved;
+
+    public static BatchOp Of(int partition, ConfigurationAt at) =>
+        new() { Partition = partition, Kind = OpKind.Configuration, First = at.Index, Configuration = at.Configuration };
 
     public readonly void Write(ByteWriter w)
     {
@@ -87,12 +90,7 @@ internal struct BatchOp
                 WriteSnapshot(w, Installed);
                 break;
             case OpKind.Mark:
-                w.Int32(Mark!.Length);
-                foreach (var m in Mark)
-                {
-                    w.UInt64(m.Term);
-                    w.Int64(m.Index);
-                }
+                w.WriteDamaged(Mark!);
                 break;
         }
     }

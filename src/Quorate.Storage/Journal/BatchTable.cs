@@ -12,10 +12,10 @@ internal sealed class Chunk(int size)
 /// <summary>The location of a live batch, on disk and in memory.</summary>
 internal struct BatchLocation
 {
-    public Segment? Segment;      // null while it gathers or waits
+    public Segment? Segment;      // null until it is sealed
     public long RegionAt;         // of its region in the segment's file
     public int RegionLength;
-    public int Live;              // entries that live in it
+    public int Live;              // the number of entries that a log still refers to
     public Chunk? Chunk;          // its region in memory, while it is recent
     public int ChunkAt;
     public long Upto;             // bytes of journal up to its end, counted from the start of this run
@@ -32,7 +32,7 @@ internal sealed class BatchTable
 
     public ulong First { get; private set; } = 1;
 
-    /// <summary>One above the highest number in it.</summary>
+    /// <summary>Gets the number after the highest batch.</summary>
     public ulong End => First + (ulong)_count;
 
     public void Reset(ulong first)
@@ -46,7 +46,7 @@ internal sealed class BatchTable
 
     public ref BatchLocation this[ulong number] => ref _locations[(_head + (int)(number - First)) & (_locations.Length - 1)];
 
-    /// <summary>The number of a batch from the low half that a position keeps: fewer than 2^32 batches are live at once.</summary>
+    /// <summary>Expands the low 32 bits of a batch number, given that fewer than 2^32 batches are live.</summary>
     public ulong NumberOf(uint low) => First + (uint)(low - (uint)First);
 
     /// <summary>Adds numbers up to and including this one.</summary>
@@ -61,7 +61,7 @@ internal sealed class BatchTable
         return ref this[number];
     }
 
-    /// <summary>Forgets batches without live entries below <paramref name="limit"/> and returns the oldest number that stays (at most the limit).</summary>
+    /// <summary>Drops leading batches without live entries below <paramref name="limit"/>. Returns the first kept, or the limit.</summary>
     public ulong Trim(ulong limit)
     {
         while (_count > 0 && First < limit && _locations[_head].Live == 0)

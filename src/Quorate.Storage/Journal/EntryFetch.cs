@@ -14,12 +14,7 @@ internal sealed class EntryFetch : IEntrySource
     private long _first;
     private int _count;
 
-    public EntryFetch(PartitionLog log)
-        : this(log, staged: false)
-    {
-    }
-
-    internal EntryFetch(PartitionLog log, bool staged)
+    public EntryFetch(PartitionLog log, bool staged = false)
     {
         _log = log;
         _staged = staged;

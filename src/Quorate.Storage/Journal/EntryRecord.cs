@@ -25,7 +25,7 @@ internal static class EntryRecord
         into[(HeadBytes + payload.Length)..].Clear();
     }
 
-    /// <summary>Reads the head; false when it is not this entry's or states a length that does not fit.</summary>
+    /// <summary>Reads the header. Returns false if it is damaged or belongs to another entry.</summary>
     public static bool TryReadHead(ReadOnlySpan<byte> bytes, int partition, long index, out int length, out uint checksum, out EntryKind kind)
     {
         length = 0;

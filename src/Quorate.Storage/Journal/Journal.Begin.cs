@@ -3,14 +3,14 @@ namespace Quorate.Storage;
 /// <summary>Startup: loads the recovered segments, batches and partitions, and writes the opening (storage.md §2.3).</summary>
 internal sealed partial class Journal
 {
-    private readonly List<BatchOp> _atOpening = []; // what recovery decided and must say: a log that its snapshot replaces
+    private readonly List<BatchOp> _atOpening = []; // recovery's changes to the logs, which the opening records
 
     internal void Load(JournalRecovery recovery)
     {
-        _table.Reset(recovery.Needed);
+        Table.Reset(recovery.Needed);
         foreach (var batch in recovery.Live)
         {
-            ref var place = ref _table.Add(batch.Header.Number);
+            ref var place = ref Table.Add(batch.Header.Number);
             place.Segment = batch.Segment;
             place.RegionAt = batch.Header.Offset + batch.Header.RegionOffset;
             place.RegionLength = batch.Header.RegionLength;
@@ -70,9 +70,9 @@ internal sealed partial class Journal
         var log = Partition(partition);
         bool keepTail = log.TailStaysAbove(snapshot);
         AddAtOpening(log, new BatchOp { Partition = partition, Kind = OpKind.Switch, Flag = keepTail, Snapshot = snapshot });
-        if (configuration is not null) AddAtOpening(log, new BatchOp { Partition = partition, Kind = OpKind.Configuration, First = configuration.Index, Configuration = configuration.Configuration });
-        if (keepTail) log.BeginTo(snapshot);
-        else log.EmptyTo(snapshot);
+        if (configuration is not null) AddAtOpening(log, BatchOp.Of(partition, configuration));
+        if (keepTail) log.BeginAt(snapshot.Index, snapshot.Term);
+        else log.EmptyAt(snapshot.Index, snapshot.Term);
     }
 
     /// <summary>
@@ -82,7 +82,7 @@ internal sealed partial class Journal
     {
         var log = Partition(partition);
         AddAtOpening(log, new BatchOp { Partition = partition, Kind = OpKind.LogBegin, First = snapshot.Index, Term = snapshot.Term, Snapshot = snapshot });
-        log.BeginTo(snapshot);
+        log.BeginAt(snapshot.Index, snapshot.Term);
     }
 
     /// <summary>
@@ -115,7 +115,7 @@ internal sealed partial class Journal
         {
             foreach (var p in _partitions) p.Written.CopyFrom(p.Facts);
             Rules.Reached(Rule.OpeningStood);
-            return; // it was written again already (§2.2)
+            return; // an identical opening was already rewritten (§2.2)
         }
 #if MUTANTS
         if (Mutants.On(Mutant.NoOpeningAfterRecovery) && recovery.Highest > 0)
@@ -132,7 +132,7 @@ internal sealed partial class Journal
 #if MUTANTS
         if (Mutants.On(Mutant.OpeningNamesTheTorn) && recovery.TopIsTorn) (h.Previous, h.PreviousChecksum) = (recovery.Highest, recovery.Top!.Header.Checksum);
 #endif
-        h.Needed = Math.Min(_table.Trim(number), _durableOpening == 0 ? number : _durableOpening);
+        h.Needed = Math.Min(Table.Trim(number), _durableOpening == 0 ? number : _durableOpening);
         int headerLength = BatchHeader.FixedBytes + records.Length, room = BatchHeader.RoundUp(headerLength);
         var segment = PlaceOpening(2 * room);
         h.Segment = segment.Number;
@@ -149,7 +149,7 @@ internal sealed partial class Journal
         segment.File.Sync();
         segment.Used += h.Length;
         segment.LastBatch = number;
-        ref var place = ref _table.Add(number);
+        ref var place = ref Table.Add(number);
         place.Segment = segment;
         place.Upto = _written += h.Length;
         foreach (var p in _partitions) p.Written.CopyFrom(p.Facts);

@@ -5,8 +5,8 @@ namespace Quorate.Storage;
 /// </summary>
 internal sealed partial class Journal
 {
-    private readonly List<Segment> _leaving = [];      // freed, not spare, and still being read
-    private readonly List<PartitionLog> _movers = [];  // whose moved runs wait for a read
+    private readonly List<Segment> _leaving = [];      // freed segments to delete once their reads finish
+    private readonly List<PartitionLog> _movers = [];  // logs whose move waits for a read
     private int _readsUnderWay;
 
     internal long BytesUnderRead { get; private set; }
@@ -36,7 +36,7 @@ internal sealed partial class Journal
             if (--piece.Segment.Reads > 0 || !_leaving.Remove(piece.Segment)) continue;
             _disk.Submit(DiskQueue.Background, new RemoveFileWork(piece.Segment.Path, piece.Segment.File));
         }
-        if (work.Failure is { } failure) LogDamage($"old entries could not be read: {failure.Message}");
+        if (work.Failure is { } failure) LogDamage($"log entries could not be read from the journal: {failure.Message}");
         work.Owner.Arrived();
     }
 

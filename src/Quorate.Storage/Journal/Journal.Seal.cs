@@ -59,7 +59,8 @@ internal sealed partial class Journal
 #if MUTANTS
         if (Mutants.On(Mutant.PromiseLeavesWithSegment)) h.Needed = batch.SealedNeeded = batch.Needed;
         if (Mutants.On(Mutant.OpeningCountsItself)) h.Needed = batch.SealedNeeded = Math.Min(batch.Needed, batch.Opening ? batch.Number : _durableOpening);
-        if (Mutants.On(Mutant.NeededCountsOwnBatch)) h.Needed = batch.SealedNeeded = Math.Min(_table.Trim(batch.Number), batch.Opening ? batch.Number : _durableOpening);
+        if (Mutants.On(Mutant.NeededCountsOwnBatch))
+            h.Needed = batch.SealedNeeded = Math.Min(Table.Trim(batch.Number), batch.Opening ? batch.Number : _durableOpening);
 #endif
         h.RegionLength = batch.RegionLength;
         h.WriteFixed(_header, _key);
@@ -74,7 +75,7 @@ internal sealed partial class Journal
         records += batch.OpCount;
         if (IsInMemory) batch.Length = batch.FrontHeaderBytes + batch.RegionLength;
         else Frame(batch, h, records);
-        ref var place = ref _table[batch.Number];
+        ref var place = ref Table[batch.Number];
         place.Segment = segment;
         place.RegionAt = h.Offset + h.RegionOffset;
         place.RegionLength = batch.RegionLength;

@@ -26,7 +26,7 @@ internal sealed partial class Journal
     /// <summary>Gets or sets whether the snapshot reserve is too small. It must grow before new writes are admitted (§3.3).</summary>
     internal bool ReserveShort { get; set; }
 
-    /// <summary>Segments that hold log, and spare ones: for metrics.</summary>
+    /// <summary>Gets the numbers of used and spare segments.</summary>
     public (int Ring, int Spare) Segments => (_ring.Count, _spares.Count);
 
     private long SpareRetryAt => _creating is null && _spares.Count < MinSpares && _cannotCreate ? _retryAt : Instant.Never;
@@ -92,7 +92,8 @@ internal sealed partial class Journal
         if (segment.Used + length <= segment.Length)
         {
             if (_spares.Count > 0) return true;
-            return (urgent || !_cannotCreate) && segment.Used + length <= LastSegmentLimit(batch, segment); // whether the next can be made is not known before it is
+            // There is no spare, and creating the next segment may still fail.
+            return (urgent || !_cannotCreate) && segment.Used + length <= LastSegmentLimit(batch, segment);
         }
         if (_spares.Count == 0 || (_spares.Count == 1 && !urgent)) return false;
         if (_spares.Count == 1 && length > LastSegmentLimit(batch, _spares[0])) return false;
@@ -119,7 +120,7 @@ internal sealed partial class Journal
         ulong needed = _durableNeeded;
         int at = _spares.Count;
 #if MUTANTS
-        if (Mutants.On(Mutant.SegmentFreedEarly)) (needed, at) = (_table.Trim(_nextNumber), 0);
+        if (Mutants.On(Mutant.SegmentFreedEarly)) (needed, at) = (Table.Trim(_nextNumber), 0);
 #endif
         while (_ring.Count > 1 && _ring[0].LastBatch < needed)
         {
@@ -149,7 +150,7 @@ internal sealed partial class Journal
         _small.Clear();
         foreach (var p in _partitions)
         {
-            // No snapshot frees records: their core lets them go, and until then they move whatever they weigh.
+            // Only the core releases records, and no snapshot frees them, so record logs may be moved at a much larger size.
             if (p.LiveBytes > (p.HoldsRecords ? MovedTogetherBytes / 2 : MovedEachBytes)) continue;
             _small.Add(p);
             together += p.LiveBytes;
@@ -195,16 +196,14 @@ internal sealed partial class Journal
 
     private readonly List<PartitionLog> _small = []; // partitions that are small enough to be moved
 
-    /// <summary>1 MiB at 64 MiB segments; smaller segments (tests) take it in proportion.</summary>
+    /// <summary>Gets the size up to which a log is moved: 1 MiB with the default 64 MiB segments.</summary>
     internal long MovedEachBytes => _options.SegmentBytes / 64;
     internal long MovedTogetherBytes => _options.SegmentBytes;
 
-    /// <summary>Bytes of journal from the oldest segment's end to the head.</summary>
+    /// <summary>Gets the bytes written after the oldest segment.</summary>
     internal long BytesBehindOldest => _written - (_ring.Count > 1 ? _ring[1].Before : _written);
 
     internal bool IsInOldest(ulong batch) => _ring.Count > 1 && batch <= _ring[0].LastBatch;
 
     internal bool PinsOldest(ulong oldestBatch) => IsInOldest(oldestBatch) && BytesBehindOldest > 4 * _options.SnapshotDueBytes;
-
-    internal long WrittenUpTo => _written;
 }

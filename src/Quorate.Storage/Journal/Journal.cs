@@ -6,7 +6,7 @@ namespace Quorate.Storage;
 /// </summary>
 internal sealed partial class Journal
 {
-    /// <summary>Micros after the last batch at which the empty one is written (§1.6).</summary>
+    /// <summary>The delay between the last batch and the empty one that follows it (§1.6).</summary>
     private const long EmptyBatchMicros = 100_000;
     private const int FrontHeaderBytes = 512;
     private const int ChunkBytes = 1024 * 1024 + 64 * 1024, MinChunkBytes = 20 * 1024;
@@ -19,7 +19,6 @@ internal sealed partial class Journal
     private readonly JournalWrite _write;
     private readonly RecentBytes _recent;
     private readonly LogLimit _limit;
-    private readonly BatchTable _table = new();
     private readonly List<PartitionLog> _partitions = [];          // by number
     private readonly Queue<Batch> _closed = new();
     private readonly Stack<Batch> _freeBatches = new();
@@ -33,7 +32,7 @@ internal sealed partial class Journal
     private long _emptyAt = Instant.Never;
     private bool _lastIsEmpty, _closing;
     private long _now;
-    private bool _held;    // the next batch waits for room
+    private bool _held;    // the next batch waits for disk space
     private long _written; // bytes of journal in this run
 
     internal Journal(IDisk disk, StorageOptions options, IEventLog eventLog, string folder, ReadOnlySpan<byte> key)
@@ -61,16 +60,16 @@ internal sealed partial class Journal
     /// </summary>
     public bool IsHalfGathered { get; internal set; }
 
-    /// <summary>The numbers of the partitions that it holds, ascending.</summary>
+    /// <summary>Gets the partition numbers in ascending order.</summary>
     public IEnumerable<int> PartitionNumbers => _partitions.Where(p => !p.HoldsRecords).Select(p => p.Number);
 
-    /// <summary>Batches made durable in this run.</summary>
+    /// <summary>Gets the number of batches made durable in this run.</summary>
     public long BatchesWritten { get; private set; }
 
-    /// <summary>Bytes handed to the disk in this run.</summary>
+    /// <summary>Gets the bytes submitted to the disk in this run.</summary>
     public long BytesWritten => _written;
 
-    /// <summary>Nothing gathers, waits or is being written.</summary>
+    /// <summary>Gets whether no batch is being gathered, queued or written.</summary>
     public bool IsQuiet => _writing is null && _closed.Count == 0 && _gathering is null;
 
     /// <summary>Gets the heap bytes that the logs take beyond twice their limit, which count against the memory budget (§3.4).</summary>
@@ -79,12 +78,12 @@ internal sealed partial class Journal
     /// <summary>At level memory the recent bytes are the only copy of the log. Nothing is written, and nothing is ever recovered.</summary>
     internal bool IsInMemory => _options.Level == StorageLevel.Memory;
 
-    internal BatchTable Table => _table;
+    internal BatchTable Table { get; } = new();
 
     /// <summary>Returns the bytes of journal that were written after a batch; 0 if the batch itself has not been written.</summary>
-    internal long BytesSince(ulong batch) => _table.Has(batch) && _table[batch].Segment is not null ? _written - _table[batch].Upto : 0;
+    internal long BytesSince(ulong batch) => Table.Has(batch) && Table[batch].Segment is not null ? _written - Table[batch].Upto : 0;
 
-    /// <summary>The batch that gathers now, if any.</summary>
+    /// <summary>Gets the batch that is being gathered, if any.</summary>
     internal Batch? Current => _gathering;
     internal ulong Directory { get; init; }
     internal ulong Run { get; init; }
@@ -194,7 +193,7 @@ internal sealed partial class Journal
         if (IsQuiet && !_lastIsEmpty) _emptyAt = 0;
     }
 
-    /// <summary>The highest batch whose sync returned.</summary>
+    /// <summary>Gets the number of the highest synced batch.</summary>
     internal ulong DurableNumber => _durableNumber;
 
     internal bool IsClosed => (Failed is not null || (_closing && IsQuiet && _lastIsEmpty)) && _readsUnderWay == 0;
@@ -259,11 +258,11 @@ internal sealed partial class Journal
         }
         var batch = _freeBatches.Count > 0 ? _freeBatches.Pop() : new Batch();
         ulong number = _nextNumber++;
-        batch.Begin(number, _table.Trim(number));
+        batch.Begin(number, Table.Trim(number));
         batch.Chunk = _recent.Begin(number, 16 * 1024);
         batch.Start = batch.Chunk.Used;
         batch.FrontHeaderBytes = FrontHeaderBytes;
-        ref var place = ref _table.Add(number);
+        ref var place = ref Table.Add(number);
         place.Chunk = batch.Chunk;
         place.ChunkAt = batch.RegionStart;
         return _gathering = batch;
@@ -303,7 +302,7 @@ internal sealed partial class Journal
         batch.Start = batch.Limit = 0;
         batch.FrontHeaderBytes = frontRoom;
         chunk.Used = frontRoom + batch.RegionLength;
-        ref var place = ref _table[batch.Number];
+        ref var place = ref Table[batch.Number];
         place.Chunk = chunk;
         place.ChunkAt = batch.RegionStart;
     }
@@ -329,7 +328,7 @@ internal sealed partial class Journal
 
     private void EvictOldChunks()
     {
-        ulong dispensable = IsInMemory ? _table.Trim(_durableNumber + 1) - 1 : _durableNumber;
+        ulong dispensable = IsInMemory ? Table.Trim(_durableNumber + 1) - 1 : _durableNumber;
         while (_recent.TakeOld(dispensable, IsInMemory ? 0 : _recent.Limit) is { } chunk)
         {
             DetachChunk(chunk);
@@ -339,9 +338,9 @@ internal sealed partial class Journal
 
     private void DetachChunk(Chunk chunk)
     {
-        for (ulong n = Math.Max(chunk.FirstBatch, _table.First); n <= chunk.LastBatch && n < _table.End; n++)
+        for (ulong n = Math.Max(chunk.FirstBatch, Table.First); n <= chunk.LastBatch && n < Table.End; n++)
         {
-            ref var place = ref _table[n];
+            ref var place = ref Table[n];
             if (place.Chunk == chunk) place.Chunk = null;
         }
     }

@@ -19,9 +19,9 @@ internal sealed class LogLimit(Journal journal)
 
     public void Poll(Instant now)
     {
-        if (now.Micros < _checkAt && journal.WrittenUpTo < _checkAtBytes) return;
+        if (now.Micros < _checkAt && journal.BytesWritten < _checkAtBytes) return;
         _checkAt = now.Micros + CheckMicros;
-        _checkAtBytes = journal.WrittenUpTo + Math.Min(Bytes / 16, journal.Options.MaxEntries / 16 * MinEntryBytes);
+        _checkAtBytes = journal.BytesWritten + Math.Min(Bytes / 16, journal.Options.MaxEntries / 16 * MinEntryBytes);
         LimitEntries();
         bool limitsBytes = journal.IsInMemory;
         Mutants.Swap(Mutant.LogsInMemoryUnlimited, ref limitsBytes, false);

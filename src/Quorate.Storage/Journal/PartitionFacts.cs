@@ -7,7 +7,6 @@ namespace Quorate.Storage;
 internal sealed class PartitionFacts(int partition)
 {
     private readonly List<ConfigurationAt> _configurations = [];
-    private readonly List<DamagedEntry> _mark = [];
 
     public int Partition { get; } = partition;
     public Promise Promise { get; private set; }
@@ -17,14 +16,14 @@ internal sealed class PartitionFacts(int partition)
     /// <summary>Gets the snapshot that covers the start of the log.</summary>
     public SnapshotIdentity Base { get; private set; }
 
-    /// <summary>The last snapshot that a switch adopted: its installed file counts (§4.5).</summary>
+    /// <summary>Gets the last snapshot that a switch adopted, whose installed file is therefore valid (§4.5).</summary>
     public SnapshotIdentity Installed { get; private set; }
 
-    /// <summary>By index; the newest at or below the begin, and every one above it.</summary>
+    /// <summary>Gets the configuration at the start of the log and all later ones, by index.</summary>
     public IReadOnlyList<ConfigurationAt> Configurations => _configurations;
 
-    /// <summary>Damaged entries that are left, by index.</summary>
-    public List<DamagedEntry> Mark => _mark;
+    /// <summary>Gets the remaining damaged entries, by index.</summary>
+    public List<DamagedEntry> Mark { get; } = [];
 
     public ClusterConfiguration? Latest => _configurations.Count == 0 ? null : _configurations[^1].Configuration;
 
@@ -44,8 +43,6 @@ internal sealed class PartitionFacts(int partition)
                 Promise = op.Promise;
                 break;
             case OpKind.Append:
-                ForgetFrom(op.First);
-                break;
             case OpKind.Cut when !op.Flag:
                 ForgetFrom(op.First);
                 break;
@@ -56,8 +53,8 @@ internal sealed class PartitionFacts(int partition)
                 break;
             case OpKind.Stamp:
                 // A lost entry's mark follows its stamp, or an opening would give the entry its old one back.
-                for (int i = 0; i < _mark.Count; i++)
-                    if (_mark[i].Index >= op.First && _mark[i].Index <= op.Last) _mark[i] = new DamagedEntry(op.Term, _mark[i].Index);
+                for (int i = 0; i < Mark.Count; i++)
+                    if (Mark[i].Index >= op.First && Mark[i].Index <= op.Last) Mark[i] = new DamagedEntry(op.Term, Mark[i].Index);
                 break;
             case OpKind.Moved when !op.Flag:
                 Repaired(op.First, op.Last);
@@ -78,11 +75,11 @@ internal sealed class PartitionFacts(int partition)
                 Base = op.Snapshot;
                 Installed = op.Installed;
                 _configurations.Clear();
-                _mark.Clear();
+                Mark.Clear();
                 break;
             case OpKind.Mark:
-                _mark.Clear();
-                _mark.AddRange(op.Mark!);
+                Mark.Clear();
+                Mark.AddRange(op.Mark!);
                 break;
         }
     }
@@ -96,42 +93,38 @@ internal sealed class PartitionFacts(int partition)
         Installed = other.Installed;
         _configurations.Clear();
         _configurations.AddRange(other._configurations);
-        _mark.Clear();
-        _mark.AddRange(other._mark);
+        Mark.Clear();
+        Mark.AddRange(other.Mark);
     }
 
     /// <summary>Writes the records of an opening (facts, configurations, mark), and returns their number.</summary>
     public int WriteTo(ByteWriter w)
     {
+        var facts = new BatchOp
+        {
+            Partition = Partition, Kind = OpKind.Facts, Promise = Promise, First = BeginIndex, Term = BeginTerm, Snapshot = Base,
+            Installed = Installed,
+        };
+        Mutants.Swap(Mutant.OpeningForgetsBegin, ref facts, new BatchOp { Partition = Partition, Kind = OpKind.Facts, Promise = Promise });
+        facts.Write(w);
 #if MUTANTS
-        if (Mutants.On(Mutant.OpeningForgetsBegin))
-        {
-            new BatchOp { Partition = Partition, Kind = OpKind.Facts, Promise = Promise }.Write(w);
-            foreach (var c in _configurations) new BatchOp { Partition = Partition, Kind = OpKind.Configuration, First = c.Index, Configuration = c.Configuration }.Write(w);
-            return 1 + _configurations.Count;
-        }
-        if (Mutants.On(Mutant.OpeningForgetsConfigurations) || Mutants.On(Mutant.OpeningForgetsMark))
-        {
-            new BatchOp { Partition = Partition, Kind = OpKind.Facts, Promise = Promise, First = BeginIndex, Term = BeginTerm, Snapshot = Base, Installed = Installed }.Write(w);
-            if (Mutants.On(Mutant.OpeningForgetsConfigurations)) return 1;
-            foreach (var c in _configurations) new BatchOp { Partition = Partition, Kind = OpKind.Configuration, First = c.Index, Configuration = c.Configuration }.Write(w);
-            return 1 + _configurations.Count;
-        }
+        if (Mutants.On(Mutant.OpeningForgetsConfigurations)) return 1;
 #endif
-        new BatchOp { Partition = Partition, Kind = OpKind.Facts, Promise = Promise, First = BeginIndex, Term = BeginTerm, Snapshot = Base, Installed = Installed }.Write(w);
-        foreach (var c in _configurations) new BatchOp { Partition = Partition, Kind = OpKind.Configuration, First = c.Index, Configuration = c.Configuration }.Write(w);
-        if (_mark.Count == 0) return 1 + _configurations.Count;
-        new BatchOp { Partition = Partition, Kind = OpKind.Mark, Mark = [.. _mark] }.Write(w);
+        foreach (var c in _configurations) BatchOp.Of(Partition, c).Write(w);
+#if MUTANTS
+        if (Mutants.On(Mutant.OpeningForgetsBegin) || Mutants.On(Mutant.OpeningForgetsMark)) return 1 + _configurations.Count;
+#endif
+        if (Mark.Count == 0) return 1 + _configurations.Count;
+        new BatchOp { Partition = Partition, Kind = OpKind.Mark, Mark = [.. Mark] }.Write(w);
         return 2 + _configurations.Count;
     }
 
-    /// <summary>An entry's bytes turned out to be lost.</summary>
     public void AddDamage(ulong term, long index)
     {
         int at = 0;
-        while (at < _mark.Count && _mark[at].Index < index) at++;
-        if (at < _mark.Count && _mark[at].Index == index) _mark[at] = new DamagedEntry(term, index);
-        else _mark.Insert(at, new DamagedEntry(term, index));
+        while (at < Mark.Count && Mark[at].Index < index) at++;
+        if (at < Mark.Count && Mark[at].Index == index) Mark[at] = new DamagedEntry(term, index);
+        else Mark.Insert(at, new DamagedEntry(term, index));
     }
 
     private void Switch(in SnapshotIdentity snapshot, bool keepTail)
@@ -152,7 +145,7 @@ internal sealed class PartitionFacts(int partition)
         BeginTerm = term;
         Base = snapshot;
         while (_configurations.Count > 1 && _configurations[1].Index <= index) _configurations.RemoveAt(0);
-        while (_mark.Count > 0 && _mark[0].Index <= index) _mark.RemoveAt(0);
+        while (Mark.Count > 0 && Mark[0].Index <= index) Mark.RemoveAt(0);
     }
 
     private void AddConfiguration(ConfigurationAt at)
@@ -168,12 +161,12 @@ internal sealed class PartitionFacts(int partition)
     private void ForgetFrom(long first)
     {
         while (_configurations.Count > 0 && _configurations[^1].Index >= first) _configurations.RemoveAt(_configurations.Count - 1);
-        while (_mark.Count > 0 && _mark[^1].Index >= first) _mark.RemoveAt(_mark.Count - 1);
+        while (Mark.Count > 0 && Mark[^1].Index >= first) Mark.RemoveAt(Mark.Count - 1);
     }
 
     private void Repaired(long first, long last)
     {
-        for (int i = _mark.Count - 1; i >= 0; i--)
-            if (_mark[i].Index >= first && _mark[i].Index <= last) _mark.RemoveAt(i);
+        for (int i = Mark.Count - 1; i >= 0; i--)
+            if (Mark[i].Index >= first && Mark[i].Index <= last) Mark.RemoveAt(i);
     }
 }

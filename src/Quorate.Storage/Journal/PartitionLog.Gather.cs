@@ -6,7 +6,7 @@ internal sealed partial class PartitionLog
     /// <summary>Stored entries that are not part of the log yet.</summary>
     private sealed record StagedRun(long First, ulong Term, List<Position> Positions, List<int> Lengths)
     {
-        /// <summary>Configurations among them, which rule once the run is adopted.</summary>
+        /// <summary>Gets the configurations among them, which take effect when the run is adopted.</summary>
         public List<ConfigurationAt> Configurations { get; } = [];
     }
 
@@ -19,7 +19,7 @@ internal sealed partial class PartitionLog
     /// </summary>
     public bool AppendsMayWait { get; set; }
 
-    /// <summary>Takes one Persist, in the order of tickets.</summary>
+    /// <summary>Gathers one write. Writes must arrive in ticket order.</summary>
     public void Gather(in OutboxAction persist, ReadOnlySpan<Entry> entries)
     {
         Check(persist, entries);
@@ -30,9 +30,9 @@ internal sealed partial class PartitionLog
                 GatherFact(new BatchOp { Kind = OpKind.Promise, Promise = persist.Promise }, urgent: true);
                 break;
             case PersistKind.Append:
-                bool patient = AppendsMayWait && _journal.IsDeferrable;
+                bool deferrable = AppendsMayWait && _journal.IsDeferrable;
                 GatherRun(OpKind.Append, persist.First, persist.Term, entries);
-                _journal.IsDeferrable = patient;
+                _journal.IsDeferrable = deferrable;
                 break;
             case PersistKind.Put:
                 GatherRun(OpKind.Put, persist.First, persist.Term, entries);
@@ -42,7 +42,7 @@ internal sealed partial class PartitionLog
                 break;
             case PersistKind.Stamp:
                 GatherFact(new BatchOp { Kind = OpKind.Stamp, First = persist.First, Last = persist.Last, Term = persist.Term }, urgent: false);
-                Stamp(persist.First, persist.Last, persist.Term);
+                Map.Stamp(persist.First, persist.Last, persist.Term);
                 break;
             case PersistKind.Cut:
                 GatherFact(new BatchOp { Kind = OpKind.Cut, First = persist.First }, urgent: true);
@@ -56,7 +56,7 @@ internal sealed partial class PartitionLog
                 BeginAt(persist.First, persist.Term);
                 break;
             case PersistKind.Record:
-                _journal.Partition(Number | RecordsBit).GatherRecord(persist.First, entries);
+                _journal.Partition(Number | RecordsBit).GatherRun(OpKind.Append, persist.First, RecordTerm, entries);
                 break;
             case PersistKind.RecordsFrom:
                 _journal.Partition(Number | RecordsBit).ReleaseRecords(persist.First);
@@ -85,11 +85,11 @@ internal sealed partial class PartitionLog
             GatherAdoption(persist.Promise);
             return;
         }
-        bool keepTail = persist.KeepTail && TailStaysAbove(snapshot); // what is written is what is done: recovery must not keep a tail that went
+        bool keepTail = persist.KeepTail && TailStaysAbove(snapshot); // record the outcome, so that recovery keeps no discarded tail
         _journal.Gathering(0, 2);
         GatherPromise(persist.Promise);
         GatherFact(new BatchOp { Kind = OpKind.Switch, Flag = keepTail, Snapshot = snapshot }, urgent: true);
-        if (_journal.InstalledConfiguration(Number, persist.Body) is { } at) GatherFact(new BatchOp { Kind = OpKind.Configuration, First = at.Index, Configuration = at.Configuration }, urgent: true);
+        if (_journal.InstalledConfiguration(Number, persist.Body) is { } at) GatherFact(BatchOp.Of(Number, at), urgent: true);
         if (keepTail) BeginAt(snapshot.Index, snapshot.Term);
         else EmptyAt(snapshot.Index, snapshot.Term);
         BaseLost = false;
@@ -167,13 +167,13 @@ internal sealed partial class PartitionLog
         if (configuration is null) return;
         if (staged)
         {
-            _staged[^1].Configurations.Add(new ConfigurationAt(index, configuration)); // said when it is adopted
+            _staged[^1].Configurations.Add(new ConfigurationAt(index, configuration)); // recorded at adoption
             return;
         }
-        ref var said = ref batch.Add(Number, OpKind.Configuration, payload.Length);
-        said.First = index;
-        said.Configuration = configuration;
-        _facts.Apply(said);
+        ref var record = ref batch.Add(Number, OpKind.Configuration, payload.Length);
+        record.First = index;
+        record.Configuration = configuration;
+        _facts.Apply(record);
     }
 
     private bool TryGrowRun(Batch batch, OpKind kind, long index, ulong term, int at, int bytes)
@@ -190,7 +190,7 @@ internal sealed partial class PartitionLog
     private readonly SortedDictionary<long, ulong> _born = []; // the term that an index was written under
 #endif
 
-    /// <summary>The map and the positions follow one record.</summary>
+    /// <summary>Updates the map and the positions for one record.</summary>
     private void Place(OpKind kind, long index, ulong term, int payloadBytes, Position position, ulong number, bool staged)
     {
         _journal.Table[number].Live++;
@@ -224,7 +224,7 @@ internal sealed partial class PartitionLog
         Map.TruncateAfter(Math.Max(last, Map.BeginIndex));
     }
 
-    private void BeginAt(long index, ulong term)
+    internal void BeginAt(long index, ulong term)
     {
         if (index > Map.Last)
         {
@@ -238,7 +238,7 @@ internal sealed partial class PartitionLog
         Map.BeginAt(index, term);
     }
 
-    private void EmptyAt(long index, ulong term)
+    internal void EmptyAt(long index, ulong term)
     {
         for (long i = Map.First; i <= Map.Last; i++) Release(_positions[i]);
         Map.Reset(index, term);

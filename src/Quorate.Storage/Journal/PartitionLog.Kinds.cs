@@ -1,10 +1,8 @@
 namespace Quorate.Storage;
 
-/// <summary>Stamps and staged entries, the kinds of record that Raft does not use (storage.md §1.4).</summary>
+/// <summary>Staged entries, which are stored but join the log only when they are adopted (storage.md §1.4).</summary>
 internal sealed partial class PartitionLog
 {
-    private void Stamp(long first, long last, ulong term) => Map.Stamp(first, last, term);
-
     private void Stage(long index, ulong term, int payloadBytes, Position position)
     {
         DropStagedFrom(index);
@@ -19,7 +17,7 @@ internal sealed partial class PartitionLog
         run.Lengths.Add(payloadBytes);
     }
 
-    /// <summary>A stage that begins inside of what is staged replaces that from there on.</summary>
+    /// <summary>Discards the staged entries from an index on.</summary>
     private void DropStagedFrom(long index)
     {
         while (_staged.Count > 0 && _staged[^1] is var run && run.First + run.Positions.Count > index)
@@ -72,11 +70,11 @@ internal sealed partial class PartitionLog
 #endif
         GatherFact(new BatchOp { Kind = OpKind.Cut, First = _staged[0].First }, urgent: true);
         GatherFact(new BatchOp { Kind = OpKind.Switch }, urgent: true);
-        foreach (var c in configurations) GatherFact(new BatchOp { Kind = OpKind.Configuration, First = c.Index, Configuration = c.Configuration }, urgent: true);
+        foreach (var c in configurations) GatherFact(BatchOp.Of(Number, c), urgent: true);
         AdoptStaged();
     }
 
-    /// <summary>The staged runs become the log from their first index on.</summary>
+    /// <summary>Replaces the log, from the first staged index on, with the staged runs.</summary>
     private void AdoptStaged()
     {
         Truncate(_staged[0].First - 1);

@@ -13,7 +13,7 @@ internal sealed partial class PartitionLog
         {
             for (long i = e.First; i <= e.Last; i++)
             {
-                var (position, length) = Where(e, i);
+                var (position, length) = PositionIn(e, i);
                 Map.Append(e.Term, length);
                 _positions.Append(position);
             }
@@ -25,12 +25,12 @@ internal sealed partial class PartitionLog
         {
             if (e.IsDamaged)
             {
-                _journal.CutStagedAtOpening(this, e.First); // what is staged behind it cannot be adopted any more
+                _journal.CutStagedAtOpening(this, e.First); // the later staged entries can no longer be adopted
                 break;
             }
             for (long i = e.First; i <= e.Last; i++)
             {
-                var (position, length) = Where(e, i);
+                var (position, length) = PositionIn(e, i);
                 Stage(i, e.Term, length, position);
                 if (TryReadNow(i, out var entry, staged: true) && entry.Kind == EntryKind.Configuration && ClusterConfiguration.Decode(entry.Payload) is { } c) _staged[^1].Configurations.Add(new ConfigurationAt(i, c));
             }
@@ -38,11 +38,7 @@ internal sealed partial class PartitionLog
         _writtenBytes = LiveBytes;
     }
 
-    internal void EmptyTo(in SnapshotIdentity snapshot) => EmptyAt(snapshot.Index, snapshot.Term);
-
-    internal void BeginTo(in SnapshotIdentity snapshot) => BeginAt(snapshot.Index, snapshot.Term);
-
-    private (Position Position, int Length) Where(in Extent e, long index)
+    private (Position Position, int Length) PositionIn(in Extent e, long index)
     {
         if (e.Bytes is not { } bytes) return (Position.Damaged, 0);
         int at = e.Skip + (int)(index - e.First);

@@ -9,8 +9,8 @@ internal sealed partial class PartitionLog
     private const long FetchBytes = 256 * 1024;
     private const int FetchEntries = 4096;
 
-    private ulong _movesUpTo; // 0: nothing moves
-    private long _movesFrom;  // what stands below it has been moved
+    private ulong _movesUpTo; // 0 if no move is in progress
+    private long _movesFrom;  // the entries below it have been moved
     private bool _movesSlowly;
     private EntryFetch? _moving, _movingStaged;
 

@@ -8,7 +8,7 @@ namespace Quorate.Storage;
 internal sealed partial class PartitionLog
 {
     private const int MaxLoggedDamage = 64;
-    private readonly List<Position> _loggedDamage = []; // bad records that were named
+    private readonly List<Position> _loggedDamage = []; // damaged records that were already logged
 
     public EntryRead Read(long index, out EntryView entry)
     {
@@ -16,7 +16,7 @@ internal sealed partial class PartitionLog
         return TryLocate(index, staged: false, out var position, out ulong term) ? Read(position, index, term, out entry) : EntryRead.Gone;
     }
 
-    /// <summary>No entry of this range has to be read from the disk.</summary>
+    /// <summary>Determines whether the range can be read without the disk.</summary>
     public bool HasInMemory(long first, long last)
     {
         for (long i = first; i <= last; i++)
@@ -27,7 +27,7 @@ internal sealed partial class PartitionLog
         return true;
     }
 
-    /// <summary>An entry of a staged run (storage.md §1.4).</summary>
+    /// <summary>Reads a staged entry (storage.md §1.4).</summary>
     public EntryRead ReadStaged(long index, out EntryView entry)
     {
         entry = default;
@@ -81,7 +81,7 @@ internal sealed partial class PartitionLog
         entry = default;
         if (!EntryRecord.TryReadHead(record, partition, index, out int length, out uint checksum, out var kind) || EntryRecord.HeadBytes + length > record.Length) return false;
         var payload = record.Slice(EntryRecord.HeadBytes, length);
-        if (Crc32C.Of(payload) != checksum) return false; // gone bad since: the asker must fetch it elsewhere
+        if (Crc32C.Of(payload) != checksum) return false; // damaged since it was written
         entry = new EntryView { Index = index, Term = term, Kind = kind, Checksum = checksum, Payload = payload };
         return true;
     }

@@ -11,7 +11,7 @@ internal sealed partial class PartitionLog
     /// <summary>The bit that distinguishes a partition's record log from its main log.</summary>
     internal const int RecordsBit = 1 << 30;
 
-    /// <summary>Records have no terms; a log's are above 0.</summary>
+    /// <summary>Records have no terms, but a log's terms must be above 0.</summary>
     private const ulong RecordTerm = 1;
 
     /// <summary>Gets whether this is a record log.</summary>
@@ -19,8 +19,6 @@ internal sealed partial class PartitionLog
 
     /// <summary>Gets the name of a log for damage reports.</summary>
     internal static string NameOf(int partition) => string.Create(CultureInfo.InvariantCulture, $"partition {partition & ~RecordsBit}{((partition & RecordsBit) != 0 ? "'s records" : "")}");
-
-    private void GatherRecord(long number, ReadOnlySpan<Entry> record) => GatherRun(OpKind.Append, number, RecordTerm, record);
 
     private void ReleaseRecords(long first)
     {

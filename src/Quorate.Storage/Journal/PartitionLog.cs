@@ -4,35 +4,27 @@ namespace Quorate.Storage;
 /// One partition's log in the journal. A gathered entry is readable at once, and <see cref="Durable"/> advances when its batch is synced.
 /// Writes become durable in ticket order (DESIGN §3, Tickets).
 /// </summary>
-internal sealed partial class PartitionLog : IEntrySource
+internal sealed partial class PartitionLog(Journal journal, int number) : IEntrySource
 {
-    private readonly Journal _journal;
+    private readonly Journal _journal = journal;
     private readonly Positions _positions = new();
-    private readonly PartitionFacts _facts;
+    private readonly PartitionFacts _facts = new(number);
     private bool _snapshotAsked;
     private bool _unordered; // positions may not rise with the index: something was put or moved
     private long _writtenBytes, _writtenAtSnapshot;
 
-    internal PartitionLog(Journal journal, int number)
-    {
-        _journal = journal;
-        Number = number;
-        _facts = new PartitionFacts(number);
-        Written = new PartitionFacts(number);
-    }
+    public int Number { get; } = number;
 
-    public int Number { get; }
-
-    /// <summary>The log as it is gathered.</summary>
+    /// <summary>Gets the log, including the entries that are not durable yet.</summary>
     public LogMap Map { get; } = new();
 
     /// <summary>Gets the last durable ticket. It changes only inside <see cref="MemberStore.Poll"/>.</summary>
     public Ticket Durable { get; internal set; }
 
-    /// <summary>The last promise gathered.</summary>
+    /// <summary>Gets the latest promise, which may not be durable yet.</summary>
     public Promise Promise => _facts.Promise;
 
-    /// <summary>Damaged entries that are left (storage.md §2.4), the lost base of the log among them.</summary>
+    /// <summary>Gets the remaining damaged entries, including a lost base (storage.md §2.4).</summary>
     public IReadOnlyList<DamagedEntry> Mark => BaseLost ? [new DamagedEntry(Map.BeginTerm, Map.BeginIndex), .. _facts.Mark] : _facts.Mark;
 
     /// <summary>
@@ -42,19 +34,19 @@ internal sealed partial class PartitionLog : IEntrySource
 
     public IReadOnlyList<ConfigurationAt> Configurations => _facts.Configurations;
 
-    /// <summary>New writes are to be refused (§3.1).</summary>
+    /// <summary>Gets whether new writes must be refused (§3.1).</summary>
     public bool LowSpace => _journal.LowSpace;
 
     /// <summary>Gets whether preparing must wait for disk space (sessions.md §2.4).</summary>
     public bool FirstSpareUsedUp => _journal.FirstSpareUsedUp;
 
-    /// <summary>Payload bytes of the live log.</summary>
+    /// <summary>Gets the payload size of the log.</summary>
     public long LiveBytes => Map.BytesOf(Map.First, Map.Last);
 
     internal PartitionFacts Facts => _facts;
 
-    /// <summary>The facts as the sealed batches leave them; what gathers is not in it.</summary>
-    internal PartitionFacts Written { get; }
+    /// <summary>Gets the facts as of the last sealed batch.</summary>
+    internal PartitionFacts Written { get; } = new(number);
     internal ulong TouchedBatch { get; set; }
     internal int TouchedSlot { get; set; }
 
@@ -105,7 +97,7 @@ internal sealed partial class PartitionLog : IEntrySource
     /// <summary>Gets or sets the index at which the log should begin to save memory (§3.4). The host resets it to 0.</summary>
     public long WantedFirst { get; set; }
 
-    /// <summary>Gets a value indicating whether the journal's reads in progress, of all partitions, leave memory for another.</summary>
+    /// <summary>Gets whether the journal's reads in progress, of all partitions, leave memory for another.</summary>
     public bool MayRead => _journal.BytesUnderRead < ReadsAtOnce * (long)ReadAheadBytes;
 
     public int ReadAheadBytes => _journal.Options.ReadAheadBytes;
@@ -120,8 +112,8 @@ internal sealed partial class PartitionLog : IEntrySource
     /// </summary>
     internal bool IsStuck()
     {
-        if (_beganThen == Map.BeginIndex) return _journal.WrittenUpTo - _askedAt > _journal.Options.SnapshotDueBytes;
-        (_askedAt, _beganThen) = (_journal.WrittenUpTo, Map.BeginIndex);
+        if (_beganThen == Map.BeginIndex) return _journal.BytesWritten - _askedAt > _journal.Options.SnapshotDueBytes;
+        (_askedAt, _beganThen) = (_journal.BytesWritten, Map.BeginIndex);
         ShouldDropTrailing = _snapshotAsked = true;
         return false;
     }
@@ -129,7 +121,7 @@ internal sealed partial class PartitionLog : IEntrySource
     /// <summary>Gets the lowest index from which all entries lie within the last <paramref name="journalBytes"/> of the journal.</summary>
     public long FirstWithin(long journalBytes)
     {
-        long floor = _journal.WrittenUpTo - journalBytes, low = Map.First, high = Map.Last + 1;
+        long floor = _journal.BytesWritten - journalBytes, low = Map.First, high = Map.Last + 1;
         while (low < high)
         {
             long middle = low + (high - low) / 2;
@@ -141,7 +133,7 @@ internal sealed partial class PartitionLog : IEntrySource
 
     internal void CountWritten(int bytes) => _writtenBytes += bytes;
 
-    /// <summary>A snapshot began: what is written from here on is "since the last one" when it is stored.</summary>
+    /// <summary>Gets the bytes written so far. A snapshot records this when it begins, to measure what follows it.</summary>
     internal long WrittenMark => _writtenBytes;
 
     internal void SetNewestSnapshot(in SnapshotIdentity snapshot, long writtenMark)
@@ -154,7 +146,7 @@ internal sealed partial class PartitionLog : IEntrySource
 
     internal void AskForSnapshot() => _snapshotAsked = true;
 
-    /// <summary>The oldest batch that holds an entry of the live log; the largest number when none does.</summary>
+    /// <summary>Returns the oldest batch that holds an entry of this log, or the maximum value if none does.</summary>
     internal ulong OldestBatch()
     {
         ulong oldest = ulong.MaxValue;

@@ -3,7 +3,7 @@ namespace Quorate.Storage;
 /// <summary>The position of an entry: the low 32 bits of its batch number, and its offset in the batch's region.</summary>
 internal readonly record struct Position(uint Batch, uint Offset)
 {
-    /// <summary>Its bytes are lost; only its header survived (storage.md §2.4).</summary>
+    /// <summary>Gets the position of an entry of which only the header survived (storage.md §2.4).</summary>
     public static Position Damaged { get; } = new(0, uint.MaxValue);
 
     public bool IsDamaged => Offset == uint.MaxValue;
@@ -32,17 +32,12 @@ internal sealed class Positions
         _skip = 0;
     }
 
-    public Position this[long index]
+    public ref Position this[long index]
     {
         get
         {
             long at = index - First + _skip;
-            return _pages[_firstPage + (int)(at >> PageBits)][at & (PageSize - 1)];
-        }
-        set
-        {
-            long at = index - First + _skip;
-            _pages[_firstPage + (int)(at >> PageBits)][at & (PageSize - 1)] = value;
+            return ref _pages[_firstPage + (int)(at >> PageBits)][at & (PageSize - 1)];
         }
     }
 
@@ -58,10 +53,8 @@ internal sealed class Positions
         Count++;
     }
 
-    /// <summary>Forgets the last entries.</summary>
     public void DropLast(long count) => Count -= count;
 
-    /// <summary>Forgets the first entries.</summary>
     public void DropFirst(long count)
     {
         First += count;

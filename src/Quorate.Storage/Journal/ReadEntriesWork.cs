@@ -13,7 +13,7 @@ internal readonly record struct ReadPiece(Segment Segment, long At, int Into, in
 /// <param name="maxGaps">The maximum total size of the gaps that are read along with the records.</param>
 internal sealed class ReadEntriesWork(EntryFetch owner, int maxGaps) : DiskWork
 {
-    /// <summary>Bytes between two records that are read along with them: the headers between two small batches.</summary>
+    /// <summary>The largest gap between two records that is read along with them. It covers the headers between small batches.</summary>
     private const int GapBytes = 16 * 1024;
 
     private readonly List<ReadPiece> _pieces = [];

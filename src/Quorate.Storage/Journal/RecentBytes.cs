@@ -9,11 +9,10 @@ internal sealed class RecentBytes(long limit, int chunkBytes)
     public long Limit => limit;
 
     /// <summary>Gets the bytes of the chunks that hold batches.</summary>
-    public long Bytes => _total;
+    public long Bytes { get; private set; }
 
     private readonly Queue<Chunk> _inOrder = new();
     private readonly Stack<Chunk> _free = new();
-    private long _total;
     private Chunk? _current;
 
     /// <summary>Returns a chunk with at least <paramref name="min"/> free bytes for a new batch.</summary>
@@ -24,12 +23,12 @@ internal sealed class RecentBytes(long limit, int chunkBytes)
         return _current;
     }
 
-    /// <summary>A fresh chunk for a batch that outgrew its place. A chunk that held only this batch is released at once.</summary>
+    /// <summary>Returns a larger chunk for a batch that outgrew its own. A chunk that held only this batch is released.</summary>
     public Chunk Larger(ulong batch, int bytes)
     {
         if (_current is { } outgrown && outgrown.FirstBatch == batch && outgrown.LastBatch == batch && outgrown.Bytes.Length > chunkBytes)
         {
-            _total += bytes - outgrown.Bytes.Length;
+            Bytes += bytes - outgrown.Bytes.Length;
             outgrown.Bytes = new byte[bytes];
             return outgrown;
         }
@@ -38,16 +37,16 @@ internal sealed class RecentBytes(long limit, int chunkBytes)
         return _current;
     }
 
-    /// <summary>The oldest chunk, when more than <paramref name="max"/> bytes are kept and all of its batches are durable; null for none.</summary>
+    /// <summary>Removes the oldest chunk if more than <paramref name="max"/> bytes are cached and its batches are durable.</summary>
     public Chunk? TakeOld(ulong durable, long max)
     {
-        if (_total <= max || !_inOrder.TryPeek(out var oldest) || oldest == _current || oldest.LastBatch > durable) return null;
+        if (Bytes <= max || !_inOrder.TryPeek(out var oldest) || oldest == _current || oldest.LastBatch > durable) return null;
         _inOrder.Dequeue();
-        _total -= oldest.Bytes.Length;
+        Bytes -= oldest.Bytes.Length;
         return oldest;
     }
 
-    /// <summary>Takes a chunk back that nothing refers to any more.</summary>
+    /// <summary>Returns an unreferenced chunk to the pool.</summary>
     public void Reuse(Chunk chunk)
     {
         if (chunk.Bytes.Length == chunkBytes && _free.Count < 4) _free.Push(chunk);
@@ -67,7 +66,7 @@ internal sealed class RecentBytes(long limit, int chunkBytes)
         chunk.Used = 0;
         chunk.FirstBatch = chunk.LastBatch = batch;
         _inOrder.Enqueue(chunk);
-        _total += chunk.Bytes.Length;
+        Bytes += chunk.Bytes.Length;
         return chunk;
     }
 }

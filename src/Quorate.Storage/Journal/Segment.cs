@@ -8,16 +8,16 @@ internal sealed class Segment(ulong number, string path, IDiskFile file, int len
     public IDiskFile File { get; } = file;
     public int Length { get; } = length;
 
-    /// <summary>Where the next batch begins.</summary>
+    /// <summary>Gets or sets the offset of the next batch.</summary>
     public int Used { get; set; }
 
-    /// <summary>The highest batch number in it; 0 in a spare one.</summary>
+    /// <summary>Gets or sets its highest batch number, which is 0 in a spare segment.</summary>
     public ulong LastBatch { get; set; }
 
     /// <summary>Gets or sets the number of reads in progress, which keep the file open.</summary>
     public int Reads { get; set; }
 
-    /// <summary>Bytes of journal written before it, in this run.</summary>
+    /// <summary>Gets or sets the journal bytes written before it in this run.</summary>
     public long Before { get; set; }
 }
 
@@ -66,12 +66,11 @@ internal sealed class CreateSegmentWork(string folder, ulong number, int length,
 {
     private const int PieceBytes = 1024 * 1024;
 
-    public ulong Number { get; } = number;
     public Segment? Created { get; private set; }
 
     public override void Run(IDisk disk)
     {
-        string path = StorePaths.Segment(folder, Number), part = path + StorePaths.Part;
+        string path = StorePaths.Segment(folder, number), part = path + StorePaths.Part;
         var file = disk.Open(part, create: true);
         try
         {
@@ -91,10 +90,10 @@ internal sealed class CreateSegmentWork(string folder, ulong number, int length,
         catch (DiskException)
         {
             file.Dispose();
-            Remove(disk, part); // what was allocated for it is given back
+            Remove(disk, part); // release its disk space
             throw;
         }
-        Created = new Segment(Number, path, file, length);
+        Created = new Segment(number, path, file, length);
     }
 
     private static void Remove(IDisk disk, string part)
@@ -105,12 +104,12 @@ internal sealed class CreateSegmentWork(string folder, ulong number, int length,
         }
         catch (DiskException e) when (e.Failure == DiskFailure.NotFound)
         {
-            return; // it had its name already: the directory's sync failed, and recovery will count it as a spare one
+            return; // it was renamed before the directory sync failed, so recovery will use it as a spare
         }
     }
 }
 
-/// <summary>Removes a file that the ring does not need any more.</summary>
+/// <summary>Closes and deletes a journal file that is no longer needed.</summary>
 internal sealed class RemoveFileWork(string path, IDiskFile? file) : DiskWork
 {
     public override void Run(IDisk disk)

@@ -126,7 +126,7 @@ internal sealed class MemoryDisk : IDisk
 
         public void Sync()
         {
-            // held is all that this level promises
+            // this level promises no durability
         }
 
         public void Allocate(long length) => content.Length = Math.Max(content.Length, length);
@@ -135,7 +135,7 @@ internal sealed class MemoryDisk : IDisk
 
         public void Dispose()
         {
-            // the content goes with its last name and handle
+            // the content is garbage collected
         }
     }
 }

@@ -1,6 +1,6 @@
 namespace Quorate.Storage;
 
-/// <summary>Step 4: recovery first makes durable what it read (storage.md §2.2).</summary>
+/// <summary>Step 4 of recovery: makes everything that was read durable (storage.md §2.2).</summary>
 internal sealed partial class JournalRecovery
 {
     /// <summary>
@@ -11,8 +11,6 @@ internal sealed partial class JournalRecovery
     {
 #if MUTANTS
         if (Mutants.On(Mutant.RecoveryTrustsCache)) return;
-#endif
-#if MUTANTS
         if (!Mutants.On(Mutant.HighestNotWrittenAgain))
 #endif
         if (Highest > 0 && _scan.Found.TryGetValue(Named, out var named) && named.Header.Checksum == NamedChecksum) WriteAgain(named);
@@ -24,12 +22,12 @@ internal sealed partial class JournalRecovery
     private static void WriteAgain(FoundBatch batch)
     {
         if (!batch.IsVerified) JournalScan.Verify(batch);
-        if (!batch.RegionIntact) return; // damage stays as it is: it is the evidence
+        if (!batch.RegionIntact) return; // keep the damage as evidence
         var h = batch.Header;
         var bytes = new byte[h.Length];
         if (!JournalScan.TryRead(batch.Segment.File, h.Offset, bytes))
         {
-            // Some block of a header cannot be read: what counts is put together from the parts that can.
+            // A header block is unreadable, so assemble the batch from its readable parts.
             bytes.AsSpan().Clear();
             if (!JournalScan.TryRead(batch.Segment.File, h.Offset + h.RegionOffset, bytes.AsSpan(h.RegionOffset, h.RegionLength))) return;
         }

@@ -18,38 +18,35 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
 {
     private readonly JournalScan _scan = new(key, options.MaxEntries / 8);
     private readonly List<Segment> _segments = [];
-    private readonly List<StorageDamage> _damage = [];
     private readonly List<StorageDamage> _unknown = [];
     private readonly List<string> _warnings = [];
-    private readonly SortedDictionary<int, RecoveredPartition> _partitions = [];
     private readonly List<FoundBatch> _live = []; // by number: what is needed and not cut
-    private FoundBatch? _top;
 
     /// <summary>Gets the assignments. Records of ended partitions remain while others pin their segments, and are skipped.</summary>
     public ReplicaAssignments Assignments { get; init; } = new();
 
     public IReadOnlyList<Segment> Segments => _segments;
 
-    /// <summary>Damaged entries whose header survived.</summary>
-    public List<StorageDamage> Damage => _damage;
+    /// <summary>Gets the damaged entries whose header survived.</summary>
+    public List<StorageDamage> Damage { get; } = [];
 
     /// <summary>Gets the damage of unknown content, after which this journal must not vote, promise or acknowledge (§2.1).</summary>
     public IReadOnlyList<StorageDamage> Unknown => _unknown;
     public IReadOnlyList<string> Warnings => _warnings;
-    public SortedDictionary<int, RecoveredPartition> Partitions => _partitions;
+    public SortedDictionary<int, RecoveredPartition> Partitions { get; } = [];
     public IReadOnlyList<FoundBatch> Live => _live;
 
-    /// <summary>The highest number found anywhere; 0 in an empty journal.</summary>
-    public ulong Highest => _top?.Header.Number ?? 0;
+    /// <summary>Gets the highest batch number found, or 0 if the journal is empty.</summary>
+    public ulong Highest => Top?.Header.Number ?? 0;
 
-    /// <summary>The highest number that is not cut.</summary>
+    /// <summary>Gets the highest batch number that is kept.</summary>
     public ulong Named { get; private set; }
     public uint NamedChecksum { get; private set; }
     public ulong Needed { get; private set; } = 1;
-    public FoundBatch? Top => _top;
+    public FoundBatch? Top { get; private set; }
     public bool TopIsTorn { get; private set; }
 
-    /// <summary>Steps 1 to 3.</summary>
+    /// <summary>Performs steps 1 to 3.</summary>
     public void Read(bool begun)
     {
         foreach (string name in disk.List(folder))
@@ -71,13 +68,14 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
 #endif
         foreach (var found in _scan.Found.Values)
         {
-            _top = found; // the last one is the highest
+            Top = found; // the last one is the highest
             Needed = Math.Max(Needed, found.Header.Needed);
             found.Segment.LastBatch = Math.Max(found.Segment.LastBatch, found.Header.Number);
         }
-        if (_top is null)
+        if (Top is null)
         {
-            if (begun) _unknown.Add(new StorageDamage(folder, 0, -1, 0, 0, _segments.Count == 0 ? "the journal's segments are gone" : "no batch of the journal can be read"));
+            string problem = _segments.Count == 0 ? "the journal's segment files are missing" : "no batch of the journal can be read";
+            if (begun) _unknown.Add(new StorageDamage(folder, 0, -1, 0, 0, problem));
             return;
         }
         CheckLastBatch();
@@ -86,20 +84,24 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         if (Mutants.On(Mutant.OldBatchesRead)) AddOld();
 #endif
         foreach (var batch in _live) Replay(batch);
-        foreach (var p in _partitions.Values) Finish(p);
+        foreach (var p in Partitions.Values) Finish(p);
+        // One warning covers all damaged runs, including those that are no longer needed (§2.1).
+        int bad = _live.Count(static b => !b.RegionIntact);
+        if (bad > 0 && Partitions.Count > 0)
+            _warnings.Add(Format($"{folder}: {bad} batches hold damaged entries; those still needed are reported separately"));
     }
 
-    /// <summary>Only the highest-numbered batch of which a valid header is found can be torn; then it is cut (§2.1).</summary>
+    /// <summary>Discards the highest batch with a valid header if it is torn. No other batch can be torn (§2.1).</summary>
     private void CheckLastBatch()
     {
-        JournalScan.Verify(_top!);
-        var h = _top!.Header;
-        TopIsTorn = !_top.RegionIntact;
+        JournalScan.Verify(Top!);
+        var h = Top!.Header;
+        TopIsTorn = !Top.RegionIntact;
 #if MUTANTS
         if (TopIsTorn && Mutants.On(Mutant.TornTakenForDamage))
         {
             TopIsTorn = false;
-            _unknown.Add(new StorageDamage(_top.Segment.Path, h.Offset, -1, 0, 0, Format($"batch {h.Number} is damaged")));
+            _unknown.Add(new StorageDamage(Top.Segment.Path, h.Offset, -1, 0, 0, Format($"batch {h.Number} is damaged")));
         }
 #endif
         Named = TopIsTorn ? h.Previous : h.Number;
@@ -109,7 +111,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
 #endif
         Rules.Reached(Rule.TornBatchCut, TopIsTorn);
         if (TopIsTorn)
-            _warnings.Add(Format($"{_top.Segment.Path}: the last batch ({h.Number}) at offset {h.Offset} was torn and is discarded")
+            _warnings.Add(Format($"{Top.Segment.Path}: the last batch ({h.Number}) at offset {h.Offset} was torn and is discarded")
                 + "; this is expected after a crash during a write");
     }
 
@@ -148,12 +150,12 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
     }
 
 #if MUTANTS
-    /// <summary>Mutant: whatever is bad ends the log.</summary>
+    /// <summary>Mutant: ends the log at the first damaged batch.</summary>
     private void CutAtFirstBad()
     {
         foreach (var f in _scan.Found.Values)
         {
-            if (f.Header.Number < Needed || f == _top) continue;
+            if (f.Header.Number < Needed || f == Top) continue;
             JournalScan.Verify(f);
             if (f.RegionIntact) continue;
             (TopIsTorn, Named, NamedChecksum) = (true, f.Header.Previous, f.Header.PreviousChecksum);
@@ -193,7 +195,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
     private void Replay(FoundBatch batch)
     {
         bool unloads = batch.IsUnloaded;
-        if (batch != _top) JournalScan.Verify(batch);
+        if (batch != Top) JournalScan.Verify(batch);
         var h = batch.Header;
         for (int i = 0; i < h.Ops.Length; i++)
         {
@@ -201,7 +203,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
             bool isOver = Assignments.IsObsolete(op.Partition, h.Number);
             Mutants.Swap(Mutant.OverReadAgain, ref isOver, false);
             if (isOver) continue;
-            if (!_partitions.TryGetValue(op.Partition, out var p)) _partitions.Add(op.Partition, p = new RecoveredPartition(op.Partition));
+            if (!Partitions.TryGetValue(op.Partition, out var p)) Partitions.Add(op.Partition, p = new RecoveredPartition(op.Partition));
             p.Facts.Apply(op);
             p.Log.Apply(op, h.Number, op.HasBytes ? batch.Runs[i] : null);
         }
@@ -214,41 +216,27 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
     private void Finish(RecoveredPartition p)
     {
         p.Log.Begin(p.Facts.BeginIndex);
-        foreach (var e in p.Log.Log)
+        foreach (var e in p.Log.Log.Where(static e => e.IsDamaged))
         {
-            if (!e.IsDamaged) continue;
             for (long i = e.First; i <= e.Last; i++) p.Facts.AddDamage(e.Term, i);
-            var at = _scan.Found.TryGetValue(e.Batch, out var f) ? (f.Segment.Path, f.Header.Offset) : (folder, 0L);
-            _damage.Add(new StorageDamage(at.Item1, at.Item2, p.Facts.Partition & ~PartitionLog.RecordsBit, e.First, e.Last, Format($"{PartitionLog.NameOf(p.Facts.Partition)}: entries {e.First} to {e.Last} of term {e.Term} are damaged in batch {e.Batch}")));
+            ReportDamage(p.Facts.Partition, e, "entries");
         }
-        foreach (var e in p.Log.Staged)
-        {
-            if (!e.IsDamaged) continue;
-            var at = _scan.Found.TryGetValue(e.Batch, out var f) ? (f.Segment.Path, f.Header.Offset) : (folder, 0L);
-            _damage.Add(new StorageDamage(at.Item1, at.Item2, p.Facts.Partition & ~PartitionLog.RecordsBit, e.First, e.Last, Format($"{PartitionLog.NameOf(p.Facts.Partition)}: staged entries {e.First} to {e.Last} of term {e.Term} are damaged in batch {e.Batch}")));
-        }
+        foreach (var e in p.Log.Staged.Where(static e => e.IsDamaged)) ReportDamage(p.Facts.Partition, e, "staged entries");
         if (_unknown.Count == 0 && p.Log.HoleFrom(p.Facts.BeginIndex + 1) is var hole && hole != 0)
             _unknown.Add(new StorageDamage(folder, 0, p.Facts.Partition & ~PartitionLog.RecordsBit, hole, 0, Format($"{PartitionLog.NameOf(p.Facts.Partition)}: the log has no entry {hole}")));
-        WarnOfUnneeded();
     }
 
-    /// <summary>Reports all damaged runs in one warning, including those that are no longer needed (§2.1).</summary>
-    private void WarnOfUnneeded()
+    private void ReportDamage(int partition, Extent e, string what)
     {
-        if (_warned) return;
-        _warned = true;
-        int bad = 0;
-        foreach (var b in _live)
-            if (!b.RegionIntact) bad++;
-        if (bad > 0) _warnings.Add(Format($"{folder}: {bad} batches hold damaged entries; those still needed are reported separately"));
+        var (file, offset) = _scan.Found.TryGetValue(e.Batch, out var f) ? (f.Segment.Path, f.Header.Offset) : (folder, 0L);
+        Damage.Add(new StorageDamage(file, offset, partition & ~PartitionLog.RecordsBit, e.First, e.Last,
+            Format($"{PartitionLog.NameOf(partition)}: {what} {e.First} to {e.Last} of term {e.Term} are damaged in batch {e.Batch}")));
     }
 
     public void CloseFiles()
     {
         foreach (var s in _segments) s.File.Dispose();
     }
-
-    private bool _warned;
 
     private static string Format(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

@@ -31,13 +31,12 @@ internal sealed record RunBytes(uint[] Offsets, int[] Lengths);
 internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
 {
     private const int PieceBytes = 1024 * 1024;
-    private readonly SortedDictionary<ulong, FoundBatch> _found = [];
     private byte[] _piece = [];
     private byte[] _header = [];
     private long _records;
 
-    /// <summary>By number.</summary>
-    public SortedDictionary<ulong, FoundBatch> Found => _found;
+    /// <summary>Gets the batches by number.</summary>
+    public SortedDictionary<ulong, FoundBatch> Found { get; } = [];
 
     public void Read(Segment segment)
     {
@@ -52,7 +51,7 @@ internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
     }
 
 #if MUTANTS
-    /// <summary>Mutant: what does not begin with a header is taken for a spare segment.</summary>
+    /// <summary>Mutant: treats a segment that does not begin with a header as a spare.</summary>
     public bool LooksSpare(Segment segment)
     {
         var first = new byte[Limits.BlockBytes];
@@ -61,19 +60,19 @@ internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
         return length == 0 || length > first.Length || BatchHeader.Parse(first.AsSpan(0, length), segment.Number, 0) is null;
     }
 
-    /// <summary>Mutant: the log is taken to end where the next number is not found.</summary>
+    /// <summary>Mutant: ends the log at the first missing batch number.</summary>
     public void StopAtGap()
     {
         ulong last = 0, needed = 1;
-        foreach (var f in _found.Values) needed = Math.Max(needed, f.Header.Needed);
+        foreach (var f in Found.Values) needed = Math.Max(needed, f.Header.Needed);
         var above = new List<ulong>();
-        foreach (var f in _found.Values)
+        foreach (var f in Found.Values)
         {
             if (f.Header.Number < needed) continue;
             if (above.Count > 0 || (last != 0 && f.Header.Number != last + 1)) above.Add(f.Header.Number);
             else last = f.Header.Number;
         }
-        foreach (ulong n in above) _found.Remove(n);
+        foreach (ulong n in above) Found.Remove(n);
     }
 #endif
 
@@ -181,10 +180,10 @@ internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
 #if MUTANTS
         if (Mutants.On(Mutant.SecondHeaderIgnored) && pieceAt + block != header.Offset) return;
 #endif
-        if (!_found.TryGetValue(header.Number, out var found))
+        if (!Found.TryGetValue(header.Number, out var found))
         {
             found = new FoundBatch(header, segment);
-            _found.Add(header.Number, found);
+            Found.Add(header.Number, found);
             if ((_records += header.Ops.Length) > maxRecords) found.Unload();
         }
         else if (found.Segment != segment || found.Header.Offset != header.Offset || found.Header.Checksum != header.Checksum) return;

@@ -48,7 +48,7 @@ internal sealed class OverlayDisk(IDisk disk) : IDisk, IDisposable
 
     public void SyncDirectory(string directory)
     {
-        // nothing of it is to last
+        // changes are never persisted
     }
 
     /// <summary>Locks the real directory.</summary>
@@ -116,7 +116,7 @@ internal sealed class OverlayDisk(IDisk disk) : IDisk, IDisposable
                 if (!_blocks.TryGetValue(block, out byte[]? into)
                     && (block * Limits.BlockBytes < _belowLength || bytes[..count].ContainsAnyExcept((byte)0)))
                 {
-                    into = new byte[Limits.BlockBytes]; // zeros behind the end need no memory: a new segment is all zeros
+                    into = new byte[Limits.BlockBytes]; // zeros past the end need no memory: a new segment is all zeros
                     ReadBelow(block * Limits.BlockBytes, into);
                     _blocks.Add(block, into);
                 }
@@ -155,7 +155,7 @@ internal sealed class OverlayDisk(IDisk disk) : IDisk, IDisposable
 
         public void Sync()
         {
-            // it is as durable as it is meant to be
+            // changes are never persisted
         }
 
         public void Allocate(long length) => file.Allocate(length);
@@ -164,7 +164,7 @@ internal sealed class OverlayDisk(IDisk disk) : IDisk, IDisposable
 
         public void Dispose()
         {
-            // the file below is read by others, too; it goes with the disk
+            // the underlying file is shared, and is closed with the disk
         }
     }
 }

@@ -63,7 +63,7 @@ internal sealed class RecoveringLog
     /// <summary>Discards all entries up to and including an index.</summary>
     public void Begin(long index) => Forget(_log, long.MinValue, index);
 
-    /// <summary>The first index at which the log from <paramref name="first"/> on has a hole; 0 when there is none.</summary>
+    /// <summary>Returns the first missing index from <paramref name="first"/> on, or 0 if there is no hole.</summary>
     public long HoleFrom(long first)
     {
         foreach (var e in _log)

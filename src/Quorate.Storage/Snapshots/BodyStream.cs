@@ -27,14 +27,14 @@ internal sealed class BodyStream
 
     public BodyHandle Body => _file.Handle;
 
-    /// <summary>Copies bytes from an offset on, which is where the last copy ended; <see cref="Later"/> or <see cref="Gone"/> when it cannot.</summary>
+    /// <summary>Copies the next bytes and returns their number, or <see cref="Later"/> or <see cref="Gone"/>.</summary>
     public int Read(long offset, Span<byte> into)
     {
         if (_ended) return Gone;
         if (_current is not { } block || offset >= block.At + block.Length)
         {
             if (_next is not { Done: true } next) return _next is null ? Gone : Later;
-            if (next.Length == 0 || offset != next.At) return Gone; // named by the store
+            if (next.Length == 0 || offset != next.At) return Gone; // the store logs the damage
             if (_current is not null) _store.EndRead(_current);
             (_current, _next) = (block = next, null);
             if (block.At + block.Length < _file.Bytes) _next = _store.BeginRead(this, _file, block.At + block.Length, block.Number + 1);
@@ -56,7 +56,7 @@ internal sealed class BodyStream
         if (!reading) _store.Unpin(_file.Handle);
     }
 
-    /// <summary>The disk is done with a block.</summary>
+    /// <summary>Completes the read of a block.</summary>
     internal void Arrived(ReadBlockWork work)
     {
         work.Done = true;
@@ -86,7 +86,8 @@ internal sealed class ReadBlockWork(BodyStream stream, SnapshotFile file, byte[]
         }
         catch (StorageRefusal e)
         {
-            throw new DiskException(DiskFailure.Broken, $"{File.Path}: {e.Message}", e); // it was read whole once: the number of its format has gone bad
+            // The file was verified earlier, so an unknown format number is damage.
+            throw new DiskException(DiskFailure.Broken, $"{File.Path}: {e.Message}", e);
         }
     }
 }

@@ -4,25 +4,16 @@ namespace Quorate.Storage;
 /// Reads one slice of a stored snapshot in the background, and pins the file meanwhile. The caller knows the slice's offset from
 /// <see cref="SnapshotWriter.Position"/>.
 /// </summary>
-internal sealed class SliceRead : DiskWork
+internal sealed class SliceRead(SnapshotFile file, long at, int length) : DiskWork
 {
-    private readonly SnapshotFile _file;
-    private readonly long _at;
-
-    internal SliceRead(SnapshotFile file, long at, int length)
-    {
-        (_file, _at) = (file, at);
-        Bytes = new byte[length];
-    }
-
-    /// <summary>The slice, once it is <see cref="Done"/>.</summary>
-    public byte[] Bytes { get; }
+    /// <summary>Gets the slice, which is valid once <see cref="Done"/> is set.</summary>
+    public byte[] Bytes { get; } = new byte[length];
     public bool Done { get; private set; }
 
     /// <summary>Gets whether a block of the slice is damaged.</summary>
     public bool Gone { get; private set; }
 
-    internal BodyHandle Body => _file.Handle;
+    internal BodyHandle Body => file.Handle;
 
     internal void Arrive()
     {
@@ -30,17 +21,19 @@ internal sealed class SliceRead : DiskWork
         Done = true;
     }
 
-    /// <summary>All blocks but the last two are full, so a place in the stream of slices names its block.</summary>
+    /// <summary>Reads the slice. All blocks but the last two are full, so an offset determines its block.</summary>
     public override void Run(IDisk disk)
     {
         var block = new byte[SnapshotFormat.BlockBytes];
         int read = 0;
         while (read < Bytes.Length)
         {
-            long number = (_at + read) / SnapshotFormat.ContentBytes, from = number * SnapshotFormat.BlockBytes;
-            int skip = (int)((_at + read) % SnapshotFormat.ContentBytes);
-            var here = block.AsSpan(0, (int)Math.Min(block.Length, _file.Bytes - from));
-            if (here.IsEmpty || !JournalScan.TryRead(_file.File, from, here) || !SnapshotFormat.TryOpen(here, _file.Partition, _file.Identity, number, out int content, out _, out bool last) || last || skip >= content)
+            long number = (at + read) / SnapshotFormat.ContentBytes, from = number * SnapshotFormat.BlockBytes;
+            int skip = (int)((at + read) % SnapshotFormat.ContentBytes);
+            var here = block.AsSpan(0, (int)Math.Min(block.Length, file.Bytes - from));
+            if (here.IsEmpty || !JournalScan.TryRead(file.File, from, here)
+                || !SnapshotFormat.TryOpen(here, file.Partition, file.Identity, number, out int content, out _, out bool last)
+                || last || skip >= content)
             {
                 Gone = true;
                 return;

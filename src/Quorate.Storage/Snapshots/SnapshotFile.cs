@@ -10,14 +10,12 @@ internal sealed class SnapshotFile(long token, int partition, SnapshotIdentity i
     public bool Installed { get; } = installed;
     public IDiskFile File { get; } = file;
 
-    /// <summary>The body's length.</summary>
     public long Bytes { get; } = bytes;
 
-    /// <summary>The configuration that ruled at its position.</summary>
+    /// <summary>Gets the configuration in effect at its position.</summary>
     public ConfigurationAt? Configuration { get; init; }
-    public long Rows { get; init; }
 
-    /// <summary>Streams and restores that read it.</summary>
+    /// <summary>Gets or sets the number of streams and restores that are reading it.</summary>
     public int Pins { get; set; }
 
     /// <summary>Gets or sets whether it was replaced. When its last pin is released, it is deleted or becomes the reserve.</summary>
@@ -27,7 +25,7 @@ internal sealed class SnapshotFile(long token, int partition, SnapshotIdentity i
 }
 
 /// <summary>The result of verifying a snapshot file with reads that bypass the page cache.</summary>
-internal readonly record struct SnapshotCheck(bool IsIntact, long BadOffset, long Bytes, long Rows, ConfigurationAt? Configuration)
+internal readonly record struct SnapshotCheck(bool IsIntact, long BadOffset, long Bytes, ConfigurationAt? Configuration)
 {
     /// <summary>Reads every block past the page cache, in order, up to the last one (storage.md §4.3, §4.5).</summary>
     public static SnapshotCheck Of(IDiskFile file, int partition, in SnapshotIdentity identity)
@@ -38,16 +36,17 @@ internal readonly record struct SnapshotCheck(bool IsIntact, long BadOffset, lon
         for (long number = 0; at < length; number++)
         {
             int want = (int)Math.Min(block.Length, length - at);
-            if (!TryRead(file, at, block.AsSpan(0, want))) return new(false, at, 0, 0, null);
-            if (!SnapshotFormat.TryOpen(block.AsSpan(0, want), partition, identity, number, out int content, out int bytes, out bool last)) return new(false, at, 0, 0, null);
+            if (!TryRead(file, at, block.AsSpan(0, want))) return new(false, at, 0, null);
+            if (!SnapshotFormat.TryOpen(block.AsSpan(0, want), partition, identity, number, out int content, out int bytes, out bool last))
+                return new(false, at, 0, null);
             if (number == 0) configuration = FirstAppend(block.AsSpan(SnapshotFormat.HeadBytes, content));
             at += bytes;
             if (!last) continue;
             var counts = SnapshotFormat.ReadCounts(block.AsSpan(SnapshotFormat.HeadBytes, content));
             bool whole = content == SnapshotFormat.LastContentBytes && counts.Blocks == number && counts.Digest == identity.Digest;
-            return new(whole, whole ? 0 : at - bytes, at, counts.Rows, configuration);
+            return new(whole, whole ? 0 : at - bytes, at, configuration);
         }
-        return new(false, at, 0, 0, null);
+        return new(false, at, 0, null);
     }
 
     private static bool TryRead(IDiskFile file, long at, Span<byte> into)

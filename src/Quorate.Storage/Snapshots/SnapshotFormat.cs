@@ -39,7 +39,7 @@ internal static class SnapshotFormat
         return length;
     }
 
-    /// <summary>Reads a block's head and checks the whole block; false when it is not this block of this snapshot.</summary>
+    /// <summary>Reads and verifies a block. Returns false if it is damaged or is not this block of this snapshot.</summary>
     public static bool TryOpen(Span<byte> block, int partition, in SnapshotIdentity identity, long number, out int content, out int length, out bool last)
     {
         content = 0;
@@ -59,7 +59,9 @@ internal static class SnapshotFormat
         // Check the format only after the checksum. A flipped bit is damage that peers can repair, whereas a newer format stops this member
         // (storage.md §4.5).
         ushort format = BinaryPrimitives.ReadUInt16LittleEndian(block[8..]);
-        if (format > FormatNumber) throw new StorageRefusal($"a snapshot has format {format}; this version reads up to {FormatNumber}");
+        if (format > FormatNumber)
+            throw new StorageRefusal($"a snapshot was written by a newer version (format {format}, this version reads up to "
+                + $"{FormatNumber}); upgrade this member");
         return BinaryPrimitives.ReadInt32LittleEndian(block[16..]) == partition
             && BinaryPrimitives.ReadInt64LittleEndian(block[24..]) == identity.Index
             && BinaryPrimitives.ReadUInt64LittleEndian(block[32..]) == identity.Term
@@ -84,8 +86,8 @@ internal static class SnapshotFormat
         BinaryPrimitives.WriteUInt64LittleEndian(content[24..], digest);
     }
 
-    public static (long Blocks, long Rows, long Appends, ulong Digest) ReadCounts(ReadOnlySpan<byte> content) =>
-        (BinaryPrimitives.ReadInt64LittleEndian(content), BinaryPrimitives.ReadInt64LittleEndian(content[8..]), BinaryPrimitives.ReadInt64LittleEndian(content[16..]), BinaryPrimitives.ReadUInt64LittleEndian(content[24..]));
+    public static (long Blocks, ulong Digest) ReadCounts(ReadOnlySpan<byte> content) =>
+        (BinaryPrimitives.ReadInt64LittleEndian(content), BinaryPrimitives.ReadUInt64LittleEndian(content[24..]));
 
     public static byte[] EncodeConfiguration(ConfigurationAt? at)
     {

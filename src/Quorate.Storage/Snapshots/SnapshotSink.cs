@@ -4,26 +4,19 @@ namespace Quorate.Storage;
 /// A snapshot file that is being written, in pieces and at the store's rate limit. The host delays writes while more than
 /// <see cref="Limits.SnapshotUnwrittenBytes"/> are pending.
 /// </summary>
-internal abstract class SnapshotSink
+internal abstract class SnapshotSink(SnapshotStore store, int partition, SnapshotIdentity identity)
 {
     private const int SyncEveryBytes = 8 * 1024 * 1024;
     private readonly Queue<WriteSnapshotWork> _waiting = new();
     private long _sinceSync;
 
-    private protected SnapshotSink(SnapshotStore store, int partition, SnapshotIdentity identity)
-    {
-        Store = store;
-        Partition = partition;
-        Identity = identity;
-    }
+    public int Partition { get; } = partition;
+    public SnapshotIdentity Identity { get; } = identity;
 
-    public int Partition { get; }
-    public SnapshotIdentity Identity { get; }
-
-    /// <summary>Bytes that wait for the disk.</summary>
+    /// <summary>Gets the number of bytes that wait for the disk.</summary>
     public long Unwritten { get; internal set; }
 
-    internal SnapshotStore Store { get; }
+    internal SnapshotStore Store { get; } = store;
     internal IDiskFile? File { get; set; }
     internal string PartPath { get; init; } = "";
     internal bool FromReserve { get; set; }
@@ -31,14 +24,13 @@ internal abstract class SnapshotSink
     /// <summary>Gets or sets why the snapshot failed: a write error, or a length other than the announced one.</summary>
     internal string? Broken { get; set; }
 
-    /// <summary>Given up: nothing is published.</summary>
     internal bool Abandoned { get; private set; }
 
-    /// <summary>Everything was appended; <see cref="Total"/> is the file's length.</summary>
+    /// <summary>Gets whether everything was appended, so that <see cref="Total"/> is the length of the file.</summary>
     internal bool Finished { get; private protected set; }
     internal bool Publishing { get; set; }
 
-    /// <summary>The store is done with it.</summary>
+    /// <summary>Gets or sets whether the store may forget it.</summary>
     internal bool Over { get; set; }
     internal long Total { get; private protected set; }
     internal long WrittenMark { get; init; }
@@ -88,7 +80,7 @@ internal sealed class SnapshotWriter : SnapshotSink
     /// <summary>Gets the offset of the next slice in the stream of all slices.</summary>
     public long Position { get; private set; }
 
-    /// <summary>Takes a slice's bytes; copies them.</summary>
+    /// <summary>Appends a copy of a slice.</summary>
     public void Append(ReadOnlySpan<byte> slice)
     {
         Position += 4 + slice.Length;
@@ -145,23 +137,21 @@ internal sealed class SnapshotWriter : SnapshotSink
 }
 
 /// <summary>Receives a leader's snapshot file, byte for byte (storage.md §4.4).</summary>
-internal sealed class SnapshotReceiver : SnapshotSink
+internal sealed class SnapshotReceiver(SnapshotStore store, int partition, SnapshotIdentity identity, long expectedBytes)
+    : SnapshotSink(store, partition, identity)
 {
-    private readonly long _expected;
     private byte[] _block = [];
     private int _used;
 
-    internal SnapshotReceiver(SnapshotStore store, int partition, SnapshotIdentity identity, long bytes) : base(store, partition, identity) => _expected = bytes;
-
-    /// <summary>Takes the next bytes; copies them.</summary>
+    /// <summary>Appends a copy of the next bytes.</summary>
     public void Append(ReadOnlySpan<byte> raw)
     {
         if (Existing is not null || Abandoned) return;
-        if (Total + _used + raw.Length > _expected)
+        if (Total + _used + raw.Length > expectedBytes)
             Broken = $"{PartPath}: received more bytes than announced"; // it fails at Finish, and nothing more is kept
         while (raw.Length > 0 && Broken is null)
         {
-            if (_block.Length == 0) _block = Store.TakeBlock((int)Math.Min(SnapshotFormat.BlockBytes, _expected - Total));
+            if (_block.Length == 0) _block = Store.TakeBlock((int)Math.Min(SnapshotFormat.BlockBytes, expectedBytes - Total));
             int room = Math.Min(raw.Length, _block.Length - _used);
             raw[..room].CopyTo(_block.AsSpan(_used));
             _used += room;
@@ -174,8 +164,8 @@ internal sealed class SnapshotReceiver : SnapshotSink
     public void Finish()
     {
         if (_used > 0) Flush();
-        if (Existing is null && Total != _expected)
-            Broken ??= FormattableString.Invariant($"{PartPath}: received {Total} of {_expected} bytes");
+        if (Existing is null && Total != expectedBytes)
+            Broken ??= FormattableString.Invariant($"{PartPath}: received {Total} of {expectedBytes} bytes");
         Finished = true;
     }
 
@@ -204,23 +194,22 @@ internal sealed class SnapshotReader
     {
         _file = file;
         _block = new byte[Math.Min(SnapshotFormat.BlockBytes, file.Bytes)];
-        Configuration = file.Configuration;
-        ReadSlice(out _); // the configuration's
+        ReadSlice(out _); // skip the configuration
     }
 
-    /// <summary>The configuration that ruled at the position, with its index.</summary>
-    public ConfigurationAt? Configuration { get; }
+    /// <summary>Gets the configuration in effect at the snapshot's position.</summary>
+    public ConfigurationAt? Configuration => _file.Configuration;
 
-    /// <summary>Where the last slice ended in the stream of all slices.</summary>
+    /// <summary>Gets the offset of the next slice in the stream of all slices.</summary>
     public long Position { get; private set; }
 
     /// <summary>Gets whether a block was damaged, in which case the partly restored state must be discarded.</summary>
     public bool Failed { get; private set; }
 
-    /// <summary>The slice that was read last.</summary>
+    /// <summary>Gets the slice that was read last.</summary>
     public ReadOnlySpan<byte> Slice => _slice.Written;
 
-    /// <summary>The next slice, valid until the next call; false at the end or when <see cref="Failed"/>.</summary>
+    /// <summary>Reads the next slice, which is valid until the next call. Returns false at the end or on failure.</summary>
     public bool ReadSlice(out ReadOnlySpan<byte> slice)
     {
         slice = default;

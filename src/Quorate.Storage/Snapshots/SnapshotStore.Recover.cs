@@ -64,43 +64,47 @@ internal sealed partial class SnapshotStore
                     Format($"partition {partition}: the snapshot at {log.Map.BeginIndex} that the log depends on is missing"));
             }
             if (bad is not null && log.BaseLost) damage.Add(bad);
-            else if (bad is not null) _eventLog.Log(LogEvent.Damage, 2, $"{bad}; it was not needed, because the log covers it");
-            if (log.BaseLost) continue; // the files stay: they are the evidence
+            else if (bad is not null) _eventLog.Log(LogEvent.Damage, 2, $"{bad}; no data is lost, because the log covers this snapshot");
+            if (log.BaseLost) continue; // keep the files as evidence
             foreach (var c in rest) Remove(c);
         }
     }
 
     private static SnapshotFile? Validate(Candidate c, PartitionLog log, ref StorageDamage? bad)
     {
-        Rules.Reached(Rule.UnswitchedSnapshotRemoved, c.Installed && (log.Facts.Installed.Index != c.Index || log.Facts.Installed.Term != c.Term));
+        bool unswitched = c.Installed && (log.Facts.Installed.Index != c.Index || log.Facts.Installed.Term != c.Term);
+        Rules.Reached(Rule.UnswitchedSnapshotRemoved, unswitched);
         var head = new byte[Limits.BlockBytes];
         ulong digest = 0;
         bool readable = JournalScan.TryRead(c.File, 0, head) && SnapshotFormat.TryDigest(head, out digest);
         var identity = new SnapshotIdentity(c.Index, c.Term, digest);
-#if MUTANTS
-        if (!Mutants.On(Mutant.InstalledWithoutSwitch))
-#endif
-        if (c.Installed && (log.Facts.Installed.Index != c.Index || log.Facts.Installed.Term != c.Term)) return null; // no durable switch names it
+        Mutants.Swap(Mutant.InstalledWithoutSwitch, ref unswitched, false);
+        if (unswitched) return null; // no durable switch names it
         var check = readable ? SnapshotCheck.Of(c.File, c.Partition, identity) : default;
-        Mutants.Swap(Mutant.SnapshotUsedUnread, ref check, new SnapshotCheck(true, 0, c.File.Length, 0, null));
+        Mutants.Swap(Mutant.SnapshotUsedUnread, ref check, new SnapshotCheck(true, 0, c.File.Length, null));
         if (!check.IsIntact)
         {
             Rules.Reached(Rule.DamagedSnapshotPassed);
             bad ??= new StorageDamage(c.Path, check.BadOffset, c.Partition, 0, c.Index, Format($"partition {c.Partition}: the snapshot at {c.Index} is damaged"));
             return null;
         }
-        return new SnapshotFile(0, c.Partition, identity, c.Path, c.Installed, c.File, check.Bytes) { Configuration = check.Configuration, Rows = check.Rows };
+        return new SnapshotFile(0, c.Partition, identity, c.Path, c.Installed, c.File, check.Bytes) { Configuration = check.Configuration };
     }
 
     private void Use(SnapshotFile chosen, PartitionLog log)
     {
-        var file = new SnapshotFile(_nextToken++, chosen.Partition, chosen.Identity, chosen.Path, chosen.Installed, chosen.File, chosen.Bytes) { Configuration = chosen.Configuration, Rows = chosen.Rows };
+        var file = new SnapshotFile(_nextToken++, chosen.Partition, chosen.Identity, chosen.Path, chosen.Installed, chosen.File,
+            chosen.Bytes)
+        {
+            Configuration = chosen.Configuration,
+        };
         _files.Add(file);
         var at = file.Identity;
         // The snapshot's state is committed. If the log falls short of it or contradicts it, the member stopped during an install: the
         // snapshot covers the entries below it, and those above it come from no valid leader.
         if (!log.Map.Matches(at.Index, at.Term)) _journal.SwitchAtOpening(log.Number, at, file.Configuration);
-        else if (log.Facts.Mark.Count > 0 && log.Facts.Mark[0].Index <= at.Index) _journal.BeginAtOpening(log.Number, at); // what is damaged below stands whole in the snapshot
+        else if (log.Facts.Mark.Count > 0 && log.Facts.Mark[0].Index <= at.Index)
+            _journal.BeginAtOpening(log.Number, at); // the snapshot covers the damaged entries below it
         log.SetNewestSnapshot(at, log.Map.IsEmpty ? log.WrittenMark : 0);
     }
 

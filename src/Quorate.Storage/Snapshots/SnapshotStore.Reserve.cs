@@ -15,7 +15,7 @@ internal sealed partial class SnapshotStore
     private readonly SortedList<int, long> _stateBytes = [];
     private long _largestState;
 
-    /// <summary>Bytes that are reserved for the next snapshot now; 0 while one is being written into it.</summary>
+    /// <summary>Gets the size of the reserve, which is 0 while a snapshot is being written into it.</summary>
     public long ReserveBytes => _reserve is null ? 0 : _reserveBytes;
 
     /// <summary>Gets the bytes that the states of all partitions would encode to.</summary>
@@ -81,7 +81,7 @@ internal sealed partial class SnapshotStore
             _journal.ReserveShort = false;
             return;
         }
-        _reserveBytes = work.Reached; // not what the one before it had
+        _reserveBytes = work.Reached; // the previous size may be that of another file
         Rules.Reached(Rule.ReserveNotGrown);
         if (!_journal.ReserveShort) _eventLog.Log(LogEvent.NoRoom, 2,
             $"the reserve for snapshots cannot be grown to {work.Bytes} bytes: {work.Failure.Message}");

@@ -57,7 +57,8 @@ internal sealed partial class SnapshotStore
         {
             PartPath = StorePaths.Snapshot(_folder, partition, identity, installed: false) + StorePaths.Part,
             WrittenMark = log.WrittenMark,
-            Existing = Find(f => f.Partition == partition && !f.Retired && f.Identity.Index >= identity.Index && (!f.Installed || f.Identity == log.Facts.Installed)),
+            Existing = _files.Find(f => f.Partition == partition && !f.Retired && f.Identity.Index >= identity.Index
+                && (!f.Installed || f.Identity == log.Facts.Installed)),
         };
         Begin(writer);
         return writer;
@@ -69,7 +70,7 @@ internal sealed partial class SnapshotStore
         var receiver = new SnapshotReceiver(this, partition, identity, bytes)
         {
             PartPath = StorePaths.Snapshot(_folder, partition, identity, installed: true) + StorePaths.Part,
-            Existing = Find(f => f.Partition == partition && !f.Retired && f.Installed && f.Identity == identity),
+            Existing = _files.Find(f => f.Partition == partition && !f.Retired && f.Installed && f.Identity == identity),
         };
         Begin(receiver);
         return receiver;
@@ -99,11 +100,7 @@ internal sealed partial class SnapshotStore
         Abandon(partition);
         SetStateBytes(partition, 0);
         foreach (var file in _files.ToArray())
-        {
-            if (file.Partition != partition || file.Retired) continue;
-            file.Retired = true;
-            if (file.Pins <= 0) Release(file);
-        }
+            if (file.Partition == partition && !file.Retired) Retire(file);
     }
 
     /// <summary>Forgets a partition, including snapshots that were still being written when it ended.</summary>
@@ -132,7 +129,7 @@ internal sealed partial class SnapshotStore
             if (sink.Partition == partition) sink.Abandon();
     }
 
-    /// <summary>Gets a value indicating whether another snapshot may begin. Each holds several MiB until it is stored.</summary>
+    /// <summary>Gets whether another snapshot may begin. Each holds several MiB until it is stored.</summary>
     public bool MayBeginWrite
     {
         get
@@ -149,13 +146,13 @@ internal sealed partial class SnapshotStore
     /// <summary>Gets the newest usable snapshot, which a leader sends to followers, or the default value if there is none.</summary>
     public BodyHandle Newest(int partition) => NewestFile(partition)?.Handle ?? default;
 
-    /// <summary>A peer's stream of a body; its file stays until the stream's end. Null when the body is gone.</summary>
+    /// <summary>Opens a snapshot for streaming to a peer, or returns null if it no longer exists.</summary>
     public BodyStream? OpenBody(in BodyHandle body) => FileOf(body) is { } file ? new BodyStream(this, file) : null;
 
-    /// <summary>Blocks of bodies that the disk has to read.</summary>
+    /// <summary>Gets the number of snapshot reads in progress.</summary>
     internal int ReadsUnderWay { get; private set; }
 
-    /// <summary>Begins to read one slice of a body. Null when the body is gone.</summary>
+    /// <summary>Starts reading one slice of a snapshot, or returns null if it no longer exists.</summary>
     public SliceRead? BeginRead(in BodyHandle body, long at, int length)
     {
         if (FileOf(body) is not { } file) return null;
@@ -186,7 +183,7 @@ internal sealed partial class SnapshotStore
     /// <summary>Opens a snapshot for restoring, or returns null if it no longer exists.</summary>
     public SnapshotReader? TryOpenForRestore(in BodyHandle body) => FileOf(body) is { } file ? new SnapshotReader(file) : null;
 
-    /// <summary>Opens a body that must be there (a pinned one, or one that was just received).</summary>
+    /// <summary>Opens a snapshot that must exist, because it is pinned or was just received.</summary>
     public SnapshotReader OpenForRestore(in BodyHandle body) => TryOpenForRestore(body) ?? throw new InvariantException("ASnapshotToRestoreIsThere", $"index {body.Snapshot.Index}");
 
     /// <summary>Gets the configuration stored in a snapshot, or null if it has none or no longer exists.</summary>
@@ -300,7 +297,7 @@ internal sealed partial class SnapshotStore
         if (sink.Publishing) return;
         if (sink.Abandoned)
         {
-            if (sink.Existing is null) GiveUp(sink); // behind what it still writes
+            if (sink.Existing is null) GiveUp(sink); // this is queued after its pending writes
             sink.Over = true;
             return;
         }
@@ -332,14 +329,17 @@ internal sealed partial class SnapshotStore
             else
             {
                 _disk.Submit(DiskQueue.Background, new DropSnapshotWork(sink, null, sink.PartPath));
-                string? named = IsNamed(work.Path) ? null : work.Path; // it may have got its name
+                string? named = IsNamed(work.Path) ? null : work.Path; // it may already have been renamed
                 _disk.Submit(DiskQueue.Background, new DropSnapshotWork(null, null, named));
             }
             _events.Add(new SnapshotEvent(own ? SnapshotEventKind.Failed : SnapshotEventKind.ReceiveFailed, sink.Partition, sink.Identity,
                 default, failure.Message));
             return;
         }
-        var file = new SnapshotFile(_nextToken++, sink.Partition, sink.Identity, work.Path, !own, sink.File!, sink.Total) { Configuration = work.Check.Configuration, Rows = work.Check.Rows };
+        var file = new SnapshotFile(_nextToken++, sink.Partition, sink.Identity, work.Path, !own, sink.File!, sink.Total)
+        {
+            Configuration = work.Check.Configuration,
+        };
         _files.Add(file);
         if (own)
         {
@@ -359,12 +359,13 @@ internal sealed partial class SnapshotStore
     private void Replace(SnapshotFile by)
     {
         foreach (var f in _files.ToArray())
-        {
-            if (f.Partition != by.Partition || f == by || f.Retired) continue;
-            if (f.Identity.Index > by.Identity.Index || IsSwitching(f)) continue;
-            f.Retired = true;
-            if (f.Pins <= 0) Release(f);
-        }
+            if (f.Partition == by.Partition && f != by && !f.Retired && f.Identity.Index <= by.Identity.Index && !IsSwitching(f)) Retire(f);
+    }
+
+    private void Retire(SnapshotFile file)
+    {
+        file.Retired = true;
+        if (file.Pins <= 0) Release(file);
     }
 
     private bool IsSwitching(SnapshotFile file) => _switching.Exists(s => s.Token == file.Token);
@@ -398,10 +399,8 @@ internal sealed partial class SnapshotStore
     private SnapshotFile? FileOf(in BodyHandle body)
     {
         long token = body.Token;
-        return token == 0 ? null : Find(f => f.Token == token);
+        return token == 0 ? null : _files.Find(f => f.Token == token);
     }
-
-    private SnapshotFile? Find(Predicate<SnapshotFile> match) => _files.Find(match);
 
     private void RefillAllowance(Instant now)
     {

@@ -14,7 +14,7 @@ internal sealed class OpenSnapshotWork(SnapshotSink sink, string path, string? r
         }
         catch (DiskException e)
         {
-            Sink.Broken = e.Message; // the pieces behind it in the queue have no file
+            Sink.Broken = e.Message; // the writes queued after this one have no file
             throw;
         }
     }
@@ -65,7 +65,7 @@ internal sealed class PublishSnapshotWork(SnapshotSink sink, string folder, stri
 #if MUTANTS
         if (Mutants.On(Mutant.SnapshotUsedUnread) || Mutants.On(Mutant.SnapshotNotReadBack))
         {
-            Check = new SnapshotCheck(true, 0, bytes, 0, null);
+            Check = new SnapshotCheck(true, 0, bytes, null);
             return;
         }
 #endif
@@ -75,7 +75,8 @@ internal sealed class PublishSnapshotWork(SnapshotSink sink, string folder, stri
         }
         catch (StorageRefusal newer)
         {
-            throw new DiskException(DiskFailure.Broken, $"{Path}: {newer.Message}", newer); // a leader of a newer version sent it: this one file is of no use
+            // A leader with a newer version sent it. Only this snapshot fails; the member continues.
+            throw new DiskException(DiskFailure.Broken, $"{Path}: {newer.Message}", newer);
         }
         if (!Check.IsIntact)
             throw new DiskException(DiskFailure.Broken,
@@ -110,12 +111,10 @@ internal sealed class PurgeSnapshotsWork(string folder, int partition) : DiskWor
 /// <summary>Allocates the reserve up to the required size, without writing to it (storage.md §3.3).</summary>
 internal sealed class GrowReserveWork(string folder, FormerSnapshot? former, IDiskFile? file, long bytes) : DiskWork
 {
-    private IDiskFile? _file = file;
-
     public long Bytes { get; } = bytes;
-    public IDiskFile? File => _file;
+    public IDiskFile? File { get; private set; } = file;
 
-    /// <summary>What is reserved when it failed.</summary>
+    /// <summary>Gets the size of the reserve before the attempt to grow it.</summary>
     public long Reached { get; private set; }
 
     public override void Run(IDisk disk)
@@ -125,12 +124,12 @@ internal sealed class GrowReserveWork(string folder, FormerSnapshot? former, IDi
         {
             disk.Rename(f.Path, path);
             disk.SyncDirectory(folder);
-            _file = f.File ?? f.Sink?.File;
+            File = f.File ?? f.Sink?.File;
         }
-        _file ??= disk.Open(path, create: true);
-        Reached = _file.Length;
-        _file.Allocate(Bytes);
-        _file.Sync();
+        File ??= disk.Open(path, create: true);
+        Reached = File.Length;
+        File.Allocate(Bytes);
+        File.Sync();
     }
 }
 

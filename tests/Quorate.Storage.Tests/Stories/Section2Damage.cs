@@ -168,7 +168,7 @@ public class Section2Damage
         var g = Filled();
         g.Kill();
         foreach (string f in g.Sim!.Paths.Where(f => f.EndsWith(".segment", StringComparison.Ordinal)).ToArray()) g.Sim.Delete(f);
-        Assert.Contains("gone", Assert.Throws<StorageRefusal>(() => g.Open()).Message, StringComparison.Ordinal);
+        Assert.Contains("files are missing", Assert.Throws<StorageRefusal>(() => g.Open()).Message, StringComparison.Ordinal);
     }
 
     [Fact]
