@@ -3,15 +3,10 @@ using System.Runtime.CompilerServices;
 
 namespace Quorate.Kernel;
 
-/// <summary>
-/// A growable byte buffer that appends fields, little-endian unless the method name says otherwise. Its owner reuses it and never shares
-/// it.
-/// </summary>
-internal sealed class ByteWriter
+/// <summary>A growable buffer that appends fields, little-endian unless the name says otherwise. It is reused, never shared.</summary>
+internal sealed class ByteWriter(int capacity = 0)
 {
-    private byte[] _buffer;
-
-    public ByteWriter(int capacity = 0) => _buffer = capacity == 0 ? [] : new byte[capacity];
+    private byte[] _buffer = capacity == 0 ? [] : new byte[capacity];
 
     /// <summary>Gets or sets the number of bytes written. Lowering it discards the tail.</summary>
     public int Length { get; set; }
@@ -36,7 +31,6 @@ internal sealed class ByteWriter
         if (_buffer.Length > max) Release();
     }
 
-    /// <summary>Drops the first <paramref name="count"/> bytes.</summary>
     public void Consume(int count)
     {
         Length -= count;
@@ -62,7 +56,7 @@ internal sealed class ByteWriter
     {
         // Start small: each of many idle connections keeps the buffer of its last reply until a sweep releases it.
         int size = Math.Max(Math.Max(64, _buffer.Length * 2), Length + count);
-        var grown = new byte[size]; // zeros: a recorder's opening copies whole buffers, and the heap's former life may hold a password
+        var grown = new byte[size]; // zeroed: recordings copy whole buffers, and reused memory may hold a password
         Buffer.BlockCopy(_buffer, 0, grown, 0, Length);
         _buffer = grown;
     }
@@ -78,14 +72,14 @@ internal sealed class ByteWriter
     public void Int32Big(int value) => BinaryPrimitives.WriteInt32BigEndian(Take(4), value);
     public void Int64Big(long value) => BinaryPrimitives.WriteInt64BigEndian(Take(8), value);
 
-    /// <summary>An Int32 length, then the bytes.</summary>
+    /// <summary>Writes an Int32 length, followed by the bytes.</summary>
     public void Sized(ReadOnlySpan<byte> bytes)
     {
         Int32(bytes.Length);
         Bytes(bytes);
     }
 
-    /// <summary>A UTF-8 string with an Int32 length before it.</summary>
+    /// <summary>Writes an Int32 length, followed by the string in UTF-8.</summary>
     public void Text(string value)
     {
         int n = System.Text.Encoding.UTF8.GetByteCount(value);

@@ -35,10 +35,7 @@ internal enum QuorumKind : byte
     Byzantine,
 }
 
-/// <summary>The kind of quorum, with both quorum sizes for <see cref="QuorumKind.Flexible"/>.</summary>
-/// <param name="Kind">How votes are counted.</param>
-/// <param name="Election">The number of voters needed for an election (phase 1).</param>
-/// <param name="Write">The number of voters needed for a decision (phase 2).</param>
+/// <summary>The kind of quorum. <see cref="QuorumKind.Flexible"/> adds the sizes for elections (phase 1) and writes (phase 2).</summary>
 internal readonly record struct QuorumRule(QuorumKind Kind, byte Election = 0, byte Write = 0);
 
 /// <summary>

@@ -12,7 +12,6 @@ namespace Quorate.Kernel;
 /// </summary>
 internal static class Crc32C
 {
-    /// <summary>Bytes of a lane.</summary>
     private const int Lane = 128;
 
     private static readonly Vector128<ulong> s_overOne = Vector128.CreateScalar((ulong)Ahead(Lane)), s_overTwo = Vector128.CreateScalar((ulong)Ahead(2 * Lane));

@@ -1,8 +1,6 @@
 namespace Quorate.Kernel;
 
-/// <summary>
-/// A 64-bit hash of a core's canonical state (DESIGN §3). Equal states have equal fingerprints in every process and on every machine.
-/// </summary>
+/// <summary>A 64-bit hash of a core's canonical state (DESIGN §3). It is the same in every process and on every machine.</summary>
 internal struct Fingerprint
 {
     private ulong _state;

@@ -4,10 +4,7 @@ using System.Text;
 
 namespace Quorate.Kernel;
 
-/// <summary>
-/// The exception that is thrown when an invariant is violated. The replica must stop, so it is never caught in order to continue (DESIGN
-/// §9.6).
-/// </summary>
+/// <summary>Reports a violated invariant. The replica must stop, so it is never caught in order to continue (DESIGN §9.6).</summary>
 internal sealed class InvariantException(string name, string detail) : Exception($"{name}: {detail}")
 {
     /// <summary>The invariant's name as its protocol's Invariants.cs gives it.</summary>
@@ -23,9 +20,7 @@ internal static class Invariant
         if (!holds) throw new InvariantException(name, detail);
     }
 
-    /// <summary>
-    /// Throws unless <paramref name="holds"/>. The message is formatted only on failure, so hot paths pay only for the condition.
-    /// </summary>
+    /// <summary>Formats the message only on failure, so hot paths pay only for the condition.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void That(bool holds, string name, [InterpolatedStringHandlerArgument(nameof(holds))] InvariantMessageHandler detail)
     {
@@ -35,10 +30,7 @@ internal static class Invariant
     private static void Break(string name, InvariantMessageHandler detail) => throw new InvariantException(name, detail.ToString());
 }
 
-/// <summary>
-/// Formats an invariant's message only if the check fails. It holds a single reference, because each check adds one to the caller's stack
-/// frame.
-/// </summary>
+/// <summary>Formats a message only if the check fails. It has a single field, because each check adds to the caller's frame.</summary>
 [InterpolatedStringHandler]
 internal readonly struct InvariantMessageHandler
 {

@@ -13,7 +13,6 @@ internal sealed class LogBytes
     private int _firstPage, _pageCount;   // a window of _pages
     private int _skip;                    // slots of the first page that are gone
 
-    /// <summary>Gets the number of entries.</summary>
     public long Count { get; private set; }
 
     /// <summary>Gets the sum up to and including the entry at this offset.</summary>

@@ -37,9 +37,7 @@ internal sealed class LogMap
         _base = _total = 0;
     }
 
-    /// <summary>
-    /// Gets the term of an index in [BeginIndex, Last]. Returns false outside, so an unknown term is never taken for 0 (raft.md, bug 9).
-    /// </summary>
+    /// <summary>Gets the term of an index in [BeginIndex, Last]. Others fail, so that none is taken for 0 (raft.md, bug 9).</summary>
     public bool TryTermOf(long index, out ulong term)
     {
         term = 0;
@@ -50,12 +48,10 @@ internal sealed class LogMap
 
     public bool Matches(long index, ulong term) => TryTermOf(index, out ulong own) && own == term;
 
-    /// <summary>
-    /// Gets the first index of the run of equal terms that contains <paramref name="index"/>, at least <see cref="First"/>.
-    /// </summary>
+    /// <summary>Gets the first index of the run of equal terms that contains an index, but at least <see cref="First"/>.</summary>
     public long FirstOfTermAt(long index) => index <= BeginIndex ? First : _runs[RunOf(index)].First;
 
-    /// <summary>The largest index in [BeginIndex, at most <paramref name="from"/>] whose term is at most <paramref name="term"/>; BeginIndex when there is none above it.</summary>
+    /// <summary>Gets the largest index up to <paramref name="from"/> whose term is at most the given one, or else BeginIndex.</summary>
     public long LastAtMost(long from, ulong term)
     {
         long index = Math.Min(from, Last);
@@ -169,7 +165,7 @@ internal sealed class LogMap
     /// <summary>Payload bytes of the entries from <paramref name="first"/> to <paramref name="last"/>, both in the log.</summary>
     public long BytesOf(long first, long last) => last < first ? 0 : BytesUpTo(last) - BytesUpTo(first - 1);
 
-    /// <summary>The last index of the longest range from <paramref name="first"/> whose payloads are together at most <paramref name="maxBytes"/>, and at least <paramref name="first"/> itself; at most <see cref="Last"/>.</summary>
+    /// <summary>Gets the last index of the longest range within a payload limit. The range has at least its first entry.</summary>
     public long LastWithin(long first, long maxBytes)
     {
         long limit = BytesUpTo(first - 1) + maxBytes, low = first, high = Last;

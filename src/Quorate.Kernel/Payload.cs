@@ -53,9 +53,7 @@ internal enum EntryKind : byte
     Noop = 4,
 }
 
-/// <summary>
-/// Indicates whether writes acknowledged in earlier terms may be missing before a <see cref="EntryKind.TermOpened"/> entry.
-/// </summary>
+/// <summary>Whether writes acknowledged in earlier terms may be missing before a <see cref="EntryKind.TermOpened"/> entry.</summary>
 internal enum HistoryLoss : byte
 {
     None = 0,

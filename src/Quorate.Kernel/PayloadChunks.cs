@@ -7,10 +7,8 @@ internal sealed class PayloadChunks
     private byte[] _chunk = [];
     private int _used;
 
-    /// <summary>Copies <paramref name="bytes"/> into the current chunk and checksums them.</summary>
     public Payload Copy(ReadOnlySpan<byte> bytes) => Copy(bytes, Crc32C.Of(bytes));
 
-    /// <summary>Copies bytes whose checksum came with them.</summary>
     public Payload Copy(ReadOnlySpan<byte> bytes, uint checksum)
     {
         if (bytes.Length > ChunkBytes / 4) return new Payload(bytes.ToArray(), 0, bytes.Length, checksum);

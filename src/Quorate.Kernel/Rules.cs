@@ -64,10 +64,7 @@ internal enum Rule
     EpochClosedByChange, FetchedFurtherBack, FedBesideTheRing, SnapshotSupplied, SnapshotInstalled,
 }
 
-/// <summary>
-/// Records which rules the current thread has reached. The calls are compiled only with -p:Mutants=true, so they cost nothing in
-/// production.
-/// </summary>
+/// <summary>Records which rules the current thread has reached. The calls are compiled only with -p:Mutants=true.</summary>
 internal static class Rules
 {
 #if MUTANTS

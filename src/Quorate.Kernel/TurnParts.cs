@@ -5,10 +5,10 @@ internal enum TurnPart : byte
 {
     Other,
 
-    /// <summary>Requests of clients are read and answered.</summary>
+    /// <summary>Reading and answering the requests of clients.</summary>
     Clients,
 
-    /// <summary>Messages of other members are read.</summary>
+    /// <summary>Reading the messages of other members.</summary>
     Members,
 
     /// <summary>Running queries from operators.</summary>

@@ -1,11 +1,9 @@
 namespace Quorate.Kernel;
 
-/// <summary>One gauge, counter or text value that a protocol core reports.</summary>
-/// <param name="Name">The protocol's own term, in lowercase with dots.</param>
-/// <param name="Description">A one-line description.</param>
-/// <param name="Value">The numeric value, or 0 for a text value.</param>
-/// <param name="Text">The text value, or null for a numeric one.</param>
-/// <param name="IsCounter">Whether the value only increases while the process runs.</param>
+/// <summary>
+/// A gauge, counter or text that a protocol core reports. Its name is the protocol's own term, in lowercase with dots, and its description
+/// has one line. Text is null for a number, and Value is 0 for a text.
+/// </summary>
 internal readonly record struct CoreMetric(string Name, string Description, long Value, string? Text, bool IsCounter);
 
 /// <summary>Collects the metrics of an <see cref="ICoreMetricsSource"/>.</summary>
@@ -15,7 +13,6 @@ internal sealed class CoreMetrics
 
     public IReadOnlyList<CoreMetric> Metrics => _metrics;
 
-    /// <summary>Adds a current value.</summary>
     public void Gauge(string name, string about, long value) => _metrics.Add(new CoreMetric(name, about, value, null, false));
 
     /// <summary>Adds a count since the process started.</summary>

@@ -8,8 +8,6 @@ internal readonly record struct TermedEntry(ulong Term, Entry Entry);
 /// payload. The top bit of the kind means that a new term follows. Decoded entries share one buffer that is valid until the next read,
 /// which is safe because a host processes each message in the step that decodes it.
 /// </summary>
-/// <param name="maxEntryBytes">The maximum payload size.</param>
-/// <param name="hasConfigurations">Whether the log may contain configuration entries.</param>
 internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
 {
     private const byte NewTerm = 0x80;
@@ -17,20 +15,17 @@ internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
     private TermedEntry[] _entries = [];
     private int _used;
 
-    /// <summary>Writes a range of the log.</summary>
-    /// <param name="w">The destination.</param>
-    /// <param name="entries">The log.</param>
-    /// <param name="first">The first index.</param>
-    /// <param name="last">The last index.</param>
-    /// <param name="term">The term of the entry before the first.</param>
-    /// <param name="max">The term of the message. An entry of a higher term was written later, by another leader.</param>
+    /// <summary>
+    /// Writes the entries from <paramref name="first"/> to <paramref name="last"/>. <paramref name="term"/> is the term of the entry before
+    /// them, and <paramref name="max"/> that of the message. An entry of a higher term was written later, by another leader.
+    /// </summary>
     public static EntryRead Write(ByteWriter w, IEntrySource entries, long first, long last, ulong term, ulong max)
     {
         w.Int32((int)(last - first + 1));
         for (long i = first; i <= last; i++)
         {
             if (entries.Read(i, out var e) is var read and not EntryRead.Here) return read;
-            if (e.Term > max || e.Term < term) return EntryRead.Gone; // overwritten since by another leader's: the range is gone
+            if (e.Term > max || e.Term < term) return EntryRead.Gone; // another leader has overwritten the range
             w.Byte((byte)((byte)e.Kind | (e.Term == term ? 0 : NewTerm)));
             if (e.Term != term) w.UInt64(term = e.Term);
             w.UInt32(e.Checksum);
@@ -67,7 +62,7 @@ internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
         var entryKind = (EntryKind)(kind & ~NewTerm);
         bool isKnown = entryKind is EntryKind.Command or EntryKind.TermOpened || (hasConfigurations && entryKind == EntryKind.Configuration);
         if (r.Failed || payload.Length > maxEntryBytes || term == 0 || !isKnown) return false;
-        if (Crc32C.Of(payload) != checksum) return false; // made where it entered the cluster: nothing rotten is passed on
+        if (Crc32C.Of(payload) != checksum) return false; // computed at the origin, so corruption never spreads
         entry = new TermedEntry(term, new Entry(entryKind, chunks.Copy(payload, checksum)));
         return true;
     }

@@ -25,21 +25,18 @@ internal interface IProtocolCore
     /// <summary>Gets the next deadline in monotonic microseconds, or <see cref="Instant.Never"/> if no timer is armed.</summary>
     long NextWake { get; }
 
-    /// <summary>Gets the replica's current status.</summary>
     ReplicaStatus StatusAt(Instant now);
 
-    /// <summary>The latest configuration in its log.</summary>
+    /// <summary>Gets the latest configuration in the core's log.</summary>
     ClusterConfiguration Configuration { get; }
 
-    /// <summary>A deep copy that shares only immutable bytes.</summary>
+    /// <summary>Creates a deep copy that shares only immutable bytes.</summary>
     IProtocolCore Fork();
 
     /// <summary>Adds the canonical state (DESIGN §3, Copies and prints).</summary>
     void AddTo(ref Fingerprint print, Instant now, Ticket durable);
 
-    /// <summary>
-    /// Throws <see cref="InvariantException"/> if a local invariant is violated. Simulations and debug builds call it after every step.
-    /// </summary>
+    /// <summary>Throws if a local invariant is violated. Simulations and debug builds call it after every step.</summary>
     void CheckInvariants();
 }
 

@@ -6,13 +6,9 @@ namespace Quorate.Kernel;
 /// </summary>
 internal interface ISlicedMachine
 {
-    /// <summary>
-    /// Runs <see cref="IStateMachine.PrepareSessionEnd"/> for about <paramref name="max"/> items. Returns true after the last slice.
-    /// </summary>
+    /// <summary>Prepares the end of a session for about <paramref name="max"/> items. Returns true after the last slice.</summary>
     bool PrepareSessionEnd(long sequence, long session, int max);
 
-    /// <summary>
-    /// Runs <see cref="IStateMachine.ApplySessionEnd"/> for about <paramref name="max"/> items. Returns true after the last slice.
-    /// </summary>
+    /// <summary>Applies the end of a session for about <paramref name="max"/> items. Returns true after the last slice.</summary>
     bool ApplySessionEnd(in ApplyContext context, long session, IApplySink sink, int max);
 }

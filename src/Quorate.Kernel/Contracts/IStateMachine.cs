@@ -49,21 +49,19 @@ internal interface IStateMachine
     /// <summary>Discards all pending changes, when leadership is lost or preparing starts.</summary>
     void ResetPending();
 
-    /// <summary>
-    /// Applies a transaction, and sends its events to the sink in order. Appends the result record if the context requests it.
-    /// </summary>
+    /// <summary>Applies a transaction and sends its events to the sink in order. Appends the result if the context wants it.</summary>
     void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, IApplySink sink, ByteWriter result);
 
     /// <summary>Deletes what the session owns, in one zxid.</summary>
     void ApplySessionEnd(in ApplyContext context, long session, IApplySink sink);
 
-    /// <summary>The incremental digest of the whole state; equal at equal positions on every replica.</summary>
+    /// <summary>Gets the incremental digest of the whole state. It is equal on every replica at the same position.</summary>
     ulong Digest { get; }
 
     /// <summary>Gets the approximate size of a snapshot, which apply keeps up to date (storage.md §3.3).</summary>
     long EncodedBytes { get; }
 
-    /// <summary>Rows of the state, for the snapshot's last block.</summary>
+    /// <summary>Gets the number of rows, which the last block of a snapshot records.</summary>
     long RowCount { get; }
 
     /// <summary>Freezes a view of the state at this position, and copies everything other than rows (storage.md §4.1).</summary>
@@ -75,12 +73,9 @@ internal interface IStateMachine
     /// </summary>
     bool WriteSnapshotSlice(int bytes, ByteWriter into);
 
-    /// <summary>Discards the frozen view.</summary>
     void AbandonSnapshot();
 
-    /// <summary>
-    /// Clears the state. RestoreSlice then receives exactly the bytes that the snapshot methods appended, split only between appends.
-    /// </summary>
+    /// <summary>Clears the state. RestoreSlice then gets exactly the bytes of the snapshot, split only between appends.</summary>
     void BeginRestore();
 
     /// <summary>Restores one slice, or returns false if it is malformed.</summary>
@@ -99,9 +94,7 @@ internal interface IApplySink
     /// </summary>
     void Event(int type, ReadOnlySpan<byte> path, long zxid, int access);
 
-    /// <summary>
-    /// Reports that a row or its descendants are about to change, so a sliced read of it must finish now (sessions.md §7.4).
-    /// </summary>
+    /// <summary>Reports that a row or a descendant will change, so a sliced read of it must finish now (sessions.md §7.4).</summary>
     void Changing(int row) { }
 
     /// <summary>Reports that a row without descendants is about to be deleted.</summary>
@@ -121,10 +114,7 @@ internal interface IConfigurableMachine
     bool ApplySettings(ReadOnlySpan<byte> settings);
 }
 
-/// <summary>
-/// A state machine that serves direct clients, which have no frontend connection and are identified only by their keys (pbft.md §7, §17
-/// H4).
-/// </summary>
+/// <summary>A state machine that serves direct clients, which have only a key and no frontend connection (pbft.md §7, §17 H4).</summary>
 internal interface IDirectMachine
 {
     /// <summary>Writes the prefix of a request from a client without credentials.</summary>
@@ -146,7 +136,6 @@ internal interface IDirectMachine
 /// </summary>
 internal interface INumberingMachine
 {
-    /// <summary>Advances every counter by the specified amount.</summary>
     void SkipNumbers(int count);
 }
 

@@ -6,12 +6,9 @@ namespace Quorate.Kernel;
 /// </summary>
 internal interface IViewRules
 {
-    /// <summary>Creates the initial row of a partition.</summary>
     byte[] CreateInitial(ClusterConfiguration formed, bool isAsynchronous);
 
-    /// <summary>
-    /// Returns the next row after a request from a replica or the root's leader, or null if the request is malformed or has no effect.
-    /// </summary>
+    /// <summary>Returns the row after a request from a replica or the root's leader, or null if it is malformed or a no-op.</summary>
     byte[]? Decide(ReadOnlySpan<byte> row, ReadOnlySpan<byte> request);
 
     /// <summary>Returns the row with a new replica added as a learner, which commits do not wait for.</summary>
@@ -35,9 +32,7 @@ internal interface IViewRules
     /// </summary>
     byte[] CreateRecovered(ReadOnlySpan<byte> row, ClusterConfiguration formed, ulong term);
 
-    /// <summary>
-    /// Determines whether the ended replicas make further commits impossible, given that a commit needs every in-sync replica.
-    /// </summary>
+    /// <summary>Determines whether the ended replicas make commits impossible. A commit needs every in-sync replica.</summary>
     bool HasEnded(ReadOnlySpan<byte> row, Func<ReplicaId, bool> hasEnded);
 
     /// <summary>Determines whether a member is in sync under this directory id.</summary>

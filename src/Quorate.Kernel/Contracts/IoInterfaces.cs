@@ -86,10 +86,10 @@ public sealed class DiskException(DiskFailure failure, string message, Exception
 /// </summary>
 internal interface IDisk
 {
-    /// <summary>File names (no directories) in a directory, sorted ordinally; empty when it does not exist.</summary>
+    /// <summary>Lists the names of the files, sorted ordinally. The list is empty if the directory does not exist.</summary>
     string[] List(string directory);
 
-    /// <summary>Directory names in a directory, sorted ordinally.</summary>
+    /// <summary>Lists the names of the subdirectories, sorted ordinally.</summary>
     string[] ListDirectories(string directory);
 
     void CreateDirectory(string directory);
@@ -105,7 +105,7 @@ internal interface IDisk
     /// <summary>Locks the directory against other processes until the result is disposed. Fails with Locked if it is in use.</summary>
     IDisposable Lock(string directory);
 
-    /// <summary>Changes when the machine boots (storage.md §5); empty where unknown.</summary>
+    /// <summary>Gets an id that changes when the machine boots (storage.md §5), or an empty string if it is unknown.</summary>
     string BootId { get; }
 
     void Submit(DiskQueue queue, DiskWork work);
@@ -127,7 +127,6 @@ internal interface IDiskFile : IDisposable
 
     void Write(long offset, ReadOnlySpan<byte> bytes);
 
-    /// <summary>Makes written bytes durable.</summary>
     void Sync();
 
     /// <summary>Allocates disk space up to a length without writing. Fails with Full if there is not enough.</summary>
@@ -142,27 +141,23 @@ internal abstract class Connection
     /// <summary>Gets a number, starting at 1, that is unique within this run of the member.</summary>
     public long Number { get; init; }
 
-    /// <summary>ADDRESS:PORT of the other end.</summary>
+    /// <summary>Gets the remote end as ADDRESS:PORT.</summary>
     public string RemoteAddress { get; init; } = "";
 
-    /// <summary>Gets or sets whether the connection is encrypted.</summary>
     public bool IsSecure { get; set; }
 
     /// <summary>Gets the common name of the remote certificate, or an empty string if none was presented.</summary>
     public string Certificate { get; init; } = "";
 
-    /// <summary>Gets or sets the receiver of the connection's events.</summary>
     public IConnectionOwner? Owner { get; set; }
 
-    /// <summary>
-    /// Gets the send buffer. Append to it and call <see cref="Flush"/>; the network sends it once, at the end of the turn.
-    /// </summary>
+    /// <summary>Gets the send buffer. Append to it and call <see cref="Flush"/>; it is sent once, at the end of the turn.</summary>
     public ByteWriter Output { get; } = new();
 
     /// <summary>Gets the number of bytes of <see cref="Output"/> that were not sent yet. Limits on unsent data apply to it.</summary>
     public virtual int Unsent => Output.Length;
 
-    /// <summary>Carries frames between members: <see cref="INetwork.FlushPeers"/> sends it before the turn's end.</summary>
+    /// <summary>Gets or sets whether it links members, so that <see cref="INetwork.FlushPeers"/> sends its output early.</summary>
     public bool Urgent { get; set; }
 
     /// <summary>Schedules <see cref="Output"/> to be sent at the end of this turn.</summary>
@@ -219,9 +214,7 @@ internal interface INetwork
 /// <summary>An address that cannot be bound or parsed.</summary>
 internal sealed class NetworkException(string message, Exception? inner = null) : Exception(message, inner);
 
-/// <summary>
-/// Receives log events from the event loop, which the host turns into log lines and metrics. It never blocks, and may drop events.
-/// </summary>
+/// <summary>Receives the event loop's log events, which become log lines and metrics. It never blocks, and may drop events.</summary>
 internal interface IEventLog
 {
     /// <summary>Logs an event. The levels are 0 (debug), 1 (information), 2 (warning) and 3 (error).</summary>

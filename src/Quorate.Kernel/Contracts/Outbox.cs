@@ -26,7 +26,7 @@ internal enum PersistKind : byte
 
     /// <summary>
     /// Makes the installed <see cref="OutboxAction.Snapshot"/> the start of the log, and empties the log unless KeepTail is set. Without a
-    /// snapshot, it moves the staged entries into the log. <see cref="OutboxAction.Promise"/> changes atomically with it, unless it is the default.
+    /// snapshot, it moves the staged entries into the log. A promise other than the default changes atomically with it.
     /// </summary>
     Switch = 7,
 
@@ -152,9 +152,7 @@ internal sealed class Outbox
     /// </summary>
     public Ticket PersistStage(long first, ulong term, ReadOnlySpan<Entry> entries) => PersistRun(PersistKind.Stage, first, term, entries);
 
-    /// <summary>
-    /// Replaces the tail of the log with the staged entries and changes the promise, atomically across a crash (totem.md §10 P5).
-    /// </summary>
+    /// <summary>Replaces the log's tail with the staged entries and changes the promise, atomically (totem.md §10 P5).</summary>
     public Ticket PersistAdopt(in Promise promise)
     {
         ref var v = ref Add(OutboxActionKind.Persist);
@@ -174,9 +172,7 @@ internal sealed class Outbox
         return v.Ticket = NextTicket();
     }
 
-    /// <summary>
-    /// Starts the log after a stored snapshot, or at an earlier position that the snapshot covers, to keep entries for slow followers.
-    /// </summary>
+    /// <summary>Starts the log after a stored snapshot, or at an earlier position to keep entries for slow followers.</summary>
     public Ticket PersistLogBegin(long index, ulong term, in SnapshotIdentity snapshot)
     {
         ref var v = ref Add(OutboxActionKind.Persist);
@@ -192,17 +188,8 @@ internal sealed class Outbox
     /// (docs/decisions/0051). It is returned in <see cref="Recovered.Records"/> at each start until <see cref="PersistRecordsFrom"/>
     /// releases it.
     /// </summary>
-    public Ticket PersistRecord(long number, in Payload record)
-    {
-        ref var v = ref Add(OutboxActionKind.Persist);
-        v.Persist = PersistKind.Record;
-        v.First = number;
-        v.EntryOffset = _entryCount;
-        v.EntryCount = 1;
-        if (_entries.Length == _entryCount) Array.Resize(ref _entries, _entries.Length * 2);
-        _entries[_entryCount++] = new Entry(EntryKind.Command, record);
-        return v.Ticket = NextTicket();
-    }
+    public Ticket PersistRecord(long number, in Payload record) =>
+        PersistRun(PersistKind.Record, number, term: 0, [new Entry(EntryKind.Command, record)]);
 
     /// <summary>Releases every record below <paramref name="first"/>.</summary>
     public Ticket PersistRecordsFrom(long first)
@@ -222,9 +209,7 @@ internal sealed class Outbox
         v.Ticket = after;
     }
 
-    /// <summary>
-    /// Delivers committed entries, which the host reads from the journal. Each is delivered once, in order and without gaps.
-    /// </summary>
+    /// <summary>Delivers committed entries, each once, in order and without gaps. The host reads them from the journal.</summary>
     public void Deliver(long first, long last)
     {
         ref var v = ref Add(OutboxActionKind.Deliver);

@@ -3,14 +3,10 @@ namespace Quorate.Kernel;
 /// <summary>The kinds of request that a host can submit to a protocol core.</summary>
 internal enum ProposalKind : byte
 {
-    /// <summary>
-    /// A command to order. It is never refused while <see cref="ReplicaStatus.MayPropose"/> covers it. Apply answers it, not the core.
-    /// </summary>
+    /// <summary>A command to order. It is never refused within <see cref="ReplicaStatus.MayPropose"/>. Apply answers it.</summary>
     Command = 1,
 
-    /// <summary>
-    /// A request for a linearizable read position (Raft §8, ReadIndex). Any replica answers it with <see cref="AnswerKind.ReadAt"/>.
-    /// </summary>
+    /// <summary>Requests a linearizable read position (Raft §8). Any replica answers with <see cref="AnswerKind.ReadAt"/>.</summary>
     Read = 2,
 
     /// <summary>A new configuration, in <see cref="Proposal.Configuration"/>, one voter changed at most.</summary>
@@ -19,7 +15,7 @@ internal enum ProposalKind : byte
     /// <summary>Hand leadership to <see cref="Proposal.Target"/>, or to the best follower when none is named.</summary>
     Transfer = 4,
 
-    /// <summary>A change of one register, in <see cref="Proposal.Payload"/>. Legal at any replica; answered by <see cref="AnswerKind.Value"/>.</summary>
+    /// <summary>A register change in <see cref="Proposal.Payload"/>. Any replica answers with <see cref="AnswerKind.Value"/>.</summary>
     Change = 5,
 }
 

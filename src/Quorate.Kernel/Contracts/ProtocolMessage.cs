@@ -36,9 +36,7 @@ internal sealed class LinkDown(ReplicaId peer) : HostMessage
     public ReplicaId Peer { get; } = peer;
 }
 
-/// <summary>
-/// Reports that a message to a peer was dropped, because the queue was full, its entries were gone or a bulk transfer failed.
-/// </summary>
+/// <summary>Reports a dropped message to a peer: the queue was full, its entries were gone, or a bulk transfer failed.</summary>
 internal sealed class Undelivered(ReplicaId to) : HostMessage
 {
     public ReplicaId To { get; } = to;
@@ -54,19 +52,16 @@ internal sealed class Delayed(ReplicaId to, bool waits) : HostMessage
     public bool Waits { get; } = waits;
 }
 
-/// <summary>Reports that the host has applied the log up to an index, with the state's digest if it was requested.</summary>
-internal sealed class Applied(long index, ulong digest = 0) : HostMessage
+/// <summary>Reports that the host has applied the log up to an index.</summary>
+internal sealed class Applied(long index) : HostMessage
 {
     public long Index { get; } = index;
-    public ulong Digest { get; } = digest;
 }
 
-/// <summary>Reports that a snapshot is complete, synced and verified, so the log up to it may be discarded.</summary>
-/// <param name="snapshot">The snapshot.</param>
-/// <param name="keepFrom">
-/// The lowest index that the journal can afford to keep, or 0 for no limit. Small writes occupy entire blocks, so payload sizes alone do
-/// not bound the log.
-/// </param>
+/// <summary>
+/// Reports that a snapshot is complete, synced and verified, so the log up to it may be discarded. KeepFrom is the lowest index that the
+/// journal can afford to keep, or 0 for no limit. Small writes occupy entire blocks, so payload sizes alone do not bound the log.
+/// </summary>
 internal sealed class SnapshotStored(SnapshotIdentity snapshot, long keepFrom = 0) : HostMessage
 {
     public SnapshotIdentity Snapshot { get; } = snapshot;
@@ -76,9 +71,7 @@ internal sealed class SnapshotStored(SnapshotIdentity snapshot, long keepFrom = 
 /// <summary>Reports that a snapshot could not be created, so the log must be kept.</summary>
 internal sealed class SnapshotFailed : HostMessage;
 
-/// <summary>
-/// Reports that a received snapshot could not be stored, for example on a full disk. The sender is waiting for a response.
-/// </summary>
+/// <summary>Reports that a received snapshot could not be stored, such as on a full disk. The sender awaits a response.</summary>
 internal sealed class ReceiveFailed(ReplicaId from, SnapshotIdentity snapshot) : HostMessage
 {
     public ReplicaId From { get; } = from;
@@ -114,9 +107,9 @@ internal sealed class AcceptLoss(long proposal, long[] indexes) : HostMessage
 /// The latest decision of the management group, in the protocol's encoding. It arrives in response to <see cref="Outbox.Ask"/> and after
 /// each change, and may be late, duplicated or reordered.
 /// </summary>
-internal sealed class Told(Payload word) : HostMessage
+internal sealed class Told(Payload decision) : HostMessage
 {
-    public Payload Decision { get; } = word;
+    public Payload Decision { get; } = decision;
 }
 
 /// <summary>Asks a leader to transfer leadership, because the member is about to stop.</summary>

@@ -1,12 +1,9 @@
 namespace Quorate.Kernel;
 
 /// <summary>
-/// A replica's durable voting state, always written as one record (raft.md, bug 15). For Raft, it is the term and the vote.
+/// A replica's durable voting state, always written as one record (raft.md, bug 15): the term, ballot or epoch below which it promises
+/// nothing more, the member that it voted for (or 0) with that member's directory id, and a protocol-specific value.
 /// </summary>
-/// <param name="Term">The term, ballot or epoch below which the replica promises nothing more.</param>
-/// <param name="Vote">The member voted for, or 0.</param>
-/// <param name="VoteDirectory">That member's directory id.</param>
-/// <param name="Extra">A protocol-specific value.</param>
 internal readonly record struct Promise(ulong Term, ulong Vote, ulong VoteDirectory, ulong Extra = 0);
 
 /// <summary>An entry whose bytes were lost but whose header survived (storage.md §2.4).</summary>
@@ -31,9 +28,7 @@ internal sealed record Recovered
 
     public LogMap Log { get; init; } = new();
 
-    /// <summary>
-    /// Gets the configurations in the snapshot and the log, ordered by index. The last one is in effect, and the bootstrap one has index 0.
-    /// </summary>
+    /// <summary>Gets the configurations in the snapshot and the log, by index. The last is in effect; bootstrap has index 0.</summary>
     public IReadOnlyList<ConfigurationAt> Configurations { get; init; } = [];
 
     /// <summary>Gets the mark: the damaged entries that are not repaired yet (storage.md §2.4). It is empty in a healthy replica.</summary>
@@ -48,9 +43,7 @@ internal sealed record Recovered
     /// <summary>Gets the number of the first of <see cref="Records"/>, for a core that uses <see cref="Outbox.PersistRecord"/>.</summary>
     public long FirstRecord { get; init; } = 1;
 
-    /// <summary>
-    /// Gets whether a record is unreadable. It may have been the only copy of a promise, so the replica must make no further promises.
-    /// </summary>
+    /// <summary>Gets whether a record is unreadable. It may have held a promise, so the replica must make no further ones.</summary>
     public bool RecordsLost { get; init; }
 
     /// <summary>Gets the snapshot on which the log is based, if any.</summary>

@@ -6,10 +6,7 @@ internal readonly record struct SnapshotIdentity(long Index, ulong Term, ulong D
     public bool IsNone => Index == 0;
 }
 
-/// <summary>A handle to a stored or received snapshot, which the transport streams at low priority.</summary>
-/// <param name="Snapshot">The snapshot.</param>
-/// <param name="Token">Identifies the local file. It is never sent.</param>
-/// <param name="Bytes">The length of the body.</param>
+/// <summary>A stored or received snapshot, which is streamed at low priority. The token names a local file and is never sent.</summary>
 internal readonly record struct BodyHandle(SnapshotIdentity Snapshot, long Token, long Bytes);
 
 /// <summary>
