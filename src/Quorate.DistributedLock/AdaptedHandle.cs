@@ -18,7 +18,7 @@ internal sealed class AdaptedHandle(Grant grant) : IDistributedSynchronizationHa
         }
     }
 
-    /// <summary>Releases the grant. It needs no thread of the pool, because the client's thread completes what it waits for.</summary>
+    /// <summary>Releases the grant without using the thread pool, because the client's thread completes the task.</summary>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     public ValueTask DisposeAsync()

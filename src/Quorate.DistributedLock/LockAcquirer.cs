@@ -3,55 +3,59 @@ using Quorate.Client;
 
 namespace Quorate.DistributedLock;
 
-/// <summary>Implements the four forms in which DistributedLock's interfaces acquire. Their timeouts hold in an outage too.</summary>
-/// <param name="name">The name, for messages.</param>
-/// <param name="enter">Acquires within a time, or without a limit if it is given null. It returns null if others hold the lock.</param>
-internal sealed class LockAcquirer(string name, Func<TimeSpan?, CancellationToken, Task<Grant?>> enter)
+/// <summary>Implements the four acquire methods of DistributedLock's interfaces. Their timeouts also apply during an outage.</summary>
+internal class LockAcquirer<TGrant>(
+    string name, Func<CancellationToken, Task<TGrant>> acquire, Func<TimeSpan, CancellationToken, Task<TGrant?>> tryAcquire)
+    where TGrant : Grant
 {
     /// <summary>The time that the members get to answer, however short the caller's timeout is.</summary>
     private static readonly TimeSpan s_roundTrip = BlockingMap.DefaultTimeout;
 
-    public IDistributedSynchronizationHandle? Try(TimeSpan? timeout, CancellationToken cancellationToken)
-    {
-        var limit = Checked(timeout);
-        return Blocking.Run(() => AcquireAsync(limit, cancellationToken));
-    }
+    public string Name => name;
 
-    public IDistributedSynchronizationHandle Enter(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        Try(timeout, cancellationToken) ?? throw TimedOut(timeout);
+    public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) =>
+        Enter(Checked(timeout), cancellationToken);
 
-    public ValueTask<IDistributedSynchronizationHandle?> TryAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        new(AcquireAsync(Checked(timeout), cancellationToken));
+    public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout, CancellationToken cancellationToken) =>
+        Enter(Checked(timeout), cancellationToken) ?? throw TimedOut(timeout);
 
-    public ValueTask<IDistributedSynchronizationHandle> EnterAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        RequireAsync(AcquireAsync(Checked(timeout), cancellationToken), timeout);
+    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        new(EnterAsync(Checked(timeout), cancellationToken));
+
+    public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
+        RequireAsync(EnterAsync(Checked(timeout), cancellationToken), timeout);
 
     /// <returns>The timeout, or <see langword="null"/> if it is infinite.</returns>
     private static TimeSpan? Checked(TimeSpan? timeout) => timeout == Timeout.InfiniteTimeSpan ? null
         : timeout < TimeSpan.Zero || timeout?.TotalMilliseconds > int.MaxValue
-            ? throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "The timeout must be infinite, or 0 to Int32.MaxValue ms.")
+            ? throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "The timeout must be 0 to Int32.MaxValue ms, or infinite.")
             : timeout;
 
-    private async Task<IDistributedSynchronizationHandle?> AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken)
+    private IDistributedSynchronizationHandle? Enter(TimeSpan? timeout, CancellationToken cancellationToken) =>
+        Blocking.Run(() => EnterAsync(timeout, cancellationToken));
+
+    private async Task<IDistributedSynchronizationHandle?> EnterAsync(TimeSpan? timeout, CancellationToken cancellationToken)
     {
         // The client waits through an outage only for a call whose token can be canceled.
         using var cancelable = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         bool isShort = timeout < s_roundTrip;
         try
         {
-            var grant = await Deadline.RunAsync(
-                isShort ? s_roundTrip : timeout, token => enter(isShort ? timeout : null, token), static () => null, cancelable.Token)
+            var grant = await Deadline.RunAsync(isShort ? s_roundTrip : timeout, AttemptAsync, static () => null, cancelable.Token)
                 .ConfigureAwait(false);
             return grant is null ? null : new AdaptedHandle(grant);
         }
         catch (QuorateUnavailableException unavailable) when (isShort && unavailable.IsOutage)
         {
-            return null; // a short timeout of the client has come before the round trip's
+            return null; // the client's own timeout is shorter than the round trip
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
             throw new OperationCanceledException(cancellationToken);
         }
+
+        async Task<TGrant?> AttemptAsync(CancellationToken token) =>
+            isShort ? await tryAcquire(timeout!.Value, token).ConfigureAwait(false) : await acquire(token).ConfigureAwait(false);
     }
 
     private async ValueTask<IDistributedSynchronizationHandle> RequireAsync(

@@ -22,7 +22,7 @@ public static class QuorateDistributedHandles
             AdaptedHandle => throw new InvalidOperationException(
                 "A read lock or a semaphore has no fence, because it has several holders at once. Use a lock or a write lock."),
             _ => throw new InvalidOperationException(
-                $"A {handle.GetType().Name} has no fence. Acquire each lock separately from " +
+                $"A handle of type {handle.GetType().Name} has no fence. Acquire each lock separately from " +
                 $"a {nameof(QuorateDistributedSynchronizationProvider)}."),
         };
     }
