@@ -17,9 +17,7 @@ internal readonly record struct CacheExpiration
     /// <summary>Gets the sliding expiration, or 0 if reads do not extend the entry.</summary>
     public long SlidingMillis { get; private init; }
 
-    /// <summary>
-    /// Gets the time that is added to the sliding expiration. Reads within it need not renew the entry, which saves writes.
-    /// </summary>
+    /// <summary>Gets the time added to the sliding expiration. Reads within it skip the renewal, which saves writes.</summary>
     public long GraceMillis => SlidingMillis / 16;
 
     private long EndUnixMillis { get; init; }
@@ -31,13 +29,13 @@ internal readonly record struct CacheExpiration
         if (options.AbsoluteExpirationRelativeToNow is { } after && after < (end ?? DateTimeOffset.MaxValue) - now) end = now + after;
         if (end <= now)
             throw new ArgumentOutOfRangeException(nameof(options), end, "The absolute expiration is in the past.");
-        var life = new CacheExpiration
+        var expiry = new CacheExpiration
         {
             SlidingMillis = options.SlidingExpiration is { } sliding ? (long)Math.Ceiling(sliding.TotalMilliseconds) : 0,
             EndUnixMillis = end?.ToUnixTimeMilliseconds() ?? 0,
         };
-        if (life.IsExpired(now, out left)) left = 1; // it ends within this millisecond
-        return life;
+        if (expiry.IsExpired(now, out left)) left = 1; // it ends within this millisecond
+        return expiry;
     }
 
     /// <param name="left">The time to live from now in milliseconds, or 0 for none.</param>
@@ -63,8 +61,8 @@ internal readonly record struct CacheExpiration
     {
         var r = new ByteReader(entry);
         byte kind = r.Byte();
-        var life = kind == Expiring ? new CacheExpiration { SlidingMillis = r.Int64(), EndUnixMillis = r.Int64() } : default;
+        var expiry = kind == Expiring ? new CacheExpiration { SlidingMillis = r.Int64(), EndUnixMillis = r.Int64() } : default;
         value = r.Bytes(r.Remaining);
-        return r.Ok && kind <= Expiring ? life : null;
+        return r.Ok && kind <= Expiring ? expiry : null;
     }
 }

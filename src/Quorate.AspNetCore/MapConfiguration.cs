@@ -52,7 +52,7 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
         _client.Dispose();
     }
 
-    public override string ToString() => $"the map \"{_source.Map}\" of Quorate";
+    public override string ToString() => $"the Quorate map \"{_source.Map}\"";
 
     private IEnumerable<KeyValuePair<string, byte[]>> ReadEntries()
     {
@@ -93,7 +93,7 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
             }
             catch (Exception failed)
             {
-                _client.Log.Log(LogEvent.ClientWork, 3, $"Following {this} failed, and restarts in {s_pause.TotalSeconds} s: {failed}");
+                _client.Log.Log(LogEvent.ClientWork, 3, $"Cannot watch {this}; retrying in {s_pause.TotalSeconds} s: {failed}");
                 await Task.Delay(s_pause, over).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
@@ -105,7 +105,7 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
         var unreadable = new HashSet<string>();
         var settings = SettingValues.Of(entries, unreadable);
         foreach (string key in unreadable.Except(_reported))
-            _client.Log.Log(LogEvent.ClientUnreadable, 3, $"The setting \"{key}\" in {this} is not valid Unicode text. It is left out.");
+            _client.Log.Log(LogEvent.ClientUnreadable, 3, $"The setting \"{key}\" in {this} is not valid Unicode text. It is skipped.");
         _reported = unreadable;
         return settings;
     }
@@ -121,7 +121,7 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
         }
         catch (AggregateException thrown)
         {
-            _client.Log.Log(LogEvent.ClientWork, 3, $"A listener to changes of {this} failed: {thrown.InnerException}");
+            _client.Log.Log(LogEvent.ClientWork, 3, $"A change listener of {this} threw an exception: {thrown.InnerException}");
         }
     }
 }

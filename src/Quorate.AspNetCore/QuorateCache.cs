@@ -68,14 +68,14 @@ internal sealed class QuorateCache(BlockingMap map)
     {
         var found = await map.FindAsync(key, cancellationToken).ConfigureAwait(false);
         if (found is null) return null;
-        var life = CacheExpiration.Read(BlockingMap.ValueOf(found, out long version), out var value) ?? throw new QuorateException(
+        var expiry = CacheExpiration.Read(BlockingMap.ValueOf(found, out long version), out var value) ?? throw new QuorateException(
             $"Cannot read the entry \"{key}\" of {map}: it was not written by this cache. Give the cache a map of its own.");
-        bool isOver = life.IsExpired(DateTimeOffset.UtcNow, out long left);
+        bool isOver = expiry.IsExpired(DateTimeOffset.UtcNow, out long left);
         if (!isOver) into?.Write(value);
         byte[] array = isArray ? value.ToArray() : [];
         found.Recycle();
         if (isOver) return null;
-        if (life.SlidingMillis > 0 && _renewals.IsDue(key, life.GraceMillis))
+        if (expiry.SlidingMillis > 0 && _renewals.IsDue(key, expiry.GraceMillis))
         {
             long askedAt = ClientClock.Micros();
             await map.ExpireAfterAsync(key, version, left, cancellationToken).ConfigureAwait(false);
@@ -88,13 +88,13 @@ internal sealed class QuorateCache(BlockingMap map)
         string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var life = CacheExpiration.Of(options, DateTimeOffset.UtcNow, out long left);
+        var expiry = CacheExpiration.Of(options, DateTimeOffset.UtcNow, out long left);
         var call = map.Begin(key, out int keyLength);
-        life.Write(call.Bytes);
+        expiry.Write(call.Bytes);
         foreach (var part in value) call.Bytes.Bytes(part.Span);
         long askedAt = ClientClock.Micros();
         await map.SetAsync(call, keyLength, left, condition: default, cancellationToken).ConfigureAwait(false);
-        if (life.SlidingMillis > 0) _renewals.Add(key, askedAt);
+        if (expiry.SlidingMillis > 0) _renewals.Add(key, askedAt);
         return true;
     }
 }

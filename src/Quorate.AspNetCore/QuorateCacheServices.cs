@@ -9,10 +9,11 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class QuorateCacheServiceCollectionExtensions
 {
     /// <summary>
-    /// Registers an <see cref="IDistributedCache"/>, which sessions and HybridCache use. It requires <c>AddQuorateClient</c>.
+    /// Registers an <see cref="IDistributedCache"/> for session state or HybridCache. You must also call <c>AddQuorateClient</c>.
     /// </summary>
     /// <remarks>
-    /// A call fails after one second, and immediately during a known outage. An entry without an expiration stays until it is removed.
+    /// A cache call times out after one second. While the cluster is known to be unavailable, calls fail immediately. An entry that has no
+    /// expiration is kept until it is removed.
     /// </remarks>
     /// <param name="services">The service collection.</param>
     /// <param name="name">The name of the map, in the default group, that stores the entries.</param>

@@ -41,8 +41,8 @@ public static class QuorateConfigurationExtensions
         configure?.Invoke(options);
         if (!string.IsNullOrWhiteSpace(options.ConnectionString)) return builder.Add(new MapConfigurationSource(options, map, optional));
         return optional ? builder : throw new QuorateConfigurationException(
-            $"Cannot load the settings from the map \"{map}\": no source before AddQuorate has \"ConnectionStrings:quorate\". "
-                + "Set it to member addresses, such as \"10.0.0.1:2181,10.0.0.2:2181\", in appsettings.json or the environment.");
+            $"Cannot load the settings from the map \"{map}\": \"ConnectionStrings:quorate\" is not set. Set it to member addresses, "
+            + "such as \"10.0.0.1:2181,10.0.0.2:2181\", in a configuration source that is added before AddQuorate.");
     }
 
     /// <summary>A plain builder has no values yet, so its sources are built on trial. A stream can be read only once.</summary>

@@ -12,9 +12,10 @@ internal sealed class SettingValues(ISet<string> unreadable)
 {
     private readonly Dictionary<string, string?> _settings = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Converts entries. Keys are case-insensitive, and of two that differ only in case the later one counts.</summary>
-    /// <param name="entries">The entries, in the order of the map.</param>
-    /// <param name="unreadable">Receives the keys of the settings that are left out because their text is not valid Unicode.</param>
+    /// <summary>
+    /// Converts entries. Of keys that differ only in case, the later one wins. The keys of settings that are not valid Unicode are added to
+    /// <paramref name="unreadable"/>.
+    /// </summary>
     public static Dictionary<string, string?> Of(IEnumerable<KeyValuePair<string, byte[]>> entries, ISet<string> unreadable)
     {
         var values = new SettingValues(unreadable);

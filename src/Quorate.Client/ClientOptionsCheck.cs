@@ -2,9 +2,7 @@ using Microsoft.Extensions.Options;
 
 namespace Quorate.Client;
 
-/// <summary>
-/// Validates the options at host startup, with the same checks as <see cref="QuorateClient.Create(QuorateClientOptions)"/>.
-/// </summary>
+/// <summary>Validates the options at host startup, with the checks that creating a client performs.</summary>
 internal sealed class ClientOptionsCheck(string client) : IValidateOptions<QuorateClientOptions>
 {
     public ValidateOptionsResult Validate(string? name, QuorateClientOptions options)

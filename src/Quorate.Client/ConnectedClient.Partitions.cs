@@ -49,15 +49,14 @@ internal sealed partial class ConnectedClient
         if (bytes > GroupRow.MaxNameBytes)
             throw new ArgumentException($"The group name has {bytes} bytes in UTF-8. The limit is {GroupRow.MaxNameBytes}.",
                 nameof(name));
-        return _groups.GetOrAdd(name, static (said, client) => new ConnectedGroup(client, said), this);
+        return _groups.GetOrAdd(name, static (key, client) => new ConnectedGroup(client, key), this);
     }
 
     [Experimental("QUORATE001")]
     public override QuorateGossip GetGossip(string name)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
-        name = name.Trim();
-        return new ConnectedGossip(this, name);
+        return new ConnectedGossip(this, name.Trim());
     }
 
     /// <summary>Gets the connection to a gossip group, which is created by its first call.</summary>
@@ -77,7 +76,7 @@ internal sealed partial class ConnectedClient
     {
         PartitionSession[] all;
         lock (_partitions) all = [Root, .. _partitions.Values];
-        await Task.WhenAll(all.Select(thread => SessionExpiry.RunAsync(thread, cancellationToken))).ConfigureAwait(false);
+        await Task.WhenAll(all.Select(session => SessionExpiry.RunAsync(session, cancellationToken))).ConfigureAwait(false);
     }
 
     /// <summary>Gets a partition's session, or null if the partition was never used.</summary>
@@ -93,7 +92,7 @@ internal sealed partial class ConnectedClient
         {
             if (_isClosed) return null;
             if (_partitions.TryGetValue(partition, out var known)) return known;
-            int[] over = [.. _partitions.Where(static p => p.Value.HasEnded).Select(static p => p.Key)]; // of deleted groups
+            int[] over = [.. _partitions.Where(static p => p.Value.HasEnded).Select(static p => p.Key)]; // deleted groups
             foreach (int number in over) _partitions.Remove(number);
             return _partitions[partition] = Begin(Root.Core.Servers.All, partition);
         }
@@ -101,9 +100,9 @@ internal sealed partial class ConnectedClient
 
     private async Task ClosePartitionsAsync()
     {
-        Task[] lines;
-        lock (_gossipConnections) lines = [.. _gossipConnections.Values.Select(static line => line.CloseAsync())];
-        await Task.WhenAll(lines).ConfigureAwait(false);
+        Task[] closing;
+        lock (_gossipConnections) closing = [.. _gossipConnections.Values.Select(static gossip => gossip.CloseAsync())];
+        await Task.WhenAll(closing).ConfigureAwait(false);
         PartitionSession[] open;
         lock (_partitions) open = [.. _partitions.Values];
         foreach (var one in open) one.TryPost(static at => at.Core.Close());
@@ -124,7 +123,7 @@ internal sealed partial class ConnectedClient
     private PartitionSession Begin(IReadOnlyList<string> servers, int partition) =>
         new(SettingsOf(servers, partition, partition == 0 ? null : Root.Core.Servers), Log, _options.Tls, _options.WrapNetwork);
 
-    /// <param name="root">The addresses of the root's core, or <see langword="null"/> for the settings of that core itself.</param>
+    /// <summary>Creates the settings of a core. <paramref name="root"/> is null for the root's own core.</summary>
     private ClientSettings SettingsOf(IReadOnlyList<string> servers, int partition, ServerList? root) => new()
     {
         Servers = servers,

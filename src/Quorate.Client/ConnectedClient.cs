@@ -19,7 +19,6 @@ internal sealed partial class ConnectedClient : QuorateClient
         Transactions = new CrossPartitionTransactions(this);
     }
 
-    /// <summary>Gets the session with the root partition.</summary>
     public PartitionSession Root { get; }
 
     public CrossPartitionTransactions Transactions { get; }
@@ -69,21 +68,17 @@ internal sealed partial class ConnectedClient : QuorateClient
         return NoAnswer("", SessionTimeout, reason);
     }
 
-    /// <summary>Creates the error for a refused login.</summary>
     public QuorateNotAllowedException NotAllowed(string reason) => new(_options.Password is not ['"', .., '"'] ? reason
-        : reason + ". The quotes around the password count as part of it: remove them from the connection string.");
+        : reason + ". The quotes around the password were sent as part of the password. Remove them from the connection string.");
 
-    /// <summary>Creates the error for a call that had no effect because no member answered in time.</summary>
-    /// <param name="subject">What the call was about, or an empty string.</param>
-    /// <param name="waited">For how long no member answered.</param>
-    /// <param name="reason">Why the last attempt failed, if that is known.</param>
+    /// <summary>Creates the error for a call that had no effect because no member answered. Subject and reason may be empty.</summary>
     public QuorateUnavailableException NoAnswer(string subject, TimeSpan waited, string reason)
     {
         string seconds = waited.TotalSeconds.ToString("0.###", CultureInfo.InvariantCulture);
         string tried = _options.ConnectionString.Replace(",", ", ", StringComparison.Ordinal);
         string advice = Identity.Mismatch is { Length: > 0 } mismatch ? mismatch
             : "Check the addresses, and that a majority of the members is running.";
-        return new($"No member answered for {seconds} s{(subject.Length > 0 ? " about " : "")}{subject}; tried {tried}. "
+        return new($"No member answered for {seconds} s{(subject.Length > 0 ? $" (request for {subject})" : "")}; tried {tried}. "
             + $"Last error: {(reason.Length > 0 ? reason : "no answer")}. {advice}") { IsOutage = true };
     }
 }

@@ -62,9 +62,7 @@ internal static partial class ConnectionString
         return host.Contains(':', StringComparison.Ordinal) && bracket < 0 ? $"[{host}]:{port}" : $"{host}:{port}";
     }
 
-    /// <summary>
-    /// Splits at semicolons, except inside a value that is written in double quotes, with its own quotes doubled.
-    /// </summary>
+    /// <summary>Splits at semicolons, except inside a double-quoted value. Quotes within such a value are doubled.</summary>
     private static List<string> Split(string text)
     {
         var parts = new List<string>();
@@ -130,7 +128,7 @@ internal static partial class ConnectionString
     /// <summary>A number alone is refused unless it is a day, which is how earlier releases read "1".</summary>
     private static TimeSpan TimeOf(string name, string value) => Durations.Parse(value)
         ?? (TimeSpan.TryParse(value, CultureInfo.InvariantCulture, out var time) && time <= TimeSpan.FromDays(1) ? time
-            : throw new QuorateConfigurationException($"{name} in the connection string is not a duration such as {Durations.Examples}."));
+            : throw new QuorateConfigurationException($"The option {name} must be a duration such as {Durations.Examples}."));
 
     [GeneratedRegex("""\G[^;=]+=\s*"(?<value>(?:[^"]|"")*)"\s*(?=;|\z)""")]
     private static partial Regex Quoted();

@@ -133,9 +133,9 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
 
 /// <summary>Provides the primitives of a partition group. <see cref="QuorateClient"/> is itself the group <c>default</c>.</summary>
 /// <remarks>
-/// Getting a primitive does not contact the cluster, and primitives need not be created or disposed. A name has 1 to 512 bytes in UTF-8;
-/// any other name causes an <see cref="ArgumentException"/>. Each kind of primitive has its own namespace, so a lock and a semaphore with
-/// the same name are unrelated.
+/// Getting a primitive does not contact the cluster, and primitives need not be created or disposed. A name must be 1 to 512 bytes long in
+/// UTF-8; any other name causes an <see cref="ArgumentException"/>. Each kind of primitive has its own namespace, so a lock and a semaphore
+/// with the same name are unrelated.
 /// </remarks>
 public abstract class QuorateGroup
 {
@@ -247,8 +247,8 @@ public abstract class QuorateGroup
 
     /// <summary>Gets a topic with the specified delivery guarantees.</summary>
     /// <param name="name">
-    /// The name of the topic. A quick topic is also available under this name through <see cref="QuorateClient.Messages"/>. For a group
-    /// other than the default group, its name there is <c>GROUP/NAME</c>.
+    /// The name of the topic. You can also use a quick topic through <see cref="QuorateClient.Messages"/>: pass this name for the default
+    /// group, or <c>GROUP/NAME</c> for any other group.
     /// </param>
     /// <param name="kind">The delivery guarantees.</param>
     [Experimental("QUORATE001")]

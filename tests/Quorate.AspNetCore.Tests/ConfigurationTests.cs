@@ -85,7 +85,7 @@ public class ConfigurationTests : IAsyncLifetime
     {
         var without = new ConfigurationManager();
         var missing = Assert.Throws<QuorateConfigurationException>(() => without.AddQuorate());
-        Assert.Contains("no source before AddQuorate has \"ConnectionStrings:quorate\"", missing.Message, StringComparison.Ordinal);
+        Assert.Contains("\"ConnectionStrings:quorate\" is not set", missing.Message, StringComparison.Ordinal);
         Assert.Empty(without.AddQuorate(optional: true).AsEnumerable());
 
         var configuration = _instances.Begin().Configuration;

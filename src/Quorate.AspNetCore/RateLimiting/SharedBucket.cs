@@ -25,7 +25,7 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
 
     private static long Now => DateTimeOffset.UtcNow.UtcTicks;
 
-    /// <summary>Gets how long it takes until the bucket has so many tokens, which is negative if it has had them for a while.</summary>
+    /// <summary>Gets the time until the bucket has this many tokens. It is negative if the bucket already has them.</summary>
     public TimeSpan TimeUntil(long tokens)
     {
         if (_known is not { Value.Length: Length } entry) return -Age;
@@ -46,7 +46,8 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
             long taken = choose(tokens);
             if (taken == 0 ? isFresh : await TryWriteAsync(entry, tokens - taken, filled).ConfigureAwait(false)) return taken;
             if (isFresh && ClientClock.Micros() > until)
-                throw new QuorateUnavailableException($"Cannot take tokens from \"{name}\" in time because of contention. Try again.");
+                throw new QuorateUnavailableException(
+                    $"The rate limiter \"{name}\" timed out, because too many instances are taking tokens at once. Try again.");
             Remember(entry = await map.GetAsync(name).ConfigureAwait(false));
         }
     }
@@ -62,9 +63,9 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
         byte[] row = new byte[Length];
         BinaryPrimitives.WriteInt64LittleEndian(row, Math.Min(tokens, options.TokenLimit));
         BinaryPrimitives.WriteInt64LittleEndian(row.AsSpan(sizeof(long)), filled);
-        var life = TimeToAdd(options.TokenLimit);
-        var writing = before is null ? map.TryAddAsync(name, row, life)
-            : map is ConnectedMap<string, byte[]> connected ? connected.TryUpdateAsync(name, row, before.Version, life)
+        var ttl = TimeToAdd(options.TokenLimit);
+        var writing = before is null ? map.TryAddAsync(name, row, ttl)
+            : map is ConnectedMap<string, byte[]> connected ? connected.TryUpdateAsync(name, row, before.Version, ttl)
             : map.TryUpdateAsync(name, row, before.Version);
         if (await writing.ConfigureAwait(false) is not { } version) return false;
         Remember(new(name, row, version));

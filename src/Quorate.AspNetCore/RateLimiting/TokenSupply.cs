@@ -6,20 +6,20 @@ namespace Quorate.AspNetCore;
 
 /// <summary>
 /// Takes tokens from the shared bucket for one instance. A request gets all of its tokens or none, and concurrent requests share a round
-/// trip. A busy instance takes some tokens ahead while the bucket has plenty, and returns the unused ones after <see cref="PrefetchLifetime"/>.
+/// trip. A busy instance prefetches tokens while the bucket has plenty, and returns unused ones after <see cref="PrefetchLifetime"/>.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "Its semaphores have no wait handle.")]
 internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOptions options)
 {
-    /// <summary>How long tokens are held ahead, and so for how long an answer that there are too few is trusted.</summary>
+    /// <summary>How long prefetched tokens are kept, and how long a response of "too few tokens" is trusted.</summary>
     public static readonly TimeSpan PrefetchLifetime = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The last so many tokens are never taken ahead, unless more than that are added per second.</summary>
+    /// <summary>The number of tokens that are never prefetched, unless more than that are added per second.</summary>
     private const int ExactReserve = 1_000;
 
     private readonly Lock _gate = new();
 
-    /// <summary>Callers that block have their own turn, so that they never wait for a caller that needs the thread pool.</summary>
+    /// <summary>Blocking callers have their own semaphore, so that they never wait for a caller that needs the thread pool.</summary>
     private readonly SemaphoreSlim _blockingTurn = new(1), _awaitingTurn = new(1);
 
     private readonly LinkedList<int> _wanted = [];
@@ -29,7 +29,7 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
 
     public long Held => Volatile.Read(ref _held);
 
-    /// <summary>Takes tokens. A request for none asks whether there are any.</summary>
+    /// <summary>Takes tokens. A request for 0 tokens checks whether any are available.</summary>
     public async Task<bool> TryTakeAsync(int tokens)
     {
         if (TryDecide(tokens) is { } known) return known;

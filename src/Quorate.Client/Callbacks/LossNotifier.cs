@@ -11,8 +11,7 @@ internal sealed class LossNotifier(IEventLog eventLog)
     private long _taken;
     private bool _isSupervised;
 
-    /// <param name="lost">The source to cancel.</param>
-    /// <param name="then">Runs when its callbacks have returned.</param>
+    /// <summary>Cancels the source, and runs <paramref name="then"/> when its callbacks have returned.</summary>
     public void Fire(CancellationTokenSource lost, Action? then = null)
     {
         lock (_pending)
@@ -48,7 +47,7 @@ internal sealed class LossNotifier(IEventLog eventLog)
             }
             catch (AggregateException thrown)
             {
-                eventLog.Log(LogEvent.ClientLost, 2, "a callback of a grant's Lost token threw an exception: " + thrown.InnerException);
+                eventLog.Log(LogEvent.ClientLost, 2, "a callback on a grant's Lost token threw an exception: " + thrown.InnerException);
             }
             next.Then?.Invoke();
         }

@@ -50,7 +50,7 @@ internal sealed class AnsweredCalls(ClientLoop loop)
     public void End()
     {
         if (_turn is { } turn) _dispatched.Enqueue(turn);
-        while (_dispatched.TryDequeue(out var told)) told.DispatchIndividually();
+        while (_dispatched.TryDequeue(out var remaining)) remaining.DispatchIndividually();
     }
 
     private void Free(AnsweredTurn turn)
@@ -77,7 +77,6 @@ internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
     /// <summary>Gets or sets when the batch was dispatched, in monotonic microseconds.</summary>
     public long DispatchedAt { get; set; }
 
-    /// <summary>Gets whether all callers were resumed.</summary>
     public bool IsDone => _isDone;
 
     /// <summary>Returns true if the current thread will wake this loop soon, so that the caller need not.</summary>
@@ -107,17 +106,17 @@ internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
     void IThreadPoolWorkItem.Execute()
     {
         t_current = this;
-        for (int gone = 1, next; (next = Interlocked.Increment(ref _next) - 1) < Calls.Count; gone++)
+        for (int resumed = 1, next; (next = Interlocked.Increment(ref _next) - 1) < Calls.Count; resumed++)
         {
             Calls[next].Execute();
-            if (gone % CallersPerWakeup == 0) WakeIfNeeded();
+            if (resumed % CallersPerWakeup == 0) WakeIfNeeded();
         }
         t_current = null;
         WakeIfNeeded();
         _isDone = true;
     }
 
-    private bool IsOf(ClientLoop asked) => loop == asked;
+    private bool IsOf(ClientLoop other) => loop == other;
 
     private void WakeIfNeeded()
     {

@@ -65,26 +65,25 @@ internal sealed class BlockingMap
         return entries;
     }
 
-    /// <summary>Logs an error for an entry that cannot be used.</summary>
     public void LogSkipped(Exception unreadable) => _rows.Client.LogSkipped(unreadable, level: 3);
 
     /// <summary>Writes the key and value of a call from <see cref="Begin"/>. A time to live of 0 means forever.</summary>
     public Task<bool> SetAsync(
-        DataCall call, int keyLength, long lifeMillis, DataCondition condition, CancellationToken cancellationToken) =>
+        DataCall call, int keyLength, long ttlMillis, DataCondition condition, CancellationToken cancellationToken) =>
         ChangeAsync(call, new DataChange
         {
             Action = DataAction.Set, Condition = condition, Version = _keys.Family.Code, Key = call.Bytes.Written[..keyLength],
-            Value = call.Bytes.Written[keyLength..], TtlMillis = lifeMillis,
+            Value = call.Bytes.Written[keyLength..], TtlMillis = ttlMillis,
         }, "set", cancellationToken);
 
     /// <summary>Restarts the time to live of this version. An entry that another writer has replaced keeps its own.</summary>
-    public Task<bool> ExpireAfterAsync(string key, long version, long lifeMillis, CancellationToken cancellationToken)
+    public Task<bool> ExpireAfterAsync(string key, long version, long ttlMillis, CancellationToken cancellationToken)
     {
         var call = Begin(key, out _);
         return ChangeAsync(call, new DataChange
         {
             Action = DataAction.Expire, Condition = DataCondition.HasVersion, Version = version, Key = call.Bytes.Written,
-            TtlMillis = lifeMillis,
+            TtlMillis = ttlMillis,
         }, "expire_after", cancellationToken);
     }
 
@@ -96,15 +95,15 @@ internal sealed class BlockingMap
 
     public override string ToString() => _rows.ToString();
 
-    private Task<bool> ChangeAsync(DataCall call, in DataChange change, string told, CancellationToken cancellationToken)
+    private Task<bool> ChangeAsync(DataCall call, in DataChange change, string verb, CancellationToken cancellationToken)
     {
         call.Change(change);
-        return SendAsync(call, told, cancellationToken);
+        return SendAsync(call, verb, cancellationToken);
     }
 
-    private async Task<bool> SendAsync(DataCall call, string told, CancellationToken cancellationToken)
+    private async Task<bool> SendAsync(DataCall call, string verb, CancellationToken cancellationToken)
     {
-        bool isDone = await _rows.ChangeAsync(call, told, cancellationToken).ConfigureAwait(false);
+        bool isDone = await _rows.ChangeAsync(call, verb, cancellationToken).ConfigureAwait(false);
         call.Recycle();
         return isDone;
     }

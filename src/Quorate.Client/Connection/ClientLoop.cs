@@ -4,9 +4,7 @@ using System.Net.Sockets;
 
 namespace Quorate.Client;
 
-/// <summary>
-/// An event loop thread that drives client connections. Connections share a loop, so that one wakeup serves many of them.
-/// </summary>
+/// <summary>An event loop thread for client connections. They share a loop, so that one wakeup serves many of them.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The thread itself disposes the wakeup when it ends.")]
 internal sealed class ClientLoop
 {

@@ -59,7 +59,6 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         connection.NotifyClosed();
     }
 
-    /// <summary>Sends what the core has written.</summary>
     public void Flush() => _connection?.SendOutput();
 
     public void Dispose() => _connection?.Abort();
@@ -89,9 +88,7 @@ internal sealed class ClientConnection : Connection
     private int _candidate;
     private string? _closeReason;
 
-    /// <summary>
-    /// Creates a connection. If a name has several addresses, as a headless service does, each attempt starts with the next one.
-    /// </summary>
+    /// <summary>If a name has several addresses, as a headless service does, each attempt starts with the next one.</summary>
     public ClientConnection(string address, IConnectionOwner owner, uint turn) => (RemoteAddress, Owner, _attempt) = (address, owner, turn);
 
     public Socket? Socket { get; private set; }
@@ -171,11 +168,11 @@ internal sealed class ClientConnection : Connection
         }
     }
 
-    private void ReceiveSecure(ClientTlsConnection line, byte[] buffer)
+    private void ReceiveSecure(ClientTlsConnection secure, byte[] buffer)
     {
-        while (Socket is not null && !IsConnecting && line.Read(buffer) is not ClientTlsConnection.WouldBlock and var count)
+        while (Socket is not null && !IsConnecting && secure.Read(buffer) is not ClientTlsConnection.WouldBlock and var count)
             if (count > 0) Deliver(buffer.AsSpan(0, count));
-            else Break(line.FailureText);
+            else Break(secure.FailureText);
     }
 
     /// <summary>Takes the socket back after the TLS handshake.</summary>

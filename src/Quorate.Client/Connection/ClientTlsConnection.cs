@@ -24,7 +24,6 @@ internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options
     private string? _failure;
     private bool _hasReceived;
 
-    /// <summary>Gets whether encrypted bytes wait for room in the socket.</summary>
     public bool HasUnsent => _transport is { HasUnsent: true };
 
     /// <summary>Gets why there is nothing more to read.</summary>
@@ -32,15 +31,15 @@ internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options
         : _hasReceived ? "the member closed the connection"
         : "TLS: the member closed the connection right after the handshake; it may require a trusted client certificate";
 
-    /// <summary>Takes the socket for the handshake.</summary>
-    /// <param name="socket">A connected socket.</param>
-    /// <param name="address">The member's address.</param>
-    /// <param name="greeted">Gets the socket back on the client's thread, with the reason of a failure or null.</param>
-    public void StartHandshake(Socket socket, string address, Action<Socket, string?> greeted)
+    /// <summary>
+    /// Takes over a connected socket. <paramref name="onEnded"/> gets it back on the client's thread, with the reason for a failure or
+    /// null.
+    /// </summary>
+    public void StartHandshake(Socket socket, string address, Action<Socket, string?> onEnded)
     {
         _handshaking = socket;
         string host = address[..address.LastIndexOf(':')].Trim('[', ']');
-        new Thread(() => RunHandshake(socket, host, greeted)) { IsBackground = true, Name = "quorate-client-tls" }.UnsafeStart();
+        new Thread(() => RunHandshake(socket, host, onEnded)) { IsBackground = true, Name = "quorate-client-tls" }.UnsafeStart();
     }
 
     /// <summary>Decrypts what has arrived. After <see cref="WouldBlock"/>, the next call must pass the same buffer.</summary>
@@ -93,7 +92,7 @@ internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options
         (_handshaking, _transport, _stream, _reading) = (null, null, null, null);
     }
 
-    private void RunHandshake(Socket socket, string host, Action<Socket, string?> greeted)
+    private void RunHandshake(Socket socket, string host, Action<Socket, string?> onEnded)
     {
         var transport = new TlsTransport(socket);
         SslStream? stream = null;
@@ -115,7 +114,7 @@ internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options
                 return;
             }
             (_handshaking, _transport, _stream, _hasReceived) = (null, transport, stream, false);
-            greeted(socket, failure);
+            onEnded(socket, failure);
         });
     }
 }

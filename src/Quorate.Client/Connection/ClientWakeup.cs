@@ -49,12 +49,12 @@ internal sealed class ClientWakeup : IDisposable
     }
 
     /// <summary>Resets the signal. The thread must check its queue afterward.</summary>
-    public void Awake(bool wasStruck)
+    public void Awake(bool wasSignaled)
     {
         Volatile.Write(ref _asleep, 0);
         Interlocked.Exchange(ref _signaled, 0);
         // Read one datagram only. If two signals raced with this, the second datagram ends the next wait immediately.
-        if (wasStruck) Socket.Receive(_discard, 0, _discard.Length, SocketFlags.None, out _);
+        if (wasSignaled) Socket.Receive(_discard, 0, _discard.Length, SocketFlags.None, out _);
     }
 
     public void Dispose() => Socket.Dispose();

@@ -17,7 +17,7 @@ internal sealed class ConnectWait(PartitionClient client) : ConnectCall
         cancellationToken.ThrowIfCancellationRequested();
         WaitsIndefinitely = cancellationToken.CanBeCanceled;
         if (!client.TryPost(this, Begin)) _served.TrySetException(client.Closed());
-        using var cancelling = cancellationToken.UnsafeRegister(static (call, cancelled) => ((ConnectWait)call!).Cancel(cancelled), this);
+        using var canceling = cancellationToken.UnsafeRegister(static (call, canceled) => ((ConnectWait)call!).Cancel(canceled), this);
         await _served.Task.ConfigureAwait(false);
         return true;
     }

@@ -38,11 +38,7 @@ internal sealed class Deadline : IDisposable
     [return: NotNullIfNotNull(nameof(timeout))]
     public static Deadline? After(TimeSpan? timeout) => timeout is { } time ? new Deadline(time) : null;
 
-    /// <summary>Runs a call that can be canceled, and ends it after the timeout.</summary>
-    /// <param name="timeout">The timeout, or <see langword="null"/> to run the call as it is.</param>
-    /// <param name="call">The call. Its token is also canceled by the caller's.</param>
-    /// <param name="onTimeout">Returns the result after the timeout, or throws.</param>
-    /// <param name="cancellationToken">The caller's token.</param>
+    /// <summary>Runs a cancelable call. After the timeout, if there is one, it returns or throws what the fallback does.</summary>
     public static async Task<T> RunAsync<T>(
         TimeSpan? timeout, Func<CancellationToken, Task<T>> call, Func<T> onTimeout, CancellationToken cancellationToken)
     {
@@ -91,6 +87,6 @@ internal sealed class Deadline : IDisposable
         }
     }
 
-    /// <summary>Tasks do not run their continuations, which lead to the application's code, on a thread with such a context.</summary>
+    /// <summary>Keeps tasks from running their continuations, which lead to application code, on the deadline thread.</summary>
     private sealed class NoInlining : SynchronizationContext;
 }

@@ -56,13 +56,12 @@ internal sealed class PartitionClient
 
     public TimeSpan? OperationTimeout => _client.OperationTimeout;
 
-    /// <summary>Gets the <see cref="ClusterIdentity.Generation"/>.</summary>
     public int Generation => _client.Identity.Generation;
 
     public LossNotifier Losses => _client.Losses;
 
     /// <summary>Gets the connection that the next call depends on: that of its partition, or the root's while there is none.</summary>
-    public PartitionSession Serving => _session is { HasEnded: false } thread ? thread : _client.Root;
+    public PartitionSession Serving => _session is { HasEnded: false } session ? session : _client.Root;
 
     public ValueFormat Values => _client.Values;
 
@@ -74,7 +73,7 @@ internal sealed class PartitionClient
     /// </summary>
     public bool TryPost(Call call, Action<PartitionSession> work)
     {
-        if (_session is { HasEnded: false } thread && Volatile.Read(ref _routing) == 0) return TryPost(thread, work);
+        if (_session is { HasEnded: false } session && Volatile.Read(ref _routing) == 0) return TryPost(session, work);
         if (Group.Route is not { } route) return false;
         Interlocked.Increment(ref _routing);
         return _client.Root.TryPost(root =>
@@ -85,13 +84,10 @@ internal sealed class PartitionClient
     }
 
     /// <summary>
-    /// Posts a call again if it ended because its partition was lost or its cluster was replaced, so that it waits for the successor
-    /// (partitions.md §4.6). The call must have had no effect and must hold nothing. Called on the thread that ends the call.
+    /// Posts a call again if its partition was lost or its cluster was replaced, so that it waits for the successor (partitions.md §4.6).
+    /// The call must have had no effect and must hold nothing. Called on the thread that ends the call. If this returns true, the caller
+    /// must forget <paramref name="at"/>, the session in which the call waited, before the call can end again.
     /// </summary>
-    /// <param name="at">Where the call waited. The caller must forget it if this returns true, before the call can end again.</param>
-    /// <param name="call">The call.</param>
-    /// <param name="work">As for <see cref="TryPost(Call, Action{PartitionSession})"/>.</param>
-    /// <returns><see langword="false"/> if the call ended for another reason.</returns>
     public bool TryRepost(PartitionSession? at, Call call, Action<PartitionSession> work)
     {
         if (at is not { Core.IsDeleted: true, Failure: null } || !(_mayBeLost || at.Core.IsReplaced) || _client.HasEnded) return false;
@@ -114,10 +110,7 @@ internal sealed class PartitionClient
         });
     }
 
-    /// <summary>Runs a call that has no effect if it is canceled, and ends it after the operation timeout.</summary>
-    /// <param name="subject">What the call is about, for the error message.</param>
-    /// <param name="call">The call.</param>
-    /// <param name="cancellationToken">The caller's token.</param>
+    /// <summary>Runs a call that has no effect if canceled, and fails it after the operation timeout, naming the subject.</summary>
     public Task<T> WithTimeoutAsync<T>(string subject, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken) =>
         OperationTimeout is not { } timeout ? call(cancellationToken)
             : Deadline.RunAsync(timeout, call, () => throw TimedOut(subject, timeout), cancellationToken);
@@ -131,7 +124,7 @@ internal sealed class PartitionClient
     }
 
     public void LogWorkFailed(string election, Exception failure) =>
-        LogWork(3, $"the leader's work for the election \"{election}\" failed; a new term begins: {failure}");
+        LogWork(3, $"the leader callback of the election \"{election}\" failed, so this client resigns and campaigns again: {failure}");
 
     /// <summary>Logs that a long-running worker must wait, for example for disk space, and will retry.</summary>
     public void LogWorkDelayed(string what, QuorateUnavailableException reason) => LogWork(2, $"{what}, and will retry: {reason.Message}");
@@ -141,7 +134,7 @@ internal sealed class PartitionClient
     public void LogUndisposed(string text) => _client.Log.Log(LogEvent.ClientForgot, 2, text);
 
     public void LogSkipped(Exception unreadable, int level = 2) =>
-        _client.Log.Log(LogEvent.ClientUnreadable, level, unreadable.Message + " It is left out.");
+        _client.Log.Log(LogEvent.ClientUnreadable, level, unreadable.Message + "  It is skipped.");
 
     public void LogWork(int level, string text) => _client.Log.Log(LogEvent.ClientWork, level, text);
 
@@ -151,13 +144,11 @@ internal sealed class PartitionClient
         if (Group.Route is null || _client.HasEnded) return _client.Closed();
         return _session?.Failure is { } failure ? ConnectedClient.InternalError(failure)
             : _session is { Core.IsReplaced: true } ? QuorateClusterReplacedException.Of($"the group \"{Group.Name}\"")
-            : new QuorateException($"The group \"{Group.Name}\" was deleted while this call waited, or it was not stored on disk and "
-                + "all of its members restarted. Its data is lost.");
+            : new QuorateException($"The data of the group \"{Group.Name}\" was lost during this call. Either the group was deleted, "
+                + "or it is not stored on disk and its members restarted.");
     }
 
-    /// <summary>Creates the exception for a call that ended without an answer.</summary>
-    /// <param name="at">The session in which the call waited, or null if it was not routed yet.</param>
-    /// <param name="reason">The reason that the core reported.</param>
+    /// <summary>Creates the exception for a call that ended without an answer. The session is null if it was not routed yet.</summary>
     public Exception Unavailable(PartitionSession? at, string reason)
     {
         if (Group.Route is not { } route) return _client.Unavailable(reason);
@@ -186,10 +177,10 @@ internal sealed class PartitionClient
     };
 
     /// <summary>A call that may be posted again must never also be reported as not posted.</summary>
-    private bool TryPost(PartitionSession thread, Action<PartitionSession> work)
+    private bool TryPost(PartitionSession session, Action<PartitionSession> work)
     {
-        if (IsRoot) return thread.TryPost(work);
-        thread.Deliver(work);
+        if (IsRoot) return session.TryPost(work);
+        session.Deliver(work);
         return true;
     }
 
@@ -228,11 +219,11 @@ internal sealed class PartitionClient
         {
             to._listedName = group.Name;
             to._mayBeLost = group.Storage != GroupRow.Disk;
-            var thread = to._client.Open(to.NumberIn(group));
-            if (thread is not null) to._session = thread;
-            bool isThere = thread is not null && to.TryPost(thread, work);
+            var session = to._client.Open(to.NumberIn(group));
+            if (session is not null) to._session = session;
+            bool exists = session is not null && to.TryPost(session, work);
             OnEnded();
-            if (!isThere) Call.OnUnavailable("");
+            if (!exists) Call.OnUnavailable("");
         }
 
         protected internal override void OnEnded() => Interlocked.Decrement(ref to._routing);

@@ -32,7 +32,7 @@ internal sealed class PartitionSession : ILoopClient
     private volatile bool _hasEnded;
     private bool _isTurning;
 
-    /// <summary>Creates the session and joins a loop. <paramref name="through"/> optionally wraps the network.</summary>
+    /// <summary>Creates the session and joins a loop. <paramref name="through"/> may wrap the network.</summary>
     public PartitionSession(ClientSettings settings, IEventLog log, SslClientAuthenticationOptions? tls = null,
         Func<INetwork, Action<Action>, INetwork>? through = null)
     {
@@ -66,7 +66,6 @@ internal sealed class PartitionSession : ILoopClient
     /// <summary>Gets a task that completes when the client was disposed or has failed.</summary>
     public Task Ended => _ended.Task;
 
-    /// <summary>Gets the internal error that stopped the session, if any.</summary>
     public Exception? Failure => _failure;
 
     /// <summary>Posts work for the next turn from any thread. Returns false if the session has ended.</summary>

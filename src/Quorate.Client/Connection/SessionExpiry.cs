@@ -7,10 +7,10 @@ internal sealed class SessionExpiry : ConnectCall
 {
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public static Task RunAsync(PartitionSession thread, CancellationToken cancellationToken)
+    public static Task RunAsync(PartitionSession session, CancellationToken cancellationToken)
     {
         var expiry = new SessionExpiry();
-        thread.Deliver(at =>
+        session.Deliver(at =>
         {
             at.Core.LoseSession("a test expired it");
             at.Core.Connects.Add(expiry);

@@ -50,9 +50,9 @@ internal sealed class TlsOptions
             options.Tls = new TlsFileOptions(new Certificates(new TlsFiles(_certificate, _key, _password, _authority, _password),
                 (level, text) => log.Log(LogEvent.Certificate, Math.Clamp(level, 1, 2), text)));
         }
-        catch (TlsException no)
+        catch (TlsException error)
         {
-            throw new QuorateConfigurationException("TLS: " + no.Message, no);
+            throw new QuorateConfigurationException("TLS: " + error.Message, error);
         }
     }
 }

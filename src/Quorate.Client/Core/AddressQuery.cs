@@ -2,9 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client.Core;
 
-/// <summary>
-/// Keeps the client's list of member addresses current. The query is repeated after each reply and on each new connection.
-/// </summary>
+/// <summary>Keeps the client's list of member addresses current. It is repeated after each reply and on each connection.</summary>
 internal sealed class AddressQuery(QueryTracker queries, MemberSession session)
     : Query(PeerRecord.Kind, PeerRecord.RequestName.ToArray(), (byte)PeerOperation.Addresses)
 {
@@ -19,9 +17,7 @@ internal sealed class AddressQuery(QueryTracker queries, MemberSession session)
         queries.Submit(this);
     }
 
-    /// <summary>
-    /// Handles the reply. An older member refuses the query, so its Welcome is the only source until the next connection.
-    /// </summary>
+    /// <summary>An older member refuses the query, so its Welcome is the only source until the next connection.</summary>
     protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
     {
         _isOpen = false;

@@ -55,7 +55,7 @@ internal abstract class Query(PrimitiveKind kind, byte[] name, byte operation) :
     /// Gets whether the reply reflects every write that was acknowledged before the query. Otherwise it reflects the state of the connected
     /// member, which is never older than what this client has seen.
     /// </summary>
-    public bool IsLinearizable { get; protected set; } = true;
+    public bool IsLinearizable { get; set; } = true;
 
     /// <summary>
     /// Gets whether the member must first apply the newest version that the client has seen. Queries that do not wait for that stay in the
@@ -63,7 +63,7 @@ internal abstract class Query(PrimitiveKind kind, byte[] name, byte operation) :
     /// </summary>
     protected internal virtual bool WaitsForSeenVersion => true;
 
-    /// <summary>Gets whether the query must not be repeated. It then ends with <see cref="OnConnectionLost"/> if its connection is lost.</summary>
+    /// <summary>Gets whether a lost connection ends the query with <see cref="OnConnectionLost"/> instead of repeating it.</summary>
     protected internal virtual bool IsUnrepeatable => false;
 
     protected internal virtual void OnConnectionLost(string reason) { }
@@ -73,7 +73,6 @@ internal abstract class Query(PrimitiveKind kind, byte[] name, byte operation) :
 
     internal long Id { get; set; }
 
-    /// <summary>Gets or sets the node in the list of pending queries.</summary>
     internal LinkedListNode<Query>? PendingNode { get; set; }
 
     /// <summary>Writes the arguments, which follow the operation code.</summary>

@@ -9,9 +9,7 @@ internal sealed class ClientSettings
     /// <summary>Gets whether the client asks its member to report each change of the members' addresses.</summary>
     public bool WatchesAddresses { get; init; }
 
-    /// <summary>
-    /// Gets the addresses of the root's client, for a partition's client. A partition can move to a member that was added later.
-    /// </summary>
+    /// <summary>Gets the root client's addresses. A partition's client needs them to find members that were added later.</summary>
     public ServerList? Root { get; init; }
 
     /// <summary>Gets the identity that all cores of one client share. By default the core has its own.</summary>
@@ -67,7 +65,7 @@ internal static class ClientLimits
     /// <summary>The interval at which a full send buffer is checked again.</summary>
     public const long FullBufferRetryMicros = 5_000;
 
-    /// <summary>After this idle time the client acknowledges its last answers, if there are more than <see cref="MaxIdleAnswers"/>.</summary>
+    /// <summary>The idle time after which the client acknowledges more than <see cref="MaxIdleAnswers"/> pending answers.</summary>
     public const long IdleMicros = 1_000_000;
     public const int MaxIdleAnswers = 16;
 

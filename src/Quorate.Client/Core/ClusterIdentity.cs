@@ -52,7 +52,7 @@ internal sealed class ClusterIdentity
 
     public static string NameOf(ulong id) => id == 0 ? "another cluster" : $"cluster {ClusterIds.Format(id)}";
 
-    public string Describe(ulong other) => $"it belongs to {NameOf(other)}, and this client uses {NameOf(Id)}";
+    public string Describe(ulong other) => $"the member belongs to {NameOf(other)}, but this client uses {NameOf(Id)}";
 
     /// <summary>Records that a member of the client's cluster has responded to a handshake, even if with a refusal.</summary>
     public void OnAnswered(string server)
@@ -65,10 +65,7 @@ internal sealed class ClusterIdentity
 
     public void OnAttemptFailed() => _failedAttempts++;
 
-    /// <summary>Records the cluster that serves the client.</summary>
-    /// <param name="id">Its id, or 0.</param>
-    /// <param name="members">The addresses that it has reported, with commas.</param>
-    /// <param name="addresses">The addresses at which this client can reach it.</param>
+    /// <summary>Records the serving cluster: its id (or 0), its comma-separated members, and the addresses usable from here.</summary>
     public void Learn(ulong id, string members, IEnumerable<string> addresses)
     {
         if (Id == 0) Id = id;
@@ -77,14 +74,13 @@ internal sealed class ClusterIdentity
         _addresses = [.. addresses.Union(_addresses).Take(MaxAddresses)];
     }
 
-    /// <summary>Records that another cluster has answered at an address.</summary>
-    /// <returns><see langword="true"/> if this has changed <see cref="Mismatch"/>.</returns>
+    /// <summary>Records that another cluster answered at an address. Returns true if this changed <see cref="Mismatch"/>.</summary>
     public bool OnOtherAnswered(string server, ulong id)
     {
         if (!_others.Contains(server) && _others.Count < MaxAddresses) _others.Add(server);
         if (_mismatched.Length > 0) return false;
-        string advice = Knows(server) ? "It continues there only if that cluster turns out to have replaced its own"
-            : "List the members of one cluster only";
+        string advice = Knows(server) ? "The client will switch only if it detects that its original cluster has been replaced"
+            : "Make sure that all addresses in the connection string belong to one cluster";
         (_mismatched, Mismatch) = (server, $"The client does not use {server}: {Describe(id)}. {advice}");
         return true;
     }

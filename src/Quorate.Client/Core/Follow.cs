@@ -3,13 +3,9 @@ using Quorate.Wire;
 namespace Quorate.Client.Core;
 
 /// <summary>
-/// A subscription to a key range of one primitive. It reports the existing rows and then every change once, in the order of versions. Its
-/// callbacks run inside the core's turns and may pause it.
+/// A subscription to a key range of one primitive. It reports the existing rows and then every change once, in version order. The end of
+/// the range is exclusive, or empty for no end. Its callbacks run inside the core's turns and may pause it.
 /// </summary>
-/// <param name="kind">A kind whose rows are read by <see cref="DataOperation"/>.</param>
-/// <param name="name">The name of the primitive.</param>
-/// <param name="from">The first key.</param>
-/// <param name="to">The exclusive end of the range, or empty for no end.</param>
 internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byte[] to) : Call
 {
     private static readonly Comparer<byte[]> s_byBytes = Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b));
@@ -29,9 +25,7 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     public byte[] From { get; } = from;
     public byte[] To { get; } = to;
 
-    /// <summary>
-    /// Gets whether the rows can be listed by a <see cref="DataOperation"/>. If not, <see cref="OnMissed"/> replaces the list.
-    /// </summary>
+    /// <summary>Gets whether a <see cref="DataOperation"/> can list the rows. If not, <see cref="OnMissed"/> is called.</summary>
     public bool IsListable { get; init; } = true;
 
     /// <summary>Gets whether the initial rows have been reported.</summary>
@@ -45,14 +39,10 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     /// <summary>Gets or sets whether the member has confirmed the follow on this connection.</summary>
     internal bool IsConfirmed { get; set; }
 
-    /// <summary>
-    /// Gets or sets the version of the newest reply when the follow was confirmed. Older changes may still be in transit.
-    /// </summary>
+    /// <summary>Gets or sets the newest reply's version at the confirmation. Older changes may still be in transit.</summary>
     internal long ReplyVersionAtConfirmation { get; set; }
 
-    /// <summary>
-    /// Gets or sets the version up to which all changes to the listed rows were received. Another member resumes from it.
-    /// </summary>
+    /// <summary>Gets or sets the version up to which all changes to listed rows arrived. Another member resumes from it.</summary>
     internal long CompleteVersion { get; set; }
 
     /// <summary>Gets or sets whether any member has ever accepted the follow.</summary>
@@ -64,7 +54,6 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     /// <summary>Gets or sets the number of the current list. A row that the newest list did not contain has been deleted.</summary>
     internal int ListNumber { get; set; }
 
-    /// <summary>Reports that a row was written or deleted.</summary>
     protected internal abstract void OnChange(ReadOnlySpan<byte> key, long version, bool exists, ReadOnlySpan<byte> value);
 
     /// <summary>Reports that the changes so far add up to the state at the given version.</summary>

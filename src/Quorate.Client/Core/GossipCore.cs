@@ -176,7 +176,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
 
         // Without a quorum the root cannot learn the cluster. The first member that serves this group then decides.
         if (identity.IsOther(cluster)) Disconnect(identity.Describe(cluster));
-        else if (identity.Id == 0 && _cluster != 0 && cluster != 0 && cluster != _cluster) Disconnect("it belongs to another cluster");
+        else if (identity.Id == 0 && _cluster != 0 && cluster != 0 && cluster != _cluster) Disconnect("the member is in another cluster");
         else if (code == AnswerCode.Done) (IsServed, _cluster) = (true, cluster);
         else
         {

@@ -3,9 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client.Core;
 
-/// <summary>
-/// Looks up the partitions of groups for the calls that wait for them. Only the root partition has this information (partitions.md §1).
-/// </summary>
+/// <summary>Looks up the partitions of groups for waiting calls. Only the root partition knows them (partitions.md §1).</summary>
 internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries, long timeoutMicros)
 {
     private readonly List<GroupRoute> _routes = [];
@@ -48,8 +46,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         queries.Submit(new RouteQuery(this, route) { WaitsIndefinitely = true });
     }
 
-    /// <summary>Fails the calls that have timed out, and repeats the queries that are due.</summary>
-    /// <param name="connectionError">Why no member serves the client, or an empty string.</param>
+    /// <summary>Fails the calls that have timed out, and repeats the queries that are due. The error is empty while served.</summary>
     public void Poll(string connectionError)
     {
         for (int i = _routes.Count - 1; i >= 0; i--)

@@ -11,7 +11,6 @@ internal enum RouteFailure : byte
     /// <summary>The group is still being created.</summary>
     Creating,
 
-    /// <summary>There is no such group.</summary>
     Missing,
 
     /// <summary>The group is being deleted, and its name is not yet available.</summary>
@@ -124,9 +123,7 @@ internal sealed class GroupRoute(string name)
         while (TryTake(out var call)) Fail(call, reason);
     }
 
-    /// <summary>Fails the calls whose deadline has passed.</summary>
-    /// <param name="now">The time in monotonic microseconds.</param>
-    /// <param name="connectionError">Why the root does not respond, or an empty string.</param>
+    /// <summary>Fails the calls whose deadline has passed. The error says why the root does not respond, or is empty.</summary>
     internal void FailExpired(long now, string connectionError)
     {
         while (NextDeadline <= now)

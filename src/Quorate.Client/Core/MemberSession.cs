@@ -353,11 +353,10 @@ internal sealed class MemberSession(
         Id = 0;
     }
 
-    /// <summary>Disconnects if the member belongs to another cluster, whose handshake result says nothing about this session.</summary>
-    /// <param name="cluster">The id that the member has reported, or 0.</param>
-    /// <param name="result">Its response to Hello.</param>
-    /// <param name="zxid">The version in its Welcome.</param>
-    /// <param name="addresses">The addresses in its Welcome.</param>
+    /// <summary>
+    /// Disconnects if the member belongs to another cluster, whose handshake result says nothing about this session. The cluster id is 0 if
+    /// the member reported none. The version and the addresses come from its Welcome.
+    /// </summary>
     private bool TryLeaveOtherCluster(ulong cluster, HandshakeResult result, long zxid = 0, string addresses = "")
     {
         bool hasSession = LostAt != Instant.Never;
@@ -404,14 +403,14 @@ internal sealed class MemberSession(
     /// <summary>Handles a member that has accepted the client at a lower version than the client has seen.</summary>
     private void OnStateWentBack(ulong cluster)
     {
-        if (IsRoot) Replace(cluster, "the cluster has an earlier state than this client has seen, so it was wiped or restored");
+        if (IsRoot) Replace(cluster, "the cluster was wiped or restored: its state is older than what this client has seen");
         else if (Id == 0) channel.ResetHistory();
     }
 
     private void Replace(ulong cluster, string what)
     {
-        log.Log(LogEvent.ClientOtherCluster, 3, $"{what} (detected at {dialer.Server}). The client continues there, loses its locks and "
-            + "other grants, and reloads the data that it follows. Previously acknowledged writes may have been lost");
+        log.Log(LogEvent.ClientOtherCluster, 3, $"{what} (detected at {dialer.Server}). The client now uses the new state: it loses its "
+            + "locks and other grants, and reloads the data that it follows. Previously acknowledged writes may have been lost");
         Lose("the cluster was replaced");
         _identity.Replace(cluster);
         channel.ResetHistory();

@@ -17,9 +17,7 @@ internal abstract class Registration(PrimitiveKind kind, byte[] name) : Call
     /// <summary>Gets or sets whether the current session has created the row.</summary>
     internal bool IsCreated { get; set; }
 
-    /// <summary>
-    /// Gets or sets whether the row was ever created. The caller then relies on it, so it is re-created whenever possible.
-    /// </summary>
+    /// <summary>Gets or sets whether the row was ever created. The caller then relies on it, so it is always re-created.</summary>
     internal bool WasCreated { get; set; }
 
     /// <summary>Gets or sets whether a command to create the row was sent, so that the row may exist although no answer came.</summary>
@@ -40,9 +38,7 @@ internal abstract class Registration(PrimitiveKind kind, byte[] name) : Call
     /// <summary>Reports that the row was created, for the first time or again.</summary>
     protected internal abstract void OnCreated();
 
-    /// <summary>
-    /// Reports once that the row cannot be re-created while the disks are full. <see cref="OnCreated"/> is called when it is.
-    /// </summary>
+    /// <summary>Reports once that full disks prevent re-creating the row. <see cref="OnCreated"/> follows when it succeeds.</summary>
     protected internal virtual void OnDelayed(string reason) { }
 
     /// <summary>Reports that the members rejected the row, which ends the registration.</summary>

@@ -112,7 +112,7 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
         foreach (var registration in _registrations.ToArray()) Discard(registration);
     }
 
-    /// <summary>Creates a registration's row.</summary>
+    /// <summary>Creates the row of a registration.</summary>
     private sealed class CreateCommand(RegistrationTracker tracker, Registration registration)
         : Command(registration.Kind, registration.Name, (byte)DataOperation.Change)
     {

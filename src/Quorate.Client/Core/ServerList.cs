@@ -12,10 +12,10 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
 
     public string Next() => All[_index = (_index + 1) % Count];
 
-    /// <summary>Adds the addresses that a member reported, with commas between them.</summary>
-    /// <param name="addresses">The report.</param>
-    /// <param name="member">Where that member was reached. A loopback address of another machine may be another cluster's here.</param>
-    /// <returns>The reported addresses that this client can use.</returns>
+    /// <summary>
+    /// Adds the comma-separated addresses that a member reported, and returns the usable ones. Loopback addresses count only if that member
+    /// was reached at one, because those of another machine may lead to a different cluster here.
+    /// </summary>
     public IReadOnlyList<string> Learn(string addresses, string member)
     {
         string[] usable = [.. addresses.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)

@@ -28,10 +28,8 @@ internal enum WaitFailure : byte
     /// <summary>The members rejected the request as invalid.</summary>
     Invalid,
 
-    /// <summary>The members' disks are full.</summary>
     NoRoom,
 
-    /// <summary>The client was closed.</summary>
     Closed,
 
     /// <summary>A later holder of the fencing lock has used the partition.</summary>
@@ -66,9 +64,7 @@ internal abstract class Waiter(PrimitiveKind kind, byte[] name) : Call
     /// <summary>Gets the deadline of the wait, in monotonic microseconds. With 0 it does not wait.</summary>
     public long WaitDeadline { get; init; } = Instant.Never;
 
-    /// <summary>
-    /// Gets whether the waiter must not join again after a lost session, because it may already have been counted, as at a barrier.
-    /// </summary>
+    /// <summary>Gets whether a lost session ends the wait, because the waiter may already have been counted, as at a barrier.</summary>
     public bool IsUnrepeatable { get; init; }
 
     /// <summary>Gets how many microseconds the grant may be held, or <see cref="Instant.Never"/> for the whole session.</summary>
@@ -104,7 +100,6 @@ internal abstract class Waiter(PrimitiveKind kind, byte[] name) : Call
     internal byte[] Key { get; set; } = [];
     internal long Order { get; set; }
 
-    /// <summary>Gets the operation code of the Join.</summary>
     protected internal virtual byte JoinOperation => (byte)WaitQueueOperation.Join;
 
     /// <summary>Writes the arguments of the Join. <paramref name="client"/> is the client's name.</summary>
@@ -117,7 +112,6 @@ internal abstract class Waiter(PrimitiveKind kind, byte[] name) : Call
         into.Text(Description ?? client);
     }
 
-    /// <summary>Writes the arguments of the Leave.</summary>
     protected internal virtual void WriteLeave(ByteWriter into, long number) => into.Int64(number);
 
     /// <summary>Reads the fields that follow the token in a granted entry, before <see cref="OnGranted"/>.</summary>
@@ -126,10 +120,8 @@ internal abstract class Waiter(PrimitiveKind kind, byte[] name) : Call
     /// <summary>Reads the answer to its Leave, before <see cref="OnLeft"/>.</summary>
     protected internal virtual void ReadLeaveAnswer(AnswerCode code, ref ByteReader rest) { }
 
-    /// <summary>Reports that the request was granted.</summary>
     protected internal abstract void OnGranted();
 
-    /// <summary>Reports that the wait has ended without a grant.</summary>
     protected internal abstract void OnEnded(WaitFailure end, string reason);
 
     /// <summary>Reports that the grant is lost, so other clients may acquire it.</summary>

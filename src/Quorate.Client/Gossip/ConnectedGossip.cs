@@ -151,12 +151,10 @@ internal sealed class ConnectedGossipCounter(GossipRows rows) : GossipCounter
         await rows.SendAsync(GossipFrame.Add, [], w => w.Int64(amount), cancellationToken).ConfigureAwait(false)).Int64();
 
     public override async Task<long> SeeAsync(CancellationToken cancellationToken = default) =>
-        SumOf(await rows.ReadAsync([], cancellationToken).ConfigureAwait(false));
+        GossipCounters.Value(await rows.ReadAsync([], cancellationToken).ConfigureAwait(false));
 
     public override IAsyncEnumerable<long> FollowAsync(CancellationToken cancellationToken = default) =>
-        rows.FollowAsync(SumOf, cancellationToken);
-
-    private static long SumOf(byte[] siblings) => GossipCounters.Value(siblings);
+        rows.FollowAsync(static siblings => GossipCounters.Value(siblings), cancellationToken);
 }
 
 /// <summary>A gossip register: a map with only the empty key.</summary>

@@ -35,13 +35,10 @@ internal sealed class GossipClientConnection : ILoopClient
 
     public bool HasEnded => _hasEnded;
 
-    /// <summary>Sends a request, and returns its answer without the code. Any code but Done is thrown.</summary>
-    /// <param name="kind">The request.</param>
-    /// <param name="arguments">Its arguments.</param>
-    /// <param name="isWatching">
-    /// Whether it is part of a watch. The operation timeout does not apply then, and with a token it waits through outages.
-    /// </param>
-    /// <param name="cancellationToken">The caller's token.</param>
+    /// <summary>
+    /// Sends a request and returns its response, or throws for any code but Done. A request that is part of a watch ignores the operation
+    /// timeout, and with a token it waits through outages.
+    /// </summary>
     public async Task<byte[]> SendAsync(GossipFrame kind, byte[] arguments, bool isWatching, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -116,7 +113,7 @@ internal sealed class GossipClientConnection : ILoopClient
         : _core.IsClosed ? _client.Closed() : _client.NoAnswer($"the group \"{_group}\"", waited, reason);
 
     /// <summary>A gossip request and the task that its caller awaits.</summary>
-    private sealed class Request(GossipClientConnection line, GossipFrame kind, byte[] arguments) : GossipCall(kind, arguments)
+    private sealed class Request(GossipClientConnection owner, GossipFrame kind, byte[] arguments) : GossipCall(kind, arguments)
     {
         private readonly TaskCompletionSource<byte[]> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -124,14 +121,14 @@ internal sealed class GossipClientConnection : ILoopClient
 
         public void Cancel(CancellationToken cancellationToken)
         {
-            line._core.Cancel(this);
+            owner._core.Cancel(this);
             _answer.TrySetCanceled(cancellationToken);
         }
 
         public void Expire(TimeSpan timeout)
         {
-            if (line._core.Cancel(this) && !MayRepeat) OnOutcomeUnknown("the operation timeout passed");
-            else _answer.TrySetException(line.Unavailable(line._core.LastError, timeout));
+            if (owner._core.Cancel(this) && !MayRepeat) OnOutcomeUnknown("the operation timeout passed");
+            else _answer.TrySetException(owner.Unavailable(owner._core.LastError, timeout));
         }
 
         protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
@@ -141,10 +138,10 @@ internal sealed class GossipClientConnection : ILoopClient
         }
 
         protected internal override void OnUnavailable(string reason) =>
-            _answer.TrySetException(line.Unavailable(reason, line._client.SessionTimeout));
+            _answer.TrySetException(owner.Unavailable(reason, owner._client.SessionTimeout));
 
         protected internal override void OnOutcomeUnknown(string reason) => _answer.TrySetException(
-            new QuorateOutcomeUnknownException($"An addition was not answered, so it was counted once or not at all: {reason}."));
+            new QuorateOutcomeUnknownException($"No response to an addition arrived: {reason}. The amount was added once or not at all."));
 
         private static Exception RefusalOf(AnswerCode code, string reason) => code switch
         {

@@ -11,7 +11,7 @@ internal sealed partial class GossipRows
     /// <summary>Returns each existing entry, and then each entry that has changed. An entry without siblings was removed.</summary>
     public async IAsyncEnumerable<(byte[] Key, byte[] Siblings)> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var told = new SortedDictionary<byte[], byte[]>(s_order);
+        var reported = new SortedDictionary<byte[], byte[]>(s_order);
         long position = 0;
         while (true)
         {
@@ -19,30 +19,30 @@ internal sealed partial class GossipRows
             var changes = ReadChanges(answer, out position, out bool isLost);
             if (isLost)
             {
-                var gone = new SortedSet<byte[]>(told.Keys, s_order);
+                var gone = new SortedSet<byte[]>(reported.Keys, s_order);
                 await foreach (var entry in ListAsync(cancellationToken, isWatching: true).ConfigureAwait(false))
                 {
                     gone.Remove(entry.Key);
-                    if (IsChanged(told, entry)) yield return entry;
+                    if (IsChanged(reported, entry)) yield return entry;
                 }
                 changes.AddRange(gone.Select(static key => (key, Array.Empty<byte>())));
             }
             foreach (var change in changes)
-                if (IsChanged(told, change)) yield return change;
+                if (IsChanged(reported, change)) yield return change;
         }
     }
 
     /// <summary>Returns the siblings of one entry, now and after each change.</summary>
     public async IAsyncEnumerable<byte[]> FollowAsync(byte[] key, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        byte[]? told = null;
+        byte[]? reported = null;
         for (long position = 0; ;)
         {
             ReadChanges(await WaitAsync(position, cancellationToken).ConfigureAwait(false), out position, out _);
             byte[] siblings = await ReadAsync(key, cancellationToken, isWatching: true).ConfigureAwait(false);
             byte[] dots = DotsOf(siblings);
-            if (told is not null && dots.AsSpan().SequenceEqual(told)) continue;
-            told = dots;
+            if (reported is not null && dots.AsSpan().SequenceEqual(reported)) continue;
+            reported = dots;
             yield return siblings;
         }
     }
@@ -51,12 +51,12 @@ internal sealed partial class GossipRows
     public async IAsyncEnumerable<T> FollowAsync<T>(Func<byte[], T> read, [EnumeratorCancellation] CancellationToken cancellationToken)
         where T : struct, IEquatable<T>
     {
-        T? told = null;
+        T? reported = null;
         await foreach (byte[] siblings in FollowAsync([], cancellationToken).ConfigureAwait(false))
         {
             var value = read(siblings);
-            if (told is { } before && before.Equals(value)) continue;
-            told = value;
+            if (reported is { } before && before.Equals(value)) continue;
+            reported = value;
             yield return value;
         }
     }
@@ -76,12 +76,12 @@ internal sealed partial class GossipRows
         return changes;
     }
 
-    private static bool IsChanged(SortedDictionary<byte[], byte[]> told, (byte[] Key, byte[] Siblings) entry)
+    private static bool IsChanged(SortedDictionary<byte[], byte[]> reported, (byte[] Key, byte[] Siblings) entry)
     {
-        if (entry.Siblings.Length == 0) return told.Remove(entry.Key);
+        if (entry.Siblings.Length == 0) return reported.Remove(entry.Key);
         byte[] dots = DotsOf(entry.Siblings);
-        if (told.TryGetValue(entry.Key, out byte[]? before) && before.AsSpan().SequenceEqual(dots)) return false;
-        told[entry.Key] = dots;
+        if (reported.TryGetValue(entry.Key, out byte[]? before) && before.AsSpan().SequenceEqual(dots)) return false;
+        reported[entry.Key] = dots;
         return true;
     }
 

@@ -34,7 +34,7 @@ internal sealed partial class GossipRows
         return _group.Connection.SendAsync(frame, w.Written.ToArray(), isWatching, cancellationToken);
     }
 
-    /// <summary>The siblings of one entry.</summary>
+    /// <summary>Reads the siblings of one entry.</summary>
     public async Task<byte[]> ReadAsync(byte[] key, CancellationToken cancellationToken, bool isWatching = false) =>
         new ByteReader(await SendAsync(GossipFrame.Read, key, null, cancellationToken, isWatching).ConfigureAwait(false)).Sized().ToArray();
 
@@ -60,7 +60,6 @@ internal sealed partial class GossipRows
             w.Bytes(over);
         }, cancellationToken);
 
-    /// <summary>Each entry's key and siblings.</summary>
     public async IAsyncEnumerable<(byte[] Key, byte[] Siblings)> ListAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken, bool isWatching = false)
     {

@@ -61,7 +61,7 @@ internal sealed partial class ConnectedGroup : QuorateGroup
 
     /// <summary>Returns one generator per name, because ids from two generators with separate blocks would not increase together.</summary>
     public override QuorateIdGenerator GetIdGenerator(string name) =>
-        _generators.GetOrAdd(ValidateName(name), static (said, group) => new(group.RowsOf(PrimitiveKind.IdGenerator, said)), this);
+        _generators.GetOrAdd(ValidateName(name), static (key, group) => new(group.RowsOf(PrimitiveKind.IdGenerator, key)), this);
 
     public override QuorateWorkQueue<T> GetWorkQueue<T>(string name, WorkQueueOptions? options = null) =>
         new ConnectedWorkQueue<T>(PartitionOf(name), RowsOf(PrimitiveKind.WorkQueue, name), QueuePart.Items, Queues.Checked(options));

@@ -35,11 +35,11 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         if (labels.Length > 0) Labels.Write(call.Arguments, labels);
         await RunAsync(call, GroupOperation.Create, "create", cancellationToken).ConfigureAwait(false);
         call.Recycle();
-        var made = await WaitWhileAsync(
+        var created = await WaitWhileAsync(
             name, static g => g.State is GroupState.Wanted or GroupState.Offered, until, cancellationToken).ConfigureAwait(false);
-        if (made is not { State: GroupState.Listed })
+        if (created is not { State: GroupState.Listed })
             throw new QuorateException($"The group \"{name}\" was deleted by another client while it was being created.");
-        await WaitUntilServingAsync(made, cancellationToken).ConfigureAwait(false);
+        await Task.WhenAll(ConnectAll(created.Name, created.Partitions.Count, cancellationToken)).ConfigureAwait(false);
     }
 
     public override async Task<IReadOnlyList<QuorateGroupView>> ListAsync(CancellationToken cancellationToken = default) =>
@@ -80,7 +80,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         var group = await WaitWhileAsync(
             name, g => IsWanted(g) && !g.Partitions.All(IsDone), until, cancellationToken).ConfigureAwait(false);
         if (group is null || !IsWanted(group))
-            throw new QuorateException($"The group \"{name}\" was changed or deleted by another client before it had {replicas} replicas.");
+            throw new QuorateException($"The group \"{name}\" was changed or deleted by another client while its replicas were changing.");
         bool IsWanted(GroupRow g) => g.State == GroupState.Listed && g.Replicas == replicas;
         bool IsDone(GroupPartition p) => p.Present.Members.Length == replicas && p.Wanted.Members.Length == replicas;
     }
@@ -126,40 +126,37 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         };
     }
 
-    /// <summary>Waits until every partition has a leader and accepts this client.</summary>
-    private Task WaitUntilServingAsync(GroupRow made, CancellationToken cancellationToken) =>
-        Task.WhenAll(ConnectAll(made.Name, made.Partitions.Count, cancellationToken));
-
     /// <summary>Counts the partitions that accept no session within the timeout, because too few of their members are running.</summary>
     public async Task<int> CountUnavailableAsync(QuorateGroupView group, TimeSpan timeout)
     {
         using var end = new CancellationTokenSource(timeout);
-        var greeted = ConnectAll(group.Name, group.Partitions, end.Token);
-        await Task.WhenAll(greeted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return greeted.Count(static served => !served.IsCompletedSuccessfully);
+        var connecting = ConnectAll(group.Name, group.Partitions, end.Token);
+        await Task.WhenAll(connecting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return connecting.Count(static served => !served.IsCompletedSuccessfully);
     }
 
+    /// <summary>Returns one task per partition, which completes when the partition has a leader and accepts this client.</summary>
     private Task[] ConnectAll(string name, int partitions, CancellationToken cancellationToken)
     {
         var group = (ConnectedGroup)client.GetGroup(name);
-        var greeted = new List<Task>();
+        var connecting = new List<Task>();
         if (partitions == 0) return []; // a gossip group has no partitions and no leader
         for (int slot = 0, next = 0; slot < GroupRow.Slots; slot++)
         {
             if (GroupRow.PartitionOf(slot, partitions) < next) continue;
             next++;
-            greeted.Add(ConnectWait.WaitAsync(group.PartitionAt(slot), cancellationToken));
+            connecting.Add(ConnectWait.WaitAsync(group.PartitionAt(slot), cancellationToken));
         }
-        return [.. greeted];
+        return [.. connecting];
     }
 
-    /// <summary>The group when the condition no longer holds; null when there is none.</summary>
+    /// <summary>Polls a group until the condition no longer holds. Returns null if the group does not exist.</summary>
     private async Task<GroupRow?> WaitWhileAsync(
-        string name, Func<GroupRow, bool> isSo, long until, CancellationToken cancellationToken)
+        string name, Func<GroupRow, bool> condition, long until, CancellationToken cancellationToken)
     {
-        while (await FindAsync(name, cancellationToken).ConfigureAwait(false) is { } group)
+        while (await ReadAsync(name, cancellationToken).ConfigureAwait(false) is [var group, ..])
         {
-            if (!isSo(group)) return group;
+            if (!condition(group)) return group;
             if (ClientClock.Micros() >= until) throw TimedOut(group);
             await Task.Delay(s_pause, cancellationToken).ConfigureAwait(false);
         }
@@ -178,9 +175,6 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         return new($"The group \"{group.Name}\" {what}{trouble}. \"quorate groups\" shows its progress. Pass a cancellation "
             + "token to wait longer.");
     }
-
-    private async Task<GroupRow?> FindAsync(string name, CancellationToken cancellationToken) =>
-        await ReadAsync(name, cancellationToken).ConfigureAwait(false) is [var found, ..] ? found : null;
 
     private async Task<IReadOnlyList<GroupRow>> ReadAsync(string name, CancellationToken cancellationToken)
     {
@@ -204,6 +198,6 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         return r.Ok ? groups : null;
     }
 
-    private static ValueTask<bool> RunAsync(DataCall call, GroupOperation operation, string told, CancellationToken cancellationToken) =>
-        call.Start((DataOperation)operation, told, cancellationToken);
+    private static ValueTask<bool> RunAsync(DataCall call, GroupOperation operation, string verb, CancellationToken cancellationToken) =>
+        call.Start((DataOperation)operation, verb, cancellationToken);
 }

@@ -150,9 +150,7 @@ public enum QuorateReplication
 /// <param name="State">The group's lifecycle state.</param>
 /// <param name="Protocol">The replication protocol of its partitions.</param>
 /// <param name="Partitions">The number of partitions.</param>
-/// <param name="Replicas">
-/// The number of replicas of the partition that currently has the fewest, or 0 if the replicas are not assigned yet.
-/// </param>
+/// <param name="Replicas">The lowest number of replicas among the partitions, or 0 if no replicas are assigned yet.</param>
 /// <param name="Members">The ids of the members that hold at least one partition.</param>
 /// <param name="Trouble">The problem that keeps the group from making progress, or an empty string.</param>
 [Experimental("QUORATE001")]

@@ -20,12 +20,8 @@ internal sealed partial class ConnectedClient
     public IAsyncDisposable? Member { get; init; }
 
     /// <summary>Creates the membership record of a new client, with a random id.</summary>
-    public static Presence NewPresence()
-    {
-        Span<byte> drawn = stackalloc byte[8];
-        RandomNumberGenerator.Fill(drawn);
-        return new Presence(BitConverter.ToUInt64(drawn) | 1UL << 63, s_version);
-    }
+    public static Presence NewPresence() =>
+        new(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1UL << 63, s_version);
 
     /// <summary>
     /// Returns null while the client has a session, or otherwise the error that a call would get. A client without one gets a moment to

@@ -7,7 +7,7 @@ namespace Quorate.Client;
 internal sealed class LeaderService<TService>(QuorateElection election, IServiceScopeFactory scopes) : BackgroundService
     where TService : class, IHostedService
 {
-    /// <summary>The host's shutdown timeout.</summary>
+    /// <summary>Canceled after the host's shutdown timeout.</summary>
     private CancellationToken _shutdownToken;
 
     public override Task StopAsync(CancellationToken cancellationToken)
@@ -27,22 +27,22 @@ internal sealed class LeaderService<TService>(QuorateElection election, IService
         scope.ServiceProvider.GetRequiredService<LeaderTerm>().Leadership = term;
         scope.ServiceProvider.GetRequiredService<Leadership>();
         var service = scope.ServiceProvider.GetRequiredService<TService>();
-        var life = service as IHostedLifecycleService;
-        if (life is not null) await life.StartingAsync(over).ConfigureAwait(false);
+        var lifecycle = service as IHostedLifecycleService;
+        if (lifecycle is not null) await lifecycle.StartingAsync(over).ConfigureAwait(false);
         await service.StartAsync(over).ConfigureAwait(false);
         var work = (service as BackgroundService)?.ExecuteTask ?? Task.CompletedTask;
         try
         {
-            if (life is not null) await life.StartedAsync(over).ConfigureAwait(false);
+            if (lifecycle is not null) await lifecycle.StartedAsync(over).ConfigureAwait(false);
             await work.WaitAsync(over).ConfigureAwait(false);
             // Keep the leadership after the work is done. Otherwise the next instance would repeat the work.
             await Task.Delay(Timeout.Infinite, over).ConfigureAwait(false);
         }
         finally
         {
-            if (life is not null) await life.StoppingAsync(_shutdownToken).ConfigureAwait(false);
+            if (lifecycle is not null) await lifecycle.StoppingAsync(_shutdownToken).ConfigureAwait(false);
             await service.StopAsync(_shutdownToken).ConfigureAwait(false);
-            if (life is not null) await life.StoppedAsync(_shutdownToken).ConfigureAwait(false);
+            if (lifecycle is not null) await lifecycle.StoppedAsync(_shutdownToken).ConfigureAwait(false);
             await work.ConfigureAwait(false); // StopAsync may return early on the host's timeout; this also reports a failure
         }
     }

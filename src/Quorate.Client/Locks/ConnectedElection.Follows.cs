@@ -18,19 +18,19 @@ internal sealed partial class ConnectedElection
     {
         using var follow = FollowedRows.Begin(
             client, PrimitiveKind.Election, Encoding.UTF8.GetBytes(Name), s_entries, cancellationToken, isListed: false);
-        var sight = new LeaderTracker();
+        var tracker = new LeaderTracker();
         var leaders = new List<Holder?>();
         for (int generation = client.Generation; ;)
         {
-            var news = await follow.TakeAsync(cancellationToken).ConfigureAwait(false);
+            var events = await follow.TakeAsync(cancellationToken).ConfigureAwait(false);
             bool isReplaced = generation != client.Generation; // the terms of the new cluster may be lower
-            if (isReplaced) (generation, sight) = (client.Generation, new LeaderTracker());
-            bool mustAsk = isReplaced || sight.Read(news, leaders);
+            if (isReplaced) (generation, tracker) = (client.Generation, new LeaderTracker());
+            bool mustAsk = isReplaced || tracker.Read(events, leaders);
             foreach (var leader in leaders) yield return leader;
             leaders.Clear();
             if (!mustAsk) continue;
-            var asked = await line.QueryHoldersAsync(cancellationToken).ConfigureAwait(false) is [var first, ..] ? first : null;
-            if (sight.Learn(asked)) yield return asked;
+            var asked = await queue.QueryHoldersAsync(cancellationToken).ConfigureAwait(false) is [var first, ..] ? first : null;
+            if (tracker.Learn(asked)) yield return asked;
         }
     }
 }
@@ -45,10 +45,10 @@ internal sealed class LeaderTracker
     private bool _hasBegun;
 
     /// <summary>Adds each new leader to the list. Returns true if the current leader must be queried.</summary>
-    public bool Read(ByteWriter news, List<Holder?> leaders)
+    public bool Read(ByteWriter events, List<Holder?> leaders)
     {
         bool mustAsk = false;
-        for (var r = new ByteReader(news.Written); !r.AtEnd;)
+        for (var r = new ByteReader(events.Written); !r.AtEnd;)
         {
             var one = RowEvent.Read(ref r);
             if (one.Kind == RowEventKind.Missed) mustAsk = true;

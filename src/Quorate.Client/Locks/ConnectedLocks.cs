@@ -1,70 +1,70 @@
 namespace Quorate.Client;
 
 /// <summary>Implements a lock over a wait queue.</summary>
-internal sealed class ConnectedLock(WaitQueueClient line) : QuorateLock
+internal sealed class ConnectedLock(WaitQueueClient queue) : QuorateLock
 {
-    public override string Name => line.Name;
+    public override string Name => queue.Name;
 
     public override Task<ExclusiveGrant> AcquireAsync(CancellationToken cancellationToken = default) =>
-        line.EnterAsync<ExclusiveGrant>(cancellationToken);
+        queue.EnterAsync<ExclusiveGrant>(cancellationToken);
 
     public override Task<ExclusiveGrant?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
-        line.TryEnterAsync<ExclusiveGrant>(timeout, cancellationToken);
+        queue.TryEnterAsync<ExclusiveGrant>(timeout, cancellationToken);
 
     public override async Task<Holder?> GetHolderAsync(CancellationToken cancellationToken = default) =>
-        await line.GetHoldersAsync(cancellationToken).ConfigureAwait(false) is [var first, ..] ? first : null;
+        await queue.GetHoldersAsync(cancellationToken).ConfigureAwait(false) is [var first, ..] ? first : null;
 }
 
 /// <summary>Implements a reader-writer lock over a wait queue.</summary>
-internal sealed class ConnectedReaderWriterLock(WaitQueueClient line) : QuorateReaderWriterLock
+internal sealed class ConnectedReaderWriterLock(WaitQueueClient queue) : QuorateReaderWriterLock
 {
-    public override string Name => line.Name;
+    public override string Name => queue.Name;
 
     public override Task<Grant> AcquireReadLockAsync(CancellationToken cancellationToken = default) =>
-        line.EnterAsync<Grant>(cancellationToken, isShared: true);
+        queue.EnterAsync<Grant>(cancellationToken, isShared: true);
 
     public override Task<Grant?> TryAcquireReadLockAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
-        line.TryEnterAsync<Grant>(timeout, cancellationToken, isShared: true);
+        queue.TryEnterAsync<Grant>(timeout, cancellationToken, isShared: true);
 
     public override Task<ExclusiveGrant> AcquireWriteLockAsync(CancellationToken cancellationToken = default) =>
-        line.EnterAsync<ExclusiveGrant>(cancellationToken);
+        queue.EnterAsync<ExclusiveGrant>(cancellationToken);
 
     public override Task<ExclusiveGrant?> TryAcquireWriteLockAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
-        line.TryEnterAsync<ExclusiveGrant>(timeout, cancellationToken);
+        queue.TryEnterAsync<ExclusiveGrant>(timeout, cancellationToken);
 
     public override Task<Grant> DowngradeAsync(ExclusiveGrant writeLock, CancellationToken cancellationToken = default) =>
-        line.DowngradeAsync(writeLock, cancellationToken);
+        queue.DowngradeAsync(writeLock, cancellationToken);
 }
 
 /// <summary>Implements a semaphore over a wait queue.</summary>
-internal sealed class ConnectedSemaphore(WaitQueueClient line) : QuorateSemaphore
+internal sealed class ConnectedSemaphore(WaitQueueClient queue) : QuorateSemaphore
 {
-    public override string Name => line.Name;
+    public override string Name => queue.Name;
 
-    public override Task<Grant> AcquireAsync(CancellationToken cancellationToken = default) => line.EnterAsync<Grant>(cancellationToken);
+    public override Task<Grant> AcquireAsync(CancellationToken cancellationToken = default) => queue.EnterAsync<Grant>(cancellationToken);
 
     public override Task<Grant?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
-        line.TryEnterAsync<Grant>(timeout, cancellationToken);
+        queue.TryEnterAsync<Grant>(timeout, cancellationToken);
 
     public override async Task<int> GetAvailableAsync(CancellationToken cancellationToken = default)
     {
-        var holders = await line.GetHoldersAsync(cancellationToken).ConfigureAwait(false);
-        return Math.Max(0, line.Capacity - holders.Count); // fewer permits than holders: the number was lowered
+        var holders = await queue.GetHoldersAsync(cancellationToken).ConfigureAwait(false);
+        return Math.Max(0, queue.Capacity - holders.Count); // fewer permits than holders: the number was lowered
     }
 }
 
 /// <summary>Implements an election over a wait queue, whose holder is the leader.</summary>
-internal sealed partial class ConnectedElection(PartitionClient client, WaitQueueClient line) : QuorateElection
+internal sealed partial class ConnectedElection(PartitionClient client, WaitQueueClient queue) : QuorateElection
 {
     private static readonly TimeSpan s_maxPause = TimeSpan.FromSeconds(10);
 
-    public override string Name => line.Name;
+    public override string Name => queue.Name;
 
     public override Task<Leadership> CampaignAsync(CancellationToken cancellationToken = default) =>
-        line.EnterAsync<Leadership>(cancellationToken);
+        queue.EnterAsync<Leadership>(cancellationToken);
 
     public override async Task<Holder?> GetLeaderAsync(CancellationToken cancellationToken = default) =>
-        await line.GetHoldersAsync(cancellationToken).ConfigureAwait(false) is [var first, ..] ? first : null;
+        await queue.GetHoldersAsync(cancellationToken).ConfigureAwait(false) is [var first, ..] ? first : null;
 
     public override async Task RunAsync(Func<Leadership, CancellationToken, Task> lead, CancellationToken cancellationToken = default)
     {
@@ -89,7 +89,7 @@ internal sealed partial class ConnectedElection(PartitionClient client, WaitQueu
             }
             catch (Exception failed) when (!cancellationToken.IsCancellationRequested)
             {
-                client.LogWorkFailed(line.Name, failed);
+                client.LogWorkFailed(queue.Name, failed);
             }
         }
     }
@@ -99,11 +99,11 @@ internal sealed partial class ConnectedElection(PartitionClient client, WaitQueu
     {
         try
         {
-            return await line.EnterAsync<Leadership>(cancellationToken, isPatient: true).ConfigureAwait(false);
+            return await queue.EnterAsync<Leadership>(cancellationToken, isPatient: true).ConfigureAwait(false);
         }
         catch (QuorateUnavailableException full)
         {
-            client.LogWorkDelayed($"this client cannot campaign in the election \"{line.Name}\" at the moment", full);
+            client.LogWorkDelayed($"this client cannot campaign in the election \"{queue.Name}\" at the moment", full);
             return null;
         }
     }

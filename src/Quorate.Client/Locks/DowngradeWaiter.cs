@@ -12,5 +12,5 @@ internal sealed class DowngradeWaiter(PartitionClient client, GrantWaiter writer
     protected override bool MayRestart => false;
 
     protected override Exception LostWhileWaiting(string reason) =>
-        new QuorateLostException($"The lock \"{NameText}\" was lost. It is held neither for writing nor for reading.");
+        new QuorateLostException($"The lock \"{NameText}\" was lost during the downgrade. This client no longer holds it in any mode.");
 }

@@ -12,11 +12,11 @@ internal static class FenceNames
     private static readonly (PrimitiveKind Kind, string Word)[] s_prefixes =
         [(PrimitiveKind.Lock, "lock"), (PrimitiveKind.ReaderWriterLock, "writer"), (PrimitiveKind.Election, "election")];
 
-    public static Fence Of(GrantWaiter place)
+    public static Fence Of(GrantWaiter waiter)
     {
-        string word = Array.Find(s_prefixes, w => w.Kind == place.Kind).Word;
-        string at = place.Group == GroupRow.DefaultName ? "" : "@" + place.Group;
-        return new($"{word}{at}/{place.NameText}", place.Token) { Waiter = place };
+        string word = Array.Find(s_prefixes, w => w.Kind == waiter.Kind).Word;
+        string at = waiter.Group == GroupRow.DefaultName ? "" : "@" + waiter.Group;
+        return new($"{word}{at}/{waiter.NameText}", waiter.Token) { Waiter = waiter };
     }
 
     /// <summary>Determines whether two fences are of the same lock, however their group is spelled.</summary>
@@ -33,18 +33,20 @@ internal static class FenceNames
     }
 
     /// <summary>Parses a fence name into the lock's kind and name, and the name under which members record its tokens.</summary>
-    public static (PrimitiveKind Kind, string Line, byte[] Mark) Read(Fence fence)
+    public static (PrimitiveKind Kind, string LockName, byte[] Mark) Read(Fence fence)
     {
         string name = fence.Name ?? "";
         int slash = name.IndexOf('/', StringComparison.Ordinal);
         string[] head = name[..Math.Max(slash, 0)].Split('@');
-        string line = name[(slash + 1)..];
+        string lockName = name[(slash + 1)..];
         var (kind, word) = Array.Find(s_prefixes, w => w.Word == head[0]);
-        if (word is null || line.Length == 0 || head is not ([_] or [_, { Length: > 0 }]))
+        if (word is null || lockName.Length == 0 || head is not ([_] or [_, { Length: > 0 }]))
             throw new ArgumentException($"\"{name}\" is not a fence name. Use a Fence.Name such as \"lock/orders\".", nameof(fence));
-        byte[] mark = Encoding.UTF8.GetBytes(line);
+        byte[] mark = Encoding.UTF8.GetBytes(lockName);
         if (head is [_, var group]) mark = [.. Encoding.UTF8.GetBytes(group), FenceName.Separator, .. mark];
-        if (mark.Length <= PrimitiveRequest.MaxNameBytes) return (kind, line, mark);
-        throw new ArgumentException($"The {kind} and group names have {mark.Length} bytes: too long for a fence.", nameof(fence));
+        if (mark.Length <= PrimitiveRequest.MaxNameBytes) return (kind, lockName, mark);
+        throw new ArgumentException(
+            $"The {kind} name and its group name have {mark.Length} bytes together, which is too long for a fence. Use shorter names.",
+            nameof(fence));
     }
 }

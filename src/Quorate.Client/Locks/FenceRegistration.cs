@@ -8,7 +8,6 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class FenceRegistration
 {
-    private readonly Fence _fence;
     private readonly PrimitiveKind _kind;
     private readonly string _lockName;
     private readonly byte[] _name;
@@ -20,23 +19,23 @@ internal sealed class FenceRegistration
 
     public FenceRegistration(Fence fence, int generation)
     {
-        (_fence, Generation) = (fence, generation);
+        (Fence, Generation) = (fence, generation);
         (_kind, _lockName, _name) = FenceNames.Read(fence);
         _registering = new SharedWork(SendAsync);
     }
 
-    public Fence Fence => _fence;
+    public Fence Fence { get; }
 
     /// <summary>Gets the generation of the cluster in which the fence was first used. Its token means nothing in a later one.</summary>
     public int Generation { get; }
 
     public bool IsRegistered => _registeredAt is { HasEnded: false };
 
-    public FenceMark Mark => new() { Kind = _kind, Name = _name, Token = _fence.Token };
+    public FenceMark Mark => new() { Kind = _kind, Name = _name, Token = Fence.Token };
 
-    public bool IsOf(Fence fence) => FenceNames.AreOfOneLock(fence, _fence);
+    public bool IsOf(Fence fence) => FenceNames.AreOfOneLock(fence, Fence);
 
-    public bool Is(Fence fence) => fence.Token == _fence.Token && fence.Waiter == _fence.Waiter && IsOf(fence);
+    public bool Is(Fence fence) => fence.Token == Fence.Token && fence.Waiter == Fence.Waiter && IsOf(fence);
 
     public Task RegisterAsync(DataRows rows, CancellationToken cancellationToken)
     {
@@ -45,10 +44,10 @@ internal sealed class FenceRegistration
     }
 
     /// <summary>Determines whether the fence is known to be lost. It reads the clock if this process holds the grant.</summary>
-    public bool IsLost(PartitionClient client) => _fence.Waiter is { IsHeld: false } || Generation != client.Generation;
+    public bool IsLost(PartitionClient client) => Fence.Waiter is { IsHeld: false } || Generation != client.Generation;
 
     /// <summary>Gets a token that is canceled when this process's own grant is over.</summary>
-    public CancellationToken Ended => _fence.Waiter?.Ended ?? default;
+    public CancellationToken Ended => Fence.Waiter?.Ended ?? default;
 
     public void ThrowIfLost(DataRows rows)
     {

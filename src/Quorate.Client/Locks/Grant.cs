@@ -43,8 +43,7 @@ public abstract class ExclusiveGrant : Grant
     /// <summary>Converts a grant to its fence.</summary>
     /// <param name="grant">The grant.</param>
     /// <exception cref="ArgumentNullException">
-    /// <paramref name="grant"/> is <see langword="null"/>. The exception prevents a write without a fence after a failed attempt to acquire
-    /// a lock.
+    /// <paramref name="grant"/> is <see langword="null"/>, for example because <c>TryAcquireAsync</c> did not acquire the lock.
     /// </exception>
     public static implicit operator Fence(ExclusiveGrant grant) => (grant ?? throw new ArgumentNullException(nameof(grant))).Fence;
 }

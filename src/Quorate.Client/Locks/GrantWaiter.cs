@@ -32,7 +32,6 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     /// <summary>Gets the name of the lock's group as the cluster spells it, so that all holders have the same fence name.</summary>
     public string Group { get; private set; } = client.GroupName;
 
-    /// <summary>Gets the factory for the caller's grant.</summary>
     public required Func<GrantWaiter, Grant> CreateGrant { get; init; }
 
     /// <summary>Gets the <see cref="ClusterIdentity.Generation"/> in which it was granted.</summary>
@@ -60,9 +59,7 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     /// <summary>Gets whether it has ended without being released, even if <see cref="Lost"/> has not fired yet.</summary>
     public bool IsLost => !IsHeld && !_wasReleased;
 
-    /// <summary>Waits for the grant. Returns null if other callers still hold it.</summary>
-    /// <param name="operation">The operation's name in traces.</param>
-    /// <param name="cancellationToken">The caller's token.</param>
+    /// <summary>Waits for the grant, under this operation name in traces. Returns null if other callers still hold it.</summary>
     public async Task<Grant?> EnterAsync(string operation, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -71,8 +68,7 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
         if (!client.TryPost(this, BeginAt)) _granted?.TrySetException(client.Closed());
         try
         {
-            using var cancelling = cancellationToken.UnsafeRegister(
-                static (entered, cancelled) => ((GrantWaiter)entered!).Cancel(cancelled), this);
+            using var canceling = cancellationToken.UnsafeRegister(static (waiter, token) => ((GrantWaiter)waiter!).Cancel(token), this);
             using var fenced = (View?.FenceEnded ?? default).UnsafeRegister(static entered => ((GrantWaiter)entered!).OnFenceEnded(), this);
             Blocking.Wait(granted);
             var grant = await granted.ConfigureAwait(false);
@@ -92,7 +88,7 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
         if (_granted is { Task.IsCompleted: false }) at.Core.Waiters.Enter(this);
     }
 
-    /// <summary>Whether it may wait for a lost partition to begin again. A place that takes over a grant may not.</summary>
+    /// <summary>Gets whether it may wait for a lost partition to restart. A waiter that takes over a grant may not.</summary>
     protected virtual bool MayRestart => true;
 
     private bool TryRestart()
@@ -221,7 +217,7 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
         else _granted?.TrySetException(failure);
     }
 
-    /// <summary>Reports that the members have refused the place. It may still be leaving.</summary>
+    /// <summary>Reports that the members have refused the waiter. It may still be leaving.</summary>
     protected virtual void OnRefused(Exception refusal) => EndWait(refusal);
 
     protected internal override void OnUnavailable(string reason) => _granted?.TrySetException(client.Unavailable(_at, reason));

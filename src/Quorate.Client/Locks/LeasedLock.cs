@@ -13,21 +13,21 @@ internal sealed class LeasedLock(PartitionClient client, string name)
     /// <summary>Returns the token, or null if another caller still holds the lock. A canceled call acquires nothing.</summary>
     public async Task<long?> TryAcquireAsync(string? who, TimeSpan wait, TimeSpan lease, CancellationToken cancellationToken)
     {
-        var line = new WaitQueueClient(client, PrimitiveKind.Lock, name, "lock") { HolderName = who };
-        var grant = await line.TryEnterAsync<ExclusiveGrant>(wait, cancellationToken).ConfigureAwait(false);
+        var queue = new WaitQueueClient(client, PrimitiveKind.Lock, name, "lock") { HolderName = who };
+        var grant = await queue.TryEnterAsync<ExclusiveGrant>(wait, cancellationToken).ConfigureAwait(false);
         if (grant is null) return null;
         await using var given = grant.ConfigureAwait(false); // releases the lock unless it becomes a lease
-        var place = grant.Fence.Waiter!;
+        var waiter = grant.Fence.Waiter!;
         cancellationToken.ThrowIfCancellationRequested();
         bool isLeased = await SendAsync(WaitQueueOperation.Lease, "lease", w =>
         {
-            w.Int64(place.JoinNumber);
-            w.Int64(place.Token);
+            w.Int64(waiter.JoinNumber);
+            w.Int64(waiter.Token);
             w.Int64(TimesToLive.Millis(lease));
         }).ConfigureAwait(false);
         if (!isLeased) throw new QuorateLostException($"The lock \"{name}\" was lost before its lease began. Try again.");
-        place.Drop();
-        return place.Token;
+        waiter.Drop();
+        return waiter.Token;
     }
 
     /// <summary>Restarts the lease. Returns false if this token no longer holds the lock.</summary>
@@ -40,11 +40,11 @@ internal sealed class LeasedLock(PartitionClient client, string name)
     /// <summary>Releases the lock. Returns false if this token no longer holds it.</summary>
     public Task<bool> ReleaseAsync(long token) => SendAsync(WaitQueueOperation.Return, "release", w => w.Int64(token));
 
-    private async Task<bool> SendAsync(WaitQueueOperation operation, string told, Action<ByteWriter> arguments)
+    private async Task<bool> SendAsync(WaitQueueOperation operation, string verb, Action<ByteWriter> arguments)
     {
         var call = client.Calls.Begin(_rows);
         arguments(call.Arguments);
-        bool done = await call.Start((DataOperation)operation, told, CancellationToken.None).ConfigureAwait(false);
+        bool done = await call.Start((DataOperation)operation, verb, CancellationToken.None).ConfigureAwait(false);
         call.Recycle();
         return done;
     }

@@ -13,8 +13,8 @@ public abstract class QuorateLock
     /// </param>
     /// <returns>The grant. Dispose it to release the lock.</returns>
     /// <exception cref="QuorateUnavailableException">
-    /// The members are out of disk space or memory, or no member responded within the session timeout to a call that has no cancellation
-    /// token.
+    /// The members are out of disk space or memory. A call without a cancellation token also throws this exception if no member responds
+    /// within the session timeout.
     /// </exception>
     public virtual Task<ExclusiveGrant> AcquireAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
@@ -43,9 +43,9 @@ public abstract class QuorateLock
         {
             await work(grant, either.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException cancelled) when (grant.Lost.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException canceled) when (grant.Lost.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
-            throw new QuorateLostException(LostText, cancelled);
+            throw new QuorateLostException(LostText, canceled);
         }
         if (!grant.IsHeld) throw new QuorateLostException(LostText);
     }
@@ -71,5 +71,5 @@ public abstract class QuorateLock
     public virtual Task<Holder?> GetHolderAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     private string LostText =>
-        $"The lock \"{Name}\" was lost while its work ran: no member answered for the session timeout. Another holder may be running.";
+        $"The lock \"{Name}\" was lost while the callback was running, because the session ended. Another client may hold it now.";
 }

@@ -5,9 +5,9 @@ namespace Quorate.Client;
 /// <summary>Joins the wait queue of a lock, reader-writer lock, semaphore or election, and queries its holders.</summary>
 internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind, string name, string operations)
 {
-    private static readonly Func<GrantWaiter, Grant> s_exclusive = static place => new HeldGrant(place);
-    private static readonly Func<GrantWaiter, Grant> s_shared = static place => new SharedGrant(place);
-    private static readonly Func<GrantWaiter, Grant> s_leadership = static place => new HeldLeadership(place);
+    private static readonly Func<GrantWaiter, Grant> s_exclusive = static waiter => new HeldGrant(waiter);
+    private static readonly Func<GrantWaiter, Grant> s_shared = static waiter => new SharedGrant(waiter);
+    private static readonly Func<GrantWaiter, Grant> s_leadership = static waiter => new HeldLeadership(waiter);
 
     private readonly string _acquire = operations + ".acquire", _holders = operations + ".get_holders",
         _downgrade = operations + ".downgrade";
@@ -44,7 +44,6 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
             () => throw client.TimedOut(Subject, limit!.Value), cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Downgrades a write lock to a read lock.</summary>
     public async Task<Grant> DowngradeAsync(ExclusiveGrant writer, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(writer);
@@ -52,9 +51,9 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
         if (writer.Fence.Waiter is not { } held || held.Kind != kind || held.NameText != name)
             throw new ArgumentException($"The grant is not a write lock of \"{name}\" that this process holds.", nameof(writer));
         if (!held.TryHandOver(client)) throw new QuorateLostException($"The write lock \"{name}\" is no longer held.");
-        var place = new DowngradeWaiter(client, held) { CreateGrant = s_shared, IsShared = true, IsUnrepeatable = true,
+        var waiter = new DowngradeWaiter(client, held) { CreateGrant = s_shared, IsShared = true, IsUnrepeatable = true,
             WaitsIndefinitely = true };
-        return (await place.EnterAsync(_downgrade, cancellationToken).ConfigureAwait(false))!;
+        return (await waiter.EnterAsync(_downgrade, cancellationToken).ConfigureAwait(false))!;
     }
 
     public async Task<IReadOnlyList<Holder>> GetHoldersAsync(CancellationToken cancellationToken)
@@ -73,16 +72,16 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
 
     /// <summary>Gets the holders without the operation timeout.</summary>
     public Task<IReadOnlyList<Holder>> QueryHoldersAsync(CancellationToken cancellationToken) =>
-        new HoldersQuery(client, kind, name) { WaitsIndefinitely = cancellationToken.CanBeCanceled }.AskAsync(cancellationToken);
+        new HoldersQuery(client, kind, name).RunAsync(cancellationToken);
 
     private async Task<Grant?> EnterAsync(long until, bool isShared, bool isPatient, CancellationToken cancellationToken)
     {
-        var place = new GrantWaiter(client, kind, name)
+        var waiter = new GrantWaiter(client, kind, name)
         {
             WaitDeadline = until, WaitsIndefinitely = isPatient, IsShared = isShared, Capacity = Capacity, Description = HolderName,
             CreateGrant = kind == PrimitiveKind.Election ? s_leadership : isShared || kind == PrimitiveKind.Semaphore ? s_shared
                 : s_exclusive,
         };
-        return await place.EnterAsync(_acquire, cancellationToken).ConfigureAwait(false);
+        return await waiter.EnterAsync(_acquire, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -26,15 +26,15 @@ internal sealed partial class ConnectedMap<TKey, TValue>
         var entries = new FollowedMap<TKey, TValue>.Builder(keys.Order);
         while (true)
         {
-            var news = await follow.TakeAsync(cancellationToken).ConfigureAwait(false);
-            if (ReadStates(news, entries) is { } state) yield return state;
+            var events = await follow.TakeAsync(cancellationToken).ConfigureAwait(false);
+            if (ReadStates(events, entries) is { } state) yield return state;
         }
     }
 
     public override async IAsyncEnumerable<Entry<TKey, TValue>?> FollowAsync(
         TKey key, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        byte[] only = KeyOf(key);
+        byte[] only = keys.BytesOf(key);
         var part = range.Contains(only) ? new KeyRange(only, [.. only, 0], false) : KeyRange.All with { Last = [] };
         using var follow = await rows.FollowAsync(part, cancellationToken).ConfigureAwait(false);
         var changes = new List<MapChange<TKey, TValue>>();
@@ -47,10 +47,10 @@ internal sealed partial class ConnectedMap<TKey, TValue>
     }
 
     /// <summary>Decodes changes. Returns true if the last one completes a version.</summary>
-    private bool ReadChanges(ByteWriter news, List<MapChange<TKey, TValue>> changes)
+    private bool ReadChanges(ByteWriter events, List<MapChange<TKey, TValue>> changes)
     {
         bool isWhole = false;
-        for (var r = new ByteReader(news.Written); !r.AtEnd;)
+        for (var r = new ByteReader(events.Written); !r.AtEnd;)
         {
             var one = RowEvent.Read(ref r);
             isWhole = one.Kind == RowEventKind.Complete;
@@ -64,10 +64,10 @@ internal sealed partial class ConnectedMap<TKey, TValue>
     }
 
     /// <summary>Applies changes, and returns the last complete snapshot among them, if any.</summary>
-    private IReadOnlyDictionary<TKey, TValue>? ReadStates(ByteWriter news, FollowedMap<TKey, TValue>.Builder entries)
+    private IReadOnlyDictionary<TKey, TValue>? ReadStates(ByteWriter events, FollowedMap<TKey, TValue>.Builder entries)
     {
         IReadOnlyDictionary<TKey, TValue>? state = null;
-        for (var r = new ByteReader(news.Written); !r.AtEnd;)
+        for (var r = new ByteReader(events.Written); !r.AtEnd;)
         {
             var one = RowEvent.Read(ref r);
             if (one.Kind == RowEventKind.Complete) state = entries.ToImmutable();
@@ -85,10 +85,4 @@ internal sealed partial class ConnectedMap<TKey, TValue>
         if (read.Error is { } unreadable) client.LogSkipped(unreadable);
         return read.TryGet(out key);
     }
-}
-
-internal sealed partial class ConnectedVariable<T>
-{
-    public override IAsyncEnumerable<Versioned<T>?> FollowAsync(CancellationToken cancellationToken = default) =>
-        map.FollowAsync("", cancellationToken);
 }

@@ -8,6 +8,8 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
 {
     public override string Name => rows.Name;
 
+    public DataRows Rows => rows;
+
     /// <summary>Gets what writes report about their keys. Variables and trees use this class too, and report nothing.</summary>
     public KeyFamily Family => rows.Kind == PrimitiveKind.Map ? keys.Family : default;
 
@@ -23,10 +25,10 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         new ConnectedMap<TKey, TValue>(client, rows.WithReads(consistency), keys, range);
 
     public override QuorateMap<TKey, TValue> From(TKey first) =>
-        new ConnectedMap<TKey, TValue>(client, rows, keys, range.From(KeyOf(first)));
+        new ConnectedMap<TKey, TValue>(client, rows, keys, range.From(keys.BytesOf(first)));
 
     public override QuorateMap<TKey, TValue> Until(TKey last) =>
-        new ConnectedMap<TKey, TValue>(client, rows, keys, range.Until(KeyOf(last)));
+        new ConnectedMap<TKey, TValue>(client, rows, keys, range.Until(keys.BytesOf(last)));
 
     public override QuorateMap<TKey, TValue> Descending() =>
         new ConnectedMap<TKey, TValue>(client, rows, keys, range with { IsBackwards = !range.IsBackwards });
@@ -38,8 +40,8 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         var call = rows.Begin();
         if (!WriteKey(call, key)) return null;
         call.Arguments.Sized(call.Bytes.Written);
-        bool isThere = await rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
-        var entry = isThere ? EntryOf(call, key) : null;
+        bool exists = await rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
+        var entry = exists ? EntryOf(call, key) : null;
         call.Recycle();
         return entry;
     }
@@ -59,6 +61,10 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     public override Task<long?> TryUpdateAsync(TKey key, TValue value, long version, CancellationToken cancellationToken = default) =>
         TrySetAsync(key, value, DataCondition.HasVersion, version, DataChange.KeepTtl, "update", cancellationToken);
 
+    /// <summary>Replaces an entry if it has this version, and sets its time to live.</summary>
+    public Task<long?> TryUpdateAsync(TKey key, TValue value, long version, TimeSpan timeToLive) =>
+        TrySetAsync(key, value, DataCondition.HasVersion, version, TimesToLive.Millis(timeToLive), "update", CancellationToken.None);
+
     public override async Task<Entry<TKey, TValue>> UpdateAsync(
         TKey key, Func<Entry<TKey, TValue>?, TValue> change, CancellationToken cancellationToken = default)
     {
@@ -72,7 +78,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
             var call = Begin(key, value, condition, entry?.Version ?? 0, DataChange.KeepTtl);
             call.Generation = generation;
             if (await rows.ChangeAsync(call, "update", cancellationToken).ConfigureAwait(false))
-                return new(key, value, DataRows.End(call));
+                return new(key, value, call.EndWithVersion());
             entry = ReadCurrentEntry(call, key); // the rejection contains the current entry
             call.Recycle();
         }
@@ -114,40 +120,40 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         range.IsEmpty ? rows.RemoveAsync(KeyRange.None.First, KeyRange.None.End, "delete", cancellationToken)
             : rows.RemoveAsync(range.First, range.End, "delete", cancellationToken);
 
-    private async Task<long> SetAsync(TKey key, TValue value, long life, CancellationToken cancellationToken)
+    private async Task<long> SetAsync(TKey key, TValue value, long ttl, CancellationToken cancellationToken)
     {
-        var call = Begin(key, value, DataCondition.Always, 0, life);
+        var call = Begin(key, value, DataCondition.Always, 0, ttl);
         await rows.ChangeAsync(call, "set", cancellationToken).ConfigureAwait(false);
-        return DataRows.End(call);
+        return call.EndWithVersion();
     }
 
     private async Task<long?> TrySetAsync(
-        TKey key, TValue value, DataCondition condition, long version, long life, string told, CancellationToken cancellationToken)
+        TKey key, TValue value, DataCondition condition, long version, long ttl, string verb, CancellationToken cancellationToken)
     {
-        var call = Begin(key, value, condition, version, life);
-        if (await rows.ChangeAsync(call, told, cancellationToken).ConfigureAwait(false))
-            return DataRows.End(call);
+        var call = Begin(key, value, condition, version, ttl);
+        if (await rows.ChangeAsync(call, verb, cancellationToken).ConfigureAwait(false))
+            return call.EndWithVersion();
         call.Recycle();
         return null;
     }
 
     private async Task<bool> ChangeAsync(
-        TKey key, DataAction action, DataCondition condition, long version, long life, string told, CancellationToken cancellationToken)
+        TKey key, DataAction action, DataCondition condition, long version, long ttl, string verb, CancellationToken cancellationToken)
     {
         var call = rows.Begin();
         if (!WriteKey(call, key)) return false;
         if (condition == DataCondition.HasVersion) call.Generation = client.Generation;
         call.Change(new DataChange
         {
-            Action = action, Condition = condition, Version = version, Key = call.Bytes.Written, TtlMillis = life,
+            Action = action, Condition = condition, Version = version, Key = call.Bytes.Written, TtlMillis = ttl,
         });
-        bool done = await rows.ChangeAsync(call, told, cancellationToken).ConfigureAwait(false);
+        bool done = await rows.ChangeAsync(call, verb, cancellationToken).ConfigureAwait(false);
         call.Recycle();
         return done;
     }
 
     /// <summary>Prepares a call that writes an entry.</summary>
-    private DataCall Begin(TKey key, TValue value, DataCondition condition, long version, long life)
+    private DataCall Begin(TKey key, TValue value, DataCondition condition, long version, long ttl)
     {
         var call = rows.Begin();
         int length = WriteEntry(call, key, value);
@@ -157,7 +163,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         call.Change(new DataChange
         {
             Action = DataAction.Set, Condition = condition, Version = version, Key = written[..length], Value = written[length..],
-            TtlMillis = life,
+            TtlMillis = ttl,
         });
         return call;
     }
@@ -179,7 +185,8 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         return range.Contains(call.Bytes.Written);
     }
 
-    private byte[] KeyOf(TKey key) => keys.BytesOf(key);
+    /// <summary>Encodes a key, or returns null if it is outside this view's range.</summary>
+    public byte[]? FindKey(TKey key) => keys.BytesOf(key) is var bytes && range.Contains(bytes) ? bytes : null;
 
     private Entry<TKey, TValue> EntryOf(DataCall call, TKey key)
     {
@@ -194,11 +201,11 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     {
         var r = new ByteReader(call.Bytes.Written);
         r.Int32(); // the index of the failed change
-        bool isThere = r.Bool();
+        bool exists = r.Bool();
         long version = r.Int64();
         var value = r.Sized();
         if (r.Failed) throw rows.Unreadable();
-        return isThere ? new(key, ValueOf(key, value).Value, version) : null;
+        return exists ? new(key, ValueOf(key, value).Value, version) : null;
     }
 
     private Decoded<TValue> ValueOf(TKey key, ReadOnlySpan<byte> value) => rows.Values.Read<TValue, TKey>(value, rows, "key", key);

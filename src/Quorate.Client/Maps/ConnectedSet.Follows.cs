@@ -16,15 +16,15 @@ internal sealed partial class ConnectedSet<T>
     }
 
     /// <summary>Applies changes, and returns the last complete snapshot among them, if any.</summary>
-    private ImmutableHashSet<T>? ReadStates(ByteWriter news, FollowedItems items)
+    private ImmutableHashSet<T>? ReadStates(ByteWriter events, FollowedItems items)
     {
         ImmutableHashSet<T>? state = null;
-        for (var r = new ByteReader(news.Written); !r.AtEnd;)
+        for (var r = new ByteReader(events.Written); !r.AtEnd;)
         {
             var one = RowEvent.Read(ref r);
             if (one.Kind == RowEventKind.Complete) state = items.ToImmutable();
             else if (one.Kind == RowEventKind.Removed) items.Remove(one.Key);
-            else if (_items.Read(one.Key) is var read && read.Error is { } unreadable) rows.Client.LogSkipped(unreadable);
+            else if (Items.Read(one.Key) is var read && read.Error is { } unreadable) rows.Client.LogSkipped(unreadable);
             else if (read.Value is { } item) items.Add(one.Key, item);
         }
         return state;
@@ -67,11 +67,4 @@ internal sealed partial class ConnectedSet<T>
             return hash.ToHashCode();
         }
     }
-}
-
-internal sealed partial class ConnectedTree<T>
-{
-    public override IAsyncEnumerable<MapChange<string, T>> WatchAsync(string path, CancellationToken cancellationToken = default) =>
-        new ConnectedMap<string, T>(client, rows, PathKeys.Instance,
-            KeyRange.WithPrefix(PathKeys.Bytes(path))).WatchAsync(cancellationToken);
 }

@@ -7,9 +7,11 @@ namespace Quorate.Client;
 [Experimental("QUORATE001")]
 internal sealed partial class ConnectedSet<T>(DataRows rows) : QuorateSet<T> where T : notnull
 {
-    private readonly ItemFormat<T> _items = new(rows);
-
     public override string Name => rows.Name;
+
+    public DataRows Rows => rows;
+
+    public ItemFormat<T> Items { get; } = new(rows);
 
     public override QuorateSet<T> FencedBy(Fence fence) => new ConnectedSet<T>(rows.FencedBy(fence));
 
@@ -28,26 +30,32 @@ internal sealed partial class ConnectedSet<T>(DataRows rows) : QuorateSet<T> whe
     }
 
     public override async Task<bool> RemoveAsync(T item, CancellationToken cancellationToken = default) =>
-        await _items.RemoveAsync(KeyRange.All, KeyOf(item), cancellationToken).ConfigureAwait(false);
+        await Items.RemoveAsync(KeyRange.All, KeyOf(item), cancellationToken).ConfigureAwait(false);
 
     public override async Task<bool> ContainsAsync(T item, CancellationToken cancellationToken = default)
     {
         var call = Begin(item);
         call.Arguments.Sized(call.Bytes.Written);
-        bool isThere = await rows.RunAsync(call, DataOperation.Get, "contains", cancellationToken).ConfigureAwait(false);
+        bool exists = await rows.RunAsync(call, DataOperation.Get, "contains", cancellationToken).ConfigureAwait(false);
         call.Recycle();
-        return isThere;
+        return exists;
     }
 
     public override IAsyncEnumerable<T> ReadAllAsync(CancellationToken cancellationToken = default) =>
-        RowPages.ReadAsync(rows, KeyRange.All, withValues: false, "read", (key, _, _) => _items.Read(key), cancellationToken)
+        RowPages.ReadAsync(rows, KeyRange.All, withValues: false, "read", (key, _, _) => Items.Read(key), cancellationToken)
             .ReadableFirst();
+
+    public byte[] KeyOf(T item)
+    {
+        ArgumentNullException.ThrowIfNull(item);
+        return Items.BytesOf(item);
+    }
 
     private DataCall Begin(T item)
     {
         ArgumentNullException.ThrowIfNull(item);
         var call = rows.Begin();
-        _items.Write(item, call.Bytes);
+        Items.Write(item, call.Bytes);
         return call;
     }
 }

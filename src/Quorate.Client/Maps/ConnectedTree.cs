@@ -5,7 +5,7 @@ namespace Quorate.Client;
 
 /// <summary>Implements a tree as a map of paths, sorted so that each path is directly followed by its descendants.</summary>
 [Experimental("QUORATE001")]
-internal sealed partial class ConnectedTree<T>(PartitionClient client, DataRows rows) : QuorateTree<T>
+internal sealed class ConnectedTree<T>(PartitionClient client, DataRows rows) : QuorateTree<T>
 {
     private const int PageRows = 64;
     private readonly ConnectedMap<string, T> _map = new(client, rows, PathKeys.Instance, KeyRange.All);
@@ -32,6 +32,10 @@ internal sealed partial class ConnectedTree<T>(PartitionClient client, DataRows 
         var all = KeyRange.WithPrefix(PathKeys.Bytes(path));
         return await rows.RemoveAsync(all.First, all.End, "remove", cancellationToken).ConfigureAwait(false) > 0;
     }
+
+    public override IAsyncEnumerable<MapChange<string, T>> WatchAsync(string path, CancellationToken cancellationToken = default) =>
+        new ConnectedMap<string, T>(client, rows, PathKeys.Instance, KeyRange.WithPrefix(PathKeys.Bytes(path)))
+            .WatchAsync(cancellationToken);
 
     public override async IAsyncEnumerable<Entry<string, T?>> ReadChildrenAsync(
         string path, [EnumeratorCancellation] CancellationToken cancellationToken = default)

@@ -3,9 +3,11 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>Implements a variable as a map with only the empty key.</summary>
-internal sealed partial class ConnectedVariable<T>(QuorateMap<string, T> map) : QuorateVariable<T>
+internal sealed class ConnectedVariable<T>(QuorateMap<string, T> map) : QuorateVariable<T>
 {
     public override string Name => map.Name;
+
+    public QuorateMap<string, T> Map => map;
 
     public override QuorateVariable<T> FencedBy(Fence fence) => new ConnectedVariable<T>(map.FencedBy(fence));
 
@@ -15,6 +17,9 @@ internal sealed partial class ConnectedVariable<T>(QuorateMap<string, T> map) : 
 
     public override async Task<Versioned<T>?> GetAsync(CancellationToken cancellationToken = default) =>
         await map.GetAsync("", cancellationToken).ConfigureAwait(false);
+
+    public override IAsyncEnumerable<Versioned<T>?> FollowAsync(CancellationToken cancellationToken = default) =>
+        map.FollowAsync("", cancellationToken);
 
     public override Task<long> SetAsync(T value, CancellationToken cancellationToken = default) =>
         map.SetAsync("", value, cancellationToken);
@@ -30,9 +35,11 @@ internal sealed partial class ConnectedVariable<T>(QuorateMap<string, T> map) : 
 }
 
 /// <summary>Implements a counter as one row with an empty key. The members perform the additions.</summary>
-internal sealed partial class ConnectedCounter(DataRows rows) : QuorateCounter
+internal sealed class ConnectedCounter(DataRows rows) : QuorateCounter
 {
     public override string Name => rows.Name;
+
+    public DataRows Rows => rows;
 
     public override QuorateCounter FencedBy(Fence fence) => new ConnectedCounter(rows.FencedBy(fence));
 
@@ -45,8 +52,8 @@ internal sealed partial class ConnectedCounter(DataRows rows) : QuorateCounter
     {
         var call = rows.Begin();
         call.Arguments.Sized([]);
-        bool isThere = await rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
-        long value = isThere ? ValueOf(call) : 0;
+        bool exists = await rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
+        long value = exists ? ValueOf(call) : 0;
         call.Recycle();
         return value;
     }
@@ -64,15 +71,13 @@ internal sealed partial class ConnectedCounter(DataRows rows) : QuorateCounter
         AddAsync(rows, amount, "add", cancellationToken);
 
     /// <summary>Adds to a counter row, and returns the new value.</summary>
-    public static async Task<long> AddAsync(DataRows rows, long amount, string told, CancellationToken cancellationToken)
+    public static async Task<long> AddAsync(DataRows rows, long amount, string verb, CancellationToken cancellationToken)
     {
         var call = rows.Begin();
         call.Bytes.Int64(amount);
         call.Change(new DataChange { Action = DataAction.Add, Value = call.Bytes.Written });
-        await rows.ChangeAsync(call, told, cancellationToken).ConfigureAwait(false);
-        long number = new ByteReader(call.Bytes.Written).Int64();
-        call.Recycle();
-        return number;
+        await rows.ChangeAsync(call, verb, cancellationToken).ConfigureAwait(false);
+        return call.EndWithNumber();
     }
 
     private long ValueOf(DataCall call)

@@ -5,8 +5,8 @@ namespace Quorate;
 /// <summary>Represents a replicated map whose entries are versioned and sorted by key.</summary>
 /// <remarks>
 /// String keys are sorted by code point. This differs from ordinal order only for characters outside the Basic Multilingual Plane. Other
-/// keys are sorted by value. Times are read back as UTC, and a <see cref="DateTime"/> of unspecified kind is treated as UTC. A key has at
-/// most 4,096 bytes, and an entry at most 4 MB. See <see cref="QuorateClient"/> for the exceptions that any call can throw.
+/// keys are sorted by value. Times are read back as UTC, and a <see cref="DateTime"/> of unspecified kind is treated as UTC. The size limit
+/// is 4,096 bytes for a key and 4 MB for an entry. See <see cref="QuorateClient"/> for the exceptions that any call can throw.
 /// </remarks>
 /// <typeparam name="TKey">The key type.</typeparam>
 /// <typeparam name="TValue">The value type.</typeparam>
@@ -36,7 +36,8 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     public virtual Task<long> SetAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Adds or replaces an entry that expires. It never expires early, but may expire late after a leader change.</summary>
+    /// <summary>Adds or replaces an entry, and sets its time to live.</summary>
+    /// <remarks>The entry never expires early, but may expire late after a leader change.</remarks>
     /// <param name="key">The key of the entry.</param>
     /// <param name="value">The value to store.</param>
     /// <param name="timeToLive">The time after which the entry is removed. It must be positive.</param>
@@ -53,7 +54,7 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     public virtual Task<long?> TryAddAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Adds an entry that expires, if the key does not exist.</summary>
+    /// <summary>Adds an entry with a time to live if the key does not exist.</summary>
     /// <param name="key">The key of the entry.</param>
     /// <param name="value">The value to store.</param>
     /// <param name="timeToLive">The time after which the entry is removed. It must be positive.</param>

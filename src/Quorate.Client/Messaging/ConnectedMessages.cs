@@ -23,8 +23,8 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
 
     public override async Task SendAsync<T>(string topic, T value, string? to = null, CancellationToken cancellationToken = default)
     {
-        ulong whom = NumberOf(to);
-        byte[] message = Arguments(topic, value, w => w.UInt64(whom));
+        ulong recipient = NumberOf(to);
+        byte[] message = Arguments(topic, value, w => w.UInt64(recipient));
         byte[] answer = await new MessageCall(client, topic, MessageOperation.Send, message)
             .RunAsync(client.Messaging.Messages, client.OperationTimeout, cancellationToken).ConfigureAwait(false);
         if (FailureOf(answer, topic, to, "subscriber", default) is { } failure) throw failure;
@@ -36,10 +36,10 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         var max = patience ?? s_timeout;
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(max, TimeSpan.Zero, nameof(patience));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(max, TimeSpan.FromDays(1), nameof(patience));
-        ulong whom = NumberOf(to);
+        ulong recipient = NumberOf(to);
         byte[] query = Arguments(topic, request, w =>
         {
-            w.UInt64(whom);
+            w.UInt64(recipient);
             w.Int32((int)Math.Ceiling(max.TotalMilliseconds));
         });
         byte[] answer = await new MessageCall(client, topic, MessageOperation.Ask, query)
@@ -85,17 +85,17 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     {
         using var ending = subscription;
         using var either = CancellationTokenSource.CreateLinkedTokenSource(subscribed, cancellationToken);
-        var heard = new MessageDeduplicator();
+        var duplicates = new MessageDeduplicator();
         for (long position = 0; ;)
         {
             // Without a token, the reader gets an exception when no member answers for the session timeout.
             var token = subscribed.CanBeCanceled || cancellationToken.CanBeCanceled ? either.Token : default;
             byte[] answer = await subscription.TakeAsync(isAhead: true, token).ConfigureAwait(false);
-            foreach (var message in Read<T>(answer, topic, heard, ref position)) yield return message;
+            foreach (var message in Read<T>(answer, topic, duplicates, ref position)) yield return message;
         }
     }
 
-    private static List<Message<T>> Read<T>(byte[] answer, DataRows topic, MessageDeduplicator heard, ref long position)
+    private static List<Message<T>> Read<T>(byte[] answer, DataRows topic, MessageDeduplicator duplicates, ref long position)
     {
         var messages = new List<Message<T>>();
         var r = new ByteReader(answer);
@@ -103,7 +103,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         {
             long missed = r.Int64(), time = r.Int64();
             r.UInt64();
-            bool isNew = heard.IsNew(MessageId.Read(ref r));
+            bool isNew = duplicates.IsNew(MessageId.Read(ref r));
             var value = r.Sized();
             if (!isNew) continue;
             position += missed + 1;
@@ -190,6 +190,9 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
             : throw new ArgumentException($"\"{to}\" is not a valid QuoratePeer.Id.", nameof(to));
     }
 
+    private static string After(TimeSpan timeout) =>
+        timeout > TimeSpan.Zero ? FormattableString.Invariant($" after {timeout.TotalSeconds:0.###} s") : "";
+
     private static Exception? FailureOf(byte[] answer, string topic, string? to, string role, TimeSpan timeout)
     {
         string where = to is null ? "" : $" at {to}";
@@ -202,8 +205,8 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
                 $"The {role} of the topic \"{topic}\"{where} has a full buffer. The message was dropped."),
             MessageOutcome.Gone => new QuorateOutcomeUnknownException(
                 $"The {role} of the topic \"{topic}\" disconnected. It may or may not have processed the message."),
-            MessageOutcome.Late => new QuorateOutcomeUnknownException(string.Create(CultureInfo.InvariantCulture,
-                $"The topic \"{topic}\" did not answer{(timeout > TimeSpan.Zero ? $" for {timeout.TotalSeconds:0.###} s" : "")}.")),
+            MessageOutcome.Late => new QuorateOutcomeUnknownException(
+                $"The request to the topic \"{topic}\" timed out{After(timeout)}. The {role} may or may not have processed it."),
             MessageOutcome.Failed => new QuorateException(
                 $"The handler of the topic \"{topic}\" failed: {Encoding.UTF8.GetString(answer.AsSpan(1))}"),
             _ => new QuorateException("Cannot parse the member's response. It may run a newer release."),
@@ -229,6 +232,5 @@ internal sealed class QuickTopic<T>(ConnectedMessages messages, string name) : Q
     /// <summary>Has no effect, because a quick topic has no stored data to read.</summary>
     public override QuorateTopic<T> WithReads(ReadConsistency consistency) => this;
 
-    /// <summary>Nothing is stored.</summary>
     public override Task DeleteAsync(CancellationToken cancellationToken = default) => Task.CompletedTask;
 }

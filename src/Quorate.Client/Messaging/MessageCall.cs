@@ -35,8 +35,7 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
         cancellationToken.ThrowIfCancellationRequested();
         (IsLinearizable, WaitsIndefinitely, Window) = (false, cancellationToken.CanBeCanceled, window);
         if (!client.Root.TryPost(Begin)) _answer.TrySetException(client.Closed());
-        using var cancelling = cancellationToken.UnsafeRegister(
-            static (call, cancelled) => ((MessageCall)call!).Cancel(cancelled), this);
+        using var canceling = cancellationToken.UnsafeRegister(static (call, token) => ((MessageCall)call!).Cancel(token), this);
         return await _answer.Task.ConfigureAwait(false);
     }
 
@@ -90,11 +89,9 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
 }
 
 /// <summary>
-/// Limits the messages that a client has in flight, so that they do not delay its other calls. Further messages wait here in order. Used
-/// only on the client's thread.
+/// Limits the bytes and the number of messages that a client has in flight, so that they do not delay its other calls. A single larger
+/// message is still sent. Further messages wait here in order. Used only on the client's thread.
 /// </summary>
-/// <param name="maxBytes">The byte limit. A single larger message is still sent.</param>
-/// <param name="max">The message limit.</param>
 internal sealed class MessageWindow(int maxBytes, int max)
 {
     private readonly Queue<MessageCall> _waiting = new();

@@ -9,7 +9,7 @@ public abstract class QuorateMessages
 {
     /// <summary>Sends a message to all current subscribers of a topic.</summary>
     /// <param name="topic">The name of the topic.</param>
-    /// <param name="value">The message. It has at most 256 KiB when serialized.</param>
+    /// <param name="value">The message. Its serialized size must not exceed 256 KiB.</param>
     /// <param name="cancellationToken">A token that cancels the wait. The message may still be delivered.</param>
     /// <returns>A task that completes when the connected member has forwarded the message.</returns>
     public virtual Task PublishAsync<T>(string topic, T value, CancellationToken cancellationToken = default) =>
@@ -17,7 +17,7 @@ public abstract class QuorateMessages
 
     /// <summary>Sends a message to one subscriber of a topic. Subscribers are chosen in turn.</summary>
     /// <param name="topic">The name of the topic.</param>
-    /// <param name="value">The message. It has at most 256 KiB when serialized.</param>
+    /// <param name="value">The message. Its serialized size must not exceed 256 KiB.</param>
     /// <param name="to">
     /// The <see cref="QuoratePeer.Id"/> of the recipient, or <see langword="null"/> for any client. If you pass a member's id, the
     /// recipient is one of the clients that are connected to that member.
@@ -30,7 +30,7 @@ public abstract class QuorateMessages
 
     /// <summary>Sends a request to one client that runs <see cref="AnswerAsync"/> for a topic, and waits for the reply.</summary>
     /// <param name="topic">The name of the topic.</param>
-    /// <param name="request">The request. It has at most 256 KiB when serialized.</param>
+    /// <param name="request">The request. Its serialized size must not exceed 256 KiB.</param>
     /// <param name="to">
     /// The <see cref="QuoratePeer.Id"/> of the recipient, or <see langword="null"/> for any client. If you pass a member's id, the
     /// recipient is one of the clients that are connected to that member.

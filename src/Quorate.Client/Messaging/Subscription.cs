@@ -5,13 +5,9 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// Long-polls for the messages of a topic. Each poll identifies the subscription, so a new member learns of it immediately after a
-/// failover.
+/// Long-polls a topic for at most <paramref name="max"/> messages or requests at a time. Each poll identifies the subscription, so a new
+/// member learns of it immediately after a failover.
 /// </summary>
-/// <param name="client">The client.</param>
-/// <param name="topic">The topic.</param>
-/// <param name="role">Whether it receives messages or requests.</param>
-/// <param name="max">The maximum number of messages per poll.</param>
 internal sealed class Subscription(ConnectedClient client, string topic, TopicRole role, int max) : IDisposable
 {
     private readonly ulong _number = client.Messaging.NextNumber();
@@ -25,9 +21,7 @@ internal sealed class Subscription(ConnectedClient client, string topic, TopicRo
         _next = Poll(begins: false, cancellationToken);
     }
 
-    /// <summary>Returns the next messages, encoded as for <see cref="MessageOperation.Take"/>.</summary>
-    /// <param name="isAhead">Whether to poll again while the caller processes them.</param>
-    /// <param name="cancellationToken">The caller's token.</param>
+    /// <summary>Returns the next <see cref="MessageOperation.Take"/> response. With <paramref name="isAhead"/>, it polls again.</summary>
     public async Task<byte[]> TakeAsync(bool isAhead, CancellationToken cancellationToken)
     {
         _next ??= Poll(begins: false, cancellationToken);
@@ -39,7 +33,7 @@ internal sealed class Subscription(ConnectedClient client, string topic, TopicRo
     public void Dispose()
     {
         _call?.Cancel(new CancellationToken(true));
-        client.Root.TryPost(at => at.Core.Queries.Submit(new UnsubscribeQuery(topic, _number)));
+        client.Root.TryPost(at => at.Core.Queries.Submit(new UnsubscribeQuery(topic, _number) { IsLinearizable = false }));
     }
 
     private Task<byte[]> Poll(bool begins, CancellationToken cancellationToken)
@@ -66,19 +60,14 @@ internal sealed class Subscription(ConnectedClient client, string topic, TopicRo
     }
 
     /// <summary>Ends a subscription without waiting for the answer. A member that misses it sees the connection close.</summary>
-    private sealed class UnsubscribeQuery : Query
+    private sealed class UnsubscribeQuery(string topic, ulong number)
+        : Query(MessageLimits.Kind, Encoding.UTF8.GetBytes(topic), (byte)MessageOperation.Leave)
     {
-        private readonly ulong _number;
-
-        public UnsubscribeQuery(string topic, ulong number)
-            : base(MessageLimits.Kind, Encoding.UTF8.GetBytes(topic), (byte)MessageOperation.Leave) =>
-            (_number, IsLinearizable) = (number, false);
-
         protected internal override bool WaitsForSeenVersion => false;
 
         protected internal override bool IsUnrepeatable => true;
 
-        protected internal override void Write(ByteWriter into) => into.UInt64(_number);
+        protected internal override void Write(ByteWriter into) => into.UInt64(number);
 
         protected internal override void OnReply(AnswerCode code, ref ByteReader rest) { }
 
@@ -97,6 +86,5 @@ internal sealed class Messaging
     /// <summary>Gets the window for requests, which stay open until their replies arrive.</summary>
     public MessageWindow Requests { get; } = new(MessageLimits.OpenBytes, MessageLimits.OpenQueries);
 
-    /// <summary>Allocates a subscription number.</summary>
     public ulong NextNumber() => (ulong)Interlocked.Increment(ref _number);
 }

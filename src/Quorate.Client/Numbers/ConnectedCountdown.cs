@@ -33,8 +33,8 @@ internal sealed class ConnectedCountdown(PartitionClient client, DataRows rows, 
         try
         {
             using var follow = await rows.InThisCluster().FollowAsync(KeyRange.All, cancellationToken).ConfigureAwait(false);
-            var sight = new CountdownTracker(initialCount);
-            while (!sight.HasEnded(await follow.TakeAsync(cancellationToken).ConfigureAwait(false)))
+            var tracker = new CountdownTracker(initialCount);
+            while (!tracker.HasEnded(await follow.TakeAsync(cancellationToken).ConfigureAwait(false)))
             {
             }
         }
@@ -46,14 +46,12 @@ internal sealed class ConnectedCountdown(PartitionClient client, DataRows rows, 
     }
 
     private async Task<long> ChangeAsync(
-        CountdownOperation operation, long count, string told, CancellationToken cancellationToken)
+        CountdownOperation operation, long count, string verb, CancellationToken cancellationToken)
     {
         var call = rows.Begin();
         call.Arguments.Int64(count);
-        await rows.RunAsync(call, (DataOperation)operation, told, cancellationToken).ConfigureAwait(false);
-        long left = new ByteReader(call.Bytes.Written).Int64();
-        call.Recycle();
-        return left;
+        await rows.RunAsync(call, (DataOperation)operation, verb, cancellationToken).ConfigureAwait(false);
+        return call.EndWithNumber();
     }
 }
 
@@ -64,9 +62,9 @@ internal sealed class CountdownTracker(long initialCount)
     private long? _zeroBefore;
 
     /// <summary>Applies changes. Returns true if the count is zero, or has been zero since the wait began.</summary>
-    public bool HasEnded(ByteWriter news)
+    public bool HasEnded(ByteWriter events)
     {
-        for (var r = new ByteReader(news.Written); !r.AtEnd;)
+        for (var r = new ByteReader(events.Written); !r.AtEnd;)
         {
             var one = RowEvent.Read(ref r);
             if (one.Kind == RowEventKind.Present) _row = CountdownRow.Read(one.Value);

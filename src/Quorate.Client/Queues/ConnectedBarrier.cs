@@ -11,14 +11,14 @@ internal sealed class ConnectedBarrier(PartitionClient client, string name, int 
 
     public override async Task<long> SignalAndWaitAsync(CancellationToken cancellationToken = default)
     {
-        var place = new BarrierWaiter(client, name, participants)
+        var waiter = new BarrierWaiter(client, name, participants)
         {
             CreateGrant = static arrived => new SharedGrant(arrived), IsUnrepeatable = true,
                 WaitsIndefinitely = cancellationToken.CanBeCanceled,
         };
-        var gone = await place.EnterAsync("barrier.signal_and_wait", cancellationToken).ConfigureAwait(false);
+        var gone = await waiter.EnterAsync("barrier.signal_and_wait", cancellationToken).ConfigureAwait(false);
         _ = gone!.DisposeAsync().AsTask(); // removes the arrival; this never throws, and the caller need not wait for it
-        return place.Token;
+        return waiter.Token;
     }
 }
 

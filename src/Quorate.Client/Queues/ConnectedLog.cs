@@ -73,10 +73,10 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
         return key;
     }
 
-    private static long LastOf(ByteWriter news)
+    private static long LastOf(ByteWriter events)
     {
         long last = 0;
-        for (var r = new ByteReader(news.Written); !r.AtEnd;)
+        for (var r = new ByteReader(events.Written); !r.AtEnd;)
         {
             var one = RowEvent.Read(ref r);
             if (one.Kind == RowEventKind.Present) last = new ByteReader(one.Value).Int64();
@@ -141,8 +141,8 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
     {
         var call = rows.Begin();
         call.Arguments.Sized([]);
-        bool isThere = await rows.RunAsync(call, DataOperation.Get, "subscribe", cancellationToken).ConfigureAwait(false);
-        long last = isThere ? PositionOf(call) : 0;
+        bool exists = await rows.RunAsync(call, DataOperation.Get, "subscribe", cancellationToken).ConfigureAwait(false);
+        long last = exists ? PositionOf(call) : 0;
         call.Recycle();
         return last;
     }
@@ -154,9 +154,9 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
         return new ByteReader(r.Sized()).Int64();
     }
 
-    private void Read(ByteWriter news, List<Message<T>> messages)
+    private void Read(ByteWriter events, List<Message<T>> messages)
     {
-        for (var r = new ByteReader(news.Written); !r.AtEnd;)
+        for (var r = new ByteReader(events.Written); !r.AtEnd;)
         {
             var one = RowEvent.Read(ref r);
             if (one.Kind != RowEventKind.Present) continue;
@@ -170,21 +170,16 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
 [Experimental("QUORATE001")]
 internal static class Records
 {
-    public static async Task<long> AppendAsync<T>(DataRows rows, T value, string told, CancellationToken cancellationToken)
+    public static async Task<long> AppendAsync<T>(DataRows rows, T value, string verb, CancellationToken cancellationToken)
     {
         var call = rows.Begin();
         rows.Values.Write(value, call.Bytes);
         call.Arguments.Sized(call.Bytes.Written);
-        await rows.RunAsync(call, (DataOperation)RecordOperation.Append, told, cancellationToken).ConfigureAwait(false);
-        long position = new ByteReader(call.Bytes.Written).Int64();
-        call.Recycle();
-        return position;
+        await rows.RunAsync(call, (DataOperation)RecordOperation.Append, verb, cancellationToken).ConfigureAwait(false);
+        return call.EndWithNumber();
     }
 
-    /// <summary>Decodes a record.</summary>
-    /// <param name="rows">The log or topic.</param>
-    /// <param name="position">The record's position.</param>
-    /// <param name="record">The time, followed by the value.</param>
+    /// <summary>Decodes a record of a log or topic, which consists of the time followed by the value.</summary>
     public static Message<T> Read<T>(DataRows rows, long position, ReadOnlySpan<byte> record)
     {
         var time = DateTimeOffset.FromUnixTimeMilliseconds(new ByteReader(record).Int64());

@@ -16,7 +16,7 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
     private static readonly WorkQueueOptions s_options =
         new() { MaxAttempts = int.MaxValue, RetryDelay = TimeSpan.Zero, MaxDuration = Timeout.InfiniteTimeSpan };
 
-    /// <summary>How long an unreadable item steps back, so that the items after it are taken.</summary>
+    /// <summary>How long an unreadable item is delayed, so that the items after it can be dequeued.</summary>
     private static readonly TimeSpan s_unreadableDelay = TimeSpan.FromSeconds(1);
 
     private readonly ConnectedWorkQueue<T> _items = new(client, rows, QueuePart.Items, s_options);
@@ -38,14 +38,14 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
         if (value.Length > MaxBytes)
             throw new ArgumentException($"The item has {value.Length} bytes. The limit is {MaxBytes}.", nameof(item));
         await rows.WithoutTimeout().RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
-        var place = new EnqueueWaiter(client, rows, capacity, value)
+        var waiter = new EnqueueWaiter(client, rows, capacity, value)
         {
             View = rows, CreateGrant = static put => new SharedGrant(put), IsUnrepeatable = true,
                 WaitsIndefinitely = cancellationToken.CanBeCanceled,
         };
-        var room = await place.EnterAsync(rows.OperationName("enqueue"), cancellationToken).ConfigureAwait(false);
+        var room = await waiter.EnterAsync(rows.OperationName("enqueue"), cancellationToken).ConfigureAwait(false);
         if (room is null) return; // the item was added just before its wait was ended
-        if (!place.HasWaited) place.Drop();
+        if (!waiter.HasWaited) waiter.Drop();
         _ = room.DisposeAsync().AsTask(); // removes the waiter's row; this never throws, and the caller need not wait for it
     }
 
@@ -78,7 +78,7 @@ internal sealed class EnqueueWaiter(PartitionClient client, DataRows rows, int c
     /// <summary>Whether the item had been added when the waiter left, or null if that is unknown.</summary>
     private bool? _wasAdded;
 
-    /// <summary>Why the place is leaving. The caller receives it only if the item was not added meanwhile.</summary>
+    /// <summary>Why the waiter is leaving. The caller receives it only if the item was not added in the meantime.</summary>
     private Exception? _refusal;
 
     /// <summary>Gets whether the producer had to wait, so that it has a row that must be removed.</summary>
@@ -104,7 +104,7 @@ internal sealed class EnqueueWaiter(PartitionClient client, DataRows rows, int c
     protected internal override void ReadLeaveAnswer(AnswerCode code, ref ByteReader rest) =>
         _wasAdded = code == AnswerCode.NotHeld ? false : code == AnswerCode.Done && !rest.AtEnd ? rest.Bool() : null;
 
-    /// <summary>The item may be added at any moment, so the caller waits until the members have removed the place.</summary>
+    /// <summary>The item may be added at any moment, so the caller waits until the members have removed the waiter.</summary>
     protected override void OnFenceEnded() => Withdraw();
 
     protected override void OnRefused(Exception refusal)
@@ -118,8 +118,8 @@ internal sealed class EnqueueWaiter(PartitionClient client, DataRows rows, int c
         base.OnLeft();
         if ((_refusal ?? (HasFenceEnded ? rows.FenceLost() : null)) is not { } reason) return;
         EndWait(_wasAdded == true ? null : _wasAdded == false ? reason : new QuorateOutcomeUnknownException(
-            $"The wait for capacity in the queue \"{NameText}\" ended. The item was added once or not at all; check before you retry.",
-            reason));
+            $"The wait for capacity in the queue \"{NameText}\" was interrupted. The item was added once or not at all; "
+            + "check before you retry.", reason));
     }
 
     protected override Exception LostWhileWaiting(string reason) => new QuorateOutcomeUnknownException(

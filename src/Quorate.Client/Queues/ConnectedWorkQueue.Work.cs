@@ -27,42 +27,41 @@ internal sealed partial class ConnectedWorkQueue<T>
         }
     }
 
-    /// <summary>
-    /// Completes an item idempotently. If the session ends before the answer, the item's id and token remain valid in the next one.
-    /// </summary>
-    public async Task CompleteAsync(ItemWaiter place, CancellationToken cancellationToken)
+    /// <summary>Completes an item idempotently. The item's id and token remain valid if the session ends before the answer.</summary>
+    public async Task CompleteAsync(ItemWaiter waiter, CancellationToken cancellationToken)
     {
-        if (place.IsDone) return;
-        bool wasSent = place.MayBeCompleted, done;
-        place.MayBeCompleted = true;
+        if (waiter.IsDone) return;
+        bool wasSent = waiter.MayBeCompleted, done;
+        waiter.MayBeCompleted = true;
         try
         {
-            done = await SendItemCommandAsync(place, QueueOperation.Complete, "complete", cancellationToken).ConfigureAwait(false);
+            done = await SendItemCommandAsync(waiter, QueueOperation.Complete, "complete", cancellationToken).ConfigureAwait(false);
         }
         catch (QuorateOutcomeUnknownException unknown) when (rows.Timeout is null)
         {
             wasSent = true;
-            done = await CompleteAgainAsync(place, unknown, cancellationToken).ConfigureAwait(false);
+            done = await CompleteAgainAsync(waiter, unknown, cancellationToken).ConfigureAwait(false);
         }
-        place.IsDone = done;
+        waiter.IsDone = done;
         if (done)
         {
-            place.Drop();
+            waiter.Drop();
             return;
         }
-        await place.ReleaseAsync().ConfigureAwait(false);
-        if (!wasSent) throw Lost(place);
+        await waiter.ReleaseAsync().ConfigureAwait(false);
+        if (!wasSent) throw Lost(waiter);
         throw new QuorateOutcomeUnknownException(
-            $"Item {place.Id} of {rows} was removed or taken by another worker. An earlier request to complete it was not answered, "
+            $"Item {waiter.Id} of {rows} was removed or taken by another worker. An earlier request to complete it was not answered, "
                 + "and may have succeeded.");
     }
 
     /// <summary>Repeats a completion whose answer was lost. If it cannot be sent, the outcome of the first one stays unknown.</summary>
-    private async Task<bool> CompleteAgainAsync(ItemWaiter place, QuorateOutcomeUnknownException first, CancellationToken cancellationToken)
+    private async Task<bool> CompleteAgainAsync(
+        ItemWaiter waiter, QuorateOutcomeUnknownException first, CancellationToken cancellationToken)
     {
         try
         {
-            return await SendItemCommandAsync(place, QueueOperation.Complete, "complete", cancellationToken).ConfigureAwait(false);
+            return await SendItemCommandAsync(waiter, QueueOperation.Complete, "complete", cancellationToken).ConfigureAwait(false);
         }
         catch (QuorateException again) when (again is QuorateUnavailableException or QuorateClusterReplacedException)
         {
@@ -70,15 +69,15 @@ internal sealed partial class ConnectedWorkQueue<T>
         }
     }
 
-    public async Task RetryAsync(ItemWaiter place, TimeSpan delay, CancellationToken cancellationToken)
+    public async Task RetryAsync(ItemWaiter waiter, TimeSpan delay, CancellationToken cancellationToken)
     {
         long millis = Queues.Delay(delay, nameof(delay));
-        bool done = !place.IsDone
-            && await SendItemCommandAsync(place, QueueOperation.Retry, "retry", cancellationToken, millis).ConfigureAwait(false);
-        if (!done) throw Lost(place);
-        LogIfDeadLetter(place);
-        place.IsDone = true;
-        place.Drop();
+        bool done = !waiter.IsDone
+            && await SendItemCommandAsync(waiter, QueueOperation.Retry, "retry", cancellationToken, millis).ConfigureAwait(false);
+        if (!done) throw Lost(waiter);
+        LogIfDeadLetter(waiter);
+        waiter.IsDone = true;
+        waiter.Drop();
     }
 
     private async Task WorkAsync(Func<WorkItem<T>, CancellationToken, Task> work, CancellationTokenSource stopping)
@@ -133,7 +132,7 @@ internal sealed partial class ConnectedWorkQueue<T>
             if (item.Waiter.IsLost || either.IsCancellationRequested)
             {
                 client.LogWork(2,
-                    $"the work on item {item.Id} of {rows} returned after its token was canceled, so the item is not completed");
+                    $"the callback for item {item.Id} of {rows} returned after its token was canceled, so the item is not completed");
                 stopping.ThrowIfCancellationRequested();
                 return;
             }
@@ -147,17 +146,18 @@ internal sealed partial class ConnectedWorkQueue<T>
         catch (Exception failed)
         {
             string what = item.IsHeld ? "failed" : "was lost";
-            client.LogWork(2, $"attempt {item.Attempt} at item {item.Id} of {rows} {what}: {failed}");
+            client.LogWork(2, $"item {item.Id} of {rows} {what} in attempt {item.Attempt}: {failed}");
         }
     }
 
     /// <summary>Logs that an item becomes a dead letter, if this was its last attempt. The members do not report that.</summary>
-    public void LogIfDeadLetter(ItemWaiter place)
+    public void LogIfDeadLetter(ItemWaiter waiter)
     {
-        if (part == QueuePart.DeadLetters || place.Attempt < options.MaxAttempts) return;
-        client.LogWork(2, $"item {place.Id} of {rows} is a dead letter now: attempt {place.Attempt} was its last");
+        if (part == QueuePart.DeadLetters || waiter.Attempt < options.MaxAttempts) return;
+        client.LogWork(2, $"item {waiter.Id} of {rows} was moved to the dead-letter queue after attempt {waiter.Attempt}");
     }
 
-    private QuorateLostException Lost(ItemWaiter place) => new(
-        $"Item {place.Id} of {rows} is no longer held. Either it was removed, or MaxDuration or the session expired and it is retried.");
+    private QuorateLostException Lost(ItemWaiter waiter) => new(
+        $"Item {waiter.Id} of {rows} is no longer held. It was removed, or it returned to the queue because MaxDuration elapsed "
+        + "or the session expired.");
 }

@@ -12,6 +12,10 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
 
     public override string Name => rows.Name;
 
+    /// <summary>Gets the view to which a transaction adds an item.</summary>
+    public DataRows Rows => part == QueuePart.Items ? rows
+        : throw new InvalidOperationException($"A transaction cannot add to the dead letters of {rows}.");
+
     /// <summary>Gets the dead-letter queue. A dead letter that fails again stays there.</summary>
     public override QuorateWorkQueue<T> DeadLetters =>
         part == QueuePart.DeadLetters ? this : new ConnectedWorkQueue<T>(client, rows, QueuePart.DeadLetters, options);
@@ -31,9 +35,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         var call = rows.Begin();
         call.Arguments.Byte((byte)part);
         await RunAsync(call, QueueOperation.Count, "count", cancellationToken).ConfigureAwait(false);
-        long count = new ByteReader(call.Bytes.Written).Int64();
-        call.Recycle();
-        return count;
+        return call.EndWithNumber();
     }
 
     public override async Task DeleteAsync(CancellationToken cancellationToken = default)
@@ -43,8 +45,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
             var call = rows.Begin();
             call.Arguments.Byte((byte)part);
             await RunAsync(call, QueueOperation.Clear, "delete", cancellationToken).ConfigureAwait(false);
-            removed = new ByteReader(call.Bytes.Written).Int64();
-            call.Recycle();
+            removed = call.EndWithNumber();
         }
     }
 
@@ -54,7 +55,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     /// <summary>Gets this queue for workers, whose calls the operation timeout does not limit.</summary>
     public ConnectedWorkQueue<T> WithoutTimeout => rows.Timeout is null ? this : new(client, rows.WithoutTimeout(), part, options);
 
-    public Decoded<T> Read(ItemWaiter place) => rows.Values.Read<T, long>(place.Value!.Written, rows, "item", place.Id);
+    public Decoded<T> Read(ItemWaiter waiter) => rows.Values.Read<T, long>(waiter.Value!.Written, rows, "item", waiter.Id);
 
     private async Task AddAsync(T value, long delayMillis, CancellationToken cancellationToken)
     {
@@ -72,17 +73,17 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         while (true)
         {
             await rows.WithoutTimeout().RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
-            var place = new ItemWaiter(client, rows, _terms)
+            var waiter = new ItemWaiter(client, rows, _terms)
             {
                 MaxHoldMicros = _terms.TtlMillis == 0 ? Instant.Never : (long)options.MaxDuration.TotalMicroseconds,
                 ReassignAfterMicros = _terms.TtlMillis * Instant.MicrosPerMilli,
                 View = rows, CreateGrant = taken => new HeldItem<T>(this, (ItemWaiter)taken),
                     WaitsIndefinitely = cancellationToken.CanBeCanceled,
             };
-            var item = (HeldItem<T>)(await place.EnterAsync(rows.OperationName("take"), cancellationToken).ConfigureAwait(false))!;
+            var item = (HeldItem<T>)(await waiter.EnterAsync(rows.OperationName("take"), cancellationToken).ConfigureAwait(false))!;
             try
             {
-                if (await WithoutTimeout.PrepareAsync(place, cancellationToken).ConfigureAwait(false)) return item;
+                if (await WithoutTimeout.PrepareAsync(waiter, cancellationToken).ConfigureAwait(false)) return item;
             }
             catch (Exception failed) when (failed is not QuorateClusterReplacedException)
             {
@@ -97,29 +98,27 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         }
     }
 
-    /// <summary>
-    /// Extends a late grant and fetches a large value before the worker gets the item. Returns false if the item is gone.
-    /// </summary>
-    private async ValueTask<bool> PrepareAsync(ItemWaiter place, CancellationToken cancellationToken)
+    /// <summary>Extends a late grant and fetches a large value for the worker. Returns false if the item is gone.</summary>
+    private async ValueTask<bool> PrepareAsync(ItemWaiter waiter, CancellationToken cancellationToken)
     {
-        if (place.IsLate)
+        if (waiter.IsLate)
         {
             long begun = ClientClock.Micros();
-            if (!await SendItemCommandAsync(place, QueueOperation.Extend, "extend", cancellationToken).ConfigureAwait(false)) return false;
-            place.Limit(begun);
+            if (!await SendItemCommandAsync(waiter, QueueOperation.Extend, "extend", cancellationToken).ConfigureAwait(false)) return false;
+            waiter.Limit(begun);
         }
-        return place.Value is not null || await ReadLargeAsync(place, cancellationToken).ConfigureAwait(false);
+        return waiter.Value is not null || await ReadLargeAsync(waiter, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<bool> ReadLargeAsync(ItemWaiter place, CancellationToken cancellationToken)
+    private async Task<bool> ReadLargeAsync(ItemWaiter waiter, CancellationToken cancellationToken)
     {
         var call = rows.Begin();
-        call.Generation = place.GrantedIn;
-        call.Arguments.Int64(place.Id);
-        bool isThere = await RunAsync(call, QueueOperation.Get, "get", cancellationToken).ConfigureAwait(false);
-        if (isThere) place.Value = ValueOf(call);
+        call.Generation = waiter.GrantedIn;
+        call.Arguments.Int64(waiter.Id);
+        bool exists = await RunAsync(call, QueueOperation.Get, "get", cancellationToken).ConfigureAwait(false);
+        if (exists) waiter.Value = ValueOf(call);
         call.Recycle();
-        return isThere;
+        return exists;
     }
 
     private static ByteWriter ValueOf(DataCall call)
@@ -133,20 +132,20 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
 
     /// <summary>Sends a command for a taken item. Returns false if this token no longer holds it.</summary>
     private async Task<bool> SendItemCommandAsync(
-        ItemWaiter place, QueueOperation operation, string told, CancellationToken cancellationToken, long? delayMillis = null)
+        ItemWaiter waiter, QueueOperation operation, string verb, CancellationToken cancellationToken, long? delayMillis = null)
     {
         var call = rows.Begin();
-        call.Generation = place.GrantedIn;
-        call.Arguments.Int64(place.Id);
-        call.Arguments.Int64(place.Token);
+        call.Generation = waiter.GrantedIn;
+        call.Arguments.Int64(waiter.Id);
+        call.Arguments.Int64(waiter.Token);
         if (delayMillis is { } delay) call.Arguments.Int64(delay);
-        bool done = await RunAsync(call, operation, told, cancellationToken).ConfigureAwait(false);
+        bool done = await RunAsync(call, operation, verb, cancellationToken).ConfigureAwait(false);
         call.Recycle();
         return done;
     }
 
-    private ValueTask<bool> RunAsync(DataCall call, QueueOperation operation, string told, CancellationToken cancellationToken) =>
-        rows.RunAsync(call, (DataOperation)operation, told, cancellationToken);
+    private ValueTask<bool> RunAsync(DataCall call, QueueOperation operation, string verb, CancellationToken cancellationToken) =>
+        rows.RunAsync(call, (DataOperation)operation, verb, cancellationToken);
 }
 
 /// <summary>Validates the delays and options of work queues.</summary>
@@ -155,7 +154,6 @@ internal static class Queues
     public static long Delay(TimeSpan delay, string name) => delay >= TimeSpan.Zero ? (long)Math.Ceiling(delay.TotalMilliseconds)
         : throw new ArgumentOutOfRangeException(name, delay, "The delay must not be negative.");
 
-    /// <summary>Returns a validated copy of the options.</summary>
     public static WorkQueueOptions Checked(WorkQueueOptions? options)
     {
         options ??= new WorkQueueOptions();

@@ -3,32 +3,32 @@ using System.Diagnostics.CodeAnalysis;
 namespace Quorate.Client;
 
 /// <summary>A work item that this client has taken.</summary>
-internal sealed class HeldItem<T>(ConnectedWorkQueue<T> queue, ItemWaiter place) : WorkItem<T>
+internal sealed class HeldItem<T>(ConnectedWorkQueue<T> queue, ItemWaiter waiter) : WorkItem<T>
 {
-    ~HeldItem() => place.FailUndisposed();
+    ~HeldItem() => waiter.FailUndisposed();
 
-    public ItemWaiter Waiter => place;
+    public ItemWaiter Waiter => waiter;
 
-    public override string Name => place.NameText;
-    public override bool IsHeld => place.IsHeld;
-    public override CancellationToken Lost => place.Lost;
-    public override long Id => place.Id;
-    public override int Attempt => place.Attempt;
+    public override string Name => waiter.NameText;
+    public override bool IsHeld => waiter.IsHeld;
+    public override CancellationToken Lost => waiter.Lost;
+    public override long Id => waiter.Id;
+    public override int Attempt => waiter.Attempt;
     public override T Value => Read().Value;
 
-    public Decoded<T> Read() => queue.Read(place);
+    public Decoded<T> Read() => queue.Read(waiter);
 
-    public override Task CompleteAsync(CancellationToken cancellationToken = default) => queue.CompleteAsync(place, cancellationToken);
+    public override Task CompleteAsync(CancellationToken cancellationToken = default) => queue.CompleteAsync(waiter, cancellationToken);
 
     public override Task RetryAsync(TimeSpan delay, CancellationToken cancellationToken = default) =>
-        queue.RetryAsync(place, delay, cancellationToken);
+        queue.RetryAsync(waiter, delay, cancellationToken);
 
     public override async ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
-        if (place.IsHeld) queue.LogIfDeadLetter(place);
+        if (waiter.IsHeld) queue.LogIfDeadLetter(waiter);
         await base.DisposeAsync().ConfigureAwait(false);
-        await place.Fail().ConfigureAwait(false);
+        await waiter.Fail().ConfigureAwait(false);
     }
 
     /// <summary>Returns the item to the queue without counting an attempt.</summary>
@@ -36,6 +36,6 @@ internal sealed class HeldItem<T>(ConnectedWorkQueue<T> queue, ItemWaiter place)
     public Task PutBackAsync()
     {
         GC.SuppressFinalize(this);
-        return place.ReleaseAsync();
+        return waiter.ReleaseAsync();
     }
 }

@@ -89,7 +89,7 @@ public sealed class WorkQueueOptions
 
     /// <summary>Gets or sets the delay before the second attempt. The default is 5 seconds.</summary>
     /// <remarks>
-    /// The delay doubles for each further attempt. It never exceeds one day or the value of this property, whichever is longer.
+    /// The delay doubles for each further attempt, up to one day. An initial delay of more than one day stays the same for all attempts.
     /// </remarks>
     public TimeSpan RetryDelay { get; set; } = TimeSpan.FromSeconds(5);
 

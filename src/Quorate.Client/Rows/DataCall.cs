@@ -24,7 +24,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     private DataRows _rows;
     private bool _isReading;
 
-    /// <summary>Whether its caller blocks until the answer is there, so that no thread of the pool may be needed for it.</summary>
+    /// <summary>Whether the caller blocks for the answer, so that completing the call must not need the thread pool.</summary>
     private bool _isWaitedFor;
 
     private int _isSettled;
@@ -52,13 +52,12 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     /// <summary>Gets or sets the time after which the call fails. It begins as that of the view.</summary>
     public TimeSpan? Timeout { get; set; }
 
-    /// <summary>The views that a transaction's command works on; null for any other call.</summary>
+    /// <summary>Gets or sets the views that a transaction's command works on, or null for any other call.</summary>
     public IReadOnlyList<DataRows>? Parts { get; set; }
 
     /// <summary>Gets the write's <see cref="Command.Version"/>.</summary>
     public long Version => _write.Version;
 
-    /// <summary>Resets this pooled call for reuse.</summary>
     public void Begin(DataRows rows)
     {
         _rows = rows;
@@ -70,26 +69,20 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     }
 
     /// <summary>Writes the arguments for a single change.</summary>
-    public void Change(in DataChange change)
-    {
-        Arguments.Int32(1);
-        change.Write(Arguments);
-    }
+    public void Change(in DataChange change) => change.WriteAsList(Arguments);
 
-    /// <summary>
-    /// Sends the call. The result is false if the condition does not hold or the row does not exist. Other failures throw.
-    /// </summary>
-    public ValueTask<bool> Start(DataOperation operation, string told, CancellationToken cancellationToken)
+    /// <summary>Sends the call. The result is false if the condition fails or the row does not exist. Other failures throw.</summary>
+    public ValueTask<bool> Start(DataOperation operation, string verb, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         RequestSize.Check(Arguments.Length, _rows.Kind == PrimitiveKind.Transaction ? "The transaction has" : "The key and value have");
         if (_rows.FailsFast) _client.Guard.ThrowIfDown(_rows, Timeout!.Value);
-        _measurement = Telemetry.HasListeners ? Telemetry.Begin(_rows.OperationName(told), _rows.Name, _client) : null;
+        _measurement = Telemetry.HasListeners ? Telemetry.Begin(_rows.OperationName(verb), _rows.Name, _client) : null;
         bool isRead = _isReading = IsRead(operation), isWaitedFor = _isWaitedFor = Blocking.IsActive;
         Call call = isRead ? _read.Prepare(_rows, operation) : _write.Prepare(_rows, operation);
         (call.WaitsIndefinitely, call.Generation) = (cancellationToken.CanBeCanceled || Timeout is not null, Generation);
         if (!_client.TryPost(call, isRead ? _sendQuery : _sendCommand)) Fail(_client.Closed());
-        _canceling = cancellationToken.UnsafeRegister(static (call, cancelled) => ((DataCall)call!).Cancel(cancelled), this);
+        _canceling = cancellationToken.UnsafeRegister(static (call, canceled) => ((DataCall)call!).Cancel(canceled), this);
         _fenceEnding = _rows.FenceEnded.UnsafeRegister(static call => ((DataCall)call!).OnFenceEnded(), this);
         _deadline = Deadline.After(Timeout);
         _expiring = _deadline?.Token.UnsafeRegister(static call => ((DataCall)call!).OnTimeout(), this) ?? default;
@@ -104,9 +97,25 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         _answer.Reset();
         Parts = null;
         Volatile.Write(ref _isSettled, 0);
-        if (Arguments.Capacity > KeptBytes) Arguments.Release();
-        if (Bytes.Capacity > KeptBytes) Bytes.Release();
+        Arguments.Trim(KeptBytes);
+        Bytes.Trim(KeptBytes);
         _client.Calls.Return(this);
+    }
+
+    /// <summary>Recycles the call, and returns the number with which its response begins.</summary>
+    public long EndWithNumber()
+    {
+        long number = new ByteReader(Bytes.Written).Int64();
+        Recycle();
+        return number;
+    }
+
+    /// <summary>Recycles the call, and returns the version of its write.</summary>
+    public long EndWithVersion()
+    {
+        long version = Version;
+        Recycle();
+        return version;
     }
 
     bool IValueTaskSource<bool>.GetResult(short token)
@@ -200,10 +209,8 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         else Session!.ResumeCaller(this);
     }
 
-    /// <summary>In the thread pool.</summary>
     void IThreadPoolWorkItem.Execute() => ResumeCaller();
 
-    /// <summary>Resumes the caller of a settled call.</summary>
     private void ResumeCaller()
     {
         if (_failure is { } failure) _answer.SetException(failure);
@@ -225,11 +232,11 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         if (_rows.FailsFast) _client.Guard.OnTimeout(_rows);
         var unanswered = _client.TimedOut(_rows.ToString(), timeout);
         _client.End(_isReading ? _read : _write, at => at.Core.Queries.Cancel(_read));
-        if (Session is not { } thread) Throw(unanswered);
-        else thread.Deliver(at =>
+        if (Session is not { } session) Throw(unanswered);
+        else session.Deliver(at =>
         {
             at.Core.CheckConnection();
-            Throw(_isReading || _write.Number == 0 ? unanswered : OutcomeUnknown($"no answer came within {timeout.TotalSeconds:0.###} s"));
+            Throw(_isReading || _write.Number == 0 ? unanswered : OutcomeUnknown($"no response within {timeout.TotalSeconds:0.###} s"));
         });
     }
 
@@ -276,7 +283,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         protected internal override void OnUnavailable(string reason) => call.OnUnavailable(reason);
 
         protected internal override void OnOutcomeUnknown(string reason) =>
-            call.Fail(call.OutcomeUnknown($"{(reason.Length > 0 ? reason : "no answer came")}"));
+            call.Fail(call.OutcomeUnknown($"{(reason.Length > 0 ? reason : "no response arrived")}"));
     }
 
     /// <summary>The query that a data call sends for a read.</summary>

@@ -78,12 +78,12 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     }
 
     /// <summary>Gets a view with the fence and the read consistency of another primitive's view.</summary>
-    public DataRows ViewedAs(DataRows other) => (other.Fence is { } line ? FencedBy(line.Fence) : this).WithReads(other.Reads);
+    public DataRows ViewedAs(DataRows other) => (other.Fence is { } theirs ? FencedBy(theirs.Fence) : this).WithReads(other.Reads);
 
     public bool IsFenced => Fence is not null;
 
     /// <summary>Determines whether both views are fenced by the same grant.</summary>
-    public bool HasFenceOf(DataRows other) => Fence is { } own && other.Fence is { } line && own.Is(line.Fence);
+    public bool HasFenceOf(DataRows other) => Fence is { } own && other.Fence is { } theirs && own.Is(theirs.Fence);
 
     public PartitionClient Client => client;
 
@@ -109,7 +109,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         else default(FenceMark).Write(into);
     }
 
-    /// <summary>A call whose arguments begin with the view's fence.</summary>
+    /// <summary>Prepares a call whose arguments begin with the view's fence.</summary>
     public DataCall Begin()
     {
         var call = client.Calls.Begin(this);
@@ -117,15 +117,13 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         return call;
     }
 
-    /// <summary>
-    /// Starts a call like <see cref="DataCall.Start"/>, after registering the view's fence if necessary (primitives.md §4).
-    /// </summary>
-    public ValueTask<bool> RunAsync(DataCall call, DataOperation operation, string told, CancellationToken cancellationToken)
+    /// <summary>Starts a call, after registering the view's fence if necessary (primitives.md §4).</summary>
+    public ValueTask<bool> RunAsync(DataCall call, DataOperation operation, string verb, CancellationToken cancellationToken)
     {
-        if (Fence is not { } fence) return call.Start(operation, told, cancellationToken);
+        if (Fence is not { } fence) return call.Start(operation, verb, cancellationToken);
         fence.ThrowIfLost(this);
-        return fence.IsRegistered ? call.Start(operation, told, cancellationToken)
-            : RegisterFenceFirstAsync(call, operation, told, cancellationToken);
+        return fence.IsRegistered ? call.Start(operation, verb, cancellationToken)
+            : RegisterFenceFirstAsync(call, operation, verb, cancellationToken);
     }
 
     /// <summary>Gets whether the view is fenced by a grant that this process no longer holds.</summary>
@@ -144,16 +142,8 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         return Fence is { IsRegistered: false } fence ? fence.RegisterAsync(this, cancellationToken) : Task.CompletedTask;
     }
 
-    public ValueTask<bool> ChangeAsync(DataCall call, string told, CancellationToken cancellationToken) =>
-        RunAsync(call, DataOperation.Change, told, cancellationToken);
-
-    /// <summary>Recycles a call, and returns the version of its write.</summary>
-    public static long End(DataCall call)
-    {
-        long version = call.Version;
-        call.Recycle();
-        return version;
-    }
+    public ValueTask<bool> ChangeAsync(DataCall call, string verb, CancellationToken cancellationToken) =>
+        RunAsync(call, DataOperation.Change, verb, cancellationToken);
 
     /// <summary>Removes one row. Returns false if there is none.</summary>
     public async Task<bool> RemoveRowAsync(byte[] key, CancellationToken cancellationToken)
@@ -183,15 +173,14 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         + "It was written with another key type.", cause);
 
     /// <summary>Removes a range of rows in as many steps as needed, and returns their number.</summary>
-    public async Task<long> RemoveAsync(byte[] first, byte[] last, string told, CancellationToken cancellationToken)
+    public async Task<long> RemoveAsync(byte[] first, byte[] last, string verb, CancellationToken cancellationToken)
     {
         for (long all = 0; ; )
         {
             var call = Begin();
             call.Change(new DataChange { Action = DataAction.RemoveRange, Key = first, Value = last });
-            await ChangeAsync(call, told, cancellationToken).ConfigureAwait(false);
-            long removed = new ByteReader(call.Bytes.Written).Int64();
-            call.Recycle();
+            await ChangeAsync(call, verb, cancellationToken).ConfigureAwait(false);
+            long removed = call.EndWithNumber();
             all += removed;
             if (removed == 0) return all;
         }
@@ -219,9 +208,9 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     }
 
     private async ValueTask<bool> RegisterFenceFirstAsync(
-        DataCall call, DataOperation operation, string told, CancellationToken cancellationToken)
+        DataCall call, DataOperation operation, string verb, CancellationToken cancellationToken)
     {
         await RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
-        return await call.Start(operation, told, cancellationToken).ConfigureAwait(false);
+        return await call.Start(operation, verb, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -60,14 +60,14 @@ internal sealed class FollowedRows : IDisposable
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (TryTake(out var news, out bool wasPaused))
+            if (TryTake(out var received, out bool wasPaused))
             {
                 _limited?.ThrowIfReplaced();
                 if (wasPaused) Post(at => at.Core.Follows.Resume(_receiver));
                 if (_fenced is { } view) await view.CheckFenceAsync(cancellationToken).ConfigureAwait(false);
                 return _read;
             }
-            await news.WaitAsync(cancellationToken).ConfigureAwait(false);
+            await received.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -80,15 +80,15 @@ internal sealed class FollowedRows : IDisposable
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private bool TryTake(out Task news, out bool wasPaused)
+    private bool TryTake(out Task received, out bool wasPaused)
     {
         lock (_gate)
         {
-            news = _signal.Task;
+            received = _signal.Task;
             wasPaused = _isPaused;
             if (_received.Length == 0) return _end is null ? false : throw _end;
             (_received, _read) = (_read, _received);
-            if (_received.Capacity > KeptBytes) _received.Release();
+            _received.Trim(KeptBytes);
             _received.Clear();
             _isPaused = false;
             if (_end is null) _signal = NewSignal();
@@ -121,12 +121,12 @@ internal sealed class FollowedRows : IDisposable
         _signal.TrySetResult();
     }
 
-    private void Receive(in RowEvent news)
+    private void Receive(in RowEvent received)
     {
         bool isFull;
         lock (_gate)
         {
-            news.Write(_received);
+            received.Write(_received);
             isFull = _received.Length > Credit && !_isPaused;
             _isPaused |= isFull;
             _signal.TrySetResult();
@@ -139,10 +139,10 @@ internal sealed class FollowedRows : IDisposable
     {
         public FollowedRows Rows { get; set; } = null!;
 
-        protected internal override void OnChange(ReadOnlySpan<byte> key, long version, bool isThere, ReadOnlySpan<byte> value) =>
+        protected internal override void OnChange(ReadOnlySpan<byte> key, long version, bool exists, ReadOnlySpan<byte> value) =>
             Rows.Receive(new RowEvent
             {
-                Kind = isThere ? RowEventKind.Present
+                Kind = exists ? RowEventKind.Present
                     : RowEventKind.Removed, IsExisting = !HasBegun, Version = version, Key = key, Value = value,
             });
 

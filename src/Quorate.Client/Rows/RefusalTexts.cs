@@ -8,6 +8,8 @@ namespace Quorate.Client;
 /// </summary>
 internal static class RefusalTexts
 {
+    private const string NotSupported = "The cluster does not support this operation yet. Finish upgrading all members.";
+
     /// <summary>Each replicated text, in which <c>*</c> stands for a name or a number, and the format string that replaces it.</summary>
     internal static readonly (string Pattern, string Format)[] Table =
     [
@@ -21,9 +23,20 @@ internal static class RefusalTexts
         ("its value is no number: nothing can be added to it", "Cannot add to the stored value, because it is not a 64-bit integer."),
         ("* and * come to more than a number of 8 bytes holds",
             "Adding {1} to {0} would overflow a 64-bit integer. The value was not changed."),
-        ("data has no such command", "The cluster does not support this operation yet. Finish upgrading all members."),
+        ("data has no such command", NotSupported),
+        ("data has no such read", NotSupported),
+        ("its keys are of type *, and this key is of type *. Use the same key type, or delete the map first",
+            "The map's keys are of type {0}, but this key is of type {1}. Use the same key type, or delete the map first."),
+        ("only a number of 8 bytes can be added", "The amount to add must be a 64-bit integer."),
+        ("this is no request to a primitive: it needs a kind, a name of 1 to 512 bytes without a zero, and an operation",
+            "The request is malformed. A name must be 1 to 512 bytes long and must not contain a null character."),
+        ("the arguments are not those of this operation",
+            "The request is malformed. Check that the client and the members run compatible releases."),
         ("a countdown begins at 0 or more", "The count of a countdown must not be negative."),
         // Locks, barriers and queues
+        ("a line has no such *", NotSupported),
+        ("a barrier has no such command", NotSupported),
+        ("a work queue has no such *", NotSupported),
         ("who asks may have * bytes", "The holder's name must not exceed {0} bytes."),
         ("permits are counted from 1", "The number of permits must be at least 1."),
         ("* permits never fit into *", "Cannot acquire {0} permits, because the semaphore has only {1}."),
@@ -50,11 +63,16 @@ internal static class RefusalTexts
             "A transaction that spans partitions cannot remove a range or create entries that belong to a session."),
         ("a queue takes one item a transaction: put both into one, or take two queues",
             "A transaction can add only one item to each queue. Combine the items or use separate queues."),
+        ("a transaction spans at most * partitions, not *",
+            "The transaction spans {1} partitions, but the limit is {0}. Split the transaction."),
+        ("who decides transactions says so first", "The session is not registered to commit transactions. Run the transaction again."),
+        ("this is no name", "A name must be 1 to 512 bytes long and must not contain a null character."),
         ("no transaction can do this", "This operation is not supported in a transaction."),
         ("it cannot take part", "This kind of primitive cannot be used in a transaction."),
         // Custom primitives
         ("users' own primitives need a protocol with a leader that is trusted: not totem, not pbft",
             "Custom primitives require a protocol with a trusted leader. They are not available with totem or pbft."),
+        ("it can only be asked", "A custom primitive supports only AskAsync."),
         ("no primitive \"*\" is registered at the leader: add it at every member, by services.AddQuoratePrimitive",
             "No primitive \"{0}\" is registered at the leader. Call services.AddQuoratePrimitive on every member."),
         ("the primitive \"*\" takes longer than a tenth of a second: nothing changed",
@@ -83,12 +101,18 @@ internal static class RefusalTexts
             "The cluster has reached its limit of {0} groups. Delete an unused group."),
         ("the versions of groups named \"*\" are used up: take another name",
             "Groups named \"{0}\" have exhausted their version numbers. Choose another name."),
+        ("the versions of \"*\" are used up: take another group", "The group \"{0}\" has exhausted its version numbers. Use a new group."),
+        ("the versions of this cluster's groups are used up", "The cluster has exhausted the version numbers of its groups."),
+        ("the numbers of partitions are used up: no group can begin any more",
+            "The cluster has exhausted its partition numbers, so no more groups can be created."),
         ("the group is named \"*\", and not \"*\": delete it by that name",
             "The group is named \"{0}\", not \"{1}\". Use its exact name to delete it."),
         ("the group \"*\" has no partition *: quorate groups names those that wait",
             "The group \"{0}\" has no partition {1}. Run \"quorate groups\" to list the partitions that wait for a primary."),
         ("* chooses its leaders by itself: start members until most are there",
             "Cannot promote a member, because {0} elects its leaders automatically. Start members until a majority is running."),
+        ("member * does not hold partition *: it cannot give it up", "Member {0} has no replica of partition {1} to remove."),
+        ("member * does not hold partition *", "Member {0} has no replica of partition {1}. Choose a member that has one."),
         ("partition * is not given to member *: *", "Cannot promote member {1} in partition {0}: {2}"),
         ("there is a primary, which has everything", "The partition has a primary, which holds all committed data."),
         ("it lacks nothing: it takes over without a loss", "The member has all committed data and will take over automatically."),

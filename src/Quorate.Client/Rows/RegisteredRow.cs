@@ -27,8 +27,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
         RequestSize.Check(arguments.Length, "The key and value have");
         WaitsIndefinitely = cancellationToken.CanBeCanceled;
         if (!client.TryPost(this, Begin)) _created.TrySetException(client.Closed());
-        using var cancelling = cancellationToken.UnsafeRegister(
-            static (row, cancelled) => ((RegisteredRow)row!).Cancel(cancelled), this);
+        using var canceling = cancellationToken.UnsafeRegister(static (row, token) => ((RegisteredRow)row!).Cancel(token), this);
         await _created.Task.ConfigureAwait(false);
         return this;
     }
@@ -49,14 +48,15 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
     protected internal override void WriteCreate(ByteWriter into)
     {
         rows.WriteFence(into);
-        Write(into, new DataChange { Action = DataAction.Set, Version = family.Code, Key = key, Value = value, IsOwned = true });
+        new DataChange { Action = DataAction.Set, Version = family.Code, Key = key, Value = value, IsOwned = true }.WriteAsList(into);
     }
 
     /// <summary>Sends no fence: the version protects a later holder's entry, and the session's end would remove this one as well.</summary>
     protected internal override void WriteRemove(ByteWriter into, long version)
     {
         default(FenceMark).Write(into);
-        Write(into, new DataChange { Action = DataAction.Remove, Condition = DataCondition.HasVersion, Version = version, Key = key });
+        new DataChange { Action = DataAction.Remove, Condition = DataCondition.HasVersion, Version = version, Key = key }
+            .WriteAsList(into);
     }
 
     protected internal override void OnCreated() => _created.TrySetResult();
@@ -70,7 +70,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
 
     protected internal override void OnDelayed(string reason) =>
         client.LogEntryLost(
-            $"a registered entry of {rows} expired with its session, and is restored when the members have space: {reason}");
+            $"a registered entry of {rows} expired with its session, and will be restored when the members have space: {reason}");
 
     protected internal override void OnEnded()
     {
@@ -98,20 +98,14 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
     }
 
     private QuorateOutcomeUnknownException OutcomeUnknown(string reason) => new(
-        $"An entry of {rows} may have been registered, but no answer came: {reason}. If so, it has replaced the key's earlier value, "
-        + "and is removed when the client reconnects or its session ends.");
+        $"The outcome of registering an entry of {rows} is unknown: {reason}. If the entry was written, it replaced the key's previous "
+        + "value, and it will be removed when the client reconnects or its session ends.");
 
     private void Begin(PartitionSession at)
     {
         _at = at;
         Interlocked.MemoryBarrier();
         if (IsWanted) at.Core.Registrations.Register(this);
-    }
-
-    private static void Write(ByteWriter into, in DataChange change)
-    {
-        into.Int32(1);
-        change.Write(into);
     }
 
     private void Cancel(CancellationToken cancellationToken)

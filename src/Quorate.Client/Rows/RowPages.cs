@@ -13,7 +13,7 @@ internal static class RowPages
     private const int FirstRows = 32, MaxRows = 2048;
 
     public static async IAsyncEnumerable<T> ReadAsync<T>(
-        DataRows rows, KeyRange range, bool withValues, string told, RowReader<T> read,
+        DataRows rows, KeyRange range, bool withValues, string verb, RowReader<T> read,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var items = new List<T>();
@@ -22,26 +22,26 @@ internal static class RowPages
         for (int max = FirstRows; rest is not null; max = Math.Min(max * 4, MaxRows))
         {
             items.Clear();
-            rest = await ReadPageAsync(rows, rest, withValues, max, told, read, items, cancellationToken).ConfigureAwait(false);
+            rest = await ReadPageAsync(rows, rest, withValues, max, verb, read, items, cancellationToken).ConfigureAwait(false);
             foreach (var item in items) yield return item;
         }
     }
 
     /// <summary>Reads one page, and returns the remaining range or null.</summary>
     public static async Task<KeyRange?> ReadPageAsync<T>(
-        DataRows rows, KeyRange range, bool withValues, int max, string told, RowReader<T> read, List<T> into,
+        DataRows rows, KeyRange range, bool withValues, int max, string verb, RowReader<T> read, List<T> into,
         CancellationToken cancellationToken)
     {
         if (range.IsEmpty) range = KeyRange.None; // the member still checks the fence and the permissions
         var call = rows.Begin();
         WriteRequest(call.Arguments, range, withValues, max);
-        await rows.RunAsync(call, DataOperation.Read, told, cancellationToken).ConfigureAwait(false);
+        await rows.RunAsync(call, DataOperation.Read, verb, cancellationToken).ConfigureAwait(false);
         if (!TryRead(call.Bytes, ref range, read, into, out bool hasMore)) throw rows.Unreadable();
         call.Recycle();
         return hasMore ? range : null;
     }
 
-    public static async Task<long> CountAsync(DataRows rows, KeyRange range, string told, CancellationToken cancellationToken)
+    public static async Task<long> CountAsync(DataRows rows, KeyRange range, string verb, CancellationToken cancellationToken)
     {
         if (range.IsEmpty) range = KeyRange.None;
         for (long count = 0; ;)
@@ -49,7 +49,7 @@ internal static class RowPages
             var call = rows.Begin();
             call.Arguments.Sized(range.First);
             call.Arguments.Sized(range.End);
-            await rows.RunAsync(call, DataOperation.Count, told, cancellationToken).ConfigureAwait(false);
+            await rows.RunAsync(call, DataOperation.Count, verb, cancellationToken).ConfigureAwait(false);
             count += ReadCount(call.Bytes, out byte[] next);
             call.Recycle();
             if (next.Length == 0) return count;

@@ -16,10 +16,10 @@ internal sealed partial class ConnectedTransaction
         }
     }
 
-    /// <summary>Commits the transaction. After a conflict it waits until the work may run again.</summary>
-    /// <param name="writes">If false, it only checks that all reads are still current.</param>
-    /// <param name="cancellationToken">The caller's token.</param>
-    /// <returns>False if nothing was written and the work must run again.</returns>
+    /// <summary>
+    /// Commits the transaction or, without <paramref name="writes"/>, only validates its reads. After a conflict, it writes nothing, waits
+    /// until the callback may run again, and returns false.
+    /// </summary>
     public async Task<bool> EndAsync(bool writes, CancellationToken cancellationToken)
     {
         KeyValuePair<RowName, TransactedRow>[]? used = null;
@@ -43,11 +43,7 @@ internal sealed partial class ConnectedTransaction
     {
         _shares.Clear();
         foreach (var row in _rows)
-            if (row.ReadBy is { } reader) ShareOf(reader).Add(reader, DataOperation.Change, w =>
-            {
-                w.Int32(1);
-                row.Check.Write(w);
-            });
+            if (row.ReadBy is { } reader) ShareOf(reader).Add(reader, DataOperation.Change, row.WriteCheck);
         int reads = _shares.Sum(static s => s.Parts.Count);
         if (writes)
         {
@@ -68,11 +64,7 @@ internal sealed partial class ConnectedTransaction
     private void AddWrites()
     {
         foreach (var row in _rows)
-            if (row.WrittenBy is { } writer) ShareOf(writer).Add(writer, DataOperation.Change, w =>
-            {
-                w.Int32(1);
-                row.WriteChange(w);
-            });
+            if (row.WrittenBy is { } writer) ShareOf(writer).Add(writer, DataOperation.Change, row.WriteChange);
         foreach (var (queue, item) in _items)
             ShareOf(queue).Add(queue, (DataOperation)QueueOperation.Add, w =>
             {

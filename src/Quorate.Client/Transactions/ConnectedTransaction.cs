@@ -151,10 +151,10 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         var call = rows.Begin();
         call.Generation = _generation;
         call.Arguments.Sized(key);
-        bool isThere;
+        bool exists;
         try
         {
-            isThere = await rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
+            exists = await rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
         }
         catch (QuorateLostException)
         {
@@ -162,8 +162,8 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
             throw;
         }
         var r = new ByteReader(call.Bytes.Written);
-        long version = isThere ? r.Int64() : 0;
-        byte[]? value = isThere ? r.Sized().ToArray() : null;
+        long version = exists ? r.Int64() : 0;
+        byte[]? value = exists ? r.Sized().ToArray() : null;
         if (r.Failed) throw rows.Unreadable();
         call.Recycle();
         lock (_gate)
@@ -215,6 +215,6 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
 
     private void ThrowIfEnded()
     {
-        if (_hasEnded) throw new InvalidOperationException("The transaction has ended. Use it only until its work returns.");
+        if (_hasEnded) throw new InvalidOperationException("The transaction has ended. Do not use it after its callback returns.");
     }
 }

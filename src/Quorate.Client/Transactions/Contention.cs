@@ -21,19 +21,18 @@ internal sealed class Contention(ReservationGate gate)
     private int _ticketAttempts;
     private bool _cannotReserve;
 
-    /// <summary>Gets the number of attempts that have failed.</summary>
     public int Conflicts { get; private set; }
 
-    /// <summary>Gets the transaction's place in the queue, or 0 if it has reserved nothing.</summary>
+    /// <summary>Gets the transaction's position in the queue, or 0 if it has reserved nothing.</summary>
     public long Ticket { get; private set; }
 
-    /// <summary>Gets the longest pause after so many conflicts, in milliseconds.</summary>
+    /// <summary>Gets the longest pause, in milliseconds, after this number of conflicts.</summary>
     internal static int PauseLimit(int conflicts) => Math.Min(1 << Math.Min(conflicts, 30), MaxPauseMillis);
 
-    /// <summary>Waits until the next attempt may begin.</summary>
-    /// <param name="rows">The rows that the failed attempt used.</param>
-    /// <param name="isBusy">Whether it met another transaction. Otherwise, a row had changed since it was read.</param>
-    /// <param name="cancellationToken">The caller's token.</param>
+    /// <summary>
+    /// Waits until the next attempt may begin, given the rows that the failed one used. <paramref name="isBusy"/> means that it met another
+    /// transaction. Otherwise a row had changed since it was read.
+    /// </summary>
     public async Task WaitAsync(IEnumerable<KeyValuePair<RowName, TransactedRow>> rows, bool isBusy, CancellationToken cancellationToken)
     {
         Conflicts++;
@@ -95,10 +94,8 @@ internal sealed class Contention(ReservationGate gate)
         var call = share.Begin();
         share.WriteParts(call.Arguments);
         call.Arguments.Int64(ticket);
-        string told = operation == TransactionOperation.Reserve ? "reserve" : "release";
-        bool isDone = await call.Start((DataOperation)operation, told, cancellationToken).ConfigureAwait(false);
-        long given = new ByteReader(call.Bytes.Written).Int64();
-        call.Recycle();
-        return (isDone, given);
+        string verb = operation == TransactionOperation.Reserve ? "reserve" : "release";
+        bool isDone = await call.Start((DataOperation)operation, verb, cancellationToken).ConfigureAwait(false);
+        return (isDone, call.EndWithNumber());
     }
 }

@@ -27,13 +27,10 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     private long _number, _newest;
     private bool _isSettling;
 
-    /// <summary>Makes one attempt to commit.</summary>
-    /// <param name="shares">One share for each partition.</param>
-    /// <param name="name">The id that the application requested, if any.</param>
-    /// <param name="generation">The generation of the cluster in which the work ran. No other one decides the transaction.</param>
-    /// <param name="contention">What earlier attempts have met.</param>
-    /// <param name="cancellationToken">The caller's token.</param>
-    /// <returns>Done, No if a row has changed since it was read, or Busy if the attempt failed for another passing reason.</returns>
+    /// <summary>
+    /// Makes one attempt to commit, with one share per partition and the id that the application requested, if any. Only the cluster
+    /// generation in which the callback ran may decide. Returns Done, No if a row that was read has changed, or Busy for other conflicts.
+    /// </summary>
     public async Task<AnswerCode> RunAsync(
         IReadOnlyList<TransactionShare> shares, TransactionName? name, int generation, Contention contention,
         CancellationToken cancellationToken)
@@ -50,12 +47,12 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         }
         catch
         {
-            FinishAll(others, id, happens: false);
+            FinishAll(others, id, commits: false);
             throw;
         }
         if (code != AnswerCode.Done)
         {
-            FinishAll(others, id, happens: false);
+            FinishAll(others, id, commits: false);
             return code;
         }
         var end = DecideAsync(inRoot, others, known, ticket, generation, isAsked: name is not null);
@@ -96,16 +93,16 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
 
     /// <summary>Sends a command that precedes the decision. If its answer is lost, the transaction has certainly not happened.</summary>
     private static async Task<bool> StartUndecidedAsync(
-        DataCall call, TransactionOperation operation, string told, CancellationToken cancellationToken)
+        DataCall call, TransactionOperation operation, string verb, CancellationToken cancellationToken)
     {
         try
         {
-            return await call.Start((DataOperation)operation, told, cancellationToken).ConfigureAwait(false);
+            return await call.Start((DataOperation)operation, verb, cancellationToken).ConfigureAwait(false);
         }
         catch (QuorateOutcomeUnknownException lost)
         {
             throw new QuorateUnavailableException(
-                $"The transaction was not committed: the members did not answer its {told} request. Nothing was written; run it again.",
+                $"The transaction was not committed: the members did not answer its {verb} request. Nothing was written; run it again.",
                 lost);
         }
     }
@@ -172,7 +169,7 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         }
         catch
         {
-            FinishAll(others, id, happens: false);
+            FinishAll(others, id, commits: false);
             throw;
         }
         FinishAll(others, id, code == AnswerCode.Done);
@@ -200,17 +197,15 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         return code;
     }
 
-    /// <summary>
-    /// Queries the outcome after the session was lost during the decision. No other session can decide, so the answer is final.
-    /// </summary>
+    /// <summary>Queries the outcome after the deciding session was lost. No other session can decide, so the answer is final.</summary>
     private async Task<AnswerCode> QueryLostOutcomeAsync(TransactionName name, int generation)
     {
         lock (_gate) _session = null;
         using var known = new CancellationTokenSource(s_outcomeTimeout);
         try
         {
-            return await QueryOutcomeAsync(name, generation, known.Token).ConfigureAwait(false) is not { } happens ? throw Unknown(name)
-                : happens ? AnswerCode.Done : AnswerCode.Busy;
+            return await QueryOutcomeAsync(name, generation, known.Token).ConfigureAwait(false) is not { } commits ? throw Unknown(name)
+                : commits ? AnswerCode.Done : AnswerCode.Busy;
         }
         catch (Exception silent)
             when (silent is OperationCanceledException or QuorateClusterReplacedException or QuorateNotAllowedException)
@@ -220,15 +215,13 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     }
 
     private static QuorateOutcomeUnknownException Unknown(TransactionName name, Exception? cause = null) => new(
-        $"The transaction {name} took effect completely or not at all, but its outcome is unknown. Call GetOutcomeAsync before you retry.",
-        cause)
+        $"The outcome of the transaction {name} is unknown: it took effect completely or not at all. "
+        + "Call GetOutcomeAsync before you retry.", cause)
     {
         TransactionId = name.ToString(),
     };
 
-    /// <summary>
-    /// Returns whether the transaction committed, or null if that is no longer recorded. It aborts an undecided transaction.
-    /// </summary>
+    /// <summary>Returns whether the transaction committed, or null if that is no longer recorded. It aborts an undecided one.</summary>
     public async Task<bool?> QueryOutcomeAsync(TransactionName name, int generation, CancellationToken cancellationToken)
     {
         while (true)
@@ -239,10 +232,10 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
             call.Arguments.Int64(name.Since);
             try
             {
-                bool happens = await call.Start((DataOperation)TransactionOperation.Ask, "ask", cancellationToken).ConfigureAwait(false);
-                bool isForgotten = !happens && new ByteReader(call.Bytes.Written).Bool();
+                bool commits = await call.Start((DataOperation)TransactionOperation.Ask, "ask", cancellationToken).ConfigureAwait(false);
+                bool isForgotten = !commits && new ByteReader(call.Bytes.Written).Bool();
                 RecordVersion(call);
-                return isForgotten ? null : happens;
+                return isForgotten ? null : commits;
             }
             catch (QuorateOutcomeUnknownException)
             {
@@ -252,11 +245,11 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     }
 
     /// <summary>Sends the outcome to the partitions. The caller's next requests there are ordered after it.</summary>
-    private void FinishAll(TransactionShare[] shares, TransactionId id, bool happens)
+    private void FinishAll(TransactionShare[] shares, TransactionId id, bool commits)
     {
-        var finishing = Task.WhenAll(shares.Select(s => FinishAsync(s, id, happens)).ToArray());
+        var finishing = Task.WhenAll(shares.Select(s => FinishAsync(s, id, commits)).ToArray());
         Observe(TrackAsync(finishing));
-        if (happens) Observe(SettleAsync(finishing, id));
+        if (commits) Observe(SettleAsync(finishing, id));
     }
 
     private async Task TrackAsync(Task finishing)
@@ -284,20 +277,18 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         await all.WaitAsync(s_drain).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private static async Task<bool> FinishAsync(TransactionShare share, TransactionId id, bool happens)
+    private static async Task<bool> FinishAsync(TransactionShare share, TransactionId id, bool commits)
     {
         var call = share.Begin();
         call.Timeout = null;
         id.Write(call.Arguments);
-        call.Arguments.Bool(happens);
+        call.Arguments.Bool(commits);
         bool isDone = await call.Start((DataOperation)TransactionOperation.Finish, "finish", default).ConfigureAwait(false);
         call.Recycle();
         return isDone;
     }
 
-    /// <summary>
-    /// Lets the root forget a transaction that all partitions have finished. Ids are batched while a request is in flight.
-    /// </summary>
+    /// <summary>Lets the root forget a transaction that all partitions finished. Ids are batched while a request is in flight.</summary>
     private async Task SettleAsync(Task<bool[]> finishing, TransactionId id)
     {
         if ((await finishing.ConfigureAwait(false)).Contains(false)) return; // the members finish and settle this one

@@ -4,9 +4,9 @@ namespace Quorate;
 
 /// <summary>Reads and writes data in one run of the callback of <see cref="QuorateGroup.TransactAsync{T}"/>.</summary>
 /// <remarks>
-/// Writes are buffered until the commit. A read in the same transaction returns a buffered write with version 0. All primitives must come
-/// from the client that runs the transaction, but may be in any group. The fence of every view that is used is checked. The transaction
-/// cannot be used after the callback has returned.
+/// Writes are buffered until the commit. Reading an entry that this transaction has written returns the new value with version 0.
+/// All primitives must come from the client that runs the transaction, but may be in any group. The commit checks the fence of every view
+/// that the transaction used. The transaction cannot be used after the callback has returned.
 /// </remarks>
 [Experimental("QUORATE001")]
 public abstract class QuorateTransaction

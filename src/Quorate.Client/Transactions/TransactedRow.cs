@@ -65,19 +65,15 @@ internal sealed class TransactedRow(byte[] key)
     private static bool Overflows(long number, long amount) =>
         amount > 0 ? number > long.MaxValue - amount : number < long.MinValue - amount;
 
-    /// <summary>Gets the check that the row is unchanged since it was read.</summary>
-    public DataChange Check => new()
+    /// <summary>Writes the arguments of a part that checks that the row is unchanged since it was read.</summary>
+    public void WriteCheck(ByteWriter into) => new DataChange
     {
         Action = DataAction.Check, Condition = ReadVersion == 0 ? DataCondition.IsAbsent : DataCondition.HasVersion, Version = ReadVersion,
         Key = key,
-    };
+    }.WriteAsList(into);
 
     /// <summary>Writes the arguments of a part that only names the row.</summary>
-    public void WriteKey(ByteWriter into)
-    {
-        into.Int32(1);
-        new DataChange { Action = DataAction.Check, Key = key }.Write(into);
-    }
+    public void WriteKey(ByteWriter into) => new DataChange { Action = DataAction.Check, Key = key }.WriteAsList(into);
 
     public void WriteChange(ByteWriter into)
     {
@@ -87,6 +83,6 @@ internal sealed class TransactedRow(byte[] key)
         {
             Action = Action, Version = Family.Code, Key = key, Value = Action == DataAction.Add ? number.Written : Value,
             TtlMillis = Action == DataAction.Set ? DataChange.KeepTtl : 0,
-        }.Write(into);
+        }.WriteAsList(into);
     }
 }

@@ -75,9 +75,7 @@ internal sealed class TransactionShare(PartitionClient client)
         return call;
     }
 
-    /// <summary>
-    /// Returns Done, No if a row has changed since it was read, or Busy if another transaction has locked it. Other results throw.
-    /// </summary>
+    /// <summary>Returns Done, No if a row that was read has changed, or Busy if another transaction locked it. Otherwise throws.</summary>
     public AnswerCode ReadResult(bool isDone, ReadOnlySpan<byte> answer)
     {
         if (isDone) return AnswerCode.Done;

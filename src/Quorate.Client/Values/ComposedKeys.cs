@@ -5,7 +5,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>Gives a type to a format that was composed at run time. Compiled ahead of time, no generic type can be created then.</summary>
+/// <summary>Adapts a format composed at run time to its key type. Ahead-of-time code cannot create generic types then.</summary>
 internal sealed class BoxedKeys<T>(KeyFormat format) : KeyFormat<T>(format.Family)
 {
     public override IComparer<T> Order => Comparer<T>.Create((a, b) => BytesOf(a).AsSpan().SequenceCompareTo(BytesOf(b)));

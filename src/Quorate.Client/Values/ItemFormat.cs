@@ -35,10 +35,7 @@ internal sealed class ItemFormat<T>(DataRows rows)
     public Task<List<byte[]>> FindOlderIfMissingAsync(byte[] key, CancellationToken cancellationToken) =>
         FindOlderAsync(KeyRange.All, key, mayBeStored: true, cancellationToken);
 
-    /// <summary>Removes the row of an item, or if there is none, the rows that hold older encodings of it.</summary>
-    /// <param name="range">The keys that share the item's prefix.</param>
-    /// <param name="key">The prefix and the item.</param>
-    /// <param name="cancellationToken">The caller's token.</param>
+    /// <summary>Removes an item's row or, if it is missing, its older encodings. The key is the range's prefix and the item.</summary>
     public async Task<bool> RemoveAsync(KeyRange range, byte[] key, CancellationToken cancellationToken)
     {
         if (await rows.RemoveRowAsync(key, cancellationToken).ConfigureAwait(false)) return true;

@@ -92,7 +92,7 @@ internal sealed class JsonContracts
             catch (EncoderFallbackException half)
             {
                 throw new NotSupportedException(
-                    $"A string has half of a surrogate pair at index {half.Index}, which JSON cannot hold. Cut it between characters.");
+                    $"A string has half of a surrogate pair at index {half.Index}, which JSON cannot store. Do not split surrogate pairs.");
             }
         }
     }

@@ -8,10 +8,10 @@ internal sealed class JsonDifference(bool isOrdered)
 {
     private static readonly JsonDocumentOptions s_anyDepth = new() { MaxDepth = int.MaxValue };
 
-    /// <summary>Returns the path of the first member that differs, or <see langword="null"/>.</summary>
-    /// <param name="expected">The encoding of a value.</param>
-    /// <param name="again">Another encoding of the same value. Members in which it differs from the first are not compared.</param>
-    /// <param name="actual">The encoding to compare.</param>
+    /// <summary>
+    /// Returns the path of the first member in which <paramref name="actual"/> differs from <paramref name="expected"/>, or null. Members
+    /// that differ in <paramref name="again"/>, a second encoding of the expected value, are ignored.
+    /// </summary>
     public string? Find(byte[] expected, byte[] again, byte[] actual)
     {
         using JsonDocument first = JsonDocument.Parse(expected, s_anyDepth), second = JsonDocument.Parse(again, s_anyDepth),

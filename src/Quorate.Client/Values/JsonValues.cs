@@ -5,11 +5,9 @@ using System.Text.Json.Serialization.Metadata;
 namespace Quorate.Client;
 
 /// <summary>
-/// The default serializer. It stores a value only if it can be read back, and reads everything that earlier releases stored
-/// (primitives.md §15).
+/// The default serializer. Unless loss is allowed, it stores a value only if that can be read back. It reads everything that earlier
+/// releases stored (primitives.md §15).
 /// </summary>
-/// <param name="options">The application's options.</param>
-/// <param name="allowsLoss">As <see cref="QuorateClientOptions.AllowLossyValues"/>.</param>
 internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss = false)
 {
     private static readonly JsonDifference s_unordered = new(isOrdered: false), s_ordered = new(isOrdered: true);
@@ -37,7 +35,7 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
         catch (NotSupportedException refusal)
         {
             throw new NotSupportedException($"Cannot store this {typeof(T)}, because it would lose data. {refusal.Message} "
-                + "Exclude a member that need not be stored with [JsonIgnore], or set QuorateClientOptions.AllowLossyValues.", refusal);
+                + "To skip a member, mark it with [JsonIgnore]. To accept the loss, set QuorateClientOptions.AllowLossyValues.", refusal);
         }
     }
 
@@ -75,9 +73,9 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
             isComplete = true;
             while (true)
             {
-                int sights = CollectionOwnership.FirstUses;
+                int firstUses = CollectionOwnership.FirstUses;
                 var value = _codec.Read(json, type.Complete);
-                if (sights == CollectionOwnership.FirstUses) return value;
+                if (firstUses == CollectionOwnership.FirstUses) return value;
             }
         }
         catch (Exception failure) when (failure is not JsonException)
@@ -130,8 +128,8 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
         if (!_contracts.Plain.TryGetTypeInfo(typeof(T), out var plain))
         {
             throw new NotSupportedException($"System.Text.Json has no metadata for {typeof(T)}, because this application is trimmed or "
-                + "compiled ahead of time. Name the type in a JsonSerializerContext, and make that the TypeInfoResolver of "
-                + "QuorateClientOptions.Json.");
+                + "compiled ahead of time. Add the type to a JsonSerializerContext, and assign that context to "
+                + "QuorateClientOptions.Json.TypeInfoResolver.");
         }
         JsonTypeInfo complete;
         try

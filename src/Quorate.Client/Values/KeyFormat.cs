@@ -65,7 +65,7 @@ internal abstract class KeyFormat<T>(KeyFamily family) : KeyFormat
 
     public abstract void Write(T key, ByteWriter into);
 
-    /// <summary>Throws a <see cref="FormatException"/> when the bytes are no such key.</summary>
+    /// <summary>Reads a key, or throws <see cref="FormatException"/> if the bytes are not a key of this type.</summary>
     public abstract T Read(ReadOnlySpan<byte> key);
 
     /// <summary>Writes a key that other elements follow, so that the order is preserved and its end can be found.</summary>

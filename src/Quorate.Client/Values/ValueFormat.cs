@@ -10,9 +10,7 @@ internal sealed class ValueFormat(QuorateClientOptions options)
 
     public bool IsJson => _json is not null;
 
-    /// <param name="value">The value.</param>
-    /// <param name="into">Receives its bytes.</param>
-    /// <param name="isItem">Whether the bytes are its identity, as in a set.</param>
+    /// <summary>Serializes a value. <paramref name="isItem"/> means that the bytes are its identity, as in a set.</summary>
     public void Write<T>(T value, ByteWriter into, bool isItem = false)
     {
         if (typeof(T) == typeof(byte[])) into.Bytes((byte[]?)(object?)value ?? throw new ArgumentNullException(nameof(value)));
@@ -28,11 +26,10 @@ internal sealed class ValueFormat(QuorateClientOptions options)
         return bytes.Written.ToArray();
     }
 
-    /// <summary>Deserializes a value. A failure is returned, and names where the value is stored.</summary>
-    /// <param name="bytes">The stored bytes.</param>
-    /// <param name="source">The primitive.</param>
-    /// <param name="what">What the key is, such as "key" or "position".</param>
-    /// <param name="key">The key, or <see langword="null"/>.</param>
+    /// <summary>
+    /// Deserializes a value. A failure is returned, and names the source and the key, if any. <paramref name="what"/> is the word for the
+    /// key, such as "key" or "position".
+    /// </summary>
     public Decoded<T> Read<T, TKey>(ReadOnlySpan<byte> bytes, DataRows source, string what, TKey key)
     {
         if (typeof(T) == typeof(byte[])) return new((T)(object)bytes.ToArray());

@@ -12,8 +12,8 @@ using System.Text.RegularExpressions;
 namespace Quorate.Client;
 
 /// <summary>
-/// Looks at the objects of one value while it is serialized. It refuses what JSON would lose without a trace, and decides whether the value
-/// must be read back on trial: the first time that a type occurs in it, and whenever the serializer may be unable to rebuild it.
+/// Inspects the objects of a value while it is serialized. It refuses data that JSON would silently lose, and decides whether the value
+/// needs a trial round trip: the first time that a type occurs in it, and whenever the serializer may be unable to rebuild it.
 /// </summary>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Optional)]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Optional)]
@@ -58,7 +58,7 @@ internal sealed class ValueInspection : IDisposable
         return t_current = inspection;
     }
 
-    /// <summary>Is called by the serializer before each object.</summary>
+    /// <summary>Called by the serializer before each object.</summary>
     public static void OnObject(JsonTypeInfo type, object value, bool isSettable, MemberInfo[] shadowed)
     {
         if (t_current is not { _isInShadowedMember: false } inspection) return;

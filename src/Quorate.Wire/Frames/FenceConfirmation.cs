@@ -31,10 +31,7 @@ internal readonly record struct FenceFloor(long Token, bool IsHeld)
 /// <summary>A state machine whose locks can fence data in other partitions.</summary>
 internal interface IFencingMachine
 {
-    /// <summary>Gets the floor of a lock in this partition, as applied at this member.</summary>
-    /// <param name="kind">The kind of the lock.</param>
-    /// <param name="name">The name of the lock within its group.</param>
-    /// <param name="applied">The last version that this member has applied.</param>
+    /// <summary>Gets the floor of a lock, named without its group, as of the last version that this member has applied.</summary>
     FenceFloor FloorOf(PrimitiveKind kind, ReadOnlySpan<byte> name, long applied);
 }
 

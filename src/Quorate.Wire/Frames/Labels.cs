@@ -17,16 +17,15 @@ internal static class Labels
     /// <summary>Keys by which replicas are spread (partitions.md §6).</summary>
     public const string Zone = "zone", Rack = "rack";
 
-    /// <summary>The maximum number of labels in a list.</summary>
     public const int MaxCount = 32;
 
     /// <summary>The maximum length of a key or a value.</summary>
     public const int MaxChars = 63;
 
-    /// <summary>Parses user input such as "zone=a, Rack = r3", or returns null if it is invalid.</summary>
-    /// <param name="text">Labels separated by commas, semicolons or spaces.</param>
-    /// <param name="isChoice">Whether a part without a key is an alternative value for the previous key.</param>
-    /// <param name="reason">A one-line description of the error.</param>
+    /// <summary>
+    /// Parses labels separated by commas, semicolons or spaces, such as "zone=a, Rack = r3", or returns null and a one-line reason. With
+    /// <paramref name="isChoice"/>, a part without a key is an alternative value for the previous key.
+    /// </summary>
     public static Label[]? Parse(string text, bool isChoice, out string reason)
     {
         var labels = new SortedSet<Label>(s_order);

@@ -1,8 +1,6 @@
 namespace Quorate.Wire;
 
-/// <summary>
-/// The kinds of primitive. Each kind has its own namespace. The numbers are stored in logs and sent on the wire, so they never change.
-/// </summary>
+/// <summary>The kinds of primitive, each with its own namespace. The numbers are stored and sent, so they never change.</summary>
 internal enum PrimitiveKind : byte
 {
     /// <summary>
@@ -48,9 +46,7 @@ internal enum PrimitiveKind : byte
 /// </summary>
 internal readonly ref struct PrimitiveRequest
 {
-    /// <summary>
-    /// Takes the position of the length in a ZooKeeper request, so that a release without typed primitives rejects the command.
-    /// </summary>
+    /// <summary>Replaces the length of a ZooKeeper request, so that a release without typed primitives rejects the command.</summary>
     public const int Marker = -1;
 
     /// <summary>The maximum length of a name in UTF-8 bytes.</summary>
@@ -73,9 +69,7 @@ internal readonly ref struct PrimitiveRequest
 
     private static bool IsMarker(int value) => value <= Marker && value >= MarkerOf(RulesLevel.Latest);
 
-    /// <summary>
-    /// Parses a marker followed by the fields of a <see cref="ClientFrame.Command"/>, or returns false if they are malformed.
-    /// </summary>
+    /// <summary>Parses a marker and the fields of a <see cref="ClientFrame.Command"/>, or returns false if they are malformed.</summary>
     public static bool TryRead(ReadOnlySpan<byte> request, out PrimitiveRequest read)
     {
         var r = new ByteReader(request);

@@ -15,10 +15,7 @@ internal static class TypedFrames
     /// </summary>
     public static ReadOnlySpan<byte> PartitionMagic => "quop"u8;
 
-    /// <summary>
-    /// The protocol version in <see cref="ClientFrame.Hello"/>. A member answers an unsupported one with
-    /// <see cref="HandshakeResult.OtherVersion"/>.
-    /// </summary>
+    /// <summary>The protocol version in Hello. A member answers any other with <see cref="HandshakeResult.OtherVersion"/>.</summary>
     public const ushort Version = 1;
 
     /// <summary>The maximum size of a frame, excluding its length field.</summary>
@@ -59,7 +56,8 @@ internal enum ClientFrame : byte
 
     /// <summary>
     /// A write that takes effect once. Int64 number, which increases within the session; Int64 confirmed; then the fields of
-    /// <see cref="PrimitiveRequest"/> from the kind on. The response is <see cref="MemberFrame.Answer"/> or <see cref="MemberFrame.Refused"/>.
+    /// <see cref="PrimitiveRequest"/> from the kind on. The response is <see cref="MemberFrame.Answer"/> or
+    /// <see cref="MemberFrame.Refused"/>.
     /// </summary>
     Command = 2,
 
@@ -105,11 +103,11 @@ internal enum ClientFrame : byte
 internal enum MemberFrame : byte
 {
     /// <summary>
-    /// The response to Hello. Byte <see cref="HandshakeResult"/>; Text reason (may be empty). On success there follow: Int64 session; its password
-    /// as two UInt64; Int32 timeout; Int64 zxid; Int64 number of the last command that took effect; Int32 count of unconfirmed answers,
-    /// each with Int64 number, Int64 zxid and Sized answer; Text comma-separated client addresses of all members. The client resends
-    /// commands above that last number. Commands below it without an answer never take effect. On failure the connection is closed. Both
-    /// forms end with <see cref="ClusterIds"/>.
+    /// The response to Hello. Byte <see cref="HandshakeResult"/>; Text reason (may be empty). On success there follow: Int64 session; its
+    /// password as two UInt64; Int32 timeout; Int64 zxid; Int64 number of the last command that took effect; Int32 count of unconfirmed
+    /// answers, each with Int64 number, Int64 zxid and Sized answer; Text comma-separated client addresses of all members. The client
+    /// resends commands above that last number. Commands below it without an answer never take effect. On failure the connection is closed.
+    /// Both forms end with <see cref="ClusterIds"/>.
     /// </summary>
     Welcome = 1,
 
@@ -128,14 +126,10 @@ internal enum MemberFrame : byte
     /// <summary>Int64 id of the ping.</summary>
     Pong = 5,
 
-    /// <summary>
-    /// Byte the client's frame; Int64 its number or id; Byte <see cref="AnswerCode"/>; Text reason. It took no effect and never will.
-    /// </summary>
+    /// <summary>Byte client frame; Int64 its number or id; Byte <see cref="AnswerCode"/>; Text reason. It never takes effect.</summary>
     Refused = 6,
 
-    /// <summary>
-    /// Announces that the connection ends. Text reason, which is empty if the session ended after Bye. Otherwise the session stays open.
-    /// </summary>
+    /// <summary>Ends the connection. Text reason, which is empty if Bye ended the session. Otherwise the session stays open.</summary>
     Closing = 7,
 
     /// <summary>

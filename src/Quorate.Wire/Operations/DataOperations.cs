@@ -123,9 +123,7 @@ internal readonly ref struct DataChange
     /// <summary>Gets the row's time to live from now, or 0 if it does not expire.</summary>
     public long TtlMillis { get; init; }
 
-    /// <summary>
-    /// Gets whether the row is deleted when the writing session ends. Otherwise the row has no owner, even if it had one before.
-    /// </summary>
+    /// <summary>Gets whether the row is deleted when the writing session ends. Otherwise any earlier owner is cleared.</summary>
     public bool IsOwned { get; init; }
 
     public void Write(ByteWriter into)
@@ -137,6 +135,13 @@ internal readonly ref struct DataChange
         into.Sized(Value);
         into.Int64(TtlMillis);
         into.Bool(IsOwned);
+    }
+
+    /// <summary>Writes a list that contains only this change.</summary>
+    public void WriteAsList(ByteWriter into)
+    {
+        into.Int32(1);
+        Write(into);
     }
 
     public static DataChange Read(scoped ref ByteReader r) => new()

@@ -20,9 +20,7 @@ internal enum GroupOperation : byte
     /// </summary>
     Delete = 2,
 
-    /// <summary>
-    /// Reads groups. Text group, or empty for all. Answer: Done, Int32 count; each Sized <see cref="GroupRow"/>, ordered by name.
-    /// </summary>
+    /// <summary>Reads groups. Text group (empty for all). Answer: Done, Int32 count; each Sized <see cref="GroupRow"/>, by name.</summary>
     Read = 3,
 
     /// <summary>
@@ -79,9 +77,7 @@ internal enum GroupOperation : byte
     /// </summary>
     Stray = 11,
 
-    /// <summary>
-    /// From an operator, through a member. Byte member; Bool whether to move all replicas off it or to allow replicas again. Answer: Done.
-    /// </summary>
+    /// <summary>From an operator. Byte member; Bool whether to move all replicas off it or to allow them again. Answer: Done.</summary>
     Drain = 12,
 
     /// <summary>
@@ -176,9 +172,7 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     /// <summary>Gets the member that is receiving a replica. It does not vote until the partition's leader promotes it.</summary>
     public ConfiguredMember? Incoming { get; init; }
 
-    /// <summary>
-    /// Gets the member that gives up its replica once the incoming one votes. It is set alone if a move was canceled or the group shrinks.
-    /// </summary>
+    /// <summary>Gets the member that leaves once the incoming one votes. It is set alone for a canceled move or a shrink.</summary>
     public ConfiguredMember? Outgoing { get; init; }
 
     /// <summary>
@@ -187,14 +181,10 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     /// </summary>
     public IReadOnlyList<(ReplicaId Id, ulong Directory)> Left { get; init; } = [];
 
-    /// <summary>
-    /// Gets the partition's own state while its group is listed. It differs from Listed only after its members lost their data.
-    /// </summary>
+    /// <summary>Gets the partition's own state in a listed group. It differs from Listed only after its members lost data.</summary>
     public GroupState State { get; init; } = GroupState.Listed;
 
-    /// <summary>
-    /// Gets the members that reported Over under another directory id than the recorded one, and so lost their in-memory data.
-    /// </summary>
+    /// <summary>Gets the members that reported Over under an unrecorded directory id, and so lost their in-memory data.</summary>
     public IReadOnlyList<byte> Emptied { get; init; } = [];
 
     /// <summary>Gets the epoch in which its versions start, or 0 to use the group's epoch.</summary>
@@ -286,9 +276,10 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         return false;
     }
 
-    /// <summary>Gets the directory id under which a member holds this partition, or would hold it (partitions.md §4.3).</summary>
-    /// <param name="id">The member.</param>
-    /// <param name="directory">The id of its store. Each time the member gives the partition up, the next higher id takes over.</param>
+    /// <summary>
+    /// Gets the directory id under which a member holds this partition, or would hold it (partitions.md §4.3). It starts at the id of the
+    /// member's store, and increases each time the member gives the partition up.
+    /// </summary>
     public ulong DirectoryOf(ReplicaId id, ulong directory)
     {
         while (HasLeft(id, directory)) directory++;
@@ -340,7 +331,7 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     {
         int number = r.Int32();
         var formed = ClusterConfiguration.Decode(r.Sized());
-        byte[] said = r.Sized().ToArray();
+        byte[] reported = r.Sized().ToArray();
         int moves = r.Int32();
         long at = r.Int64();
         var present = r.Sized();
@@ -348,7 +339,7 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         var left = new (ReplicaId, ulong)[r.Count(9)];
         for (int i = 0; i < left.Length; i++) left[i] = (new ReplicaId(r.Byte()), r.UInt64());
         if (r.Failed || formed is null || (at == 0 ? formed : ClusterConfiguration.Decode(present)) is not { } now) return null;
-        return new GroupPartition(number, formed, said)
+        return new GroupPartition(number, formed, reported)
         {
             Present = now, PresentAt = at, Moves = moves, Incoming = One(coming), Outgoing = One(going), Left = left,
         };
@@ -388,7 +379,6 @@ internal sealed record GroupRow
 
     public const int MaxNameBytes = 64;
 
-    /// <summary>The number of partitions of a group that does not specify one.</summary>
     public const int DefaultPartitions = 8;
     public const string DefaultProtocol = "raft";
 
@@ -419,7 +409,6 @@ internal sealed record GroupRow
     /// </summary>
     public required int Replicas { get; init; }
 
-    /// <summary>Gets a value indicating whether the operator explicitly asked for one replica.</summary>
     public bool IsSingleCopyByRequest => Replicas == 1;
 
     /// <summary>Gets the group's storage level (storage.md §5).</summary>
@@ -428,9 +417,7 @@ internal sealed record GroupRow
     /// <summary>Gets whether members can lose the data on restart. The group restarts empty if too many do (partitions.md §4.6).</summary>
     public bool IsVolatile => Storage != Disk;
 
-    /// <summary>
-    /// Gets whether a primary acknowledges writes without waiting for its backups. Unreplicated writes are lost if it fails.
-    /// </summary>
+    /// <summary>Gets whether a primary acknowledges writes before its backups have them. Such writes are lost if it fails.</summary>
     public bool IsAsynchronous { get; init; }
 
     /// <summary>Gets the epoch in which its versions start. It is above every epoch of an earlier group with the same name.</summary>

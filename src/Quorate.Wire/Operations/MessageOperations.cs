@@ -19,10 +19,7 @@ internal enum MessageOperation : byte
     /// </summary>
     Ask = 3,
 
-    /// <summary>
-    /// Replies to a request. UInt64 ticket of the request; Byte <see cref="MessageOutcome.Taken"/> or <see cref="MessageOutcome.Failed"/>; the
-    /// reply or the reason. Answer: Done.
-    /// </summary>
+    /// <summary>Replies to a request. UInt64 its ticket; Byte Taken or Failed; the reply or the reason. Answer: Done.</summary>
     Reply = 4,
 
     /// <summary>

@@ -107,14 +107,10 @@ internal enum OperationTraits : ushort
     Holds = 256,
 }
 
-/// <summary>One row of the <see cref="OperationTable"/>.</summary>
-/// <param name="Path">How the request arrives.</param>
-/// <param name="Kind">The kind of primitive; <see cref="PrimitiveKind.Session"/> for gossip and HTTP requests.</param>
-/// <param name="Code">The operation code on the wire.</param>
-/// <param name="Name">The audit log's <c>what</c>. Operators search for these strings, so they never change.</param>
-/// <param name="Permission">What the user needs.</param>
-/// <param name="Capacity">The capacity that it needs, not counting its changes and parts.</param>
-/// <param name="Traits">The layout of its arguments, and whether a transaction may contain it.</param>
+/// <summary>
+/// One row of the <see cref="OperationTable"/>. The kind is Session for gossip and HTTP requests. The name is the audit log's <c>what</c>;
+/// operators search for it, so it never changes. The capacity does not count the operation's changes and parts.
+/// </summary>
 internal sealed record Operation(
     RequestPath Path, PrimitiveKind Kind, byte Code, string Name, Permission Permission, CapacityNeed Capacity, OperationTraits Traits)
 {

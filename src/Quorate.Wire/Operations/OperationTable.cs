@@ -255,8 +255,8 @@ internal static class OperationTable
             }
         }
 
-        private void Command(byte code, string name, Permission permission, CapacityNeed room, OperationTraits traits = None) =>
-            _rows.Add(new(RequestPath.Command, _kind, code, $"{NameOf(_kind)} {name}", permission, room, traits));
+        private void Command(byte code, string name, Permission permission, CapacityNeed capacity, OperationTraits traits = None) =>
+            _rows.Add(new(RequestPath.Command, _kind, code, $"{NameOf(_kind)} {name}", permission, capacity, traits));
 
         private void MemberOnly(byte code, string name) => Command(code, name, Permission.MemberOnly, CapacityNeed.None);
 
@@ -266,7 +266,7 @@ internal static class OperationTable
         private void Watch(Permission permission) =>
             _rows.Add(new(RequestPath.Watch, _kind, 0, $"{NameOf(_kind)} watch", permission, CapacityNeed.None, None));
 
-        private void Gossip(GossipFrame frame, string name, Permission permission, CapacityNeed room) =>
-            _rows.Add(new(RequestPath.Gossip, default, (byte)frame, "gossip " + name, permission, room, None));
+        private void Gossip(GossipFrame frame, string name, Permission permission, CapacityNeed capacity) =>
+            _rows.Add(new(RequestPath.Gossip, default, (byte)frame, "gossip " + name, permission, capacity, None));
     }
 }

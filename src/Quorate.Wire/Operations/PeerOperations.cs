@@ -25,16 +25,10 @@ internal enum PeerOperation : byte
     Addresses = 3,
 }
 
-/// <summary>One member or client in the membership list.</summary>
-/// <param name="Id">The member's id, or the client's random id.</param>
-/// <param name="State">1 for alive, 2 for suspected, 3 for dead, 4 for left.</param>
-/// <param name="IsMember">Whether it is a member rather than a client.</param>
-/// <param name="Load">Its reported load, from 0 to 255.</param>
-/// <param name="ViaMember">The member itself, or the member to which the client is connected.</param>
-/// <param name="Name">Its display name.</param>
-/// <param name="Address">Its network address.</param>
-/// <param name="Version">Its software version.</param>
-/// <param name="Labels">Its labels, such as zone=a.</param>
+/// <summary>
+/// A member or client in the membership list. A client's id is random, and the load is from 0 to 255. ViaMember is the member itself, or
+/// the member to which the client is connected.
+/// </summary>
 internal sealed record PeerRecord(
     ulong Id, byte State, bool IsMember, byte Load, ulong ViaMember, string Name, string Address, string Version, string Labels)
 {
@@ -66,9 +60,9 @@ internal sealed record PeerRecord(
     /// <summary>Reads a list of peers, or returns null if it is malformed.</summary>
     public static PeerRecord[]? ReadAll(ref ByteReader r)
     {
-        var lines = new PeerRecord[r.Count(MinBytes)];
-        for (int i = 0; i < lines.Length && r.Ok; i++)
-            lines[i] = new PeerRecord(r.UInt64(), r.Byte(), r.Bool(), r.Byte(), r.UInt64(), r.Text(), r.Text(), r.Text(), r.Text());
-        return r.Ok ? lines : null;
+        var peers = new PeerRecord[r.Count(MinBytes)];
+        for (int i = 0; i < peers.Length && r.Ok; i++)
+            peers[i] = new PeerRecord(r.UInt64(), r.Byte(), r.Bool(), r.Byte(), r.UInt64(), r.Text(), r.Text(), r.Text(), r.Text());
+        return r.Ok ? peers : null;
     }
 }

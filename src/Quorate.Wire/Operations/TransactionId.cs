@@ -1,8 +1,6 @@
 namespace Quorate.Wire;
 
-/// <summary>Identifies a transaction that spans partitions.</summary>
-/// <param name="Session">The only root session that may decide it, as returned by Begin.</param>
-/// <param name="Number">A number that is unique within that session.</param>
+/// <summary>Identifies a cross-partition transaction by the only root session that may decide it, and a number within it.</summary>
 internal readonly record struct TransactionId(long Session, long Number)
 {
     public void Write(ByteWriter into)

@@ -55,9 +55,7 @@ internal enum TransactionOperation : byte
     /// </summary>
     Ask = 8,
 
-    /// <summary>
-    /// From a partition's leader to the root: the partition has finished. <see cref="TransactionId"/>; Int32 partition. Answer: Done.
-    /// </summary>
+    /// <summary>Tells the root that a partition has finished. <see cref="TransactionId"/>; Int32 partition. Answer: Done.</summary>
     Finished = 9,
 
     /// <summary>

@@ -14,16 +14,13 @@ internal sealed class Certificates
     private string _read, _seen, _reported = "";
     private volatile TlsIdentity _current;
 
-    /// <summary>Loads the files.</summary>
-    /// <param name="files">The certificate, key and CA files.</param>
-    /// <param name="note">Receives a level (1 for information, 2 for warning) and a log line.</param>
-    /// <exception cref="TlsException">A file cannot be used.</exception>
-    public Certificates(TlsFiles files, Action<int, string> note)
+    /// <summary>Loads the files, or throws <see cref="TlsException"/>. Log levels are 1 (information) and 2 (warning).</summary>
+    public Certificates(TlsFiles files, Action<int, string> log)
     {
-        (_files, _log) = (files, note);
+        (_files, _log) = (files, log);
         _read = _seen = Stamps();
         _current = TlsIdentity.Read(files);
-        if (Expired(_current) is { } late) note(2, $"{files.Certificate}: {late}: peers and clients will reject it");
+        if (Expired(_current) is { } expiry) log(2, $"{files.Certificate}: {expiry}, so members and clients will reject it");
     }
 
     public TlsIdentity Current => _current;
@@ -37,9 +34,9 @@ internal sealed class Certificates
         lock (_reading)
         {
             string stamps = Stamps();
-            bool rests = stamps == _seen;
+            bool isStable = stamps == _seen;
             _seen = stamps;
-            if (rests) ReadIfChanged(stamps);
+            if (isStable) ReadIfChanged(stamps);
         }
     }
 
@@ -57,15 +54,15 @@ internal sealed class Certificates
         try
         {
             var next = TlsIdentity.Read(_files);
-            if (Expired(next) is { } late) throw new TlsException($"{_files.Certificate}: {late}");
+            if (Expired(next) is { } expiry) throw new TlsException($"{_files.Certificate}: {expiry}");
             (_current, _read) = (next, stamps);
             _log(1, "the certificates were reloaded" + (next.Certificate is { } own
                 ? string.Create(CultureInfo.InvariantCulture, $": {own.Subject}, valid until {own.NotAfter.ToUniversalTime():yyyy-MM-dd}")
                     : ""));
         }
-        catch (TlsException no)
+        catch (TlsException error)
         {
-            if (_reported != stamps) _log(2, $"a new certificate cannot be used, so the previous one stays in use: {no.Message}");
+            if (_reported != stamps) _log(2, $"a new certificate cannot be used, so the previous one stays in use: {error.Message}");
             _reported = stamps;
         }
     }
@@ -73,9 +70,7 @@ internal sealed class Certificates
     private static string? Expired(TlsIdentity identity) => identity.Certificate is { } own && own.NotAfter < DateTime.Now
         ? string.Create(CultureInfo.InvariantCulture, $"this certificate expired on {own.NotAfter.ToUniversalTime():yyyy-MM-dd}") : null;
 
-    /// <summary>
-    /// Describes the state of the files. It follows symbolic links, because orchestrators rotate certificates by replacing a link.
-    /// </summary>
+    /// <summary>Describes the files' state. It follows symbolic links, which orchestrators replace to rotate certificates.</summary>
     private string Stamps() => string.Join('|', _files.Paths.Select(Stamp));
 
     private static string Stamp(string path)

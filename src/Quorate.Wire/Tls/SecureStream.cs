@@ -20,15 +20,13 @@ internal sealed class SecureStream
 
     private readonly SslStream _stream;
     private readonly Action _ready;
-    // what waits in the second one is counted here
+    // The output pipe has no limit of its own; _waiting counts its bytes.
     private readonly Pipe _in = new(PipeOptionsFor(PipeCapacity)), _out = new(PipeOptionsFor(0));
     private Task _receiving = Task.CompletedTask, _sending = Task.CompletedTask;
     private int _waiting, _wantsCapacity;
     private volatile string? _failure;
 
-    /// <summary>Wraps a stream.</summary>
-    /// <param name="stream">An authenticated stream, which this object then owns.</param>
-    /// <param name="ready">Called on any thread when reading or writing may be possible.</param>
+    /// <summary>Takes ownership of an authenticated stream. The callback runs on any thread when I/O may be possible.</summary>
     public SecureStream(SslStream stream, Action ready) => (_stream, _ready) = (stream, ready);
 
     /// <summary>Gets whether the last read took all available data. The ready callback is called when more arrives.</summary>
@@ -47,7 +45,7 @@ internal sealed class SecureStream
         _sending = Task.Run(SendAsync);
     }
 
-    /// <summary>A count, 0 at the end of the stream, WouldBlock or Failed.</summary>
+    /// <summary>Returns a byte count, 0 at the end of the stream, WouldBlock or Failed.</summary>
     public int Read(Span<byte> into)
     {
         IsDrained = !_in.Reader.TryRead(out var got);
@@ -65,9 +63,7 @@ internal sealed class SecureStream
         return IsDrained ? WouldBlock : _failure is null ? 0 : Failed;
     }
 
-    /// <summary>
-    /// Returns a byte count, WouldBlock or Failed. After a partial write, the ready callback is called when there is capacity.
-    /// </summary>
+    /// <summary>Returns a byte count, WouldBlock or Failed. After a partial write, the ready callback signals free capacity.</summary>
     public int Write(ReadOnlySpan<byte> bytes)
     {
         if (_failure is not null) return Failed;

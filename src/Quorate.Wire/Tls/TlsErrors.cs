@@ -4,54 +4,51 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Quorate.Wire.Tls;
 
-/// <summary>Describes TLS failures for operators. In these messages, "it" is the remote end.</summary>
+/// <summary>Describes TLS failures for operators. The peer is the remote end, whether it is a member or a client.</summary>
 internal static class TlsErrors
 {
-    public const string Plaintext = "it connected without TLS, but this port requires TLS",
-        ClosedBeforeHandshake = "it disconnected before the handshake",
-        ClosedAfterHandshake = "it disconnected right after the handshake: it may not trust the local certificate",
-        HandshakeTimeout = "it did not finish the handshake in time";
+    public const string Plaintext = "the peer connected without TLS, but this port requires TLS",
+        ClosedBeforeHandshake = "the peer disconnected before the handshake",
+        ClosedAfterHandshake = "the peer disconnected right after the handshake: it may not trust the local certificate",
+        HandshakeTimeout = "the peer did not finish the handshake in time";
 
-    private const string NotTrusted = "it refuses the local certificate: it may not trust the issuing CA";
+    private const string NotTrusted = "the peer refuses the local certificate: it may not trust the issuing CA";
 
     /// <summary>Maps fragments of the TLS libraries' messages, which are never localized, to explanations.</summary>
-    private static readonly (string Said, string Means)[] s_alerts =
+    private static readonly (string Fragment, string Means)[] s_alerts =
     [
-        ("unknown ca", "it does not trust the CA of the local certificate: add the CA file to its configuration"),
-        ("certificate expired", "it reports that the local certificate has expired"),
-        ("certificate required", "it requires a client certificate, but none was presented"),
+        ("unknown ca", "the peer does not trust the CA of the local certificate: add the CA file to its configuration"),
+        ("certificate expired", "the peer reports that the local certificate has expired"),
+        ("certificate required", "the peer requires a client certificate, but none was presented"),
         ("certificate unknown", NotTrusted),
         ("certificate_unknown", NotTrusted),
-        ("bad certificate", "it refuses the local certificate"),
-        ("peer did not return a certificate", "it presented no certificate"),
-        ("unsupported protocol", "it offers no supported TLS version: use TLS 1.2 or 1.3"),
-        ("protocol version", "it offers no supported TLS version: use TLS 1.2 or 1.3"),
-        ("no shared cipher", "it offers no supported cipher suite"),
-        ("handshake failure", "it found no common TLS parameters, or it requires a client certificate and received none"),
-        ("Cannot determine the frame size", "it does not speak TLS"),
-        ("unexpected EOF", "it closed the connection during the handshake: the port may not use TLS"),
-        ("wrong version number", "it does not speak TLS"),
+        ("bad certificate", "the peer refuses the local certificate"),
+        ("peer did not return a certificate", "the peer presented no certificate"),
+        ("unsupported protocol", "the peer offers no supported TLS version: use TLS 1.2 or 1.3"),
+        ("protocol version", "the peer offers no supported TLS version: use TLS 1.2 or 1.3"),
+        ("no shared cipher", "the peer offers no supported cipher suite"),
+        ("handshake failure", "the peer found no common TLS parameters, or it requires a client certificate and received none"),
+        ("Cannot determine the frame size", "the peer does not speak TLS"),
+        ("unexpected EOF", "the peer closed the connection during the handshake: the port may not use TLS"),
+        ("wrong version number", "the peer does not speak TLS"),
     ];
 
-    /// <summary>Returns why a certificate is rejected, or null if it is trusted.</summary>
-    /// <param name="errors">The errors that the framework found.</param>
-    /// <param name="shown">The certificate.</param>
-    /// <param name="found">The errors of its chain.</param>
-    /// <param name="host">The name that it must contain, or empty if any name is accepted.</param>
+    /// <summary>Returns why a certificate is rejected, or null if it is trusted. An empty host means that any name is accepted.</summary>
     public static string? DescribeRejection(SslPolicyErrors errors, X509Certificate? shown, X509ChainStatusFlags found, string host)
     {
         if (errors == SslPolicyErrors.None) return null;
         if (shown is not X509Certificate2 certificate || errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable))
-            return "it presented no certificate";
+            return "the peer presented no certificate";
         const X509ChainStatusFlags Foreign =
             X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.NotSignatureValid;
         if ((found & X509ChainStatusFlags.NotValidForUsage) != 0)
-            return $"its certificate is not valid for this use: its extended key usage needs {(host is "" ? "clientAuth" : "serverAuth")}";
-        if ((found & Foreign) != 0) return $"its certificate was issued by an untrusted CA: {certificate.Issuer}";
+            return "the peer's certificate is not valid for this use: "
+                + $"its extended key usage needs {(host is "" ? "clientAuth" : "serverAuth")}";
+        if ((found & Foreign) != 0) return $"the peer's certificate was issued by an untrusted CA: {certificate.Issuer}";
         if ((found & X509ChainStatusFlags.NotTimeValid) != 0) return Time(certificate);
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
-            return $"its certificate is not for {host}: it names {Names(certificate)}";
-        return $"its certificate is refused: {found}";
+            return $"the peer's certificate is not for {host}: it names {Names(certificate)}";
+        return $"the peer's certificate is refused: {found}";
     }
 
     /// <summary>Explains an exception thrown during or shortly after a handshake.</summary>
@@ -59,24 +56,22 @@ internal static class TlsErrors
     {
         string all = "";
         for (var e = failed; e is not null; e = e.InnerException) all += e.Message + " ";
-        foreach (var (said, means) in s_alerts)
-            if (all.Contains(said, StringComparison.OrdinalIgnoreCase)) return means;
+        foreach (var (fragment, means) in s_alerts)
+            if (all.Contains(fragment, StringComparison.OrdinalIgnoreCase)) return means;
         return failed.GetBaseException().Message.ReplaceLineEndings(" ");
     }
 
-    /// <summary>
-    /// Determines whether a reason means that the remote end rejected the connection, rather than that the network failed.
-    /// </summary>
+    /// <summary>Determines whether a reason means that the peer rejected the connection, and not that the network failed.</summary>
     public static bool IsRefusal(string reason) => Array.Exists(s_alerts, a => a.Means == reason);
 
     private static string Time(X509Certificate2 certificate)
     {
         var (from, until, now) = (certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime(), DateTime.UtcNow);
-        if (until < now) return string.Create(CultureInfo.InvariantCulture, $"its certificate expired on {until:yyyy-MM-dd}");
+        if (until < now) return string.Create(CultureInfo.InvariantCulture, $"the peer's certificate expired on {until:yyyy-MM-dd}");
         return from > now
             ? string.Create(CultureInfo.InvariantCulture,
-                $"its certificate is not valid until {from:yyyy-MM-dd HH:mm} UTC: check the clock")
-            : "the certificate of its CA has expired";
+                $"the peer's certificate is not valid until {from:yyyy-MM-dd HH:mm} UTC: check the clock")
+            : "the certificate of the peer's CA has expired";
     }
 
     private static string Names(X509Certificate2 certificate)

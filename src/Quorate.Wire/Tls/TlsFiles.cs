@@ -13,7 +13,5 @@ internal sealed record TlsFiles(string Certificate, string Key = "", string Pass
     public IEnumerable<string> Paths => new[] { Certificate, Key, Authority }.Where(static p => p.Length > 0);
 }
 
-/// <summary>
-/// The exception that is thrown when a TLS file cannot be used or a handshake fails. Its message is one line for an operator.
-/// </summary>
+/// <summary>Reports an unusable TLS file or a failed handshake. Its message is one line for an operator.</summary>
 internal sealed class TlsException(string message, Exception? inner = null) : Exception(message, inner);

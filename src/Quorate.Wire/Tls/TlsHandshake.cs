@@ -15,17 +15,14 @@ internal enum ClientCertificatePolicy : byte
     Need,
 }
 
-/// <summary>
-/// Performs TLS handshakes asynchronously. A failure is a <see cref="TlsException"/> whose message explains to an operator what the remote
-/// end did.
-/// </summary>
+/// <summary>Performs TLS handshakes. A failure is a <see cref="TlsException"/> that tells an operator what the peer did.</summary>
 internal static class TlsHandshake
 {
     private const byte HandshakeRecordType = 0x16;
     private const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
 
     /// <summary>Performs the server handshake. The socket is closed on failure.</summary>
-    public static async Task<SslStream> AcceptAsync(Socket socket, Certificates certificates, ClientCertificatePolicy asked,
+    public static async Task<SslStream> AcceptAsync(Socket socket, Certificates certificates, ClientCertificatePolicy policy,
         CancellationToken timeout)
     {
         try
@@ -40,11 +37,11 @@ internal static class TlsHandshake
             socket.Dispose();
             throw ToTlsException(failed, null);
         }
-        return await AcceptAsync(new NetworkStream(socket, ownsSocket: true), certificates, asked, timeout).ConfigureAwait(false);
+        return await AcceptAsync(new NetworkStream(socket, ownsSocket: true), certificates, policy, timeout).ConfigureAwait(false);
     }
 
     /// <summary>Performs the server handshake over any stream. The stream is closed on failure.</summary>
-    public static async Task<SslStream> AcceptAsync(Stream wire, Certificates certificates, ClientCertificatePolicy asked,
+    public static async Task<SslStream> AcceptAsync(Stream wire, Certificates certificates, ClientCertificatePolicy policy,
         CancellationToken timeout)
     {
         var stream = new SslStream(wire);
@@ -55,11 +52,11 @@ internal static class TlsHandshake
             await stream.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
             {
                 ServerCertificateContext = identity.Context, EnabledSslProtocols = Versions, CertificateChainPolicy = identity.Policy(),
-                ClientCertificateRequired = asked != ClientCertificatePolicy.None,
+                ClientCertificateRequired = policy != ClientCertificatePolicy.None,
                     CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
                 RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
                 {
-                    if (shown is null && asked != ClientCertificatePolicy.Need) return true;
+                    if (shown is null && policy != ClientCertificatePolicy.Need) return true;
                     return (refused = TlsTrust.Validate(errors, shown, chain, "", identity.Authorities)) is null;
                 },
             }, timeout).ConfigureAwait(false);
@@ -72,13 +69,10 @@ internal static class TlsHandshake
         }
     }
 
-    /// <summary>Performs the client handshake. The stream is closed on failure.</summary>
-    /// <param name="wire">The connected stream.</param>
-    /// <param name="host">The name that the server's certificate must contain.</param>
-    /// <param name="options">
-    /// The caller's options, which are copied. A validation callback in them decides whether the server is trusted.
-    /// </param>
-    /// <param name="timeout">Cancels the handshake.</param>
+    /// <summary>
+    /// Performs the client handshake, and closes the stream on failure. The server's certificate must name the host. The options are
+    /// copied, and a validation callback in them decides whether the server is trusted.
+    /// </summary>
     public static Task<SslStream> ConnectAsync(Stream wire, string host, SslClientAuthenticationOptions options,
         CancellationToken timeout) => options is TlsFileOptions files
         ? ConnectAsync(wire, host, files.Certificates.Refresh(), timeout) : ConnectAsync(wire, host, options, null, timeout);
@@ -103,7 +97,7 @@ internal static class TlsHandshake
         try
         {
             string named = string.IsNullOrEmpty(options.TargetHost) ? host : options.TargetHost;
-            var judge = options.RemoteCertificateValidationCallback;
+            var callback = options.RemoteCertificateValidationCallback;
             await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
             {
                 TargetHost = named,
@@ -115,9 +109,9 @@ internal static class TlsHandshake
                 CipherSuitesPolicy = options.CipherSuitesPolicy, EncryptionPolicy = options.EncryptionPolicy,
                 RemoteCertificateValidationCallback = (sender, shown, chain, errors) =>
                 {
-                    if (judge is not null && judge(sender, shown, chain, errors)) return true;
+                    if (callback is not null && callback(sender, shown, chain, errors)) return true;
                     refused = TlsTrust.Validate(errors, shown, chain, named, authorities)
-                        ?? (judge is null ? null : "its certificate is refused by the validation callback");
+                        ?? (callback is null ? null : "the peer's certificate is refused by the validation callback");
                     return refused is null;
                 },
             }, timeout).ConfigureAwait(false);
@@ -132,7 +126,7 @@ internal static class TlsHandshake
 
     private static TlsException ToTlsException(Exception failed, string? refused) => failed switch
     {
-        TlsException told => told,
+        TlsException known => known,
         _ when refused is not null => new TlsException(refused, failed),
         OperationCanceledException => new TlsException(TlsErrors.HandshakeTimeout, failed),
         _ => new TlsException(TlsErrors.Of(failed), failed),

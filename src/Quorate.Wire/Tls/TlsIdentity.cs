@@ -9,10 +9,10 @@ internal sealed class TlsIdentity
 {
     private const string ServerAuth = "1.3.6.1.5.5.7.3.1", ClientAuth = "1.3.6.1.5.5.7.3.2";
 
-    private TlsIdentity(X509Certificate2? own, X509Certificate2Collection between, X509Certificate2Collection? authorities)
+    private TlsIdentity(X509Certificate2? own, X509Certificate2Collection chain, X509Certificate2Collection? authorities)
     {
         (Certificate, Authorities) = (own, authorities);
-        Context = own is null ? null : SslStreamCertificateContext.Create(own, between, offline: true);
+        Context = own is null ? null : SslStreamCertificateContext.Create(own, chain, offline: true);
     }
 
     /// <summary>Gets the local certificate, or null if none is configured.</summary>
@@ -24,7 +24,7 @@ internal sealed class TlsIdentity
     /// <summary>Gets the trusted CAs, or null to use the system's trust store.</summary>
     public X509Certificate2Collection? Authorities { get; }
 
-    /// <summary>Whether the extended key usage of the own certificate, if it has one, allows both ends of a connection.</summary>
+    /// <summary>Gets whether the local certificate's extended key usage, if any, allows both ends of a connection.</summary>
     public bool IsForServersAndClients => Certificate?.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault() is not { } usage
         || usage.EnhancedKeyUsages.Cast<Oid>().Count(static oid => oid.Value is ServerAuth or ClientAuth) == 2;
 
@@ -42,56 +42,56 @@ internal sealed class TlsIdentity
         return policy;
     }
 
-    /// <summary>Throws <see cref="TlsException"/>.</summary>
+    /// <summary>Loads the files, or throws <see cref="TlsException"/>.</summary>
     public static TlsIdentity Read(TlsFiles files)
     {
-        var between = new X509Certificate2Collection();
+        var chain = new X509Certificate2Collection();
         try
         {
-            var own = files.Certificate.Length == 0 ? null : ReadCertificate(files, between);
-            return new TlsIdentity(own, between, files.Authority.Length == 0 ? null : ReadAuthorities(files));
+            var own = files.Certificate.Length == 0 ? null : ReadCertificate(files, chain);
+            return new TlsIdentity(own, chain, files.Authority.Length == 0 ? null : ReadAuthorities(files));
         }
-        catch (Exception no) when (no is IOException or UnauthorizedAccessException or CryptographicException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
         {
             // The files are read more than once, and may be replaced in between.
-            throw new TlsException($"{string.Join(", ", files.Paths)} cannot be read: {no.Message}", no);
+            throw new TlsException($"{string.Join(", ", files.Paths)} cannot be read: {error.Message}", error);
         }
     }
 
-    private static X509Certificate2 ReadCertificate(TlsFiles files, X509Certificate2Collection between)
+    private static X509Certificate2 ReadCertificate(TlsFiles files, X509Certificate2Collection chain)
     {
         byte[] bytes = Bytes(files.Certificate);
         try
         {
-            var own = IsPem(bytes) ? ReadPem(files, between) : ReadPkcs12(files, bytes, between);
+            var own = IsPem(bytes) ? ReadPem(files, chain) : ReadPkcs12(files, bytes, chain);
             // Windows cannot present a certificate whose key is not in a store.
             return OperatingSystem.IsWindows()
                 ? X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null) : own;
         }
-        catch (Exception no) when (no is CryptographicException or ArgumentException)
+        catch (Exception error) when (error is CryptographicException or ArgumentException)
         {
-            throw new TlsException($"{files.Certificate}: {DescribeFailure(files, bytes, no)}", no);
+            throw new TlsException($"{files.Certificate}: {DescribeFailure(files, bytes, error)}", error);
         }
     }
 
-    private static X509Certificate2 ReadPem(TlsFiles files, X509Certificate2Collection between)
+    private static X509Certificate2 ReadPem(TlsFiles files, X509Certificate2Collection chain)
     {
         string key = files.Key.Length > 0 ? files.Key : files.Certificate;
         if (!Text(key).Contains("PRIVATE KEY-----", StringComparison.Ordinal))
             throw new TlsException(files.Key.Length == 0 ? $"{key} has no private key: specify the key file"
                 : $"{key} is not a PEM private key");
-        between.ImportFromPemFile(files.Certificate);
-        if (between.Count > 0) between.RemoveAt(0);
+        chain.ImportFromPemFile(files.Certificate);
+        if (chain.Count > 0) chain.RemoveAt(0);
         return files.Password.Length > 0 && Text(key).Contains("ENCRYPTED", StringComparison.Ordinal)
             ? X509Certificate2.CreateFromEncryptedPemFile(files.Certificate, files.Password, key)
             : X509Certificate2.CreateFromPemFile(files.Certificate, key);
     }
 
-    private static X509Certificate2 ReadPkcs12(TlsFiles files, byte[] bytes, X509Certificate2Collection between)
+    private static X509Certificate2 ReadPkcs12(TlsFiles files, byte[] bytes, X509Certificate2Collection chain)
     {
         var all = X509CertificateLoader.LoadPkcs12Collection(bytes, files.Password);
         var own = all.FirstOrDefault(static c => c.HasPrivateKey) ?? throw new TlsException($"{files.Certificate} has no private key");
-        between.AddRange(all.Where(c => c != own).ToArray());
+        chain.AddRange(all.Where(c => c != own).ToArray());
         return own;
     }
 
@@ -105,9 +105,9 @@ internal sealed class TlsIdentity
             else if (IsJks(bytes)) throw new TlsException($"{files.Authority}: {JksUnsupported}");
             else found = X509CertificateLoader.LoadPkcs12Collection(bytes, files.AuthorityPassword);
         }
-        catch (CryptographicException no)
+        catch (CryptographicException error)
         {
-            throw new TlsException($"{files.Authority}: cannot read CA certificates from this file: {no.Message}", no);
+            throw new TlsException($"{files.Authority}: cannot read CA certificates from this file: {error.Message}", error);
         }
         return found.Count > 0 ? found : throw new TlsException($"{files.Authority} contains no CA certificate");
     }
@@ -115,17 +115,17 @@ internal sealed class TlsIdentity
     private const string JksUnsupported = "Java keystores (JKS) are not supported; convert the file with: "
         + "keytool -importkeystore -srckeystore OLD -destkeystore NEW -deststoretype PKCS12";
 
-    private static string DescribeFailure(TlsFiles files, byte[] bytes, Exception no)
+    private static string DescribeFailure(TlsFiles files, byte[] bytes, Exception error)
     {
         if (IsJks(bytes)) return JksUnsupported;
-        if (no is CryptographicException && !IsPem(bytes))
-            return files.Password.Length == 0 ? "it is not a PEM file; a PKCS12 file needs its password"
-                : "it is not a PKCS12 file, or the password is wrong";
-        if (no.Message.Contains("match", StringComparison.OrdinalIgnoreCase))
+        if (error is CryptographicException && !IsPem(bytes))
+            return files.Password.Length == 0 ? "the file is not in PEM format; if it is a PKCS12 file, specify its password"
+                : "the file is not in PKCS12 format, or the password is wrong";
+        if (error.Message.Contains("match", StringComparison.OrdinalIgnoreCase))
             return $"the key in {files.Key} belongs to another certificate";
         return files.Password.Length == 0
             && Text(files.Key.Length > 0 ? files.Key : files.Certificate).Contains("ENCRYPTED", StringComparison.Ordinal)
-            ? "its key needs a password" : "it cannot be used: " + no.Message;
+            ? "the private key is encrypted and needs a password" : "the file cannot be used: " + error.Message;
     }
 
     private static bool IsPem(ReadOnlySpan<byte> bytes) => bytes.IndexOf("-----BEGIN"u8) >= 0;
@@ -140,10 +140,10 @@ internal sealed class TlsIdentity
         {
             return File.ReadAllBytes(path);
         }
-        catch (Exception no) when (no is IOException or UnauthorizedAccessException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new TlsException(no is FileNotFoundException or DirectoryNotFoundException ? $"there is no file {path}"
-                : $"{path} cannot be read: {no.Message}", no);
+            throw new TlsException(error is FileNotFoundException or DirectoryNotFoundException ? $"there is no file {path}"
+                : $"{path} cannot be read: {error.Message}", error);
         }
     }
 }

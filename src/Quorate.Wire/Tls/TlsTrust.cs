@@ -12,12 +12,10 @@ internal static class TlsTrust
 {
     private const X509ChainStatusFlags NoTrustedRoot = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
 
-    /// <summary>Returns why the certificate is refused, or null if it is trusted.</summary>
-    /// <param name="errors">What the framework found.</param>
-    /// <param name="shown">The certificate.</param>
-    /// <param name="chain">The chain that the framework built.</param>
-    /// <param name="host">The name or address that was dialed; empty at the accepting end.</param>
-    /// <param name="authorities">The configured authorities; null if the framework's trust applies.</param>
+    /// <summary>
+    /// Returns why the certificate is refused, or null if it is trusted. The host is the dialed name or address, and empty at the accepting
+    /// end. The authorities are null if the framework's trust applies.
+    /// </summary>
     public static string? Validate(
         SslPolicyErrors errors, X509Certificate? shown, X509Chain? chain, string host, X509Certificate2Collection? authorities)
     {

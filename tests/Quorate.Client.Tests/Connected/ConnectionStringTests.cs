@@ -47,7 +47,7 @@ public class ConnectionStringTests
     [InlineData("http://a:1", "not in the form HOST:PORT")]
     [InlineData("a b", "not in the form HOST:PORT")]
     [InlineData("a;timeout=3", "option \"timeout\" is unknown. The options are clientName, sessionTimeout")]
-    [InlineData("a;sessionTimeout=soon", "not a duration such as 500ms")]
+    [InlineData("a;sessionTimeout=soon", "must be a duration such as 500ms")]
     [InlineData("a;sessionTimeout=-00:00:10", "from 1 ms to 1 day")]
     public void What_is_wrong_is_said_in_one_line(string text, string said)
     {

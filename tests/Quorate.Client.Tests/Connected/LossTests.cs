@@ -26,7 +26,7 @@ public class LossTests
         Assert.True(told);
         Assert.False(grant.IsHeld);
         var thrown = await Assert.ThrowsAsync<QuorateLostException>(() => work);
-        Assert.Contains("The lock \"b\" was lost while its work ran", thrown.Message, StringComparison.Ordinal);
+        Assert.Contains("The lock \"b\" was lost while the callback was running", thrown.Message, StringComparison.Ordinal);
         await grant.DisposeAsync(); // throws nothing, and waits for nobody
         await member.DisposeAsync();
     }

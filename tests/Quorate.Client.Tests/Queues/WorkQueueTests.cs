@@ -102,7 +102,7 @@ public class WorkQueueTests(OneMember member) : IClassFixture<OneMember>
         }
         Assert.Equal((0, 1), (await queue.CountAsync(), await queue.DeadLetters.CountAsync()));
         var dead = await queue.DeadLetters.TakeAsync().WaitAsync(s_long);
-        Assert.Contains((2004, $"item {dead.Id} of the WorkQueue \"dead\" is a dead letter now: attempt 2 was its last"), log.Lines);
+        Assert.Contains((2004, $"item {dead.Id} of the WorkQueue \"dead\" was moved to the dead-letter queue after attempt 2"), log.Lines);
         Assert.Equal(large, dead.Value);
         await dead.RetryAsync(TimeSpan.FromMilliseconds(1));
         await using var again = await queue.TakeAsync().WaitAsync(s_long);

@@ -57,7 +57,7 @@ public sealed class TlsTests : IAsyncLifetime, ILogger
         await using var client = QuorateClient.Create($"{_member.SecureClients};tlsAuthority={_authority.File}");
         using var soon = new CancellationTokenSource();
         var connecting = client.ConnectAsync(soon.Token);
-        while (!Log().Any(l => l.Contains("was refused: it presented no certificate", StringComparison.Ordinal))) await Task.Delay(5);
+        while (!Log().Any(l => l.Contains(": the peer presented no certificate", StringComparison.Ordinal))) await Task.Delay(5);
         await soon.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => connecting);
     }
@@ -68,7 +68,7 @@ public sealed class TlsTests : IAsyncLifetime, ILogger
         await using var client = QuorateClient.Create(To(_authority.Give("client", days: -2)));
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         var connecting = client.ConnectAsync(timeout.Token);
-        while (!Log().Any(l => l.Contains("its certificate expired on", StringComparison.Ordinal))) await Task.Delay(5, timeout.Token);
+        while (!Log().Any(l => l.Contains("certificate expired on", StringComparison.Ordinal))) await Task.Delay(5, timeout.Token);
         _authority.Give("client");
         await connecting;
     }

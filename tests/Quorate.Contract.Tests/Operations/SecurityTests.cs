@@ -135,9 +135,9 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
     }
 
     [Theory]
-    [InlineData(";tls=true;tlsAuthority={authority}", "it presented no certificate")]
-    [InlineData(";tls=true;tlsAuthority={authority};tlsCertificate={server}", "its certificate is not valid for this use")]
-    [InlineData("", "it connected without TLS")]
+    [InlineData(";tls=true;tlsAuthority={authority}", "the peer presented no certificate")]
+    [InlineData(";tls=true;tlsAuthority={authority};tlsCertificate={server}", "the peer's certificate is not valid for this use")]
+    [InlineData("", "the peer connected without TLS")]
     public async Task The_log_says_why_a_client_was_refused(string options, string reason)
     {
         string serverOnly = secured.Authority.Give("server", usage: "1.3.6.1.5.5.7.3.1");

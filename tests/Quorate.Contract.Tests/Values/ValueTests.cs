@@ -36,8 +36,8 @@ public sealed class ValueTests(SharedCluster shared) : SharedClusterTest(shared)
         await RefusedAsync(new History(new([1, 2])), "History.Steps", "list");
         await RefusedAsync(new Page { Number = 3 }, "Number", "class");
         await RefusedAsync(new Secret().With(4), "doubled", "setter");
-        await RefusedAsync(new Host("ab\ud83d"), "surrogate", "Cut it");
-        await RefusedAsync("a😀".ToCharArray(), "surrogate", "Cut it");
+        await RefusedAsync(new Host("ab\ud83d"), "surrogate", "Do not split");
+        await RefusedAsync("a😀".ToCharArray(), "surrogate", "Do not split");
         await RefusedAsync(new StringBuilder("abc"), "StringBuilder", "string");
         await RefusedAsync(new List<int> { 1 }.AsReadOnly(), "ReadOnlyCollection", "a list");
     }

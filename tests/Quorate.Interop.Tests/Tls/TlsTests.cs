@@ -52,8 +52,8 @@ public sealed class TlsTests : IDisposable
         ], 60);
         Assert.Contains("Created /over-tls", said + more, StringComparison.Ordinal);
 
-        Refused("expired", "its certificate expired on ");
-        Refused("stranger", "its certificate was issued by an untrusted CA");
+        Refused("expired", "the peer's certificate expired on ");
+        Refused("stranger", "the peer's certificate was issued by an untrusted CA");
 
         void Refused(string who, string reason)
         {

@@ -41,8 +41,10 @@ public sealed class CertificatesTests : IDisposable
     {
         string own = _authority.Give("own"), other = _authority.Give("other"), both = _authority.AsPkcs12(own, "right");
         Assert.Equal($"{own}: the key in {other} belongs to another certificate", Refusal(new TlsFiles(own, other)));
-        Assert.Equal($"{both}: it is not a PKCS12 file, or the password is wrong", Refusal(new TlsFiles(both, Password: "wrong")));
-        Assert.Equal($"{both}: it is not a PEM file; a PKCS12 file needs its password", Refusal(new TlsFiles(both)));
+        Assert.Equal($"{both}: the file is not in PKCS12 format, or the password is wrong",
+            Refusal(new TlsFiles(both, Password: "wrong")));
+        Assert.Equal($"{both}: the file is not in PEM format; if it is a PKCS12 file, specify its password",
+            Refusal(new TlsFiles(both)));
         string java = Path.Join(_authority.Directory, "java.jks");
         File.WriteAllBytes(java, [0xfe, 0xed, 0xfe, 0xed, 0, 0, 0, 2]);
         Assert.Contains("keytool -importkeystore", Refusal(new TlsFiles(java, Password: "x")), StringComparison.Ordinal);

@@ -140,9 +140,9 @@ public sealed class SecureDoorsTests : IDisposable
         var doors = Doors(stage, new TlsFiles(_authority.Give("server"), Authority: _authority.File), ClientCertificatePolicy.Need);
         string address = stage.Ask(() => doors.Listen("127.0.0.1:0", _ => Owner.Echo()));
         using (var good = Connect(address, _authority.File, _authority.Give("good"))) Assert.True(Echoes(good, [1]));
-        Refused(null, "it presented no certificate");
-        Refused(_authority.Give("old", days: -3), "its certificate expired on ");
-        Refused(_foreign.Give("foreign"), "its certificate was issued by an untrusted CA: CN=Test authority");
+        Refused(null, "the peer presented no certificate");
+        Refused(_authority.Give("old", days: -3), "the peer's certificate expired on ");
+        Refused(_foreign.Give("foreign"), "the peer's certificate was issued by an untrusted CA: CN=Test authority");
 
         void Refused(string? own, string reason)
         {
@@ -172,7 +172,7 @@ public sealed class SecureDoorsTests : IDisposable
         Stage.Until(() => stage.Notes.Texts.Length >= 2, string.Join(" | ", stage.Notes.Texts));
         string[] said = stage.Notes.Texts;
         Assert.Equal(2, said.Length);
-        Assert.Contains(said, s => s.Contains("it connected without TLS", StringComparison.Ordinal));
+        Assert.Contains(said, s => s.Contains("the peer connected without TLS", StringComparison.Ordinal));
         Assert.Contains(said, s => s.Contains("the local certificate", StringComparison.Ordinal));
     }
 
@@ -197,6 +197,6 @@ public sealed class SecureDoorsTests : IDisposable
         string wrong = stage.Ask(() => elsewhere.Listen("127.0.0.1:0", _ => Owner.Echo())), reason = "";
         stage.Ask(() => doors.Connect(wrong, new Owner { Closed = (_, why) => Volatile.Write(ref reason, why) }));
         Stage.Until(() => Volatile.Read(ref reason).Length > 0, "the dial did not end");
-        Assert.Equal("TLS: its certificate is not for 127.0.0.1: it names other.example", reason);
+        Assert.Equal("TLS: the peer's certificate is not for 127.0.0.1: it names other.example", reason);
     }
 }

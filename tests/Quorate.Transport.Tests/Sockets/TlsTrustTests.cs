@@ -55,7 +55,7 @@ public sealed class TlsTrustTests : IDisposable
     public async Task An_address_in_the_common_name_does_not_count_beside_alternative_names()
     {
         var (_, client) = await ShakeHandsAsync(_root.Give("127.0.0.1", "far.test"), _root.Give("client"), _root.File);
-        Assert.Equal("its certificate is not for 127.0.0.1: it names far.test", client);
+        Assert.Equal("the peer's certificate is not for 127.0.0.1: it names far.test", client);
     }
 
     [Fact]
