@@ -71,8 +71,7 @@ internal sealed partial class MemberStore
     private void SaveAssignments()
     {
         if (_saving is not null) return;
-        if (_rules > Identity.Rules) Identity.MarkRules(_rules);
-        if (UsesGroups) Identity.MarkGroups();
+        RaiseFormat();
         if (_savingAssignments is not null || Assignments.Saved == Assignments.Version || _now.Micros < _assignmentsAt) return;
         _savingAssignments = new SaveAssignmentsWork(Folder, Assignments.Encode(), Assignments.Version);
         _disk.Submit(DiskQueue.Reads, _savingAssignments);

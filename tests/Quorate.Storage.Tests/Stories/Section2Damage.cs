@@ -241,4 +241,16 @@ public class Section2Damage
         Assert.Contains(".segment", g.Store.Failed!.Message, StringComparison.Ordinal);
         Assert.Equal(durable, g.Log.Durable);
     }
+
+    [Theory, InlineData("rules"), InlineData("groups"), InlineData("abandon")]
+    public void A_failed_write_of_the_identity_stops_the_member_without_an_exception(string change)
+    {
+        var g = Filled(entries: 3);
+        g.Sim!.FailOnce(SimDiskOp.Write, 0, DiskFailure.Broken, "identity");
+        if (change == "rules") g.Store.UseRules(RulesLevel.V1);
+        else if (change == "groups") g.Store.UsesGroups = true;
+        else Assert.False(g.Store.TryAbandonDirectory(new TestSeed(1)));
+        g.Pump(1_000);
+        Assert.Contains("identity", g.Store.Failed!.Message, StringComparison.Ordinal);
+    }
 }
