@@ -31,7 +31,7 @@ internal sealed class TextKeys(KeyFamily family) : KeyFormat<string>(family)
             _ => default,
         })];
         return parts.Length <= KeyFamily.MaxParts && !parts.Contains(default) ? Of(KeyFamily.Of(parts))
-            : throw new FormatException($"'{type}' is not a key type; it must be {Types}");
+            : throw new FormatException($"'{type}' is not a key type. Use {Types}");
     }
 
     public override void Write(string key, ByteWriter into)
