@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Quorate.Hosting;
 
 namespace Quorate.Client.Tests;
 
@@ -22,6 +23,13 @@ public sealed class RefusalTextsTests
     {
         string sources = ReadSources("Quorate", "Quorate.Primitives", "Quorate.Protocols", "Quorate.Runtime", "Quorate.Typed");
         Assert.All(RefusalTexts.Phrases, entry => Assert.True(sources.Contains(entry.Phrase, StringComparison.Ordinal), entry.Phrase));
+    }
+
+    [Fact]
+    public void Every_phrase_that_the_audit_log_keeps_stable_occurs_in_the_protocols()
+    {
+        string sources = ReadSources("Quorate.Protocols");
+        Assert.All(AuditWording.Phrases, entry => Assert.True(sources.Contains(entry.Shown, StringComparison.Ordinal), entry.Shown));
     }
 
     [Fact]

@@ -60,7 +60,7 @@ internal sealed class AuditLog : IAudit
         }
         catch (QuorateException error)
         {
-            string reason = AdminErrors.AuditTextOf(error);
+            string reason = AuditWording.Of(AdminErrors.AuditTextOf(error));
             outcome = (reason.Contains(ChangeOutcome.MayHappen, StringComparison.Ordinal) ? "unknown: "
                 : reason.Contains(MemberDrains.InProgress, StringComparison.Ordinal) ? "started: " : IAudit.Refused) + reason;
             throw;

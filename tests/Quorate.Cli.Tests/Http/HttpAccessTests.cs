@@ -144,6 +144,8 @@ public sealed class HttpAccessTests : IDisposable, IAudit
     [InlineData(null, "done")]
     [InlineData("this member does not lead", "refused: this member does not lead")]
     [InlineData("leadership was lost" + ChangeOutcome.MayHappen, "unknown: leadership was lost; it may happen yet")]
+    [InlineData("index 3 is also damaged and would be lost with index 2: specify it as well",
+        "refused: index 3 above 2 is damaged, too, and would be lost with it: name it as well")]
     [InlineData("member 3 is being drained", "started: member 3 is being drained")]
     public async Task A_change_of_the_members_is_audited_with_its_own_outcome_whatever_the_response(string? failure, string outcome)
     {
