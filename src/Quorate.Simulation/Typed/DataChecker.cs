@@ -150,7 +150,9 @@ internal sealed class DataChecker
 
     private void CheckEntry(int row, List<SimDataOperation> history)
     {
-        var operations = history.ConvertAll(static a => a.ToOperation());
+        // Each unanswered write doubles the search, so those that no member applied are left out.
+        var relevant = history.FindAll(static a => a is not { IsRead: false, Outcome: DataOutcome.Open, Value: not 0, Version: 0 });
+        var operations = relevant.ConvertAll(static a => a.ToOperation());
         var result = Linearizability.Check(new EntryModel(), operations, out _);
         if (result == LinearizabilityResult.Undecided) Stats.Undecided++;
         if (result == LinearizabilityResult.Broken) Break(row, operations);
