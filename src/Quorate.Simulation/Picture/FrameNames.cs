@@ -8,8 +8,8 @@ using Quorate.Transport;
 namespace Quorate.Simulation.Picture;
 
 /// <summary>
-/// Labels network data in a timeline: member frames by kind, protocol messages by content, and anything else by length. It relies only on
-/// checksums, so client data and partial frames are not mistaken for frames.
+/// Labels network data in a timeline: member frames by kind, Raft and Multi-Paxos messages by content, and anything else by length. It
+/// relies only on checksums, so client data and partial frames are not mistaken for frames.
 /// </summary>
 internal static class FrameNames
 {
@@ -34,7 +34,7 @@ internal static class FrameNames
 
     private static string NameOf(FrameKind kind, ReadOnlySpan<byte> body, string protocol)
     {
-        if (kind != FrameKind.Protocol) return kind.ToString();
+        if (kind != FrameKind.Protocol || protocol is not ("raft" or "multi-paxos")) return kind.ToString();
         bool isPaxos = protocol == "multi-paxos";
         IProtocolCodec codec = isPaxos ? new MultiPaxosCodec() : new RaftCodec();
         if (codec.Decode(body, new PayloadChunks(), default) is not { } message) return kind.ToString();
