@@ -83,7 +83,7 @@ enum Mutant
     WordUngated, LongestLogIsBest, MinorityPlans, MarkedMemberCounts, DeniedByTheNewestVoters, MarkedLogIsBest, ReceivedCountsAsHeld, OneHolderDecides, OrderedBehindConfiguration, EpochBeforeItsLog, ReadAnsweredLocally, ReadAfterHalfARotation, ProvenByReceipt,
     OldSupplyTaken, VotersOfAWordKept,
 
-    // Primary-backup: the management group's row, and the cores (primary-backup.md §12, §13)
+    // Primary-backup: the root's row, and the cores (primary-backup.md §12, §13)
     ChangeWithoutVersion, ElectedByCachedView, RefusalKeepsVersion, DirectoryTakenUnversioned, UncleanStaysInSync, TermKeptOverRestart,
     OldRunJoins, RemovedIsEligible, EligibleKept,
     ActsUnregistered, CutToCommitAtStart, GrantForgottenAtRestart, GrantForgottenInNewTerm, PromotionCutsToDelivered, AckByNamesake,

@@ -243,7 +243,7 @@ internal sealed class Outbox
     }
 
     /// <summary>
-    /// Sends a protocol-specific request to the management group (primary-backup.md §3.3). The response arrives as <see cref="Told"/>, or
+    /// Sends a protocol-specific request to the root (primary-backup.md §3.3). The response arrives as <see cref="Told"/>, or
     /// may be lost, so the core must retry.
     /// </summary>
     public void Ask(in Payload query)

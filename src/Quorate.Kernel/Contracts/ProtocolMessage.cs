@@ -104,7 +104,7 @@ internal sealed class AcceptLoss(long proposal, long[] indexes) : HostMessage
 }
 
 /// <summary>
-/// The latest decision of the management group, in the protocol's encoding. It arrives in response to <see cref="Outbox.Ask"/> and after
+/// The latest decision of the root, in the protocol's encoding. It arrives in response to <see cref="Outbox.Ask"/> and after
 /// each change, and may be late, duplicated or reordered.
 /// </summary>
 internal sealed class Told(Payload decision) : HostMessage

@@ -3,7 +3,7 @@ using Quorate.Protocols.PrimaryBackup;
 namespace Quorate.Simulation.Explore;
 
 /// <summary>
-/// Adapts primary-backup to the explorer. Member 1 is the management group (<see cref="ExploredBackupMember"/>) and the others are
+/// Adapts primary-backup to the explorer. Member 1 is the root (<see cref="ExploredBackupMember"/>) and the others are
 /// replicas. A timeout at member 1 appoints another primary, even if the current one is alive; a timeout at the primary requests the
 /// removal of a backup. Clocks are independent, so reads use message rounds instead of leases. The catalog row is hashed as bytes, so
 /// members are not interchangeable.

@@ -2,7 +2,7 @@ using Quorate.Protocols.PrimaryBackup;
 
 namespace Quorate.Simulation.Explore;
 
-/// <summary>A query in flight from a replica to the management group.</summary>
+/// <summary>A query in flight from a replica to the root.</summary>
 internal sealed class CatalogQuery(Payload query) : ProtocolMessage
 {
     public Payload Query { get; } = query;
@@ -27,7 +27,7 @@ internal sealed class ExploredBackupCodec : IProtocolCodec
 }
 
 /// <summary>
-/// A core that learns its role at startup. Member 1 acts as a management group that never loses data: it stores each row as a record and
+/// A core that learns its role at startup. Member 1 acts as a root that never loses data: it stores each row as a record and
 /// publishes it only when it is durable. The other members are primary-backup replicas.
 /// </summary>
 internal sealed class ExploredBackupMember(PrimaryBackupOptions options, View founded) : IProtocolCore
@@ -35,7 +35,7 @@ internal sealed class ExploredBackupMember(PrimaryBackupOptions options, View fo
     private long _records;
     private Ticket _written;
 
-    /// <summary>The replica's core, or null for the management group.</summary>
+    /// <summary>The replica's core, or null for the root.</summary>
     public PrimaryBackupCore? Core { get; private set; }
 
     public View Row { get; private set; } = founded;
@@ -71,7 +71,7 @@ internal sealed class ExploredBackupMember(PrimaryBackupOptions options, View fo
         return true;
     }
 
-    /// <summary>At the management group, elects the proposal's target as if all other replicas had gone silent.</summary>
+    /// <summary>At the root, elects the proposal's target as if all other replicas had gone silent.</summary>
     public void Propose(Instant now, ReadOnlySpan<Proposal> proposals, Outbox outbox)
     {
         if (Core is { } replica) replica.Propose(now, proposals, outbox);

@@ -86,7 +86,7 @@ internal abstract class ExploredProtocol
     /// <summary>Returns the message as the host sends it, with its signature, or null if it is irrelevant to the exploration.</summary>
     public virtual ProtocolMessage? Sent(ExploredNode node, ProtocolMessage message) => message;
 
-    /// <summary>Converts a core's query into a message to the management group, or returns null to omit it.</summary>
+    /// <summary>Converts a core's query into a message to the root, or returns null to omit it.</summary>
     public virtual OutboxAction? Query(in Payload query) => null;
 
     /// <summary>Returns a message's fingerprint, which ignores differences that cannot affect a receiver.</summary>

@@ -21,7 +21,7 @@ public static class MemberReplay
     public static ReplayOutcome Run(string directory, string keyFile, Action<string>? trace = null, Action<int, string>? note = null)
     {
         string key = keyFile.Length > 0 ? keyFile : RecordKeys.LocationOf(directory)
-            ?? throw new RecordException($"{directory} contains no recording");
+            ?? throw new RecordException($"{directory} contains no flight record");
         using var record = new RecordReader(directory, RecordKeys.Read(key));
         Func<string, string> digest = _ => Digest(record);
         var clock = new TurnClock();
@@ -52,14 +52,14 @@ public static class MemberReplay
     private static string Digest(RecordReader record)
     {
         if (record.Take() is var found && found != RecordEvent.Digest)
-            throw new ReplayDifference($"a client presents an identity, but the recording has {found}");
+            throw new ReplayDifference($"a client presents an identity, but the flight record has {found}");
         return record.Text();
     }
 
     private static long ReadProcessMetric(RecordReader record)
     {
         if (record.Take() is var found && found != RecordEvent.Figure)
-            throw new ReplayDifference($"a process metric is requested, but the recording has {found}");
+            throw new ReplayDifference($"a process metric is requested, but the flight record has {found}");
         return record.Int64();
     }
 

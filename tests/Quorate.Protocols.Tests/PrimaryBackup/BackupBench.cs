@@ -50,7 +50,7 @@ internal sealed class BackupNode(ReplicaId id, ulong directory, BackupBench benc
 }
 
 /// <summary>
-/// Replicas and the management group's row, moved by hand: a message arrives, a disk finishes and a question is judged when the schedule
+/// Replicas and the root's row, moved by hand: a message arrives, a disk finishes and a question is judged when the schedule
 /// says so. Whoever is named in a call takes part in it; the others hear nothing and are not heard.
 /// </summary>
 internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
@@ -101,7 +101,7 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
         _flying.RemoveAll(f => f.To == member);
     }
 
-    // ---- The management group
+    // ---- The root
 
     public ViewResult Judge(ViewRequest request)
     {
@@ -184,7 +184,7 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
     }
 
     /// <summary>
-    /// Time goes on for all, and only those that are named hear each other; without <paramref name="judges"/> the management group hears
+    /// Time goes on for all, and only those that are named hear each other; without <paramref name="judges"/> the root hears
     /// nobody.
     /// </summary>
     public void Pass(long micros, params int[] among) => Pass(micros, true, among);
@@ -212,7 +212,7 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
         }
     }
 
-    /// <summary>Time goes on, and this one hears nobody, the management group neither.</summary>
+    /// <summary>Time goes on, and this one hears nobody, the root neither.</summary>
     public void PassAlone(long micros, int member) => Pass(micros, false, member);
 
     /// <summary>Everything moves but this one's disk.</summary>

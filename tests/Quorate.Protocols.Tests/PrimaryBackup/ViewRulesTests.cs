@@ -2,7 +2,7 @@ using Quorate.Protocols.PrimaryBackup;
 
 namespace Quorate.Protocols.Tests.PrimaryBackup;
 
-/// <summary>The management group's functions: each schedule with its end, and the planted bug that ends otherwise.</summary>
+/// <summary>The root's functions: each schedule with its end, and the planted bug that ends otherwise.</summary>
 public class ViewRulesTests
 {
     internal static readonly (Func<string> Schedule, string End)[] Schedules =

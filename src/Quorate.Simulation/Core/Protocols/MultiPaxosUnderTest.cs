@@ -1,6 +1,5 @@
 using Quorate.Protocols.MultiPaxos;
 using Quorate.Protocols.Quorums;
-using Quorate.Simulation.Coverage;
 using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Simulation.Core;

@@ -1,10 +1,9 @@
 using Quorate.Protocols.PrimaryBackup;
-using Quorate.Simulation.Coverage;
 
 namespace Quorate.Simulation.Core;
 
 /// <summary>
-/// Adapts primary-backup to the core simulation, with a simulated management group. All but one replica may fail. Invariants are checked
+/// Adapts primary-backup to the core simulation, with a simulated root. All but one replica may fail. Invariants are checked
 /// against true simulated time.
 /// </summary>
 internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackupWitness

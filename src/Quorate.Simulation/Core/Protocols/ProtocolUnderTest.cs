@@ -42,7 +42,7 @@ internal abstract class ProtocolUnderTest(CoreWorld world, IProtocolCodec codec,
     /// <summary>Whether the others can continue if a node that is currently down stays down permanently.</summary>
     public virtual bool MayDoWithoutOne => true;
 
-    /// <summary>Handles a node's query to the management group.</summary>
+    /// <summary>Handles a node's query to the root.</summary>
     public virtual void Asked(CoreNode node, in Payload query) { }
 
     public abstract IProtocolCore CreateCore();

@@ -1,5 +1,4 @@
 using Quorate.Protocols.Raft;
-using Quorate.Simulation.Coverage;
 using Quorate.Simulation.Frozen.V010;
 
 namespace Quorate.Simulation.Core;

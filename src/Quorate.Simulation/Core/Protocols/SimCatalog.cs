@@ -3,7 +3,7 @@ using Quorate.Protocols.PrimaryBackup;
 namespace Quorate.Simulation.Core;
 
 /// <summary>
-/// Simulates the management group as a linearizable service that runs the real catalog row functions. Queries and responses are delayed,
+/// Simulates the root as a linearizable service that runs the real catalog row functions. Queries and responses are delayed,
 /// lost and duplicated. The service can be unreachable from one node or all, and loses its leader's volatile state when that leader
 /// changes.
 /// </summary>

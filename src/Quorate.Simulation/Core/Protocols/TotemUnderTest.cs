@@ -1,5 +1,4 @@
 using Quorate.Protocols.Totem;
-using Quorate.Simulation.Coverage;
 
 namespace Quorate.Simulation.Core;
 

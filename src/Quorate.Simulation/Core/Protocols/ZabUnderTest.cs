@@ -1,5 +1,4 @@
 using Quorate.Protocols.Zab;
-using Quorate.Simulation.Coverage;
 
 namespace Quorate.Simulation.Core;
 
