@@ -1,5 +1,3 @@
-using Quorate.Simulation.Contention;
-
 namespace Quorate.Simulation.Tests.Groups;
 
 /// <summary>Transactions that reserve the same rows, under faults (transactions.md §6).</summary>

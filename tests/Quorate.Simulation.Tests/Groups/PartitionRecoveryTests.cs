@@ -1,5 +1,3 @@
-using Quorate.Simulation.Recovery;
-
 namespace Quorate.Simulation.Tests.Groups;
 
 /// <summary>`quorate recover --group` in a cluster that keeps running (partitions.md §4.7).</summary>

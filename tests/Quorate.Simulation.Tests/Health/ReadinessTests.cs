@@ -1,8 +1,9 @@
 using Quorate.Runtime.Health;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Served;
+using Quorate.Simulation.Tests.Groups;
 using Quorate.Wire;
-using static Quorate.Simulation.Groups.MaintenanceWorld;
+using static Quorate.Simulation.Tests.Health.MaintenanceWorld;
 
 namespace Quorate.Simulation.Tests.Health;
 

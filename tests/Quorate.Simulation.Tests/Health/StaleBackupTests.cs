@@ -1,6 +1,7 @@
 using Quorate.Runtime.Health;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Served;
+using Quorate.Simulation.Tests.Groups;
 using Quorate.Transport;
 using Quorate.Wire;
 

@@ -1,6 +1,5 @@
 #if MUTANTS
-using Quorate.Simulation.Contention;
-using Quorate.Simulation.Recovery;
+using Quorate.Simulation.Tests.Groups;
 using Quorate.Simulation.Tests.Health;
 using Quorate.Simulation.Tests.Typed;
 

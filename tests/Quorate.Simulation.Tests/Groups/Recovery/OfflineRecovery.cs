@@ -6,7 +6,7 @@ using Quorate.Simulation.Served;
 using Quorate.Storage;
 using Quorate.Typed;
 
-namespace Quorate.Simulation.Recovery;
+namespace Quorate.Simulation.Tests.Groups;
 
 /// <summary>Does what `quorate recover --group` does, on the disk of a simulated member that is stopped.</summary>
 internal sealed class OfflineRecovery : IDisposable

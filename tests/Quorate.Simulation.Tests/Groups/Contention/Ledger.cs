@@ -1,7 +1,7 @@
 using Quorate.Simulation.Served;
 using Quorate.Wire;
 
-namespace Quorate.Simulation.Contention;
+namespace Quorate.Simulation.Tests.Groups;
 
 /// <summary>An account as a client has read it. A missing row has version 0 and no money.</summary>
 internal readonly record struct Account(long Version, long Balance, long Transfers)

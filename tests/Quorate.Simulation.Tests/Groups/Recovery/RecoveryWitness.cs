@@ -3,7 +3,7 @@ using Quorate.Simulation.Groups;
 using Quorate.Simulation.Served;
 using Quorate.Wire;
 
-namespace Quorate.Simulation.Recovery;
+namespace Quorate.Simulation.Tests.Groups;
 
 /// <summary>
 /// Clients that write and compete for a lock before, during and after the recovery of a partition.

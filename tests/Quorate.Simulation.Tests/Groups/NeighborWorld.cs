@@ -1,12 +1,13 @@
 using Quorate.Runtime;
 using Quorate.Runtime.Membership;
 using Quorate.Simulation.Checkers;
+using Quorate.Simulation.Groups;
 using Quorate.Simulation.Network;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
 using Quorate.Wire;
 
-namespace Quorate.Simulation.Groups;
+namespace Quorate.Simulation.Tests.Groups;
 
 /// <summary>
 /// Tests isolation between partitions. A few members share a group's partitions, each with a writing client. The only faults are those that

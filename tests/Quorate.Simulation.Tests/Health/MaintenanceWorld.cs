@@ -1,10 +1,12 @@
 using Quorate.Primitives;
 using Quorate.Runtime.Health;
+using Quorate.Simulation.Groups;
 using Quorate.Simulation.Network;
 using Quorate.Simulation.Served;
+using Quorate.Simulation.Tests.Groups;
 using Quorate.Wire;
 
-namespace Quorate.Simulation.Groups;
+namespace Quorate.Simulation.Tests.Health;
 
 /// <summary>What the operator of a <see cref="MaintenanceWorld"/> waits for before stopping the next member.</summary>
 internal enum MaintenanceGate : byte

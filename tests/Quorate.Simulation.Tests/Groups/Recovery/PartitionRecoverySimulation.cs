@@ -1,9 +1,10 @@
 using Quorate.Runtime.Membership;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Served;
+using Quorate.Simulation.Tests.Health;
 using Quorate.Wire;
 
-namespace Quorate.Simulation.Recovery;
+namespace Quorate.Simulation.Tests.Groups;
 
 /// <summary>
 /// Loses the quorum of one partition for good, and recovers it from a remaining copy while the root serves (partitions.md §4.7). The seed

@@ -1,10 +1,11 @@
 using Quorate.Client.Core;
+using Quorate.Simulation.Groups;
 using Quorate.Simulation.Network;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
 using Quorate.Wire;
 
-namespace Quorate.Simulation.Groups;
+namespace Quorate.Simulation.Tests.Groups;
 
 /// <summary>A machine whose client writes a sequence of values to a map in one partition.</summary>
 internal sealed class Neighbor : SingleCoreClient

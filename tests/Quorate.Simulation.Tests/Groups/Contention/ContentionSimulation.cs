@@ -1,7 +1,7 @@
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Network;
 
-namespace Quorate.Simulation.Contention;
+namespace Quorate.Simulation.Tests.Groups;
 
 /// <summary>
 /// Runs transactions that all use the same rows, in one to three partitions, under faults (transactions.md §6). One client is so slow that

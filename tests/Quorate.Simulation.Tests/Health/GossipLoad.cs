@@ -1,11 +1,13 @@
 using Quorate.Primitives;
 using Quorate.Primitives.Convergent;
+using Quorate.Simulation.Groups;
 using Quorate.Simulation.Served;
+using Quorate.Simulation.Tests.Groups;
 using Quorate.Simulation.Time;
 using Quorate.Typed.Gossip;
 using Quorate.Wire;
 
-namespace Quorate.Simulation.Groups;
+namespace Quorate.Simulation.Tests.Health;
 
 /// <summary>
 /// A client that writes new entries into a gossip group through the members' client ports. The members have small pages and queues, and

@@ -1,7 +1,7 @@
 using Quorate.Simulation.Served;
 using Quorate.Wire;
 
-namespace Quorate.Simulation.Contention;
+namespace Quorate.Simulation.Tests.Groups;
 
 /// <summary>
 /// A client that reads all accounts, moves money between two of them and commits, again and again. After a conflict it reserves the rows
