@@ -74,6 +74,9 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     public override IProtocolCore? Core => _member?.Host?.Core;
 
     public override int Marked => _member?.Status.Marked ?? 0;
+
+    /// <summary>A member on an older copy of its directory has no loss mark, but it never starts its protocol.</summary>
+    public override bool IsUnmarked => base.IsUnmarked && _member!.StaleDirectories.MayBegin;
     public override bool SnapshotUnderWay => _member?.Host is { SnapshotUnderWay: true };
     public override long AppliedIndex => _member?.Host is null ? 0 : _member.Sessions.AppliedIndex;
     public ulong LedTerm { get; set; }

@@ -36,6 +36,14 @@ public class TypedWorldTests(ITestOutputHelper output)
         Assert.True(data is { FencedWrites: > 10, Fenced: > 0, Ends: > 0, Changes: > 100, Wholes: > 50 }, data.ToString());
     }
 
+    /// <summary>Seeds that once failed: a disk error while the format is raised, and two older copies of directories at once.</summary>
+    [Theory, InlineData("raft", 439), InlineData("pbft", 493), InlineData("totem", 609)]
+    public void Earlier_failures_stay_fixed(string protocol, ulong seed)
+    {
+        var outcome = SimRun.Run(seed, Options with { Protocol = protocol });
+        Assert.True(outcome.Broken is null, $"{outcome.Broken}: {outcome.Detail}");
+    }
+
     /// <summary>Whatever members and clients believe of who is there, all other promises hold (gossip README, M6).</summary>
     [Fact]
     public void Lies_about_who_is_there_change_nothing_else()
