@@ -69,7 +69,7 @@ internal sealed class QuorateCache(BlockingMap map)
         var found = await map.FindAsync(key, cancellationToken).ConfigureAwait(false);
         if (found is null) return null;
         var expiry = CacheExpiration.Read(BlockingMap.ValueOf(found, out long version), out var value) ?? throw new QuorateException(
-            $"Cannot read the entry \"{key}\" of {map}: it was not written by this cache. Give the cache a map of its own.");
+            $"Cannot read the entry \"{key}\" of {map}: it is not a cache entry. Use a separate map for the cache.");
         bool isOver = expiry.IsExpired(DateTimeOffset.UtcNow, out long left);
         if (!isOver) into?.Write(value);
         byte[] array = isArray ? value.ToArray() : [];

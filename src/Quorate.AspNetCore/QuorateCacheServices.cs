@@ -24,7 +24,7 @@ public static class QuorateCacheServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Registers an <see cref="IDistributedCache"/> with the specified map, group or timeout. It requires <c>AddQuorateClient</c>.
+    /// Registers an <see cref="IDistributedCache"/> with the specified map, group or timeout. You must also call <c>AddQuorateClient</c>.
     /// </summary>
     /// <param name="services">The service collection.</param>
     /// <param name="configure">A callback that configures the cache.</param>

@@ -8,14 +8,16 @@ public static class QuorateConfigurationExtensions
 {
     /// <summary>Adds the entries of a map as settings, and reloads them when they change.</summary>
     /// <remarks>
-    /// This source connects to <c>ConnectionStrings:quorate</c>, so add it after the source that provides that connection string. An entry
-    /// is either one setting, such as <c>Billing:Rate</c> with a string, or a section, such as <c>Billing</c> with a JSON object.
+    /// This configuration source reads its connection string from <c>ConnectionStrings:quorate</c>, so add it after the source that
+    /// provides that value. A map entry can hold one setting: for example, the key <c>Billing:Rate</c> with a string value. It can also
+    /// hold a whole section: for example, the key <c>Billing</c> with a JSON object.
     /// </remarks>
     /// <param name="configuration">The configuration.</param>
     /// <param name="map">The name of the map in the default group.</param>
     /// <param name="optional">
     /// Whether the application can start without the settings. If <see langword="true"/>, loading waits at most 1.5 seconds, and the
-    /// settings arrive when the cluster is available. Otherwise loading throws if the map is empty or no member answers in time.
+    /// settings arrive when the cluster is available. If <see langword="false"/>, loading throws if the map is empty or no member answers
+    /// in time.
     /// </param>
     public static IConfigurationManager AddQuorate(this IConfigurationManager configuration, string map = "settings", bool optional = false)
     {
@@ -28,9 +30,12 @@ public static class QuorateConfigurationExtensions
     /// <param name="map">The name of the map in the default group.</param>
     /// <param name="optional">
     /// Whether the application can start without the settings. If <see langword="true"/>, loading waits at most 1.5 seconds, and the
-    /// settings arrive when the cluster is available. Otherwise loading throws if the map is empty or no member answers in time.
+    /// settings arrive when the cluster is available. If <see langword="false"/>, loading throws if the map is empty or no member answers
+    /// in time.
     /// </param>
-    /// <param name="configure">A callback that configures the source's own client, for example with a logger or TLS options.</param>
+    /// <param name="configure">
+    /// A callback that configures the client that loads the settings, for example with a logger or TLS options.
+    /// </param>
     /// <exception cref="QuorateConfigurationException">The settings are required, but there is no connection string.</exception>
     public static IConfigurationBuilder AddQuorate(
         this IConfigurationBuilder builder, string map = "settings", bool optional = false, Action<QuorateClientOptions>? configure = null)

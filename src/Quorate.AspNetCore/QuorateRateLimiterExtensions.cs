@@ -17,7 +17,8 @@ public static class QuorateRateLimiterExtensions
     /// <param name="group">The client or group that stores the bucket.</param>
     /// <param name="name">The name of the bucket.</param>
     /// <param name="options">
-    /// The bucket's size and rate, and the limit of this instance's queue. <c>AutoReplenishment</c> must be enabled.
+    /// The bucket's size and rate, and the queue limit. Each application instance has its own queue. <c>AutoReplenishment</c> must be
+    /// enabled.
     /// </param>
     public static RateLimiter GetRateLimiter(this QuorateGroup group, string name, TokenBucketRateLimiterOptions options) =>
         group.GetRateLimiter(name, options, RateLimiterOutage.Throw);
@@ -26,7 +27,8 @@ public static class QuorateRateLimiterExtensions
     /// <param name="group">The client or group that stores the bucket.</param>
     /// <param name="name">The name of the bucket.</param>
     /// <param name="options">
-    /// The bucket's size and rate, and the limit of this instance's queue. <c>AutoReplenishment</c> must be enabled.
+    /// The bucket's size and rate, and the queue limit. Each application instance has its own queue. <c>AutoReplenishment</c> must be
+    /// enabled.
     /// </param>
     /// <param name="outage">What the limiter does while the cluster is unavailable.</param>
     public static RateLimiter GetRateLimiter(
@@ -54,15 +56,20 @@ public static class QuorateRateLimiterExtensions
 }
 
 /// <summary>Specifies what a rate limiter does while the cluster is unavailable.</summary>
-/// <remarks>The behavior begins when a call has waited one second for the cluster, and ends when the cluster is available again.</remarks>
+/// <remarks>
+/// The chosen behavior begins when a call has waited one second for the cluster, and ends when the cluster is available again.
+/// </remarks>
 public enum RateLimiterOutage
 {
-    /// <summary>AcquireAsync throws <see cref="QuorateUnavailableException"/>, and AttemptAcquire fails.</summary>
+    /// <summary>
+    /// While the cluster is unavailable, <c>AcquireAsync</c> throws <see cref="QuorateUnavailableException"/>, and <c>AttemptAcquire</c>
+    /// fails.
+    /// </summary>
     Throw,
 
-    /// <summary>Fails open: every request is allowed.</summary>
+    /// <summary>While the cluster is unavailable, every request is allowed (fail open).</summary>
     Allow,
 
-    /// <summary>Fails closed: every request is rejected.</summary>
+    /// <summary>While the cluster is unavailable, every request is rejected (fail closed).</summary>
     Reject,
 }

@@ -10,8 +10,8 @@ namespace Quorate;
 /// <remarks>
 /// <para>
 /// By default, a call with a cancellation token waits through an outage until the token is canceled. A call without a token fails after the
-/// session timeout. <see cref="QuorateClientOptions.OperationTimeout"/> limits both kinds of call. The client retries unanswered writes,
-/// and each write takes effect at most once. Any call that contacts the cluster can throw the following exceptions.
+/// session timeout. <see cref="QuorateClientOptions.OperationTimeout"/> sets a time limit for both kinds of call. The client retries
+/// unanswered writes, and each write takes effect at most once. Any call that contacts the cluster can throw the following exceptions.
 /// </para>
 /// <para>
 /// <see cref="QuorateUnavailableException"/>: no member answered in time, or the members are out of disk space or memory. The call had no
@@ -23,8 +23,8 @@ namespace Quorate;
 /// <para><see cref="QuorateClusterReplacedException"/>: the cluster was wiped, recovered or restored during the call.</para>
 /// <para><see cref="QuorateException"/>: the partition group does not exist, or was deleted during the call.</para>
 /// <para>
-/// <see cref="QuorateUnreadableException"/> and <see cref="NotSupportedException"/>: a value cannot be deserialized as the requested type,
-/// or would lose data if it were stored.
+/// <see cref="QuorateUnreadableException"/>: a value cannot be deserialized as the requested type. <see cref="NotSupportedException"/>: a
+/// value would lose data if it were stored.
 /// </para>
 /// <para>
 /// <see cref="ArgumentException"/> and <see cref="InvalidOperationException"/>: the client or the cluster rejected the request, for example
@@ -76,8 +76,8 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
     /// Gets a partition group, which has its own logs, leaders and replication protocol. This method does not contact the cluster.
     /// </summary>
     /// <param name="name">
-    /// The case-insensitive name of a group that was created with <c>quorate groups create</c> or <see cref="Groups"/>. The client itself
-    /// is the group <c>default</c>.
+    /// The case-insensitive name of a group that was created with <c>quorate groups create</c> or <see cref="Groups"/>. For the group
+    /// <c>default</c>, you can use the client itself.
     /// </param>
     /// <returns>The group. If it does not exist, its operations throw <see cref="QuorateException"/>.</returns>
     public virtual QuorateGroup GetGroup(string name) => throw new NotSupportedException();
@@ -92,8 +92,8 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
 
     /// <summary>Determines whether a transaction committed. If the transaction is still in progress, this call aborts it.</summary>
     /// <remarks>
-    /// An aborted transaction has the outcome <see cref="TransactionOutcome.Never"/>. The client that started it then runs its callback
-    /// again with a new id.
+    /// If this call aborts the transaction, it returns <see cref="TransactionOutcome.Never"/>. The client that started the transaction then
+    /// runs its callback again with a new id.
     /// </remarks>
     /// <param name="transactionId">
     /// An id from <see cref="QuorateTransaction.GetIdAsync"/> or <see cref="QuorateOutcomeUnknownException.TransactionId"/>.
@@ -118,7 +118,8 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
     public virtual QuorateMessages Messages => throw new NotSupportedException();
 
     /// <summary>
-    /// Closes the client. Everything that it holds is released immediately, and the <see cref="Grant.Lost"/> tokens are canceled.
+    /// Closes the client. Everything that it holds is released immediately, and the <see cref="Grant.Lost"/> token of each grant is
+    /// canceled.
     /// </summary>
     public virtual ValueTask DisposeAsync()
     {
@@ -131,7 +132,10 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 }
 
-/// <summary>Provides the primitives of a partition group. <see cref="QuorateClient"/> is itself the group <c>default</c>.</summary>
+/// <summary>
+/// Provides the primitives of a partition group. <see cref="QuorateClient"/> derives from this class and represents the group
+/// <c>default</c>.
+/// </summary>
 /// <remarks>
 /// Getting a primitive does not contact the cluster, and primitives need not be created or disposed. A name must be 1 to 512 bytes long in
 /// UTF-8; any other name causes an <see cref="ArgumentException"/>. Each kind of primitive has its own namespace, so a lock and a semaphore
@@ -189,7 +193,7 @@ public abstract class QuorateGroup
     /// <param name="name">The name of the generator.</param>
     public virtual QuorateIdGenerator GetIdGenerator(string name) => throw new NotSupportedException();
 
-    /// <summary>Gets a work queue, which delivers each item until a worker completes it.</summary>
+    /// <summary>Gets a work queue, which redelivers each item until a worker completes it.</summary>
     /// <param name="name">The name of the queue.</param>
     /// <param name="options">
     /// The retry settings for items that are taken through the returned object, or <see langword="null"/> for the defaults.
@@ -247,8 +251,8 @@ public abstract class QuorateGroup
 
     /// <summary>Gets a topic with the specified delivery guarantees.</summary>
     /// <param name="name">
-    /// The name of the topic. You can also use a quick topic through <see cref="QuorateClient.Messages"/>: pass this name for the default
-    /// group, or <c>GROUP/NAME</c> for any other group.
+    /// The name of the topic. A topic of kind <see cref="TopicKind.Quick"/> is also accessible through
+    /// <see cref="QuorateClient.Messages"/>. There, its name is the same if it is in the default group, and <c>GROUP/NAME</c> otherwise.
     /// </param>
     /// <param name="kind">The delivery guarantees.</param>
     [Experimental("QUORATE001")]
@@ -282,13 +286,13 @@ public abstract class QuorateGroup
     /// The function that reads and writes through the transaction. It may run several times, so it should have no other side effects.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <returns>The result of the run that committed.</returns>
+    /// <returns>The callback's result, from the run that committed.</returns>
     /// <exception cref="QuorateOutcomeUnknownException">
-    /// The commit was not answered, so the transaction took effect completely or not at all. See
+    /// The commit was not answered. The transaction took effect either completely or not at all. To find out which, see
     /// <see cref="QuorateClient.GetOutcomeAsync"/>.
     /// </exception>
     /// <exception cref="QuorateLostException">
-    /// The fence of a view that the callback used is no longer held. Nothing was written.
+    /// The callback used a fenced view whose grant is no longer held. Nothing was written.
     /// </exception>
     [Experimental("QUORATE001")]
     public virtual Task<T> TransactAsync<T>(

@@ -9,8 +9,8 @@ public sealed class QuorateClientOptions
 {
     /// <summary>Gets or sets the connection string, such as <c>10.0.0.1:2181,10.0.0.2:2181;sessionTimeout=10s</c>.</summary>
     /// <remarks>
-    /// List the addresses of one or more members, separated by commas. The client discovers the other members. Options that follow the
-    /// addresses override the properties of this object.
+    /// List the addresses of one or more members, separated by commas. The client discovers the other members. Any options in the
+    /// connection string override the properties of this object.
     /// </remarks>
     public string ConnectionString { get; set; } = "";
 
@@ -25,7 +25,7 @@ public sealed class QuorateClientOptions
     /// </summary>
     /// <remarks>
     /// A shorter timeout lets other clients take over sooner after a crash. A longer one tolerates longer pauses and network failures. The
-    /// members' <c>minSessionTimeout</c> and <c>maxSessionTimeout</c> settings bound the value.
+    /// members' <c>minSessionTimeout</c> and <c>maxSessionTimeout</c> settings limit the range of this value.
     /// </remarks>
     public TimeSpan SessionTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
@@ -63,7 +63,7 @@ public sealed class QuorateClientOptions
     public SslClientAuthenticationOptions? Tls { get; set; }
 
     /// <summary>
-    /// Gets or sets the options of the default serializer. In a trimmed or ahead-of-time compiled application, set
+    /// Gets or sets the options of the default JSON serializer. In a trimmed or ahead-of-time compiled application, set
     /// <see cref="JsonSerializerOptions.TypeInfoResolver"/> to a context that lists your types.
     /// </summary>
     public JsonSerializerOptions Json { get; set; } = new(JsonSerializerDefaults.Web);

@@ -59,14 +59,16 @@ public sealed class QuorateOutcomeUnknownException(string message, Exception? in
 /// <param name="inner">The exception that caused this one, if any.</param>
 public sealed class QuorateLostException(string message, Exception? inner = null) : QuorateException(message, inner);
 
-/// <summary>The exception that is thrown when a call depends on data from before the cluster was wiped, recovered or restored.</summary>
+/// <summary>
+/// The exception that is thrown when the cluster was wiped, recovered or restored, and a call depends on data from before that event.
+/// </summary>
 /// <remarks>
 /// The call had no effect. Versions and log positions from the old cluster are not valid in the new cluster, so read the data again.
 /// </remarks>
 public sealed class QuorateClusterReplacedException(string message, Exception? inner = null) : QuorateException(message, inner)
 {
     internal static QuorateClusterReplacedException Of(object subject) =>
-        new($"Cannot continue with {subject}: the cluster was wiped, recovered or restored since this call began. Read its data again.");
+        new($"Cannot continue with {subject}: the cluster was wiped, recovered or restored since this call began. Read the data again.");
 }
 
 /// <summary>The exception that is thrown when a stored value cannot be deserialized as the requested type.</summary>
@@ -76,9 +78,9 @@ public sealed class QuorateUnreadableException(string message, Exception? inner 
     /// <summary>Gets the name of the primitive that holds the value.</summary>
     public string Primitive { get; init; } = "";
 
-    /// <summary>Gets the key, position or item id of the value, or <see langword="null"/> if it has none.</summary>
+    /// <summary>Gets the map key, log position or item id of the unreadable value, or <see langword="null"/> if it has none.</summary>
     public object? Key { get; init; }
 
-    /// <summary>Gets the stored bytes.</summary>
+    /// <summary>Gets the stored bytes that could not be deserialized.</summary>
     public ReadOnlyMemory<byte> Bytes { get; init; }
 }

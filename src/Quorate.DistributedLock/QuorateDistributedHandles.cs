@@ -7,11 +7,12 @@ namespace Quorate;
 public static class QuorateDistributedHandles
 {
     /// <summary>
-    /// Gets the fence of a lock or write lock. Send its token with your writes, so that a data store can reject an earlier holder.
+    /// Gets the fence of a lock or write lock. Send the fence's token with your writes, so that a data store can reject writes from an
+    /// earlier holder.
     /// </summary>
     /// <param name="handle">The handle.</param>
     /// <exception cref="InvalidOperationException">
-    /// The handle is that of a read lock or semaphore, or was not created by this provider.
+    /// The handle belongs to a read lock or semaphore, or was not created by the Quorate provider.
     /// </exception>
     public static Fence GetFence(this IDistributedSynchronizationHandle handle)
     {
@@ -22,7 +23,7 @@ public static class QuorateDistributedHandles
             AdaptedHandle => throw new InvalidOperationException(
                 "A read lock or a semaphore has no fence, because it has several holders at once. Use a lock or a write lock."),
             _ => throw new InvalidOperationException(
-                $"A handle of type {handle.GetType().Name} has no fence. Acquire each lock separately from " +
+                $"A handle of type {handle.GetType().Name} has no fence. To get a fence, acquire each lock separately from " +
                 $"a {nameof(QuorateDistributedSynchronizationProvider)}."),
         };
     }

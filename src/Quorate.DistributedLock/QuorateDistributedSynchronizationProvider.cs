@@ -8,7 +8,7 @@ namespace Quorate;
 
 /// <summary>
 /// Implements the provider interfaces of the DistributedLock library with Quorate. A lock from this provider is the same lock that
-/// <see cref="QuorateGroup.GetLock"/> returns for its name.
+/// <see cref="QuorateGroup.GetLock"/> returns for the same name.
 /// </summary>
 /// <param name="client">The client that holds the locks.</param>
 public sealed class QuorateDistributedSynchronizationProvider(QuorateClient client)
@@ -18,20 +18,28 @@ public sealed class QuorateDistributedSynchronizationProvider(QuorateClient clie
 
     /// <summary>Gets a distributed lock. This method does not contact the cluster.</summary>
     /// <param name="name">
-    /// The name of the lock. An empty or overlong name, or one with a null character, is replaced by a prefix and a hash.
+    /// The name of the lock. If it is empty, is too long or contains a null character, the provider uses its first characters plus a hash
+    /// instead.
     /// </param>
     public IDistributedLock CreateLock(string name) => new AdaptedLock(_client.GetLock(Shorten(name)));
 
     /// <summary>Gets a distributed reader-writer lock. This method does not contact the cluster.</summary>
     /// <param name="name">
-    /// The name of the lock. An empty or overlong name, or one with a null character, is replaced by a prefix and a hash.
+    /// The name of the lock. If it is empty, is too long or contains a null character, the provider uses its first characters plus a hash
+    /// instead.
     /// </param>
     public IDistributedReaderWriterLock CreateReaderWriterLock(string name) =>
         new AdaptedReaderWriterLock(_client.GetReaderWriterLock(Shorten(name)));
 
     /// <summary>Gets a distributed semaphore. This method does not contact the cluster.</summary>
-    /// <param name="name">The name of the semaphore. It is shortened like the name of a lock.</param>
-    /// <param name="maxCount">The maximum number of holders. The value of the most recent acquire request applies to all clients.</param>
+    /// <param name="name">
+    /// The name of the semaphore. If it is empty, is too long or contains a null character, the provider uses its first characters plus a
+    /// hash instead.
+    /// </param>
+    /// <param name="maxCount">
+    /// The maximum number of holders. If clients pass different values, the semaphore uses the value of the client that most recently
+    /// requested a permit.
+    /// </param>
     public IDistributedSemaphore CreateSemaphore(string name, int maxCount) =>
         new AdaptedSemaphore(_client.GetSemaphore(Shorten(name), maxCount), maxCount);
 

@@ -94,7 +94,7 @@ internal sealed class SharedRateLimiter : RateLimiter
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         if (permits > _options.TokenLimit)
-            throw new ArgumentOutOfRangeException(nameof(permits), permits, $"The token limit is only {_options.TokenLimit}.");
+            throw new ArgumentOutOfRangeException(nameof(permits), permits, $"The request exceeds TokenLimit ({_options.TokenLimit}).");
     }
 
     private bool MustQueue(int permits) =>

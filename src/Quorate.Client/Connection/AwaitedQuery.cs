@@ -29,7 +29,7 @@ internal abstract class AwaitedQuery<T>(PartitionClient client, PrimitiveKind ki
         if (code == AnswerCode.NotAllowed) _answer.TrySetException(RefusalTexts.NotAllowed(rest.Text()));
         else if (code != AnswerCode.Done) _answer.TrySetException(new QuorateException(DescribeRefusal(rest.Text())));
         else if (Read(ref rest) is { } result) _answer.TrySetResult(result);
-        else _answer.TrySetException(new QuorateException("Cannot parse the member's response. It may run a newer release."));
+        else _answer.TrySetException(new QuorateException("Cannot parse the member's response. The member may run a newer release."));
     }
 
     protected internal override void OnUnavailable(string reason)

@@ -158,7 +158,7 @@ internal sealed class PartitionClient
         return new QuorateUnavailableException(FormattableString.Invariant(
             $"No member served the group \"{Group.Name}\" for {_client.SessionTimeout.TotalSeconds:0.###} s. ") +
             $"Last error: {(reason.Length > 0 ? reason : "no answer")}. A majority of its replicas must be running; "
-                + "\"quorate groups\" lists their members.");
+                + "\"quorate groups\" lists the members that hold them.");
     }
 
     private Exception Unrouted(GroupRoute route, string reason) => route.LastFailure switch

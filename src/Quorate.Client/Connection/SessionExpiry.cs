@@ -12,7 +12,7 @@ internal sealed class SessionExpiry : ConnectCall
         var expiry = new SessionExpiry();
         session.Deliver(at =>
         {
-            at.Core.LoseSession("a test expired it");
+            at.Core.LoseSession("a test forced the session to expire");
             at.Core.Connects.Add(expiry);
         });
         return expiry._done.Task.WaitAsync(cancellationToken);

@@ -17,7 +17,7 @@ internal sealed class TlsOptions
         {
             case "TLS":
                 _wanted = bool.TryParse(value, out bool wanted) ? wanted
-                    : throw new QuorateConfigurationException($"The connection string sets tls to \"{value}\". Use true or false.");
+                    : throw new QuorateConfigurationException($"The connection string has \"tls={value}\". Use true or false.");
                 return true;
             case "TLSAUTHORITY": _authority = value; return true;
             case "TLSCERTIFICATE": _certificate = value; return true;
@@ -36,7 +36,7 @@ internal sealed class TlsOptions
         {
             throw new QuorateConfigurationException(
                 $"The option {(_key.Length > 0 ? "tlsKey" : "tlsPassword")} is set without tlsCertificate, so the connection would "
-                    + "not be encrypted. Set tlsCertificate, or set tls to true or false.");
+                    + "not be encrypted. Add tlsCertificate, or choose explicitly with tls=true or tls=false.");
         }
         if (!(_wanted ?? hasFiles)) return;
         if (!hasFiles)

@@ -167,7 +167,7 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
     /// <summary>Logs that intermediate changes were missed, which callers are not otherwise told.</summary>
     private void LogGap(Follow follow) => log.Log(LogEvent.ClientMissed, 1,
         $"{dialer.Server} no longer has all changes to the {follow.Kind} \"{Encoding.UTF8.GetString(follow.Name)}\" since this "
-        + "client's last update; following resumes from the current state, and intermediate changes are skipped");
+        + "client's last update; the client resumes from the current state, and intermediate changes are skipped");
 
     private void RequestPage(Follow follow)
     {

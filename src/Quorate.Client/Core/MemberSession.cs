@@ -301,7 +301,7 @@ internal sealed class MemberSession(
         {
             HandshakeResult.OtherVersion =>
                 $"the member does not support protocol version {TypedFrames.Version}; upgrade the member or the client",
-            HandshakeResult.NotYet => "a member of the cluster runs a release without typed primitives; upgrade all members",
+            HandshakeResult.NotYet => "a member of the cluster runs a release that does not support this client; upgrade all members",
             _ => "the member is not serving clients at the moment",
         });
         if (LoginError.Length > 0) owner.OnLoginRefused(LoginError);

@@ -141,7 +141,7 @@ internal sealed class GossipClientConnection : ILoopClient
             _answer.TrySetException(owner.Unavailable(reason, owner._client.SessionTimeout));
 
         protected internal override void OnOutcomeUnknown(string reason) => _answer.TrySetException(
-            new QuorateOutcomeUnknownException($"No response to an addition arrived: {reason}. The amount was added once or not at all."));
+            new QuorateOutcomeUnknownException($"The addition was not answered: {reason}. The amount was added once or not at all."));
 
         private static Exception RefusalOf(AnswerCode code, string reason) => code switch
         {

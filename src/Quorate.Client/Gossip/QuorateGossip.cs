@@ -6,8 +6,8 @@ namespace Quorate;
 /// <summary>Provides the eventually consistent data of a gossip group, which stays available without a quorum.</summary>
 /// <remarks>
 /// The connected member answers each call from its own copy, and the members synchronize their copies in the background. Reads may be
-/// stale, and concurrent writes are all accepted, so this data cannot provide mutual exclusion. It is kept only in the members' memory, and
-/// is lost if they all stop.
+/// stale, and concurrent writes are all accepted, so this data cannot provide mutual exclusion. The data is kept only in the members'
+/// memory, and is lost if they all stop.
 /// </remarks>
 [Experimental("QUORATE001")]
 public abstract class QuorateGossip
@@ -16,7 +16,8 @@ public abstract class QuorateGossip
     public virtual string Name => throw new NotSupportedException();
 
     /// <summary>
-    /// Gets a map that keeps concurrently written values. It supports the same types as <see cref="QuorateGroup.GetMap"/>.
+    /// Gets a map that keeps all values that are written to a key concurrently. It supports the same types as
+    /// <see cref="QuorateGroup.GetMap"/>.
     /// </summary>
     /// <param name="name">The name of the map.</param>
     public virtual GossipMap<TKey, TValue> GetMap<TKey, TValue>(string name) where TKey : notnull => throw new NotSupportedException();
@@ -38,7 +39,7 @@ public abstract class QuorateGossip
     public virtual GossipFlag GetFlag(string name) => throw new NotSupportedException();
 }
 
-/// <summary>Represents the values that a read returned for an entry of a gossip map or for a register.</summary>
+/// <summary>Represents the values that a read returned for a gossip map entry or a gossip register.</summary>
 /// <remarks>To replace exactly these values, pass this object as the <c>over</c> argument of a write.</remarks>
 [Experimental("QUORATE001")]
 public sealed class Seen<T>
@@ -63,21 +64,27 @@ public abstract class GossipMap<TKey, TValue> where TKey : notnull
     /// <param name="key">The key of the entry.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The entry's values, or <see langword="null"/> if the connected member does not have the key.</returns>
-    /// <remarks>To mock or override this method, use <see cref="SeeAsync"/>, which it calls.</remarks>
+    /// <remarks>This method is not virtual. It calls <see cref="SeeAsync"/>, which a mock can override.</remarks>
     public Task<Seen<TValue>?> GetAsync(TKey key, CancellationToken cancellationToken = default) => SeeAsync(key, cancellationToken);
 
-    /// <summary>Gets an entry from the connected member. Call <see cref="GetAsync"/> instead, and override this method in a mock.</summary>
+    /// <summary>
+    /// Gets an entry from the connected member. This method exists so that mocks can override it. In application code, call
+    /// <see cref="GetAsync"/>.
+    /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task<Seen<TValue>?> SeeAsync(TKey key, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
     /// <summary>Reads all entries from the connected member in key order. The result is read in pages and is not a snapshot.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <remarks>To mock or override this method, use <see cref="SeeAllAsync"/>, which it calls.</remarks>
+    /// <remarks>This method is not virtual. It calls <see cref="SeeAllAsync"/>, which a mock can override.</remarks>
     public IAsyncEnumerable<KeyValuePair<TKey, Seen<TValue>>> ReadAllAsync(CancellationToken cancellationToken = default) =>
         SeeAllAsync(cancellationToken);
 
-    /// <summary>Reads all entries in key order. Call <see cref="ReadAllAsync"/> instead, and override this method in a mock.</summary>
+    /// <summary>
+    /// Reads all entries in key order. This method exists so that mocks can override it. In application code, call
+    /// <see cref="ReadAllAsync"/>.
+    /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual IAsyncEnumerable<KeyValuePair<TKey, Seen<TValue>>> SeeAllAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
@@ -86,7 +93,9 @@ public abstract class GossipMap<TKey, TValue> where TKey : notnull
     /// Returns each existing entry, and then each entry that changes. A slow reader may skip intermediate states, but always receives the
     /// latest one.
     /// </summary>
-    /// <remarks>After a failover, the next member may briefly have older data, which is reported like any other change.</remarks>
+    /// <remarks>
+    /// After a failover, the newly connected member may briefly have older data. The watch reports that data like any other change.
+    /// </remarks>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>An endless stream of keys and their values. The value is <see langword="null"/> for an entry that was removed.</returns>
     public virtual IAsyncEnumerable<KeyValuePair<TKey, Seen<TValue>?>> WatchAsync(CancellationToken cancellationToken = default) =>
@@ -96,8 +105,8 @@ public abstract class GossipMap<TKey, TValue> where TKey : notnull
     /// <param name="key">The key of the entry.</param>
     /// <param name="value">The value to store.</param>
     /// <param name="over">
-    /// The result of an earlier read, whose values this call replaces. If it is <see langword="null"/>, the call replaces all values that
-    /// the answering member has.
+    /// The values to replace, as returned by an earlier read. Pass <see langword="null"/> to replace all values that the answering member
+    /// has.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task PutAsync(TKey key, TValue value, Seen<TValue>? over = null, CancellationToken cancellationToken = default) =>
@@ -106,14 +115,14 @@ public abstract class GossipMap<TKey, TValue> where TKey : notnull
     /// <summary>Removes an entry. Values that other clients write concurrently are kept.</summary>
     /// <param name="key">The key of the entry.</param>
     /// <param name="over">
-    /// The result of an earlier read, whose values this call removes. If it is <see langword="null"/>, the call removes all values that the
-    /// answering member has.
+    /// The values to remove, as returned by an earlier read. Pass <see langword="null"/> to remove all values that the answering member
+    /// has.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task RemoveAsync(TKey key, Seen<TValue>? over = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Reads an entry and, if it has concurrent values, replaces them with one merged value.</summary>
+    /// <summary>Reads an entry. If concurrent writes have left several values, this method replaces them with one merged value.</summary>
     /// <param name="key">The key of the entry.</param>
     /// <param name="merge">The function that combines the values. It is not called if the entry has only one value.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
@@ -140,19 +149,24 @@ public abstract class GossipSet<T> where T : notnull
     /// <summary>Determines whether the connected member has an item. The result may be stale.</summary>
     /// <param name="item">The item.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <remarks>To mock or override this method, use <see cref="SeesAsync"/>, which it calls.</remarks>
+    /// <remarks>This method is not virtual. It calls <see cref="SeesAsync"/>, which a mock can override.</remarks>
     public Task<bool> ContainsAsync(T item, CancellationToken cancellationToken = default) => SeesAsync(item, cancellationToken);
 
-    /// <summary>Checks whether the set has an item. Call <see cref="ContainsAsync"/> instead, and override this method in a mock.</summary>
+    /// <summary>
+    /// Checks whether the set has an item. This method exists so that mocks can override it. In application code, call
+    /// <see cref="ContainsAsync"/>.
+    /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task<bool> SeesAsync(T item, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>Reads all items from the connected member. The result is read in pages and is not a snapshot.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <remarks>To mock or override this method, use <see cref="SeeAllAsync"/>, which it calls.</remarks>
+    /// <remarks>This method is not virtual. It calls <see cref="SeeAllAsync"/>, which a mock can override.</remarks>
     public IAsyncEnumerable<T> ReadAllAsync(CancellationToken cancellationToken = default) => SeeAllAsync(cancellationToken);
 
-    /// <summary>Reads all items. Call <see cref="ReadAllAsync"/> instead, and override this method in a mock.</summary>
+    /// <summary>
+    /// Reads all items. This method exists so that mocks can override it. In application code, call <see cref="ReadAllAsync"/>.
+    /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual IAsyncEnumerable<T> SeeAllAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
@@ -184,10 +198,13 @@ public abstract class GossipCounter
 
     /// <summary>Gets the sum from the connected member. The result may be stale.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <remarks>To mock or override this method, use <see cref="SeeAsync"/>, which it calls.</remarks>
+    /// <remarks>This method is not virtual. It calls <see cref="SeeAsync"/>, which a mock can override.</remarks>
     public Task<long> GetAsync(CancellationToken cancellationToken = default) => SeeAsync(cancellationToken);
 
-    /// <summary>Gets the sum from the connected member. Call <see cref="GetAsync"/> instead, and override this method in a mock.</summary>
+    /// <summary>
+    /// Gets the sum from the connected member. This method exists so that mocks can override it. In application code, call
+    /// <see cref="GetAsync"/>.
+    /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task<long> SeeAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
@@ -203,13 +220,15 @@ public abstract class GossipCounter
 [Experimental("QUORATE001")]
 public abstract class GossipRegister<T>
 {
-    /// <summary>Gets the register from the connected member. The result may be stale.</summary>
+    /// <summary>Gets the register's values from the connected member. The result may be stale.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The register's values, or <see langword="null"/> if the connected member has no value for it.</returns>
-    /// <remarks>To mock or override this method, use <see cref="SeeAsync"/>, which it calls.</remarks>
+    /// <remarks>This method is not virtual. It calls <see cref="SeeAsync"/>, which a mock can override.</remarks>
     public Task<Seen<T>?> GetAsync(CancellationToken cancellationToken = default) => SeeAsync(cancellationToken);
 
-    /// <summary>Gets the register's values. Call <see cref="GetAsync"/> instead, and override this method in a mock.</summary>
+    /// <summary>
+    /// Gets the register's values. This method exists so that mocks can override it. In application code, call <see cref="GetAsync"/>.
+    /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task<Seen<T>?> SeeAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
@@ -225,8 +244,8 @@ public abstract class GossipRegister<T>
     /// <summary>Writes the register. Values that other clients write concurrently are kept alongside this one.</summary>
     /// <param name="value">The value to store.</param>
     /// <param name="over">
-    /// The result of an earlier read, whose values this call replaces. If it is <see langword="null"/>, the call replaces all values that
-    /// the answering member has.
+    /// The values to replace, as returned by an earlier read. Pass <see langword="null"/> to replace all values that the answering member
+    /// has.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task PutAsync(T value, Seen<T>? over = null, CancellationToken cancellationToken = default) =>
@@ -242,28 +261,35 @@ public abstract class GossipFlag
 {
     /// <summary>Enables the flag.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <remarks>To mock or override this method, use <see cref="RaiseAsync"/>, which it calls.</remarks>
+    /// <remarks>This method is not virtual. It calls <see cref="RaiseAsync"/>, which a mock can override.</remarks>
     public Task EnableAsync(CancellationToken cancellationToken = default) => RaiseAsync(cancellationToken);
 
-    /// <summary>Enables the flag. Call <see cref="EnableAsync"/> instead, and override this method in a mock.</summary>
+    /// <summary>
+    /// Enables the flag. This method exists so that mocks can override it. In application code, call <see cref="EnableAsync"/>.
+    /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task RaiseAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>Disables the flag. It stays enabled if another client enables it concurrently.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <remarks>To mock or override this method, use <see cref="LowerAsync"/>, which it calls.</remarks>
+    /// <remarks>This method is not virtual. It calls <see cref="LowerAsync"/>, which a mock can override.</remarks>
     public Task DisableAsync(CancellationToken cancellationToken = default) => LowerAsync(cancellationToken);
 
-    /// <summary>Disables the flag. Call <see cref="DisableAsync"/> instead, and override this method in a mock.</summary>
+    /// <summary>
+    /// Disables the flag. This method exists so that mocks can override it. In application code, call <see cref="DisableAsync"/>.
+    /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task LowerAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>Determines whether the flag is enabled at the connected member. The result may be stale.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <remarks>To mock or override this method, use <see cref="SeeAsync"/>, which it calls.</remarks>
+    /// <remarks>This method is not virtual. It calls <see cref="SeeAsync"/>, which a mock can override.</remarks>
     public Task<bool> GetAsync(CancellationToken cancellationToken = default) => SeeAsync(cancellationToken);
 
-    /// <summary>Checks whether the flag is enabled. Call <see cref="GetAsync"/> instead, and override this method in a mock.</summary>
+    /// <summary>
+    /// Checks whether the flag is enabled. This method exists so that mocks can override it. In application code, call
+    /// <see cref="GetAsync"/>.
+    /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task<bool> SeeAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 

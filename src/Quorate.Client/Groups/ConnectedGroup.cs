@@ -103,7 +103,7 @@ internal sealed partial class ConnectedGroup : QuorateGroup
         TopicKind.Ordered => GetTopic<T>(name),
         TopicKind.Quick =>
             new QuickTopic<T>(new ConnectedMessages(_client), ValidateName(Route is null ? name : $"{Name}/{ValidateName(name)}")),
-        _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "Use Ordered or Quick."),
+        _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "Use TopicKind.Ordered or TopicKind.Quick."),
     };
 
     [Experimental("QUORATE001")]

@@ -38,12 +38,13 @@ public abstract class QuorateGroups
     public virtual Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>
-    /// Deletes a group and all of its data. You can force the deletion if a partition has permanently lost most of its replicas.
+    /// Deletes a group and all of its data. If a partition has permanently lost a majority of its replicas, you can force the deletion.
     /// </summary>
     /// <param name="name">The name of the group.</param>
     /// <param name="force">
-    /// Whether to free the group's name even though a majority of a partition's members cannot confirm the deletion. If the missing members
-    /// are still running, their clients and the clients of a new group with this name may hold the same lock.
+    /// Whether to free the group's name even though a majority of a partition's members cannot confirm the deletion. This is unsafe if the
+    /// missing members are still running: one of their clients could hold a lock at the same time as a client of a new group with this
+    /// name.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns><see langword="true"/> if the group was deleted, or <see langword="false"/> if it does not exist.</returns>
@@ -54,7 +55,8 @@ public abstract class QuorateGroups
     /// <summary>Changes the number of replicas of every partition of a group. The group stays available during the change.</summary>
     /// <param name="name">The name of the group.</param>
     /// <param name="replicas">
-    /// The new number of replicas, or 0 for the default. The default is three, or all members while the cluster has fewer than three.
+    /// The new number of replicas, or 0 for the default. The default is three replicas, or one per member while the cluster has fewer than
+    /// three members.
     /// </param>
     /// <param name="cancellationToken">A token that stops the wait. The cluster continues with the change.</param>
     /// <returns>
@@ -68,15 +70,15 @@ public abstract class QuorateGroups
         throw new NotSupportedException();
 
     /// <summary>
-    /// Starts moving replicas so that all members hold about the same number of them. Call this method after you add members.
+    /// Starts moving replicas so that all members hold about the same number of replicas. Call this method after you add members.
     /// </summary>
     /// <remarks>The method returns without waiting for the moves to finish.</remarks>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task BalanceAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>
-    /// Makes a member the primary of a <c>primary-backup</c> partition that has permanently lost all of its in-sync replicas. This can lose
-    /// data.
+    /// Makes a member the primary of a <c>primary-backup</c> partition that has permanently lost all of its in-sync replicas. This
+    /// operation can lose data.
     /// </summary>
     /// <remarks>Any writes that the promoted member has not received are lost. All grants in the partition are also lost.</remarks>
     /// <param name="name">The name of the group.</param>
@@ -90,7 +92,7 @@ public abstract class QuorateGroups
         throw new NotSupportedException();
 }
 
-/// <summary>The options of a new group. Only the number of replicas can be changed later.</summary>
+/// <summary>Configures a new group. After the group is created, only its number of replicas can be changed.</summary>
 [Experimental("QUORATE001")]
 public sealed class QuorateGroupOptions
 {
@@ -98,8 +100,8 @@ public sealed class QuorateGroupOptions
     public int Partitions { get; set; } = GroupRow.DefaultPartitions;
 
     /// <summary>
-    /// Gets or sets the number of members that hold each partition. The default, 0, means three, or all members while the cluster has fewer
-    /// than three.
+    /// Gets or sets the number of members that hold each partition. The default, 0, selects three replicas, or one per member while the
+    /// cluster has fewer than three members.
     /// </summary>
     public int Replicas { get; set; }
 
@@ -110,9 +112,9 @@ public sealed class QuorateGroupOptions
 
     /// <summary>Gets or sets the storage level: <c>disk</c> (the default), <c>memory</c> or <c>mapped</c>.</summary>
     /// <remarks>
-    /// With <c>disk</c>, acknowledged writes are durable. With <c>memory</c>, they survive rolling restarts, but the group restarts empty
-    /// if most or all of its members restart at once. <c>mapped</c> is like <c>memory</c>, except that a member keeps its data when its
-    /// process restarts, and loses it only when its machine restarts.
+    /// With <c>disk</c>, acknowledged writes are durable. With <c>memory</c>, acknowledged writes survive rolling restarts, but the group
+    /// restarts empty if most or all of its members restart at once. <c>mapped</c> is like <c>memory</c>, except that a member keeps its
+    /// data when its process restarts, and loses it only when its machine restarts.
     /// </remarks>
     public string Storage { get; set; } = "disk";
 
@@ -127,8 +129,8 @@ public sealed class QuorateGroupOptions
 }
 
 /// <summary>
-/// Specifies when the primary of a <c>primary-backup</c> partition acknowledges a write. The consensus protocols always wait for a
-/// majority.
+/// Specifies when the primary of a <c>primary-backup</c> partition acknowledges a write. Groups that use a consensus protocol, such as
+/// <c>raft</c>, always wait for a majority instead.
 /// </summary>
 [Experimental("QUORATE001")]
 public enum QuorateReplication
@@ -150,7 +152,7 @@ public enum QuorateReplication
 /// <param name="State">The group's lifecycle state.</param>
 /// <param name="Protocol">The replication protocol of its partitions.</param>
 /// <param name="Partitions">The number of partitions.</param>
-/// <param name="Replicas">The lowest number of replicas among the partitions, or 0 if no replicas are assigned yet.</param>
+/// <param name="Replicas">The replica count of the partition that has the fewest replicas, or 0 if no replicas are assigned yet.</param>
 /// <param name="Members">The ids of the members that hold at least one partition.</param>
 /// <param name="Trouble">The problem that keeps the group from making progress, or an empty string.</param>
 [Experimental("QUORATE001")]
@@ -177,6 +179,9 @@ public enum QuorateGroupState
     /// <summary>The group is created and accepts requests.</summary>
     Serving,
 
-    /// <summary>The group was deleted. Its name becomes free when no member or client can still be using the old group.</summary>
+    /// <summary>
+    /// The group was deleted, but its name cannot be reused yet. The name becomes free when no member or client can still be using the old
+    /// group.
+    /// </summary>
     Deleting,
 }

@@ -15,7 +15,9 @@ public static class QuorateClientServiceCollectionExtensions
 {
     private const string DefaultName = "quorate";
 
-    /// <summary>Registers a singleton <see cref="QuorateClient"/> that connects to <c>ConnectionStrings:quorate</c>.</summary>
+    /// <summary>
+    /// Registers a singleton <see cref="QuorateClient"/> that uses the connection string in <c>ConnectionStrings:quorate</c>.
+    /// </summary>
     /// <remarks>
     /// The host fails to start if the connection string is missing or invalid. An unreachable cluster does not prevent the start.
     /// </remarks>
@@ -32,7 +34,7 @@ public static class QuorateClientServiceCollectionExtensions
     /// Registers an additional <see cref="QuorateClient"/> as a keyed singleton. Inject it with <c>[FromKeyedServices(name)]</c>.
     /// </summary>
     /// <param name="services">The service collection.</param>
-    /// <param name="name">The service key. The client connects to <c>ConnectionStrings:NAME</c>.</param>
+    /// <param name="name">The service key. It is also the name of the client's connection string: <c>ConnectionStrings:{name}</c>.</param>
     /// <param name="configure">A callback that configures the client's options.</param>
     public static IServiceCollection AddKeyedQuorateClient(
         this IServiceCollection services, string name, Action<QuorateClientOptions>? configure = null)
@@ -44,16 +46,22 @@ public static class QuorateClientServiceCollectionExtensions
     }
 
     /// <summary>Adds a health check that fails while the client has no session.</summary>
-    /// <remarks>The client has no session before its first connection, and after no member has responded for the session timeout.</remarks>
+    /// <remarks>
+    /// The client has no session until it first connects. It also loses its session if no member responds within the session timeout.
+    /// </remarks>
     /// <param name="builder">The health checks builder.</param>
-    /// <param name="name">The name of the check. If a keyed client has this name, it is checked instead of the default client.</param>
+    /// <param name="name">
+    /// The name of the check. If a keyed client has the same name, the check tests that client instead of the default client.
+    /// </param>
     public static IHealthChecksBuilder AddQuorateClient(this IHealthChecksBuilder builder, string name = DefaultName) =>
         builder.AddQuorateClient(failureStatus: null, tags: null, name);
 
     /// <summary>Adds a health check that has the specified tags and fails while the client has no session.</summary>
     /// <param name="builder">The health checks builder.</param>
     /// <param name="tags">The tags of the check.</param>
-    /// <param name="name">The name of the check. If a keyed client has this name, it is checked instead of the default client.</param>
+    /// <param name="name">
+    /// The name of the check. If a keyed client has the same name, the check tests that client instead of the default client.
+    /// </param>
     public static IHealthChecksBuilder AddQuorateClient(
         this IHealthChecksBuilder builder, IEnumerable<string> tags, string name = DefaultName) =>
         builder.AddQuorateClient(failureStatus: null, tags, name);
@@ -62,7 +70,9 @@ public static class QuorateClientServiceCollectionExtensions
     /// <param name="builder">The health checks builder.</param>
     /// <param name="failureStatus">The status to report, or <see langword="null"/> for <see cref="HealthStatus.Unhealthy"/>.</param>
     /// <param name="tags">The tags of the check.</param>
-    /// <param name="name">The name of the check. If a keyed client has this name, it is checked instead of the default client.</param>
+    /// <param name="name">
+    /// The name of the check. If a keyed client has the same name, the check tests that client instead of the default client.
+    /// </param>
     public static IHealthChecksBuilder AddQuorateClient(
         this IHealthChecksBuilder builder, HealthStatus? failureStatus, IEnumerable<string>? tags = null, string name = DefaultName)
     {
@@ -78,8 +88,8 @@ public static class QuorateClientServiceCollectionExtensions
     /// <remarks>
     /// Each time this instance is elected, a new term begins, and the service is created in a new scope. The service can resolve its
     /// <see cref="Leadership"/> from that scope. The leadership is released only after <c>StopAsync</c> returns. If the service fails, the
-    /// error is logged and a new term begins, on this or another instance. If the service finishes, it keeps the leadership until the host
-    /// stops.
+    /// error is logged and a new term begins, on this or another instance. If the service finishes normally, this instance keeps the
+    /// leadership until the host stops.
     /// </remarks>
     /// <typeparam name="TService">The hosted service, such as an ordinary <see cref="BackgroundService"/>.</typeparam>
     /// <param name="services">The service collection.</param>

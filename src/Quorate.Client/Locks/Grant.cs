@@ -5,7 +5,7 @@ namespace Quorate;
 /// <summary>Represents a lock, permit, leadership or work item that this client holds. Dispose the grant to release it.</summary>
 /// <remarks>
 /// A grant needs no renewal. It is held until it is disposed or the client's session is lost. If the garbage collector finds a grant that
-/// was not disposed, the client logs a warning, cancels <see cref="Lost"/> and releases it.
+/// was not disposed, the client logs a warning, cancels the <see cref="Lost"/> token and releases the grant.
 /// </remarks>
 public abstract class Grant : IAsyncDisposable
 {
@@ -37,7 +37,10 @@ public abstract class Grant : IAsyncDisposable
 /// <summary>Represents a grant that has only one holder at a time, and therefore has a fencing token.</summary>
 public abstract class ExclusiveGrant : Grant
 {
-    /// <summary>Gets the grant's fence. Send its token with your writes, so that a data store can reject an earlier holder.</summary>
+    /// <summary>
+    /// Gets the grant's fence, which contains its fencing token. Send the token with your writes, so that a data store can reject writes
+    /// from an earlier holder.
+    /// </summary>
     public virtual Fence Fence => throw new NotSupportedException();
 
     /// <summary>Converts a grant to its fence.</summary>
@@ -55,7 +58,7 @@ public abstract class ExclusiveGrant : Grant
 /// </remarks>
 /// <param name="Name">The kind and name of the primitive, such as <c>lock/orders</c>.</param>
 /// <param name="Token">
-/// The fencing token. It is greater than that of every earlier holder, also across restarts and restored backups. Store it as a
+/// The fencing token. It is greater than the token of every earlier holder, even after a restart or a restore from backup. Store it as a
 /// <c>bigint</c> in SQL.
 /// </param>
 public readonly record struct Fence(string Name, long Token)
@@ -72,7 +75,7 @@ public readonly record struct Fence(string Name, long Token)
 }
 
 /// <summary>Describes the holder of a lock or the leader of an election.</summary>
-/// <param name="Name">The holder's client name, or its candidate name in an election.</param>
+/// <param name="Name">The client name of a lock's holder, or the candidate name of an election's leader.</param>
 /// <param name="Token">The holder's fencing token.</param>
 /// <param name="Since">The time of the grant, by the cluster's clock.</param>
 public sealed record Holder(string Name, long Token, DateTimeOffset Since);

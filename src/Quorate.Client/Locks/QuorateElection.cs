@@ -33,6 +33,8 @@ public abstract partial class QuorateElection
 /// <summary>Represents one term as the leader of an election. Dispose it to resign.</summary>
 public abstract class Leadership : ExclusiveGrant
 {
-    /// <summary>Gets the term, which is the fencing token. It is greater than that of every earlier leader.</summary>
+    /// <summary>
+    /// Gets the number of this term, which is also its fencing token. It is greater than the term of every earlier leader.
+    /// </summary>
     public long Term => Fence.Token;
 }

@@ -20,8 +20,8 @@ public abstract class QuorateLock
 
     /// <summary>Tries to acquire the lock within a timeout.</summary>
     /// <param name="timeout">
-    /// How long to wait for other holders, or <see cref="TimeSpan.Zero"/> not to wait. This timeout does not limit the wait for an
-    /// unreachable cluster.
+    /// How long to wait for the lock to become free. Pass <see cref="TimeSpan.Zero"/> to try without waiting. This timeout does not limit
+    /// how long the call waits for an unreachable cluster.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The grant, or <see langword="null"/> if another caller still holds the lock.</returns>
@@ -32,7 +32,7 @@ public abstract class QuorateLock
     /// <summary>Acquires the lock, runs the work, and releases the lock.</summary>
     /// <param name="work">The work to run. Its token is canceled when the lock is lost or the caller cancels.</param>
     /// <param name="cancellationToken">A token that cancels the wait and the work.</param>
-    /// <exception cref="QuorateLostException">The lock was lost while the work ran. Another holder may be running.</exception>
+    /// <exception cref="QuorateLostException">The lock was lost while the work ran. Another client may hold the lock now.</exception>
     public virtual async Task RunAsync(Func<ExclusiveGrant, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);
@@ -53,7 +53,7 @@ public abstract class QuorateLock
     /// <summary>Acquires the lock, runs the work, releases the lock, and returns the work's result.</summary>
     /// <param name="work">The work to run. Its token is canceled when the lock is lost or the caller cancels.</param>
     /// <param name="cancellationToken">A token that cancels the wait and the work.</param>
-    /// <exception cref="QuorateLostException">The lock was lost while the work ran. Its result is discarded.</exception>
+    /// <exception cref="QuorateLostException">The lock was lost while the work ran. The work's result is discarded.</exception>
     public async Task<T> RunAsync<T>(Func<ExclusiveGrant, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);

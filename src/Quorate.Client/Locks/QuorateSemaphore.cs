@@ -2,8 +2,8 @@ namespace Quorate;
 
 /// <summary>Represents a distributed semaphore, which admits a limited number of holders at a time.</summary>
 /// <remarks>
-/// Requests are granted in order. The permits of a crashed process are released when its session expires. During an outage, calls behave
-/// like those of <see cref="QuorateLock"/>.
+/// Requests are granted in order. The permits of a crashed process are released when its session expires. During an outage, the semaphore
+/// behaves like <see cref="QuorateLock"/>.
 /// </remarks>
 public abstract class QuorateSemaphore
 {
@@ -16,7 +16,7 @@ public abstract class QuorateSemaphore
     public virtual Task<Grant> AcquireAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>Tries to acquire a permit within a timeout.</summary>
-    /// <param name="timeout">How long to wait for other holders, or <see cref="TimeSpan.Zero"/> not to wait.</param>
+    /// <param name="timeout">How long to wait for a free permit. Pass <see cref="TimeSpan.Zero"/> to try without waiting.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The grant, or <see langword="null"/> if other callers still hold all permits.</returns>
     public virtual Task<Grant?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>

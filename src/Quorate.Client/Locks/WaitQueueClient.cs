@@ -49,7 +49,7 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
         ArgumentNullException.ThrowIfNull(writer);
         cancellationToken.ThrowIfCancellationRequested();
         if (writer.Fence.Waiter is not { } held || held.Kind != kind || held.NameText != name)
-            throw new ArgumentException($"The grant is not a write lock of \"{name}\" that this process holds.", nameof(writer));
+            throw new ArgumentException($"The grant is not this process's write lock on \"{name}\".", nameof(writer));
         if (!held.TryHandOver(client)) throw new QuorateLostException($"The write lock \"{name}\" is no longer held.");
         var waiter = new DowngradeWaiter(client, held) { CreateGrant = s_shared, IsShared = true, IsUnrepeatable = true,
             WaitsIndefinitely = true };

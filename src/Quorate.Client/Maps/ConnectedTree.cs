@@ -87,7 +87,7 @@ internal sealed class PathKeys() : KeyFormat<string>(default(Wire.KeyFamily))
         ArgumentNullException.ThrowIfNull(key);
         if (key == "/") return;
         bool isPath = key.StartsWith('/') && !key.EndsWith('/') && !key.Contains('\0') && !key.Contains("//", StringComparison.Ordinal);
-        if (!isPath) throw new ArgumentException($"\"{key}\" is not a valid path, such as \"/\" or \"/eu/berlin\".", nameof(key));
+        if (!isPath) throw new ArgumentException($"\"{key}\" is not a valid path. Use a path such as \"/eu/berlin\".", nameof(key));
         int start = into.Length;
         s_text.Write(key[1..], into);
         into.WrittenMutable[start..].Replace((byte)'/', (byte)0);

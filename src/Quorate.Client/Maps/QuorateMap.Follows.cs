@@ -7,7 +7,7 @@ public abstract partial class QuorateMap<TKey, TValue>
     /// snapshots, but always receives the latest one.
     /// </summary>
     /// <param name="cancellationToken">A token that ends the stream.</param>
-    /// <returns>An endless stream of immutable snapshots. Once it has started, it continues through outages.</returns>
+    /// <returns>An endless stream of immutable snapshots. Once the stream has started, it continues through outages.</returns>
     public virtual IAsyncEnumerable<IReadOnlyDictionary<TKey, TValue>> FollowAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
@@ -23,8 +23,8 @@ public abstract partial class QuorateMap<TKey, TValue>
 
     /// <summary>Returns each existing entry, and then every change in order.</summary>
     /// <remarks>
-    /// The watch resumes after an outage. If the members no longer have the missed changes, the watch reports only how the current entries
-    /// differ from those it last reported, including removals.
+    /// The watch resumes after an outage. If the members no longer have the missed changes, the watch skips them. It then reports only the
+    /// net differences from what it last reported, including removals.
     /// </remarks>
     /// <param name="cancellationToken">A token that ends the stream.</param>
     /// <returns>An endless stream of changes.</returns>

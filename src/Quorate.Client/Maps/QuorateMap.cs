@@ -5,8 +5,9 @@ namespace Quorate;
 /// <summary>Represents a replicated map whose entries are versioned and sorted by key.</summary>
 /// <remarks>
 /// String keys are sorted by code point. This differs from ordinal order only for characters outside the Basic Multilingual Plane. Other
-/// keys are sorted by value. Times are read back as UTC, and a <see cref="DateTime"/> of unspecified kind is treated as UTC. The size limit
-/// is 4,096 bytes for a key and 4 MB for an entry. See <see cref="QuorateClient"/> for the exceptions that any call can throw.
+/// keys are sorted by value. Keys that are times are read back as UTC, and a <see cref="DateTime"/> of unspecified kind is treated as UTC.
+/// The size limit is 4,096 bytes for a key and 4 MB for an entry. See <see cref="QuorateClient"/> for the exceptions that any call can
+/// throw.
 /// </remarks>
 /// <typeparam name="TKey">The key type.</typeparam>
 /// <typeparam name="TValue">The value type.</typeparam>
@@ -70,15 +71,15 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     /// <param name="value">The value to store.</param>
     /// <param name="version">The version that the entry must have.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <returns>The entry's new version, or <see langword="null"/> if it has another version or does not exist.</returns>
+    /// <returns>The entry's new version, or <see langword="null"/> if the entry has a different version or does not exist.</returns>
     public virtual Task<long?> TryUpdateAsync(TKey key, TValue value, long version, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
     /// <summary>Atomically adds or updates an entry, and retries if another writer changes it concurrently.</summary>
     /// <param name="key">The key of the entry.</param>
     /// <param name="change">
-    /// The function that computes the new value from the current entry, which is <see langword="null"/> if the key does not exist. It may
-    /// run several times.
+    /// The function that computes the new value from the current entry. It receives <see langword="null"/> if the key does not exist. The
+    /// function may run several times.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The entry that was written.</returns>
@@ -105,7 +106,7 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     /// <param name="version">The version that the entry must have.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>
-    /// <see langword="true"/> if the entry was removed, or <see langword="false"/> if it has another version or does not exist.
+    /// <see langword="true"/> if the entry was removed, or <see langword="false"/> if it has a different version or does not exist.
     /// </returns>
     public virtual Task<bool> TryRemoveAsync(TKey key, long version, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
@@ -136,7 +137,7 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     /// <remarks>An entry that exists for the whole duration of the read is returned exactly once.</remarks>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <exception cref="FormatException">
-    /// A stored key has another type. The exception is thrown after all readable entries have been returned.
+    /// A stored key was written with a different key type. The exception is thrown after all readable entries have been returned.
     /// </exception>
     public virtual IAsyncEnumerable<Entry<TKey, TValue>> ReadAllAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();

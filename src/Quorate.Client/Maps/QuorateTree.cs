@@ -27,7 +27,7 @@ public abstract class QuorateTree<T> : QuorateData<QuorateTree<T>>
     /// <param name="value">The value to store.</param>
     /// <param name="version">The version that the entry must have.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <returns>The value's new version, or <see langword="null"/> if it has another version or does not exist.</returns>
+    /// <returns>The value's new version, or <see langword="null"/> if the path has a different version or no value.</returns>
     public virtual Task<long?> TryUpdateAsync(string path, T value, long version, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 

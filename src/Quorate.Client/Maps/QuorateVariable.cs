@@ -24,8 +24,8 @@ public abstract partial class QuorateVariable<T> : QuorateData<QuorateVariable<T
 
     /// <summary>Atomically updates the value, and retries if another writer changes it concurrently.</summary>
     /// <param name="change">
-    /// The function that computes the new value from the current one, which is <see langword="null"/> if there is none. It may run several
-    /// times.
+    /// The function that computes the new value from the current one. It receives <see langword="null"/> if the variable has no value. The
+    /// function may run several times.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The value that was written, and its version.</returns>

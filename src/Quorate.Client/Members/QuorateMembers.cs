@@ -7,7 +7,7 @@ using System.Text.Json.Serialization;
 namespace Quorate;
 
 /// <summary>
-/// Lists and watches the peers of a cluster, which are its members and clients. The connected member provides the information.
+/// Lists and watches the peers of a cluster. A peer is either a member or a client. The connected member provides the information.
 /// </summary>
 /// <remarks>
 /// The information can be wrong for several seconds. Use it for dashboards and routing hints, and use a lock or an election where
@@ -16,14 +16,14 @@ namespace Quorate;
 [Experimental("QUORATE001")]
 public abstract class QuorateMembers
 {
-    /// <summary>Lists the peers that are alive: members first, and then clients sorted by name.</summary>
+    /// <summary>Lists the peers (members and clients) that are alive: members first, and then clients sorted by name.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<IReadOnlyList<QuoratePeer>> ListAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
     /// <summary>
-    /// Returns each peer that is alive, and then each peer that joins, changes or leaves. A slow reader may skip intermediate states, but
-    /// always receives the latest one.
+    /// Returns each peer (member or client) that is alive, and then each peer that joins, changes or leaves. A slow reader may skip
+    /// intermediate states, but always receives the latest one.
     /// </summary>
     /// <param name="cancellationToken">A token that ends the stream.</param>
     public virtual IAsyncEnumerable<QuoratePeer> WatchAsync(CancellationToken cancellationToken = default) =>
@@ -40,15 +40,15 @@ public abstract class QuorateMembers
 }
 
 /// <summary>Describes a member or a client of the cluster.</summary>
-/// <param name="Id">A member's id, or the random id that a client chose when it started.</param>
+/// <param name="Id">For a member, its id. For a client, the random id that it chose when it started.</param>
 /// <param name="IsMember"><see langword="true"/> for a member, or <see langword="false"/> for a client.</param>
 /// <param name="State">The peer's state according to the failure detector.</param>
 /// <param name="Name">A client's <see cref="QuorateClientOptions.ClientName"/>. It is empty for a member.</param>
-/// <param name="Address">The address at which a member accepts clients, or from which a client connects.</param>
+/// <param name="Address">For a member, the address at which it accepts clients. For a client, the address from which it connects.</param>
 /// <param name="Version">The peer's Quorate version.</param>
 /// <param name="Labels">The peer's labels, such as <c>zone=a</c>.</param>
-/// <param name="Load">A member's processor usage in percent, or the load that a client reported.</param>
-/// <param name="Member">The member's own id, or the id of the member that the client is connected to.</param>
+/// <param name="Load">For a member, its processor usage in percent. For a client, the load that it reported.</param>
+/// <param name="Member">For a member, its own id. For a client, the id of the member that it is connected to.</param>
 [Experimental("QUORATE001")]
 public sealed record QuoratePeer(
     string Id, bool IsMember, QuoratePeerState State, string Name, string Address, string Version, string Labels, int Load, int Member)
@@ -87,7 +87,7 @@ public enum QuoratePeerState
     /// </summary>
     Silent,
 
-    /// <summary>The peer did not respond or reconnect within the grace period, and is presumed dead.</summary>
+    /// <summary>The peer stopped responding, did not recover within a short grace period, and is presumed dead.</summary>
     Gone,
 
     /// <summary>The peer shut down gracefully.</summary>

@@ -209,7 +209,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
                 $"The request to the topic \"{topic}\" timed out{After(timeout)}. The {role} may or may not have processed it."),
             MessageOutcome.Failed => new QuorateException(
                 $"The handler of the topic \"{topic}\" failed: {Encoding.UTF8.GetString(answer.AsSpan(1))}"),
-            _ => new QuorateException("Cannot parse the member's response. It may run a newer release."),
+            _ => new QuorateException("Cannot parse the member's response. The member may run a newer release."),
         };
     }
 }

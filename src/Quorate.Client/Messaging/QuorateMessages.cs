@@ -15,7 +15,7 @@ public abstract class QuorateMessages
     public virtual Task PublishAsync<T>(string topic, T value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Sends a message to one subscriber of a topic. Subscribers are chosen in turn.</summary>
+    /// <summary>Sends a message to one subscriber of a topic. Subscribers are chosen round-robin.</summary>
     /// <param name="topic">The name of the topic.</param>
     /// <param name="value">The message. Its serialized size must not exceed 256 KiB.</param>
     /// <param name="to">
@@ -28,7 +28,9 @@ public abstract class QuorateMessages
     public virtual Task SendAsync<T>(string topic, T value, string? to = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Sends a request to one client that runs <see cref="AnswerAsync"/> for a topic, and waits for the reply.</summary>
+    /// <summary>
+    /// Sends a request to one of the clients that handle a topic with <see cref="AnswerAsync"/>, and waits for the reply.
+    /// </summary>
     /// <param name="topic">The name of the topic.</param>
     /// <param name="request">The request. Its serialized size must not exceed 256 KiB.</param>
     /// <param name="to">
@@ -56,7 +58,7 @@ public abstract class QuorateMessages
         throw new NotSupportedException();
 
     /// <summary>Handles the requests that clients send with <see cref="AskAsync"/>, until the token is canceled.</summary>
-    /// <remarks>Each call handles one request at a time. To handle requests concurrently, call this method several times.</remarks>
+    /// <remarks>Each call of this method handles one request at a time. To handle requests concurrently, call it several times.</remarks>
     /// <param name="topic">The name of the topic.</param>
     /// <param name="handler">The function that computes a reply. If it throws, the requester receives the exception's message.</param>
     /// <param name="cancellationToken">A token that stops the handler.</param>

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace Quorate;
 
 /// <summary>Represents a distributed countdown that releases all waiting callers when it reaches zero.</summary>
-/// <remarks>The count then stays at zero until it is reset. While it is zero, a wait returns immediately.</remarks>
+/// <remarks>Once the count reaches zero, it stays there until it is reset. While the count is zero, a wait returns immediately.</remarks>
 [Experimental("QUORATE001")]
 public abstract class QuorateCountdown : QuorateData<QuorateCountdown>
 {
@@ -16,8 +16,8 @@ public abstract class QuorateCountdown : QuorateData<QuorateCountdown>
 
     /// <summary>Waits until the count reaches zero.</summary>
     /// <remarks>
-    /// The call returns even if the countdown is reset immediately after it reaches zero. The wait does not poll, and continues if the
-    /// session is lost.
+    /// The call returns even if the countdown is reset immediately after it reaches zero. The wait does not use polling, and it continues
+    /// even if the session is lost.
     /// </remarks>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task WaitAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();

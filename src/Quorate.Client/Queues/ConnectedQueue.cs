@@ -123,6 +123,6 @@ internal sealed class EnqueueWaiter(PartitionClient client, DataRows rows, int c
     }
 
     protected override Exception LostWhileWaiting(string reason) => new QuorateOutcomeUnknownException(
-        $"{SessionLost(reason)} while an item waited for capacity in the queue \"{NameText}\". It was added once or not at all; "
+        $"{SessionLost(reason)} while an item waited for capacity in the queue \"{NameText}\". The item was added once or not at all; "
             + "check before you retry.");
 }

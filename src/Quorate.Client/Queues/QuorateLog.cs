@@ -14,7 +14,9 @@ namespace Quorate;
 public sealed record Message<T>(T Value, long Position, DateTimeOffset Time, long Missed)
 {
     /// <summary>Gets the value.</summary>
-    /// <exception cref="QuorateUnreadableException">The value has another type. Later messages are not affected.</exception>
+    /// <exception cref="QuorateUnreadableException">
+    /// The value cannot be deserialized as this type. Later messages are not affected.
+    /// </exception>
     public T Value
     {
         get => Decoded.Value;
@@ -29,7 +31,8 @@ public sealed record Message<T>(T Value, long Position, DateTimeOffset Time, lon
     public DateTimeOffset Time { get; init; } = Time;
 
     /// <summary>
-    /// Gets the number of messages that this reader missed immediately before this one, because they were trimmed or dropped.
+    /// Gets the number of messages that this reader missed immediately before this one. Messages are missed when they are trimmed or
+    /// dropped.
     /// </summary>
     public long Missed { get; init; } = Missed;
     internal Decoded<T> Decoded { get; init; } = new(Value);
@@ -87,8 +90,8 @@ public abstract class QuorateLog<T> : QuorateData<QuorateLog<T>>
     /// <remarks>Update the counter only while you hold a lock that the consumers in the group share.</remarks>
     /// <param name="readers">The name of the consumer group.</param>
     /// <returns>
-    /// The counter named <c>LOG/READERS</c>, where LOG is the log's name and READERS is the consumer group's name. It has the same fence
-    /// and read consistency as this view.
+    /// The counter named <c>LOG/READERS</c>, where LOG is the log's name and READERS is the consumer group's name. The counter has the same
+    /// fence and read consistency as this log object.
     /// </returns>
     public virtual QuorateCounter GetPosition(string readers) => throw new NotSupportedException();
 

@@ -13,7 +13,7 @@ public abstract class QuorateQueue<T> : QuorateData<QuorateQueue<T>>
     /// <param name="item">The item to add.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <exception cref="QuorateOutcomeUnknownException">
-    /// The session was lost during the wait, so the item was added once or not at all.
+    /// The session was lost during the wait. The item was added either once or not at all.
     /// </exception>
     public virtual Task EnqueueAsync(T item, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 

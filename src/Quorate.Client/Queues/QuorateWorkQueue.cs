@@ -18,8 +18,8 @@ public abstract class QuorateWorkQueue<T> : QuorateData<QuorateWorkQueue<T>>
 
     /// <summary>Processes items with a callback until the caller cancels. An item is completed when the callback returns.</summary>
     /// <remarks>
-    /// If the callback throws, the exception is logged and the item is retried later. Once the callback's token is canceled, returning no
-    /// longer completes the item. Only an explicit call to <see cref="WorkItem{T}.CompleteAsync"/> does. An attempt that the caller
+    /// If the callback throws, the exception is logged and the item is retried later. If the callback returns after its token was canceled,
+    /// the item is not completed automatically; to complete it, call <see cref="WorkItem{T}.CompleteAsync"/>. An attempt that the caller
     /// canceled does not count as a failure. Outages do not end this call.
     /// </remarks>
     /// <param name="parallelism">The maximum number of items to process concurrently.</param>
@@ -31,7 +31,7 @@ public abstract class QuorateWorkQueue<T> : QuorateData<QuorateWorkQueue<T>>
 
     /// <summary>Waits for the next item and takes it. Waiting workers receive items in the order of their requests.</summary>
     /// <param name="cancellationToken">A token that cancels the wait. A canceled call takes nothing.</param>
-    /// <returns>The item. Call <see cref="WorkItem{T}.CompleteAsync"/> when the work is done, and always dispose it.</returns>
+    /// <returns>The item. Call <see cref="WorkItem{T}.CompleteAsync"/> when the work is done, and always dispose the item.</returns>
     public virtual Task<WorkItem<T>> TakeAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>Counts the items that are not yet completed.</summary>
@@ -48,11 +48,12 @@ public abstract class QuorateWorkQueue<T> : QuorateData<QuorateWorkQueue<T>>
 }
 
 /// <summary>
-/// Represents an item that this client has taken from a work queue. Disposing it without completing it counts as a failed attempt.
+/// Represents an item that this client has taken from a work queue. If you dispose the item before you complete it, the attempt counts as
+/// failed.
 /// </summary>
 public abstract class WorkItem<T> : Grant
 {
-    /// <summary>Gets the item's id. It is the same in every attempt, so it can serve as an idempotency key.</summary>
+    /// <summary>Gets the item's id. The id is the same in every attempt, so it can serve as an idempotency key.</summary>
     public virtual long Id => throw new NotSupportedException();
 
     /// <summary>Gets the item's value.</summary>
@@ -74,7 +75,9 @@ public abstract class WorkItem<T> : Grant
     /// </exception>
     public virtual Task CompleteAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Returns the item to the queue. If this was its last attempt, it becomes a dead letter.</summary>
+    /// <summary>
+    /// Returns the item to the queue. If this was the last allowed attempt, the item moves to the dead-letter queue instead.
+    /// </summary>
     /// <param name="delay">The time before the next attempt.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <exception cref="QuorateLostException">The item is no longer held.</exception>
@@ -84,7 +87,7 @@ public abstract class WorkItem<T> : Grant
 /// <summary>Configures how a work queue retries failed items. <see cref="QuorateGroup.GetWorkQueue"/> copies the options.</summary>
 public sealed class WorkQueueOptions
 {
-    /// <summary>Gets or sets the number of failed attempts after which an item becomes a dead letter. The default is 5.</summary>
+    /// <summary>Gets or sets the number of failed attempts after which an item moves to the dead-letter queue. The default is 5.</summary>
     public int MaxAttempts { get; set; } = 5;
 
     /// <summary>Gets or sets the delay before the second attempt. The default is 5 seconds.</summary>

@@ -50,7 +50,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     }}.{operation}";
 
     public DataRows WithReads(ReadConsistency consistency) => Enum.IsDefined(consistency) ? With(view => view.Reads = consistency)
-        : throw new ArgumentOutOfRangeException(nameof(consistency), consistency, "Use Linearizable or Session.");
+        : throw new ArgumentOutOfRangeException(nameof(consistency), consistency, "The consistency must be Linearizable or Session.");
 
     /// <summary>Gets a view for the calls inside a wait or a stream, to which the operation timeout does not apply.</summary>
     public DataRows WithoutTimeout() => Timeout is null ? this : With(static view => view.Timeout = null);

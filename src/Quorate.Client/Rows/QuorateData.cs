@@ -33,9 +33,9 @@ public abstract class QuorateData<TSelf> where TSelf : QuorateData<TSelf>
     /// the grant has been lost or superseded.
     /// </summary>
     /// <remarks>
-    /// The members reject the view's operations once a later holder of the lock has used its fence to read or write in the partition that
-    /// stores this data. If this process holds the grant, the client also rejects the operations as soon as the grant ends. The lock may be
-    /// in any group.
+    /// Once a later holder of the lock has made a fenced read or write in this data's partition, the members reject this view's operations.
+    /// If the grant was acquired in this process, the client also rejects the operations as soon as the grant ends. The lock may be in any
+    /// group.
     /// </remarks>
     /// <param name="fence">The fence. An <see cref="ExclusiveGrant"/> converts to it implicitly.</param>
     /// <exception cref="InvalidOperationException">This view is already fenced by another lock.</exception>
@@ -58,7 +58,7 @@ public record Versioned<T>(T Value, long Version)
 {
     /// <summary>Gets the value.</summary>
     /// <exception cref="QuorateUnreadableException">
-    /// The stored value has another type. Only listings and watches return such entries.
+    /// The stored value cannot be deserialized as this type. This happens only for entries that come from a listing or a watch.
     /// </exception>
     public T Value
     {

@@ -76,7 +76,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
     {
         if (TryRestart()) return;
         if (_at!.Core.IsClosed && !_created.TrySetException(client.Closed()) && _at.Core.IsDeleted) // otherwise the caller gets the error
-            client.LogEntryLost($"a registered entry of {rows} was deleted with its group");
+            client.LogEntryLost($"a registered entry of {rows} was deleted along with its partition group");
         _removed.TrySetResult();
     }
 

@@ -4,9 +4,9 @@ namespace Quorate;
 
 /// <summary>Reads and writes data in one run of the callback of <see cref="QuorateGroup.TransactAsync{T}"/>.</summary>
 /// <remarks>
-/// Writes are buffered until the commit. Reading an entry that this transaction has written returns the new value with version 0.
-/// All primitives must come from the client that runs the transaction, but may be in any group. The commit checks the fence of every view
-/// that the transaction used. The transaction cannot be used after the callback has returned.
+/// Writes are buffered until the commit. Reading an entry that this transaction has written returns the new value with version 0. The
+/// primitives that you use may be in any group, but must come from the client that runs the transaction. The commit checks the fence of
+/// every view that the transaction used. The transaction cannot be used after the callback has returned.
 /// </remarks>
 [Experimental("QUORATE001")]
 public abstract class QuorateTransaction
@@ -78,7 +78,7 @@ public abstract class QuorateTransaction
     public virtual void Add<T>(QuorateSet<T> set, T item) where T : notnull => throw new NotSupportedException();
 
     /// <summary>
-    /// Adds to a counter when the transaction commits. Concurrent additions cause no conflict, unless the transaction has read the counter.
+    /// Adds to a counter when the transaction commits. Concurrent additions cause a conflict only if this transaction has read the counter.
     /// </summary>
     /// <param name="counter">The counter.</param>
     /// <param name="amount">The amount to add, which may be negative.</param>
@@ -103,7 +103,8 @@ public enum TransactionOutcome
     Happened,
 
     /// <summary>
-    /// The transaction ended more than ten minutes ago, and its outcome is no longer recorded. Check the data that it would have written.
+    /// The transaction ended more than ten minutes ago, and its outcome is no longer recorded. To find out whether it committed, check the
+    /// data that it would have written.
     /// </summary>
     Forgotten,
 }

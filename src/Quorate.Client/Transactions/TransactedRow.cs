@@ -58,7 +58,7 @@ internal sealed class TransactedRow(byte[] key)
     {
         long read = Value is { } value ? new ByteReader(value).Int64() : 0;
         return Overflows(read, Added)
-            ? throw new InvalidOperationException($"Cannot add {Added} to {WrittenBy}, which is {read}: the sum does not fit in 64 bits.")
+            ? throw new InvalidOperationException($"Cannot add {Added} to {WrittenBy} (value {read}): the sum does not fit in 64 bits.")
             : read + Added;
     }
 

@@ -35,7 +35,8 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
         catch (NotSupportedException refusal)
         {
             throw new NotSupportedException($"Cannot store this {typeof(T)}, because it would lose data. {refusal.Message} "
-                + "To skip a member, mark it with [JsonIgnore]. To accept the loss, set QuorateClientOptions.AllowLossyValues.", refusal);
+                + "To skip a property or field, mark it with [JsonIgnore]. "
+                + "To accept the loss, set QuorateClientOptions.AllowLossyValues.", refusal);
         }
     }
 

@@ -94,7 +94,7 @@ internal sealed class ValueInspection : IDisposable
                 return "is a stack, which would be read back in reverse order. Use a list.";
             if (own.Namespace?.StartsWith("System", StringComparison.Ordinal) == true) elements.AddRange(own.GenericTypeArguments);
             else if (FindDataMember(own) is { } lost)
-                return $"is a collection, so its member {lost.Name} would not be stored. Put the collection into a class.";
+                return $"is a collection, so its member {lost.Name} would not be stored. Use a class that contains the collection.";
         }
         return elements.Where(element => !element.IsAssignableTo(type)).Select(element => FindLoss(element, options))
             .FirstOrDefault(static loss => loss is not null);
@@ -151,7 +151,7 @@ internal sealed class ValueInspection : IDisposable
     private static void CheckMembers(JsonTypeInfo type)
     {
         if (type.Type == typeof(StringBuilder) || type.Type == typeof(Regex))
-            throw new NotSupportedException($"The text of a {type.Type.Name} would not be stored. Store a string.");
+            throw new NotSupportedException($"The text of a {type.Type.Name} would not be stored. Use a string instead.");
         foreach (var property in type.Properties)
         {
             string name = (property.AttributeProvider as MemberInfo)?.Name ?? property.Name;

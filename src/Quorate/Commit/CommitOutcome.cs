@@ -2,8 +2,13 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
-/// <summary>The outcome of a transaction. Every resource applies the same outcome, as soon as it can be reached.</summary>
-/// <param name="Committed">Whether the transaction committed at all resources. Otherwise it committed at none.</param>
+/// <summary>
+/// The outcome of a transaction. Every resource applies the same outcome. A resource that is unreachable applies it as soon as it is
+/// reachable again.
+/// </summary>
+/// <param name="Committed">
+/// <see langword="true"/> if the transaction committed at every resource, or <see langword="false"/> if it committed at none.
+/// </param>
 /// <param name="Reason">The reason for the abort, or an empty string if the transaction committed.</param>
 [Experimental("QUORATE001")]
 public readonly record struct CommitOutcome(bool Committed, string Reason);

@@ -5,8 +5,8 @@ namespace Quorate;
 /// <summary>Represents a participant in two-phase commit, such as a database, a queue or a file store.</summary>
 /// <remarks>
 /// A transaction has the same name at every resource, even if two resources share a server. Calls for one transaction are sequential; calls
-/// for different transactions may be concurrent. If <see cref="PrepareAsync"/> throws, the transaction is aborted. Any other call that
-/// throws is retried indefinitely.
+/// for different transactions may be concurrent. If <see cref="PrepareAsync"/> throws, the transaction is aborted. If any other method
+/// throws, Quorate retries the call indefinitely.
 /// </remarks>
 [Experimental("QUORATE001")]
 public interface ICommitResource
@@ -15,7 +15,7 @@ public interface ICommitResource
     /// <param name="transaction">The transaction's name.</param>
     /// <param name="cancellationToken">Canceled when the process stops.</param>
     /// <returns>
-    /// The vote. After <see cref="CommitVote.Yes"/> the transaction must stay prepared, even across a crash, until
+    /// The vote. If you return <see cref="CommitVote.Yes"/>, the transaction must stay prepared, even across a crash, until
     /// <see cref="CommitAsync"/> or <see cref="AbortAsync"/> is called.
     /// </returns>
     Task<CommitVote> PrepareAsync(string transaction, CancellationToken cancellationToken);

@@ -107,7 +107,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     }
 
     /// <summary>Begins a transaction and returns its name.</summary>
-    /// <remarks>Use the name to do the transaction's work at each resource, and then call <see cref="CommitAsync"/>.</remarks>
+    /// <remarks>Do the transaction's work at each resource under this name, and then call <see cref="CommitAsync"/>.</remarks>
     /// <returns>The transaction's name.</returns>
     public string Begin()
     {
@@ -126,7 +126,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     /// <returns>Whether the transaction committed, and the reason if it did not.</returns>
     /// <exception cref="ArgumentException">Another process began the transaction, or a resource is not configured.</exception>
     /// <exception cref="QuorateOutcomeUnknownException">
-    /// This process is stopping, the transaction was already submitted, or it was begun before the last restart.
+    /// This process is stopping, this method was already called for the transaction, or the transaction began before the last restart.
     /// </exception>
     public async Task<CommitOutcome> CommitAsync(string transaction, IEnumerable<int> resources,
         CancellationToken cancellationToken = default)

@@ -11,7 +11,7 @@ namespace Quorate;
 public sealed class TwoPhaseCommitOptions
 {
     /// <summary>
-    /// Gets the directory in which this process stores its votes and decisions. It needs a few megabytes and must not be shared.
+    /// Gets the directory in which this process stores its votes and decisions. The directory needs a few megabytes and must not be shared.
     /// </summary>
     public required string Data { get; init; }
 
@@ -25,19 +25,19 @@ public sealed class TwoPhaseCommitOptions
     public string Address { get; init; } = "";
 
     /// <summary>
-    /// Gets the path of this process's certificate (PEM or PKCS#12), which must be valid for the host of <see cref="Address"/>. If it is
-    /// empty, connections are neither encrypted nor authenticated.
+    /// Gets the path of this process's certificate (PEM or PKCS#12), which must be valid for the host of <see cref="Address"/>. If the path
+    /// is empty, connections are neither encrypted nor authenticated.
     /// </summary>
     public string TlsCertificate { get; init; } = "";
 
-    /// <summary>Gets the path of the private key (PEM). If it is empty, the key is read from <see cref="TlsCertificate"/>.</summary>
+    /// <summary>Gets the path of the private key (PEM). If the path is empty, the key is read from <see cref="TlsCertificate"/>.</summary>
     public string TlsKey { get; init; } = "";
 
     /// <summary>Gets the password of the private key or PKCS#12 file.</summary>
     public string TlsPassword { get; init; } = "";
 
     /// <summary>
-    /// Gets the path of the CA certificate (PEM). Any peer with a certificate from this CA is accepted as one of the processes.
+    /// Gets the path of the CA certificate (PEM). Any peer with a certificate from this CA is trusted to take part in the two-phase commit.
     /// </summary>
     public string TlsAuthority { get; init; } = "";
 

@@ -16,7 +16,7 @@ public abstract class CustomPrimitive<TRequest, TAnswer>
     /// <param name="request">The client's request.</param>
     /// <param name="rows">The primitive's rows, which are valid only during this call.</param>
     /// <returns>The response for the client.</returns>
-    /// <remarks>The cluster waits for this method. It must return within 100 ms and must not perform I/O.</remarks>
+    /// <remarks>The cluster waits while this method runs, so the method must return within 100 ms and must not perform I/O.</remarks>
     public abstract TAnswer Answer(TRequest request, CustomRows rows);
 }
 

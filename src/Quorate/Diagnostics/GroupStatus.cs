@@ -1,6 +1,6 @@
 namespace Quorate;
 
-/// <summary>Describes a partition group and the replicas of it that the reporting member holds.</summary>
+/// <summary>Describes a partition group, and the replicas that the reporting member holds for that group.</summary>
 public sealed record GroupStatus
 {
     /// <summary>Gets the name of the group.</summary>
@@ -28,6 +28,9 @@ public sealed record GroupStatus
     public int Moving { get; init; }
 
     /// <summary>Gets a description of the group's problem, or an empty string if it has none.</summary>
-    /// <remarks>The problem can be at any member. For example, a partition may lack a leader, a voter or a copy of its data.</remarks>
+    /// <remarks>
+    /// The problem can be at any member, not only at the reporting one. For example, a partition may lack a leader, a voter or a copy of
+    /// its data.
+    /// </remarks>
     public string Trouble { get; init; } = "";
 }

@@ -19,10 +19,12 @@ public sealed record MemberStatus
     /// <summary>Gets the name of the replication protocol.</summary>
     public string Protocol { get; init; } = "raft";
 
-    /// <summary>Gets the number of membership changes of a leaderless group.</summary>
+    /// <summary>Gets the number of membership changes so far. It applies only to the protocol <c>caspaxos</c>.</summary>
     public long Epoch { get; init; }
 
-    /// <summary>Gets a description of a leaderless group's membership change in progress, or an empty string.</summary>
+    /// <summary>
+    /// Gets a description of the membership change in progress, or an empty string. It applies only to the protocol <c>caspaxos</c>.
+    /// </summary>
     public string Change { get; init; } = "";
 
     /// <summary>Gets a one-sentence summary of the cluster's health, as this member sees it.</summary>
@@ -36,24 +38,26 @@ public sealed record MemberStatus
     public string Time { get; init; } = "";
 
     /// <summary>Gets the number of voters that a quorum needs.</summary>
-    /// <remarks>The value is <see langword="null"/> for weighted and zone quorums, and if the member runs release 0.1.0.</remarks>
+    /// <remarks>
+    /// The value is <see langword="null"/> if the cluster uses weighted or zone quorums, or if the member runs release 0.1.0.
+    /// </remarks>
     public int? VotersNeeded { get; init; }
 
-    /// <summary>Gets the number of additional voters that can fail, in any combination, without the cluster losing its quorum.</summary>
+    /// <summary>Gets how many more voters can fail, in any combination, while the cluster keeps its quorum.</summary>
     /// <remarks>The value is -1 if there is no quorum, and <see langword="null"/> if the member runs release 0.1.0.</remarks>
     public int? MayFail { get; init; }
 
     /// <summary>
-    /// Gets the number of additional members that can fail, in any combination, without any partition becoming unavailable.
+    /// Gets how many more members can fail, in any combination, while every partition stays available.
     /// </summary>
     /// <remarks>
     /// Unlike <see cref="MayFail"/>, this value counts only replicas that have their data. It is -1 if a partition or this member is
-    /// already unavailable. It is <see langword="null"/> for older releases, register groups and rings.
+    /// already unavailable. It is <see langword="null"/> if the member runs an older release, <c>caspaxos</c>, or Totem without a log.
     /// </remarks>
     public int? ClusterMayFail { get; init; }
 
     /// <summary>Gets a value indicating whether this member can stop now without causing an outage or data loss in any group.</summary>
-    /// <remarks>The value is <see langword="null"/> for older releases, register groups and rings.</remarks>
+    /// <remarks>The value is <see langword="null"/> if the member runs an older release, <c>caspaxos</c>, or Totem without a log.</remarks>
     public bool? SafeToStop { get; init; }
 
     /// <summary>Gets the reason why <see cref="SafeToStop"/> is false, or an empty string.</summary>
@@ -103,10 +107,14 @@ public sealed record MemberStatus
     /// <summary>Gets the number of watches at this member.</summary>
     public required int Watches { get; init; }
 
-    /// <summary>Gets the number of znodes, as <c>mntr</c> counts them, or the number of registers in a register group.</summary>
+    /// <summary>
+    /// Gets the number of znodes, as ZooKeeper's <c>mntr</c> command counts them. With <c>caspaxos</c>, this is the number of registers.
+    /// </summary>
     public required int Nodes { get; init; }
 
-    /// <summary>Gets the size of the znodes' paths and data, or of the registers, in bytes.</summary>
+    /// <summary>
+    /// Gets the total size of all znode paths and data, in bytes. With <c>caspaxos</c>, this is the size of the registers.
+    /// </summary>
     public required long DataBytes { get; init; }
 
     /// <summary>Gets the durability level: <c>disk</c>, <c>mapped</c> or <c>memory</c>.</summary>
@@ -116,8 +124,8 @@ public sealed record MemberStatus
     public required bool LowSpace { get; init; }
 
     /// <summary>
-    /// Gets a value indicating whether the cluster rejects writes because too many disks are full. Reads, deletes and closing sessions
-    /// still work.
+    /// Gets a value indicating whether the cluster rejects writes because too many disks are full. Clients can still read, delete data and
+    /// close their sessions.
     /// </summary>
     public bool WritesRefused { get; init; }
 
@@ -134,7 +142,7 @@ public sealed record MemberStatus
     [EditorBrowsable(EditorBrowsableState.Never)]
     public IReadOnlyList<ProtocolWord> Words { get; init; } = [];
 
-    /// <summary>Gets protocol-specific status values as name and value pairs. Its name in JSON is <c>words</c>.</summary>
+    /// <summary>Gets protocol-specific status values as name and value pairs. In JSON, this property is named <c>words</c>.</summary>
     [JsonIgnore]
     public IReadOnlyList<ProtocolWord> ProtocolDetails => Words;
 
@@ -174,8 +182,10 @@ public sealed record ProtocolWord(string Name, string Value);
 /// <summary>The status of one cluster member, as seen by the reporting member.</summary>
 /// <param name="Id">The member's ID.</param>
 /// <param name="Address">The member's peer address.</param>
-/// <param name="Voter">Whether the member counts toward quorums. Otherwise it is a learner.</param>
-/// <param name="Linked">Whether the reporting member is connected to this member. It is always true for the reporting member.</param>
+/// <param name="Voter"><see langword="true"/> if the member counts toward quorums, or <see langword="false"/> if it is a learner.</param>
+/// <param name="Linked">
+/// Whether the reporting member is connected to this member. In the reporting member's own entry, it is always <see langword="true"/>.
+/// </param>
 /// <param name="Applied">The applied index that the member last reported, or <see langword="null"/> if it has not reported one.</param>
 /// <param name="Http">The member's HTTP address, or an empty string if it has none or it is unknown.</param>
 public sealed record MemberView(int Id, string Address, bool Voter, bool Linked, long? Applied, string Http)
@@ -185,7 +195,9 @@ public sealed record MemberView(int Id, string Address, bool Voter, bool Linked,
     public string Why { get; init; } = "";
 
     /// <summary>Gets the reason why the member is not connected, such as "connection refused".</summary>
-    /// <remarks>The value is empty if the member is connected or the reason is unknown. Its name in JSON is <c>why</c>.</remarks>
+    /// <remarks>
+    /// The value is empty if the member is connected or the reason is unknown. In JSON, this property is named <c>why</c>.
+    /// </remarks>
     [JsonIgnore]
     public string DisconnectReason => Why;
 

@@ -13,8 +13,8 @@ public interface IServed : IAsyncDisposable
     Task Ready => Serving;
 
     /// <summary>
-    /// Gets a task that completes when the member has stopped. Its result is the failure that stopped it, or <see langword="null"/> after a
-    /// requested stop.
+    /// Gets a task that completes when the member has stopped. The task's result is the failure that stopped the member, or
+    /// <see langword="null"/> after a requested stop.
     /// </summary>
     Task<Exception?> Ended { get; }
 
@@ -34,7 +34,7 @@ public interface IServed : IAsyncDisposable
     /// <summary>Gets a value indicating whether the member serves clients and has caught up after starting.</summary>
     bool IsReady => IsServing;
 
-    /// <summary>Opens the data directory and the ports, and starts the member. If it fails, nothing is left open.</summary>
+    /// <summary>Opens the data directory and the ports, and starts the member. If the start fails, nothing is left open.</summary>
     /// <exception cref="QuorateConfigurationException">An option is invalid, or a file or port cannot be used.</exception>
     void Start();
 

@@ -48,14 +48,14 @@ public sealed partial class QuorateMember : IServed
 
     /// <summary>Gets a task that completes when the member first serves clients.</summary>
     /// <remarks>
-    /// If the member was registered with <c>AddQuorate</c> and the host has not started it yet, reading this property starts it.
+    /// If the member was registered with <c>AddQuorate</c> and the host has not started it yet, reading this property starts the member.
     /// </remarks>
     public Task Serving => StartFailure ?? _runner.Serving;
 
     /// <summary>Gets a task that completes when the member serves clients and has caught up in all of its groups.</summary>
     /// <remarks>
-    /// A member has caught up when it has regained its data and its vote, to the extent that the reachable members allow. In a rolling
-    /// restart, wait for this task before you stop the next member.
+    /// A member has caught up when it has recovered its data and can vote again, as far as that is possible with the members that are
+    /// currently reachable. In a rolling restart, wait for this task before you stop the next member.
     /// </remarks>
     public Task Ready => StartFailure ?? _runner.Ready;
 
@@ -69,8 +69,8 @@ public sealed partial class QuorateMember : IServed
 
     /// <summary>Gets or sets the address of the member's HTTP API, or an empty string if the member has no HTTP API.</summary>
     /// <remarks>
-    /// The address is advertised to the other members. It consists of HOST:PORT and the path prefix under which the application has mapped
-    /// the API.
+    /// The address is advertised to the other members. It consists of HOST:PORT followed by the path prefix under which the application has
+    /// mapped the API.
     /// </remarks>
     public string Http
     {
@@ -168,7 +168,9 @@ public sealed partial class QuorateMember : IServed
         return configuration is null ? status : MemberViews.WithQuorum(status, configuration);
     }
 
-    /// <summary>Adds a member to the cluster as a learner. Call <see cref="PromoteAsync"/> to make it a voter.</summary>
+    /// <summary>
+    /// Adds a member to the cluster as a learner, which does not vote. Call <see cref="PromoteAsync"/> to make it a voter.
+    /// </summary>
     /// <param name="id">The new member's ID.</param>
     /// <param name="address">The new member's peer address, as HOST:PORT.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
@@ -189,7 +191,9 @@ public sealed partial class QuorateMember : IServed
     public Task RemoveAsync(byte id, CancellationToken cancellationToken = default) =>
         ChangeAsync(MembershipChange.Remove, id, "", cancellationToken);
 
-    /// <summary>Cancels a removal that <see cref="RemoveAsync"/> started, while the member's replicas are still being moved.</summary>
+    /// <summary>
+    /// Cancels a removal that <see cref="RemoveAsync"/> started. This is possible while the member's replicas are still being moved.
+    /// </summary>
     public Task KeepAsync(byte id, CancellationToken cancellationToken = default) =>
         ChangeAsync(MembershipChange.Keep, id, "", cancellationToken);
 
@@ -212,9 +216,9 @@ public sealed partial class QuorateMember : IServed
             member.Membership.SetVoters([.. ids.Select(static id => new ReplicaId(id))], answer);
         }, cancellationToken));
 
-    /// <summary>Approves a membership change of a PBFT group.</summary>
+    /// <summary>Approves a membership change of a PBFT cluster.</summary>
     /// <remarks>
-    /// The change takes effect when f + 1 members have approved it, where f is the number of faulty members that the group tolerates.
+    /// The change takes effect when f + 1 members have approved it, where f is the number of faulty members that the cluster tolerates.
     /// </remarks>
     /// <param name="line">
     /// The line that <c>quorate keys new</c> printed for the new member, or <see langword="null"/> to remove a member. A new member
@@ -234,8 +238,8 @@ public sealed partial class QuorateMember : IServed
         return counts ? said : throw AdminErrors.Create(said);
     }
 
-    /// <summary>Gets the content of the keys file that a member needs to join this PBFT group now.</summary>
-    /// <exception cref="QuorateException">The group does not use keys, or the member is not running.</exception>
+    /// <summary>Gets the current content of the keys file, which a new member needs in order to join this PBFT cluster.</summary>
+    /// <exception cref="QuorateException">The cluster does not use keys, or the member is not running.</exception>
     public async Task<string> KeysAsync(CancellationToken cancellationToken = default) =>
         await QueryAsync(static member => member.DescribeGroup(), cancellationToken).ConfigureAwait(false) is { } group
             ? KeysFile.Write(group) : throw new QuorateException("the members of this group have no keys");

@@ -27,8 +27,8 @@ public static class QuorateServiceCollectionExtensions
     /// <summary>Adds a member that starts and stops with the host, with options from configuration.</summary>
     /// <param name="services">The service collection.</param>
     /// <param name="section">
-    /// The Quorate section, or the configuration that contains it. Its keys are the names in <see cref="Settings"/>. An unknown key is an
-    /// error.
+    /// The <c>Quorate</c> configuration section, or the configuration that contains it. The section's keys are the setting names in
+    /// <see cref="Settings"/>. An unknown key is an error.
     /// </param>
     /// <returns>The service collection.</returns>
     public static TServices AddQuorate<TServices>(this TServices services, IConfiguration section)

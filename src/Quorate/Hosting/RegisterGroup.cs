@@ -21,8 +21,8 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
 
     /// <summary>Reads or changes one register.</summary>
     /// <returns>
-    /// The kind of answer, and the result if there is one. After <see cref="AnswerKind.Unknown"/> the change may have been applied; after
-    /// <see cref="AnswerKind.Busy"/> it was not.
+    /// The kind of answer, and the result if there is one. If the kind is <see cref="AnswerKind.Unknown"/>, the change may have been
+    /// applied. If it is <see cref="AnswerKind.Busy"/>, the change was not applied.
     /// </returns>
     /// <exception cref="QuorateException">The member is not running, or is not part of its group.</exception>
     public async Task<(AnswerKind Kind, RegisterResult? Result)> ChangeAsync(RegisterChange change,
@@ -43,7 +43,8 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
 
     /// <summary>Adds a member to the group.</summary>
     /// <remarks>
-    /// Start the new member with the same member list and its own address. It then catches up and becomes a voter automatically.
+    /// Start the new member with the group's member list plus its own address. The member then catches up and becomes a voter
+    /// automatically.
     /// </remarks>
     /// <exception cref="QuorateException">The change was rejected, or is still in progress.</exception>
     public Task AddAsync(byte id, string address, CancellationToken cancellationToken = default) =>

@@ -44,7 +44,7 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
         if (!delivered) throw AdminErrors.Create("too many messages wait for the ring: this one was not sent");
     }
 
-    /// <summary>Streams the current ring configuration, followed by every later delivery without gaps.</summary>
+    /// <summary>Returns the current ring configuration, and then everything that the ring delivers at this member, without gaps.</summary>
     /// <exception cref="QuorateException">The caller reads too slowly, or the member does not respond.</exception>
     public async IAsyncEnumerable<RingDelivery> ListenAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {

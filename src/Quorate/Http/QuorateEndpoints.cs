@@ -11,7 +11,9 @@ namespace Microsoft.AspNetCore.Builder;
 /// <summary>Extension methods that expose an embedded member's HTTP API, with the same routes as <c>quorate serve</c>.</summary>
 public static class QuorateEndpoints
 {
-    /// <summary>The default path prefix. The <c>quorate</c> command tries it automatically.</summary>
+    /// <summary>
+    /// The default path prefix of the HTTP API. The <c>quorate</c> command automatically looks for the API under this prefix.
+    /// </summary>
     public const string DefaultPrefix = "/quorate";
 
     /// <summary>
@@ -23,8 +25,9 @@ public static class QuorateEndpoints
     /// <returns>A builder for conventions that apply to all of the routes.</returns>
     /// <exception cref="InvalidOperationException">No member is registered.</exception>
     /// <remarks>
-    /// Any caller can read the status, health and metrics. By default, changes and access to data need the operator key from the member's
-    /// data directory, or authorization by the application, as in <c>app.MapQuorate().RequireAuthorization("operators")</c>.
+    /// Any caller can read the status, health and metrics. To make changes or access data, a caller by default needs the operator key from
+    /// the member's data directory. Alternatively, the application can authorize callers, as in
+    /// <c>app.MapQuorate().RequireAuthorization("operators")</c>.
     /// </remarks>
     public static IEndpointConventionBuilder MapQuorate(this IEndpointRouteBuilder endpoints, string prefix = DefaultPrefix)
     {

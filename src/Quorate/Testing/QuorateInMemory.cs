@@ -41,7 +41,7 @@ public static class QuorateInMemory
         }
     }
 
-    /// <summary>Simulates an outage by stopping the member of a client that <see cref="Start()"/> returned.</summary>
+    /// <summary>Simulates an outage by stopping the client's in-memory member. The client must come from <see cref="Start()"/>.</summary>
     public static Task StopMemberAsync(QuorateClient client) => (client as ConnectedClient)?.Member?.DisposeAsync().AsTask()
         ?? throw new ArgumentException("This client was not returned by QuorateInMemory.Start.", nameof(client));
 

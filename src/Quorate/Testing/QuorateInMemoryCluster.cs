@@ -78,14 +78,16 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
     }
 
     /// <summary>
-    /// Partitions the network, so that the specified machines can reach only each other. This replaces any earlier partition.
+    /// Partitions the network, so that the specified machines can reach only each other. This replaces any earlier network partition.
     /// </summary>
     public void Isolate(params int[] machines) => _topology.Isolate(machines);
 
     /// <summary>Removes the network partition, so that all machines can reach each other again.</summary>
     public void Heal() => _topology.Isolate([]);
 
-    /// <summary>Stops a member and discards its data. The cluster keeps its data as long as only a minority is stopped.</summary>
+    /// <summary>
+    /// Stops a member and discards its data. The cluster keeps its data as long as only a minority of the members is stopped.
+    /// </summary>
     public Task StopAsync(int member) => Find(member).DisposeAsync().AsTask();
 
     /// <summary>Restarts a member, and waits until it has caught up.</summary>

@@ -13,7 +13,7 @@ public sealed class QuorateInMemoryOptions
     private readonly List<CustomKind> _primitives = [];
 
     /// <summary>
-    /// Gets or sets the partition groups to create at startup, such as <c>orders=4,cache</c>. The syntax is that of
+    /// Gets or sets the partition groups to create at startup, such as <c>orders=4,cache</c>. The syntax is the same as for
     /// <see cref="QuorateOptions.Groups"/>.
     /// </summary>
     public string Groups { get; set; } = "";
