@@ -51,7 +51,8 @@ internal static class Program
     /// <summary>Describes an exception that no command has handled, in one line unless QUORATE_STACK_TRACE is set.</summary>
     private static string Describe(Exception unexpected) =>
         Environment.GetEnvironmentVariable(EnvironmentSettings.StackTrace) is { Length: > 0 } ? unexpected.ToString()
-        : $"{unexpected.Message.ReplaceLineEndings(" ")} ({unexpected.GetType().Name}; {EnvironmentSettings.StackTrace}=1 shows where)";
+        : $"{unexpected.Message.ReplaceLineEndings(" ")} "
+            + $"({unexpected.GetType().Name}; {EnvironmentSettings.StackTrace}=1 shows the stack trace)";
 
     internal static int Fail(string message, int code = UsageError)
     {

@@ -127,7 +127,7 @@ public class HostingTests
             string?>("Quorate:TickTme", "1")));
         Assert.Equal("there is no setting 'TickTme' (configuration, Quorate); did you mean tickTime?", error.Message);
         Assert.Throws<QuorateConfigurationException>(() => OptionsOf(c => c, new("id", "2"), new("colour", "red")));
-        Assert.StartsWith("the application's configuration has no section Quorate",
+        Assert.StartsWith("the application's configuration has no section 'Quorate'",
             Assert.Single(OptionsOf(c => c, new("PATH", "/bin"), new("colour", "red")).Notices).Text, StringComparison.Ordinal);
     }
 

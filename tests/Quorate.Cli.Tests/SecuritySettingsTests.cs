@@ -40,7 +40,7 @@ public sealed partial class SecuritySettingsTests : IDisposable
         Assert.EndsWith("value r is cleared", Warning(ServeSettings.Read(null, [], ["record=r", "record="], [])), StringComparison.Ordinal);
         Assert.Contains("no settings file is read", Warning(ServeSettings.Read(null, [new("QUORATE_CONFIG", "")], [], [])),
             StringComparison.Ordinal);
-        Assert.Matches("^users .* is ignored, because it is outside the section Quorate",
+        Assert.Matches("^users .* is ignored, because it is outside the section 'Quorate'",
             Warning(ServeSettings.Read(Config("""{ "users": "u", "Other": 1, "Quorate": { "id": 1 } }"""), [], [], [])));
         Assert.Contains("a revoked certificate is accepted", Warning(Read("ssl.crl=true")), StringComparison.Ordinal);
     }

@@ -145,7 +145,7 @@ public class SettingsTests
     [InlineData("groups: 'rack=3' after 'films:label=disk=ssd' may be a label", "groups=films:label=disk=ssd,rack=3")]
     [InlineData("groups: 'default=8': The name \"default\" is reserved for the built-in group", "groups=default=8")]
     [InlineData("groups: ORDERS appears twice in orders,ORDERS=4", "groups=orders,ORDERS=4")]
-    [InlineData("groups: 'orders' is not allowed; it must be empty with the protocol totem", "groups=orders", "protocol=totem")]
+    [InlineData("groups: 'orders' is not allowed; it must be empty when the protocol is totem", "groups=orders", "protocol=totem")]
     public void A_group_that_cannot_be_is_refused_in_one_line(string error, params string[] sets) =>
         Assert.StartsWith(error, ErrorOf(() => Read(sets: sets)), StringComparison.Ordinal);
 
@@ -174,7 +174,7 @@ public class SettingsTests
     [InlineData("labels: 'zone=' is not a valid label: keys and values need 1 to 63 letters, ", "labels=zone=")]
     [InlineData("labels: 'zone=a=b' is not a valid label: ", "labels=zone=a=b")]
     [InlineData("labels: a member can have only one zone, but both a and b were given", "labels=zone=a,zone=B")]
-    [InlineData("labels: 'zone=a' is not allowed; it must be empty with the protocol caspaxos", "labels=zone=a", "protocol=caspaxos")]
+    [InlineData("labels: 'zone=a' is not allowed; it must be empty when the protocol is caspaxos", "labels=zone=a", "protocol=caspaxos")]
     public void Labels_that_are_none_are_refused_in_one_line(string error, params string[] sets) =>
         Assert.StartsWith(error, ErrorOf(() => Read(sets: sets)), StringComparison.Ordinal);
 
@@ -300,7 +300,7 @@ public class SettingsTests
     public void An_empty_list_of_members_is_taken_and_said()
     {
         var options = Read(environment: new() { ["QUORATE_MEMBERS"] = "" });
-        Assert.Equal("members is empty (the environment): this member forms a single-member cluster", Assert.Single(NoticesOf(options)));
+        Assert.Equal("'members' is empty (the environment): this member forms a single-member cluster", Assert.Single(NoticesOf(options)));
     }
 
     [Fact]
@@ -347,10 +347,11 @@ public class SettingsTests
 
     /// <summary>A ring alone keeps nothing, and only totem has one.</summary>
     [Theory]
-    [InlineData("totem: 'agreed' is not allowed; it must be log with the protocol raft: only totem has a ring", "totem=agreed", "storage=memory")]
-    [InlineData("storage: 'disk' is not allowed; it must be memory with totem=safe: a ring without a log stores nothing",
+    [InlineData("totem: 'agreed' is not allowed; it must be 'log' when the protocol is raft: only totem supports other values",
+        "totem=agreed", "storage=memory")]
+    [InlineData("storage: 'disk' is not allowed; it must be 'memory' when totem=safe: a ring without a log stores nothing",
         "protocol=totem", "totem=safe")]
-    [InlineData("record: 'r' is not allowed; it must be empty with totem=agreed", "protocol=totem", "totem=agreed", "storage=memory",
+    [InlineData("record: 'r' is not allowed; it must be empty when totem=agreed", "protocol=totem", "totem=agreed", "storage=memory",
         "record=r")]
     public void A_ring_alone_is_refused_with_what_it_cannot_have(string error, params string[] sets) =>
         Assert.StartsWith(error, ErrorOf(() => Read(sets: sets)), StringComparison.Ordinal);
@@ -414,8 +415,8 @@ public class SettingsTests
         string page = SettingsCommand.Markdown();
         foreach (var setting in Settings.All) Assert.Contains($"| {setting.Name} | ", page, StringComparison.Ordinal);
         Assert.Contains("| http | `127.0.0.1:8080` | ", page, StringComparison.Ordinal);
-        Assert.Contains("| storage | `disk` | durability: disk survives a machine crash, mapped a process crash, memory neither "
-            + "(`disk\\|mapped\\|memory`) |",
+        Assert.Contains("| storage | `disk` | durability: 'disk' survives a machine crash, 'mapped' survives a process crash, "
+            + "and 'memory' survives neither (`disk\\|mapped\\|memory`) |",
             page, StringComparison.Ordinal);
     }
 }

@@ -62,7 +62,7 @@ internal static class GossipCommand
     private static Command Remove()
     {
         Argument<string> name = Name("Name of the map"), key = Key();
-        var command = new Command("remove", "Remove an entry. A value that is written concurrently is kept.") { name, key };
+        var command = new Command("remove", "Remove an entry. If a value is written at the same time, that value is kept.") { name, key };
         var keyType = MapCommand.AddKeyType(command, "string");
         return WithAction(command, async (group, parsed, _, cancelled) =>
         {

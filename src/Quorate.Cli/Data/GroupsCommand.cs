@@ -23,7 +23,7 @@ internal static class GroupsCommand
         var command = new Command("groups", "List and manage partition groups. The built-in group `default` is not listed.");
         var options = new ClientCommandOptions(command, isRecursive: true);
         var timeout = new TimeoutOption(
-            command, "Exit with 1 after this time; default: no limit for create and set, otherwise 10", isRecursive: true);
+            command, "Exit with 1 after this time; default: no limit for `create` and `set`, otherwise 10", isRecursive: true);
         command.Subcommands.Add(CreateGroup(options, timeout));
         command.Subcommands.Add(GroupsSetCommand.Create(options, timeout, Name()));
         command.Subcommands.Add(Delete(options, timeout));
@@ -147,7 +147,7 @@ internal static class GroupsCommand
         return group?.State switch
         {
             null => $"waiting for the members to register the group {name}",
-            QuorateGroupState.Deleting => $"waiting until the name of the former group {name} is free{trouble}",
+            QuorateGroupState.Deleting => $"waiting until the deleted group {name} frees its name{trouble}",
             QuorateGroupState.Serving when group.Partitions == 0 => $"waiting for the members to start the group {name}{trouble}",
             QuorateGroupState.Serving => $"waiting for the leaders of the {group.Partitions} partitions of {name}{trouble}",
             _ when group.Members.Count == 0 => $"waiting for members that can hold the group {name}{trouble}",
@@ -159,7 +159,7 @@ internal static class GroupsCommand
     {
         var name = Name();
         var yes = Flag.Switch("--yes", "Do not ask for confirmation");
-        var force = Flag.Switch("--force", "Delete even if a partition has permanently lost its quorum; otherwise the name stays reserved");
+        var force = Flag.Switch("--force", "Delete the group and free its name even if a partition has permanently lost its quorum");
         var command = new Command("delete", "Delete a group and all of its data. Exits with 3 if the group does not exist.")
             { name, force, yes };
         options.SetAction(command, timeout, async (parsed, client, cancelled) =>
@@ -198,7 +198,8 @@ internal static class GroupsCommand
         var member = Flag.Required<int>("--member", "ID", "Member that becomes the primary");
         var yes = Flag.Switch("--yes", "Do not ask for confirmation");
         var command = new Command("promote",
-            "Force an out-of-date backup to become primary. For primary-backup groups whose up-to-date members are all permanently lost.")
+            "Force an out-of-date backup to become primary. Use this if all up-to-date members of a primary-backup partition are "
+            + "permanently lost.")
         {
             name, partition, member, yes,
         };
@@ -222,7 +223,7 @@ internal static class GroupsCommand
 
     private static string DeletionWarning(QuorateGroupView group, bool isForced) =>
         $"All data in group {group.Name} will be deleted, and clients will lose the locks that they hold in it. "
-        + (isForced ? "Stop its unreachable members first. Otherwise, one of their clients and a client of a new group with this name "
+        + (isForced ? "First stop the group's unreachable members. Otherwise, if the name is reused, clients of the old and the new group "
             + "may hold the same lock. " : "");
 
     private static void Show(IReadOnlyList<QuorateGroupView> groups)

@@ -12,7 +12,7 @@ internal static class GroupsSetCommand
     public static Command Create(ClientCommandOptions options, TimeoutOption timeout, Argument<string> name)
     {
         var replicas = Flag.Required<string>("--replicas", "N",
-            $"Replicas per partition; {Default} means 3, or all members if there are fewer");
+            $"Replicas per partition; the value '{Default}' means 3, or all members if there are fewer");
         var command = new Command("set", "Change the number of replicas of a group. Waits until every partition has that many.")
         {
             name, replicas,
@@ -35,7 +35,7 @@ internal static class GroupsSetCommand
 
     private static int CountOf(string given) => given.Equals(Default, StringComparison.OrdinalIgnoreCase) ? 0
         : int.TryParse(given, NumberStyles.None, CultureInfo.InvariantCulture, out int count) && count > 0 ? count
-        : throw new CommandException($"--replicas: '{given}' is neither a number above 0 nor {Default}");
+        : throw new CommandException($"--replicas: '{given}' is neither a number above 0 nor '{Default}'");
 
     private static async Task<string> DescribeProgressAsync(QuorateClient client, string name, CancellationToken cancelled)
     {

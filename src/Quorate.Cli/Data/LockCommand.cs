@@ -25,8 +25,8 @@ internal static class LockCommand
         };
         var command = new Command("lock",
             $"Run a command while holding a lock. The command receives its fencing token in {LockedProcess.FenceVariable}, and is killed "
-                + $"if the lock is lost. The exit code is that of the command, or {Lost} if the lock was lost, {Taken} if --wait expired, "
-                + $"{Failed} if no member responded, and 126 or 127 if the command could not be started.")
+                + $"if the lock is lost. Exits with the command's exit code, or with {Lost} if the lock was lost, {Taken} if --wait "
+                + $"expired, {Failed} if no member responded, and 126 or 127 if the command could not be started.")
         {
             name, words, wait,
         };

@@ -7,7 +7,7 @@ namespace Quorate.Cli.Data;
 /// <summary>Implements <c>quorate map</c>, which accesses the maps of the .NET client with keys written as text.</summary>
 internal static class MapCommand
 {
-    private const string KeyType = "--key-type", RecordedType = "the type that the map has recorded, or string";
+    private const string KeyType = "--key-type", RecordedType = "the map's recorded key type, if any, otherwise string";
     private const string ValueText = "Value as JSON; anything else is stored as a string (5 is a number, '\"5\"' is a string)";
 
     public static Command Create() =>

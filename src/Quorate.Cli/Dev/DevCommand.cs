@@ -18,7 +18,7 @@ internal static class DevCommand
         var peer = Flag.WithDefault("--peer-port", "PORT", 7101, "Peer port of the first member");
         var http = Flag.WithDefault("--http-port", "PORT", 8080, "HTTP port of the first member");
         var protocol = Flag.WithDefault("--protocol", string.Join('|', QuorateOptions.Protocols), "raft",
-            "Consensus protocol; caspaxos provides only registers, over HTTP");
+            "Consensus protocol; caspaxos provides only compare-and-set registers, over HTTP");
         var set = Flag.Repeated("--set", "KEY=VALUE", "Apply a setting to every member");
         var command = new Command("dev", "Run a local cluster for development. Each member is a separate process. Members use consecutive "
             + "ports, and store their data in ./quorate-dev/N by default. Press Ctrl-C to stop them.")

@@ -131,7 +131,7 @@ internal sealed class HttpConnections(Action<string> warn)
             _warnAt = Environment.TickCount64 + WarningPauseMillis;
             totals = $"{_closed} idle connections closed, {_refused} requests refused";
         }
-        warn($"the HTTP port has reached its limit of {Max} connections or {MaxBusy} requests (since the start: {totals}). "
+        warn($"the HTTP port has reached its limit of {Max} connections or {MaxBusy} requests (since startup: {totals}). "
             + "Health probes and metrics are still answered. Look for clients that leak connections");
     }
 }

@@ -11,20 +11,20 @@ namespace Quorate.Cli.Keys;
 internal static class UserCommand
 {
     public static Command Create() =>
-        new("user", "Manage users and their permissions. They apply to locks, maps and other typed primitives (`serve --users FILE`).")
+        new("user", "Manage users and their permissions on locks, maps and other typed primitives (see `serve --users FILE`).")
             { Add(), Remove() };
 
     private static Command Add()
     {
         var name = new Argument<string>("NAME") { Description = "User name; `anyone` stands for all unauthenticated clients" };
         var file = FileOption("Users file; created if it does not exist");
-        var certificate = Flag.Switch("--certificate", "Authenticate by a certificate with this common name instead of a password");
+        var certificate = Flag.Switch("--certificate", "Authenticate with a certificate whose common name is NAME, not a password");
         var rights = new (Right Right, Option<string?> Option)[]
         {
             (Right.Read, new("--read") { Description = "Name prefixes that the user may read; * for all" }),
             (Right.Write, new("--write") { Description = "Name prefixes that the user may write; * for all, which implies --manage '*'" }),
-            (Right.Hold, new("--hold") { Description = "Prefixes of the locks, elections and semaphores that the user may acquire" }),
-            (Right.Manage, new("--manage") { Description = "Prefixes of the groups that the user may create, change and delete" }),
+            (Right.Hold, new("--hold") { Description = "Name prefixes of locks, elections and semaphores that the user may acquire" }),
+            (Right.Manage, new("--manage") { Description = "Name prefixes of groups that the user may create, change and delete" }),
         };
         var command = new Command("add",
             "Add or replace a user. The password is read from the first line of standard input. Members reload the file automatically.")
@@ -74,7 +74,7 @@ internal static class UserCommand
     private static string SecretOf(string user, bool byCertificate)
     {
         if (user.Length == 0 || user.Any(c => char.IsWhiteSpace(c) || c == '#'))
-            throw new CommandException($"NAME: '{user}' must be one word without #");
+            throw new CommandException($"NAME: '{user}' must be one word, without the character #");
         if (user == UsersFile.Member) throw new CommandException($"NAME: '{user}' is reserved for the member itself: choose another name");
         return byCertificate ? UserLine.ByCertificate : user == IUsers.Anyone ? UserLine.NoSecret : UserLine.SecretOf(Password(user));
     }

@@ -26,7 +26,7 @@ internal static class MembersCommand
         command.Options.Add(json);
         command.SetAction(parsed => List(http.Of(parsed), parsed.GetValue(json)));
         command.Subcommands.Add(Add(http));
-        command.Subcommands.Add(CommandWithId("promote", "Promote a learner that has caught up to a voter.", http));
+        command.Subcommands.Add(CommandWithId("promote", "Promote a learner to a voter. The learner must have caught up.", http));
         command.Subcommands.Add(Remove(http));
         command.Subcommands.Add(
             CommandWithId("keep", "Cancel a removal that is still moving replicas. The member can hold replicas again.", http));
@@ -76,8 +76,8 @@ internal static class MembersCommand
         var id = Id();
         var address = new Argument<string>("HOST:PORT") { Description = "Peer address of the new member" };
         var command = new Command("add",
-            "Add a member as a learner. A learner receives the log but does not vote. Afterwards, start it with the same member list. In "
-                + "a caspaxos group it becomes a voter automatically.") { id, address };
+            "Add a member as a learner. A learner receives the log but does not vote. Afterwards, start the new member with the "
+                + "same member list plus its own address. In a caspaxos group it becomes a voter automatically.") { id, address };
         command.SetAction(parsed =>
         {
             string number = IdText(parsed.GetValue(id)), where = parsed.GetValue(address)!;
@@ -98,8 +98,9 @@ internal static class MembersCommand
     private static Command Remove(HttpCommandOptions http)
     {
         var id = Id();
-        var command = new Command("remove", "Remove a member. Its group replicas are first moved to other members.") { id };
-        var timeout = new TimeoutOption(command, "Time to wait for the replicas to move; default: report the progress and exit with 1");
+        var command = new Command("remove", "Remove a member. Its replicas of partition groups are first moved to other members.") { id };
+        var timeout = new TimeoutOption(command,
+            "Time to wait for the replicas to move; default: do not wait, but report the progress and exit with 1");
         command.SetAction(parsed =>
         {
             string path = $"{Members}remove?id={IdText(parsed.GetValue(id))}", last = "no member has answered";
@@ -147,7 +148,7 @@ internal static class MembersCommand
     {
         var line = new Argument<string[]>("LINE")
         {
-            Description = "Line printed by `quorate keys new`; adds the member, or replaces the one with the same ID",
+            Description = "Line printed by `quorate keys new` for the member to add; replaces any member with the same ID",
             Arity = ArgumentArity.ZeroOrMore,
         };
         var without = Flag.Optional<int?>("--without", "ID", "Approve the removal of this member instead");
@@ -173,8 +174,8 @@ internal static class MembersCommand
     private static Command Keys(HttpCommandOptions http)
     {
         var command = new Command("keys",
-            "Print the keys file for a member that joins a pbft cluster. Pass at least f + 1 members to --http; their responses must "
-                + "match.");
+            "Print the keys file for a member that joins a pbft cluster. Pass at least f + 1 members to --http, where f is the number of "
+            + "faulty members tolerated. Their responses must match.");
         command.SetAction(parsed => Interrupt.Run(async _ =>
         {
             var answers = await MemberHttpClient.PostToEachAsync(http.Of(parsed), Members + "keys");
@@ -194,7 +195,7 @@ internal static class MembersCommand
     private static Command AcceptLoss(HttpCommandOptions http)
     {
         var indexes = Flag.Required<string>("--indexes", "N,N-N",
-            "All damaged log indexes, starting at the lowest, as shown in the member's status and log");
+            "Indexes of all damaged entries, starting at the lowest, as shown in the member's status and log messages");
         var command = new Command("accept-loss",
             "Discard the damaged entries of a member's log. All later entries are discarded too, and may include acknowledged writes. Use "
                 + "this only if no leader can repair the member.") { indexes };

@@ -42,7 +42,8 @@ internal static class StatusText
     {
         true => $"member {Text(s.Id)} is safe to stop",
         false => $"member {Text(s.Id)} is not safe to stop: {s.WhyNotSafeToStop}",
-        null => $"member {Text(s.Id)} cannot tell whether it is safe to stop: it runs an older release, a register group or a ring",
+        null => $"member {Text(s.Id)} cannot tell whether it is safe to stop: it runs an older release, "
+            + "a register group or a standalone ring",
     };
 
     private static string MayFail(int members) => members switch

@@ -24,7 +24,7 @@ internal static class ShellCommand
                 + "exit code is then that of the last command.");
         var options = new ClientCommandOptions(command, hasJson: false);
         var http = Flag.Optional<string?>("--http", "HOST:PORT[/PREFIX],...",
-            "HTTP address for status, members and transfer-leadership; default: port 8080 of the hosts in --servers");
+            "HTTP address for the commands `status`, `members` and `transfer-leadership`; default: port 8080 of the hosts in --servers");
         command.Options.Add(http);
         command.SetAction(parsed => options.RunAsync(parsed, client =>
         {

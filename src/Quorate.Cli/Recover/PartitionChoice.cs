@@ -8,7 +8,7 @@ internal static class PartitionChoice
 {
     public const string Consequences = """
 
-        This member will be the only voter of these partitions. The other members copy them from it and become voters again.
+        This member will be the only voter of these partitions. The other members then copy its data and become voters again.
           - Writes that only the lost replicas had acknowledged are lost.
           - Sessions in these partitions end, and no client is accepted until the longest session timeout has passed.
           - Fencing tokens and versions continue far above the old ones.
@@ -22,7 +22,7 @@ internal static class PartitionChoice
     {
         var group = survivor.Groups!.Catalog.Groups.FirstOrDefault(g => g.Name == name)
             ?? throw new CommandException(
-                $"--group {name}: the group is unknown to this member. Recover the default group without --group");
+                $"--group {name}: the group is unknown to this member. To recover the default group, omit --group");
         if (LostQuorum.Validate(group) is { } unfit) throw new CommandException($"--group {name}: {unfit}");
         var all = survivor.Groups.All.Where(p => p.Group.Name == name).ToList();
         if (numbers.Except(all.Select(static p => p.Row.Number)).ToList() is [var unknown, ..])
@@ -45,5 +45,5 @@ internal static class PartitionChoice
     private static string? ValidateLastCopy(Survivor survivor, SurvivingPartition partition) =>
         string.Join(", ", LostQuorum.OtherCopies(survivor, partition).Select(static id => id.Value)) is { Length: > 0 } others
             ? $"it has lost its quorum, but other members ({others}) have a copy too, and writes that only they have would be lost. "
-                + "Name it with --partition to recover it from this copy" : null;
+                + "To recover it from this member's copy anyway, select it with --partition" : null;
 }

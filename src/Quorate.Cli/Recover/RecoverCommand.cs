@@ -20,7 +20,7 @@ internal static class RecoverCommand
         var data = Flag.Required<string>("--data", "DIR", "Data directory of a surviving member, which must be stopped");
         var also = Flag.Optional<string[]>("--also", "DIR",
             "Data directory of another surviving member; each partition uses the most recent copy. May be repeated");
-        var empty = Flag.Switch("--begin-empty", "Restart partitions empty if no copy of them survives");
+        var empty = Flag.Switch("--begin-empty", "If no copy of a partition survives, restart that partition empty");
         var storage = Flag.Optional<string?>("--storage", "disk|mapped", "Storage level to recover, if DIR contains both");
         var damage = Flag.Switch("--accept-damage", "Continue even if the log is damaged; all entries after the damage are lost");
         var above = Flag.Optional<long>("--above", "TOKEN",
@@ -65,7 +65,7 @@ internal static class RecoverCommand
                 "token in use, not the highest possible one: skipped tokens can never be used again");
         if (token > RecoveryEpochs.LargestEstimate && !acceptsHigh)
             throw new CommandException($"--above {token}: a value of 2^61 or more leaves few tokens for later recoveries. Pass the " +
-                "highest token in use. If the cluster has issued this one, add --accept-high-token");
+                "highest token in use. If the cluster really issued this token, add --accept-high-token");
     }
 
     private sealed record RecoveryRequest(

@@ -30,14 +30,14 @@ internal static class RecoverText
 
     public static string Consequences(Survivor survivor, long above) => string.Create(CultureInfo.InvariantCulture, $"""
 
-        This copy does not show what was written after that position, or which locks were granted since.
+        This copy has no record of writes or lock grants after position {survivor.Position:#,0}.
         A new cluster will be created from this data:
           - {Voters(survivor)}
-          - The old data must never be started again: it would continue as the old cluster.
+          - Never start a member on the old data alongside the new cluster: it would continue as the old cluster.
           - All sessions end, and no client is accepted until the longest session timeout has passed
-            (maxSessionTimeout: 40 s unless you changed it): until then, a client of the old cluster may still use its lock.
+            (maxSessionTimeout: 40 s unless you changed it). Until then, a client of the old cluster may still use its lock.
           - {Tokens(above)}
-          - The old data is kept and can be restored.
+          - The old data is kept, in case you need to undo the recovery.
         """);
 
     private static string Voters(Survivor survivor)
@@ -52,8 +52,8 @@ internal static class RecoverText
     private static string Tokens(long above) => above > 0
         ? $"Fencing tokens, versions and generated ids continue above {above}, in every group."
         : """
-            Fencing tokens, versions and generated ids continue far above those in this copy. That is NOT enough, and you
-                must pass the highest one in use with --above TOKEN, if any of these happened after this copy was taken:
+            Fencing tokens, versions and generated ids continue far above those in this copy. If any of the following happened
+                after this copy was taken, that is NOT enough, and you must pass the highest value in use with --above TOKEN:
                   * the cluster was recovered, or `recover --group` was run with --above;
                   * a group was deleted with --force;
                   * one group was recovered with --group, emptied or deleted more than 50 times (multi-paxos: 3 times);
@@ -66,7 +66,8 @@ internal static class RecoverText
         : "Take a new backup: after more than 50 such recoveries of a group (multi-paxos: 3), restoring an older one requires --above.";
 
     private static string StartOthers(Survivor survivor) => Others(survivor) is { Length: > 0 } others
-        ? $"\nStart the others ({others}) with empty data directories; empty them also if they were started since they were lost." : "";
+        ? $"\nStart the others ({others}) with empty data directories. "
+            + "Empty the directories even if those members have run since they were lost." : "";
 
     public static string Done(Survivor survivor, NewCluster cluster) => string.Create(CultureInfo.InvariantCulture, $"""
 
@@ -74,7 +75,7 @@ internal static class RecoverText
             {Serve(survivor)} --zookeeper HOST:PORT --http HOST:PORT{StartOthers(survivor)}
         To undo this, stop the member and restore the old data:
             mv {cluster.Former} {Path.Join(Path.GetDirectoryName(cluster.Former), "identity")}
-        When you no longer need the old data, remove {cluster.Former}: the next start deletes the rest of it.
+        When you no longer need the old data, remove {cluster.Former}. The member deletes the remaining old files at its next start.
         """);
 
     private static string Serve(Survivor survivor) =>

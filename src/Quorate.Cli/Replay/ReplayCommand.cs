@@ -14,7 +14,7 @@ internal static class ReplayCommand
     {
         var directory = new Argument<string>("DIR") { Description = "Directory of the recording" };
         var key = Flag.WithDefault("--key", "FILE", "", "Key file of the recording; default: the path stored in the recording");
-        var trace = Flag.Switch("--trace", "Print each event with its turn, monotonic time in milliseconds and input");
+        var trace = Flag.Switch("--trace", "Print each event with its event loop turn, its monotonic time in milliseconds and its input");
         var command = new Command("replay", "Replay a member's recording offline. Starts at the oldest complete segment written by `serve "
             + "--record DIR`, compares the output byte for byte, and checks all invariants after every step. Stops at the first violation "
             + "or difference.") { directory, key, trace };

@@ -136,6 +136,6 @@ internal static class Server
         byte[] drop = new byte[256];
         using var input = Console.OpenStandardInput();
         while (input.Read(drop) > 0) { }
-        interrupt.Raise("the process that started this one ended");
+        interrupt.Raise("the parent process exited");
     }) { IsBackground = true, Name = "input" }.Start();
 }

@@ -37,7 +37,7 @@ internal sealed class SettingFiles : IEventLog
 
     /// <summary>Returns the files of the certificate for HTTPS. Throws <see cref="CommandException"/> if none is named.</summary>
     public static TlsFiles OfHttps(QuorateOptions options) =>
-        options.TlsFiles ?? throw new CommandException("http: https:// needs a certificate: name it with --tls-certificate");
+        options.TlsFiles ?? throw new CommandException("http: https:// needs a certificate: specify one with --tls-certificate");
 
     void IEventLog.Log(LogEvent kind, int level, string text)
     {

@@ -55,8 +55,8 @@ internal static class SettingsCommand
 
     private static string FormatHint(Setting setting) => setting.Value switch
     {
-        "MS" => " (milliseconds, or 2s, 5min)",
-        "BYTES" => " (bytes, or 64MiB)",
+        "MS" => " (milliseconds, or with a unit, as in 2s or 5min)",
+        "BYTES" => " (bytes, or with a unit, as in 64MiB)",
         var value when value.Contains('|', StringComparison.Ordinal) => $" (`{value}`)",
         _ => "",
     };

@@ -16,17 +16,17 @@ internal static class BenchCommand
     {
         var mode = new Argument<string>("MODE")
         {
-            Description = "Workload: set, get, create or mix, optionally followed by the node size, as in set100 or get1k",
+            Description = "Workload: set, get, create or mix, optionally followed by the znode size, as in set100 or get1k",
                 DefaultValueFactory = _ => "set100",
         };
         var servers = Flag.Servers();
         var conns = Flag.WithDefault("--conns", "N", 30, "Number of connections, spread over the servers");
         var pipeline = Flag.WithDefault("--pipeline", "N", 16, "Requests in flight per connection");
         var seconds = Flag.Seconds("--seconds", 10, "Duration of the measurement, after a 2-second warm-up");
-        var size = Flag.Optional<int?>("--size", "BYTES", "Node size in bytes");
-        var keys = Flag.WithDefault("--keys", "N", 1000, "Number of nodes");
+        var size = Flag.Optional<int?>("--size", "BYTES", "Size of each znode in bytes");
+        var keys = Flag.WithDefault("--keys", "N", 1000, "Number of znodes");
         var reads = Flag.WithDefault("--read-pct", "N", 90, "Percentage of reads in the mix workload");
-        var root = Flag.WithDefault("--root", "PATH", "/bench", "Parent node of the test data; it is not deleted afterwards");
+        var root = Flag.WithDefault("--root", "PATH", "/bench", "Parent znode of the test data; it is not deleted afterwards");
         var direct = Flag.Switch("--direct",
             "Use direct pbft clients, which sign each request and send it to all members; one client per request in flight");
         var keysFile = Flag.Optional<string?>("--keys-file", "FILE", "Shared keys file of the cluster, for --direct");

@@ -20,7 +20,7 @@ internal static class ClientCommand
         var writesOnly = Flag.Switch("--writes-only", "Measure only the two write rates");
         var json = Flag.Switch("--json", "Print one line of JSON instead of a table");
         var command = new Command(
-            "client", "Benchmark maps, locks and followers through Quorate.Client. Also measures the ZooKeeper protocol for comparison.")
+            "client", "Benchmark maps, locks and follows through Quorate.Client. Also measures the ZooKeeper protocol for comparison.")
         {
             dev, servers, group, clients, callers, seconds, writesOnly, json,
         };
@@ -28,7 +28,8 @@ internal static class ClientCommand
         {
             int count = parsed.GetValue(clients), each = parsed.GetValue(callers);
             double length = parsed.GetPositive(seconds);
-            if (count < 2 || each < 1) throw new CommandException("--clients and --callers: at least 2 clients with 1 caller are needed");
+            if (count < 2 || each < 1)
+                throw new CommandException("--clients and --callers: at least 2 clients with 1 caller each are needed");
             await using var members = parsed.GetValue(dev) ? new LocalBenchCluster("raft") : null;
             try
             {

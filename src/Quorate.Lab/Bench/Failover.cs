@@ -29,7 +29,7 @@ internal sealed class Failover(IBenchCluster cluster, int loadConnections, Actio
             {
                 results.Add(millis);
                 report(string.Create(CultureInfo.InvariantCulture,
-                    $"{who}, reply after {millis:0.0} ms{(reconnects ? " and a new connection" : "")}"));
+                    $"{who}, reply after {millis:0.0} ms{(reconnects ? ", on a new connection" : "")}"));
             }
             else report(who + ", but no write was acknowledged in time");
             if (round < rounds) cluster.Restart(leader);

@@ -16,7 +16,7 @@ internal static class FailoverCommand
         var servers = Flag.Servers();
         var pids = Flag.Optional<string?>("--pids", "FILE|PID,...", "Process IDs or PID files of the servers, in the order of --servers");
         var restart = Flag.Optional<string?>("--restart", "COMMAND",
-            "Shell command that restarts a killed server; {i} is its zero-based index");
+            "Shell command that restarts a killed server; {i} is replaced by the server's zero-based index");
         var rounds = Flag.WithDefault("--rounds", "N", 20, "Number of times to kill the leader");
         var load = Flag.WithDefault("--conns", "N", 6, "Connections for a background load of 100-byte writes; 0 for none");
         var json = Flag.Switch("--json", "Print JSON instead of text");

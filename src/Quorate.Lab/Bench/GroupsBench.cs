@@ -47,7 +47,7 @@ internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> repor
         foreach (var (name, partitions) in groups)
             for (int partition = 0; partition < partitions; partition++)
                 await client.GetGroup(name).GetCounter(NameIn(partition, partitions)).AddAsync(1, cancelled);
-        await IdleAsync(members, "a client in each of them", Idle, cancelled);
+        await IdleAsync(members, "with a client session in each partition", Idle, cancelled);
     }
 
     private async Task IdleAsync(LocalBenchCluster members, string what, int pause, CancellationToken cancelled)

@@ -128,7 +128,7 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
             string[] gossip = await Task.WhenAll(clients.Select(GossipAsync));
             if (gossip.Distinct().Count() == 1 && raft.Distinct().Count() == 1)
             {
-                Console.WriteLine("afterwards all three members show, as the last writer:");
+                Console.WriteLine("afterwards all three members agree on the last writer:");
                 Console.WriteLine($"  raft map    {raft[0]}");
                 Console.WriteLine($"  gossip map  {gossip[0]}");
                 return;

@@ -23,7 +23,7 @@ internal static class ChaosCommand
         var kills = Flag.Optional<int?>("--kills", "N", "Maximum number of kills and pauses");
         var nodes = Flag.Optional<int?>("--nodes", "3|5", "Number of members: 3 or 5, or 4 or 7 with pbft; default: the smaller number");
         var seed = Flag.Optional<ulong?>("--seed", "N",
-            "Seed for faults and requests; timing is not reproducible. Default: random, and printed");
+            "Seed for faults and requests; timing is not reproducible. Default: a random seed, which is printed");
         var clients = Flag.WithDefault("--clients", "N", 9, "Number of clients");
         var against = Flag.Optional<string?>("--against", "zookeeper", "Repeat the run against Debian's ZooKeeper and compare the results");
         var directory = Flag.Optional<string?>("--data", "DIR",

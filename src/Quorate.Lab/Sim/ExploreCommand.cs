@@ -23,10 +23,11 @@ internal static class ExploreCommand
         public readonly Option<int> Duplicates = Number("--doubles", "Maximum number of duplicated messages", 0);
         public readonly Option<int> Snapshots = Number("--snapshots", "Maximum number of snapshots", 0);
         public readonly Option<int> Reads = Number("--reads", "Maximum number of linearizable reads", 0);
-        public readonly Option<int> Changes = Number("--changes", "Maximum number of membership changes; adds a spare member if above 0",
-            0);
+        public readonly Option<int> Changes = Number("--changes",
+            "Maximum number of membership changes; a value above 0 adds a spare member", 0);
         public readonly Option<int> Transfers = Number("--transfers", "Maximum number of leadership transfers", 0);
-        public readonly Option<int> Resets = Number("--resets", "Maximum number of connection resets, each seen by one end", 0);
+        public readonly Option<int> Resets = Number("--resets",
+            "Maximum number of connection resets, each noticed by one end of the connection", 0);
         public readonly Option<bool> Led = Flag.Switch("--led", "Start with member 1 as the established leader of its first term");
         public readonly Option<int> Depth = Number("--depth", "Maximum search depth in steps", 1000);
         public readonly Option<long> States = Flag.WithDefault<long>("--states", "N", 20_000_000, "Maximum number of states to visit");

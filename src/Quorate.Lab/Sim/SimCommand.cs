@@ -20,8 +20,9 @@ internal static class SimCommand
         var protocol = Flag.Optional<string>("--protocol", string.Join('|', SimWorlds.Protocols),
             "Protocol to simulate; default: raft and caspaxos");
         var world = Flag.Optional<string>("--world", string.Join('|', SimWorlds.Names),
-            "Kind of world: core (protocol and storage), calm or busy (few faults, at 100 operations per second or at full load), served "
-            + "(complete members with clients), and others; default: a mix in which one in four is served");
+            "Kind of simulated cluster: core (protocol and storage), calm (few faults, 100 operations per second), busy (few faults, "
+            + "full load), served (complete members with clients), and others; "
+            + "default: a mix in which one in four is of the kind 'served'");
         var seconds = Flag.Seconds("--fault-seconds", 3, "Simulated seconds of fault injection per world");
         var workers = Flag.WithDefault("--workers", "N", Environment.ProcessorCount,
             "Number of worlds to run in parallel; default: one per CPU core");
@@ -36,7 +37,7 @@ internal static class SimCommand
         var shrink = Flag.Seconds("--shrink-seconds", 60, "Time limit for shrinking a failed run; 0 disables shrinking");
         var mutants = new Option<string?>("--mutants")
         {
-            Description = "Build with planted bugs (all, or the named one) and report how many seeds it takes to detect each",
+            Description = "Build with deliberate bugs (all, or the named one) and report how many seeds it takes to detect each",
                 HelpName = "NAME", Arity = ArgumentArity.ZeroOrOne,
         };
         var coverage = Flag.Switch("--coverage",

@@ -19,7 +19,7 @@ public readonly record struct Address(string Host, int Port)
         bool bracketed = host.StartsWith('[') && host.EndsWith(']');
         if (bracketed) host = host[1..^1];
         reason = text.Length == 0 ? "it is empty"
-            : scheme >= 0 ? $"write {text[(scheme + 3)..].TrimEnd('/')}"
+            : scheme >= 0 ? $"omit the scheme and write {text[(scheme + 3)..].TrimEnd('/')}"
             : colon < 0 && IsPort(text, out _) ? $"the host is missing; did you mean 127.0.0.1:{text}?"
             : colon < 0 || port.Length == 0 || (text.StartsWith('[') && text.EndsWith(']')) ? "the port is missing"
             : !bracketed && host.Contains(':', StringComparison.Ordinal) ? $"an IPv6 address is written in brackets: [{host}]:{port}"

@@ -29,7 +29,7 @@ public sealed partial class QuorateOptions
         if (TryParseMembers(Members, out var members) is { } reason) return $"members: {reason}";
         if (members[0].Address.Length > 0 && !members.Any(m => m.Id == Id))
             return string.Create(CultureInfo.InvariantCulture,
-                $"members: id {Id} is not in the list {Members}; set id to this member's entry");
+                $"members: id {Id} is not in the list {Members}; set 'id' to this member's ID in that list");
         if (Peer.Length > 0 && Address.Parse(Peer, out reason) is null) return InvalidAddress("peer", Peer, "HOST:PORT", reason);
         if (Address.Parse(ZooKeeper, out reason) is null) return InvalidAddress("zookeeper", ZooKeeper, "HOST:PORT", reason);
         bool isSecure = Http.StartsWith("https://", StringComparison.OrdinalIgnoreCase);
@@ -46,19 +46,19 @@ public sealed partial class QuorateOptions
         if (CheckKeys() is { } unkeyed) return unkeyed;
         if (Quorums != "majority" && GroupProtocol.Find(Protocol, Agreement()) is not { CountsByRule: true })
             return InvalidValue("quorums", Quorums,
-                $"majority with the protocol {Protocol}; multi-paxos and zab support other quorum rules");
+                $"'majority' when the protocol is {Protocol}; multi-paxos and zab support other quorum rules");
         if (QuorumChoice.Parse(Quorums, [.. ParseMembers().Select(m => m.Id)], out string no) is null) return $"quorums: {Quorums}: {no}";
         if (!s_elections.Contains(Election)) return InvalidValue("election", Election, Or(s_elections));
         if (Election != "fast" && Protocol != "zab")
-            return InvalidValue("election", Election, $"fast with the protocol {Protocol}: only zab supports other elections");
+            return InvalidValue("election", Election, $"'fast' when the protocol is {Protocol}: only zab supports other values");
         if (CheckTimeout() is { } late) return late;
         if (ElectionWaitMs is < 0 or > 10_000) return InvalidValue("electionWaitMs", ElectionWaitMs, "milliseconds from 0 to 10000");
         if (!s_totems.Contains(Totem)) return InvalidValue("totem", Totem, Or(s_totems));
         if (IsRingAlone && Protocol != "totem")
-            return InvalidValue("totem", Totem, $"log with the protocol {Protocol}: only totem has a ring");
+            return InvalidValue("totem", Totem, $"'log' when the protocol is {Protocol}: only totem supports other values");
         if (!s_storages.Contains(Storage)) return InvalidValue("storage", Storage, Or(s_storages));
         return IsRingAlone && Storage != "memory"
-            ? InvalidValue("storage", Storage, $"memory with totem={Totem}: a ring without a log stores nothing")
+            ? InvalidValue("storage", Storage, $"'memory' when totem={Totem}: a ring without a log stores nothing")
             : null;
     }
 
@@ -67,20 +67,21 @@ public sealed partial class QuorateOptions
     {
         if (GroupProtocol.Find(Protocol, Agreement()) is not { Keyed: true })
             return Keys.Length == 0 ? null
-                : InvalidValue("keys", Keys, $"empty with the protocol {Protocol}: its members trust each other");
+                : InvalidValue("keys", Keys, $"empty when the protocol is {Protocol}, whose members trust each other");
         if (Keys.Length == 0)
             return string.Create(CultureInfo.InvariantCulture,
                 $"keys: {Protocol} needs the shared keys file, with {KeyedGroup.LeastMembers} or more lines from `quorate keys new`");
-        if (Members.Length > 0) return InvalidValue("members", Members, "empty when keys is set, because the keys file lists the members");
+        if (Members.Length > 0)
+            return InvalidValue("members", Members, "empty when 'keys' is set, because the keys file lists the members");
         if (FormWithQuorum) return $"formWithQuorum: a group with the protocol {Protocol} is formed from its keys file alone";
         if (Record.Length > 0)
-            return InvalidValue("record", Record, $"empty with the protocol {Protocol}: the flight recorder does not support keys");
+            return InvalidValue("record", Record, $"empty when the protocol is {Protocol}: the flight recorder does not support keys");
         if (SuperDigest.Length > 0)
             return "DigestAuthenticationProvider.superDigest: "
                 + $"not supported with the protocol {Protocol}, because a Byzantine member could claim the superuser's identity";
         return Storage == "memory"
             ? InvalidValue("storage", Storage,
-            $"disk or mapped with the protocol {Protocol}: a member that loses its state counts as faulty") : null;
+            $"'disk' or 'mapped' when the protocol is {Protocol}: a member that loses its state counts as faulty") : null;
     }
 
     /// <summary>
@@ -93,10 +94,10 @@ public sealed partial class QuorateOptions
         int max = (MinSessionTimeout < 0 ? 2 * TickTime : MinSessionTimeout) / 8, usual = new QuorateOptions().ElectionTimeoutMs;
         if (ElectionTimeoutMs == usual) return null;
         if (Protocol is not ("raft" or "multi-paxos" or "zab"))
-            return InvalidValue("electionTimeoutMs", ElectionTimeoutMs, $"{usual} with the protocol {Protocol}, which has no such timeout");
+            return InvalidValue("electionTimeoutMs", ElectionTimeoutMs, $"{usual} (the default), because {Protocol} has no such timeout");
         return ElectionTimeoutMs >= min && ElectionTimeoutMs <= max ? null
             : InvalidValue("electionTimeoutMs", ElectionTimeoutMs,
-                $"milliseconds from {min} to {max} (one eighth of the minimum session timeout)");
+                $"milliseconds from {min} to {max} (at most one eighth of the minimum session timeout)");
     }
 
     private string? CheckClients()
@@ -129,10 +130,10 @@ public sealed partial class QuorateOptions
                 $"a multiple of {Limits.BlockBytes} and at least {min}, to hold four of the largest entries"));
         if (Record.Length > 0 && Protocol == RegisterMember.Protocol)
             return InvalidValue("record", Record,
-                $"empty with the protocol {Protocol}: the flight recorder supports only members with a client port");
+                $"empty when the protocol is {Protocol}: the flight recorder supports only members with a client port");
         if (Record.Length > 0 && IsRingAlone)
             return InvalidValue("record", Record,
-                $"empty with totem={Totem}: the flight recorder supports only members with a client port");
+                $"empty when totem={Totem}: the flight recorder supports only members with a client port");
         if (RecordSize < 64 * 1024 * 1024) return InvalidValue("recordSize", RecordSize, "at least 67108864 bytes");
         if (CheckMemory() is { } budget) return budget;
         return SnapshotDueBytes < 64 * 1024 ? InvalidValue("snapshotDueBytes", SnapshotDueBytes, "at least 65536 bytes") : null;

@@ -33,7 +33,7 @@ public sealed partial class QuorateOptions
         Wire.Labels.Parse(Labels, isChoice: false, out string reason) is null ? "labels: " + reason
             : Labels.Length > 0 && (IsRingAlone || Protocol == "caspaxos")
                 ? InvalidValue("labels", Labels,
-                    $"empty with {(IsRingAlone ? "totem=" + Totem : "the protocol " + Protocol)}, which does not use labels")
+                    $"empty when {(IsRingAlone ? "totem=" + Totem : "the protocol is " + Protocol)}, which does not use labels")
             : null;
 
     /// <summary>
@@ -41,8 +41,8 @@ public sealed partial class QuorateOptions
     /// and never changes existing ones.
     /// </summary>
     /// <remarks>
-    /// The partition count may be followed by colon-separated options: a protocol, <c>replicas=N</c>, <c>storage=mapped</c> or
-    /// <c>storage=memory</c>, and any number of labels such as <c>label=disk=ssd</c>.
+    /// The number after a group's name is its partition count. The count may be followed by colon-separated options: a protocol,
+    /// <c>replicas=N</c>, <c>storage=mapped</c> or <c>storage=memory</c>, and any number of labels such as <c>label=disk=ssd</c>.
     /// </remarks>
     public string Groups
     {
@@ -61,8 +61,8 @@ public sealed partial class QuorateOptions
         foreach (string part in SettingValues.SplitList(Groups))
         {
             if (IsMeantAsLabel(part, before))
-                return $"groups: '{part}' after '{before}' may be a label or a group: write {before}:label=... for a label, and "
-                    + $"{part}: for a group";
+                return $"groups: '{part}' after '{before}' may be a label or a group: write '{before}:label=...' for a label, or "
+                    + $"'{part}:' for a group";
             before = part;
             if (Parse(part, out string wrong) is not { } group) return $"groups: '{part}': {wrong}";
             if (GroupCatalog.ValidateGroup(group.Name, group.Protocol ?? GroupRow.DefaultProtocol,
@@ -73,7 +73,7 @@ public sealed partial class QuorateOptions
             if (!names.Add(group.Name)) return $"groups: {group.Name} appears twice in {Groups}";
         }
         return names.Count == 0 || Protocol is "raft" or "multi-paxos" or "zab" ? null
-            : InvalidValue("groups", Groups, $"empty with the protocol {Protocol}: groups need raft, multi-paxos or zab");
+            : InvalidValue("groups", Groups, $"empty when the protocol is {Protocol}: groups need raft, multi-paxos or zab");
     }
 
     /// <summary>Parses NAME or NAME=PARTITIONS, followed by colon-separated options.</summary>

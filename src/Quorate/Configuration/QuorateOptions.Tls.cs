@@ -12,8 +12,8 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets the address on which this member accepts TLS connections from ZooKeeper and .NET clients.</summary>
     /// <remarks>
-    /// Specify HOST:PORT, or only a port to use the same host as <see cref="ZooKeeper"/>. If the value is empty, the member has no TLS
-    /// port.
+    /// Specify HOST:PORT, or only a port. If you specify only a port, the host comes from the <see cref="ZooKeeper"/> property. If the
+    /// value is empty, the member has no TLS port.
     /// </remarks>
     public string SecureClientPort { get; set; } = "";
 
@@ -22,7 +22,7 @@ public sealed partial class QuorateOptions
     public string TlsCertificate { get; set; } = "";
 
     /// <summary>
-    /// Gets or sets the path of the private key (PEM). If it is empty, the key is read from <see cref="TlsCertificate"/>.
+    /// Gets or sets the path of the private key (PEM). If the path is empty, the key is read from <see cref="TlsCertificate"/>.
     /// </summary>
     public string TlsKey { get; set; } = "";
 
@@ -30,11 +30,11 @@ public sealed partial class QuorateOptions
     public string TlsPassword { get; set; } = "";
 
     /// <summary>
-    /// Gets or sets the path of the trusted CA certificates (PEM or PKCS#12). If it is empty, the system trust store is used.
+    /// Gets or sets the path of the trusted CA certificates (PEM or PKCS#12). If the path is empty, the system trust store is used.
     /// </summary>
     public string TlsAuthority { get; set; } = "";
 
-    /// <summary>Gets or sets the password of <see cref="TlsAuthority"/>, if that is a PKCS#12 file.</summary>
+    /// <summary>Gets or sets the password of the <see cref="TlsAuthority"/> file, if it is in PKCS#12 format.</summary>
     public string TlsAuthorityPassword { get; set; } = "";
 
     /// <summary>
@@ -74,7 +74,7 @@ public sealed partial class QuorateOptions
     public string Users { get; set; } = "";
 
     /// <summary>
-    /// Gets or sets the path of the audit log, which gets one JSON line per change. If it is empty, no audit log is kept.
+    /// Gets or sets the path of the audit log, which gets one JSON line per change. If the path is empty, no audit log is kept.
     /// </summary>
     public string AuditLog { get; set; } = "";
 
@@ -105,7 +105,7 @@ public sealed partial class QuorateOptions
         if (SecureClientPort.Length > 0 && !isPort && Address.Parse(SecureClientPort, out string reason) is null)
             return InvalidAddress("secureClientPort", SecureClientPort, "a port or HOST:PORT", reason);
         if (Users.Length > 0 && Record.Length > 0)
-            return InvalidValue("record", Record, "empty when users is set: the flight recorder does not support users");
+            return InvalidValue("record", Record, "empty when 'users' is set: the flight recorder does not support users");
         if (!HasClientPort && Users.Length + AuditLog.Length > 0)
         {
             string kind = IsRingAlone ? $"totem={Totem}" : $"the protocol {Protocol}";

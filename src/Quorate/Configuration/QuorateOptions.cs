@@ -35,8 +35,8 @@ public sealed partial class QuorateOptions
     public string ZooKeeper { get; set; } = "127.0.0.1:2181";
 
     /// <summary>
-    /// Gets or sets the HOST:PORT of this member's HTTP API, which is advertised to the other members. Empty or <c>none</c> means no
-    /// address.
+    /// Gets or sets the HOST:PORT of this member's HTTP API, which is advertised to the other members. If the value is empty or
+    /// <c>none</c>, the member has no HTTP address.
     /// </summary>
     /// <remarks>
     /// <c>quorate serve</c> listens on this address, by default 127.0.0.1:8080. An application that embeds a member runs its own HTTP
@@ -46,8 +46,8 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets which callers may make changes over HTTP: <c>operator</c> (the default) or <c>anyone</c>.</summary>
     /// <remarks>
-    /// With <c>operator</c>, a caller must send the key from the file operator.key in the data directory, or be authorized by the
-    /// application. With <c>anyone</c>, every caller that can reach the port may make changes.
+    /// With <c>operator</c>, a caller must either send the key that is stored in <c>operator.key</c> in the data directory, or be
+    /// authorized by the application that embeds the member. With <c>anyone</c>, every caller that can reach the port may make changes.
     /// </remarks>
     public string HttpChanges
     {
@@ -56,8 +56,8 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>
-    /// Gets or sets the replication protocol, one of <see cref="Protocols"/>. The default is <c>raft</c>. It is fixed once the data
-    /// directory is initialized.
+    /// Gets or sets the replication protocol, one of <see cref="Protocols"/>. The default is <c>raft</c>. The protocol cannot be changed
+    /// once the data directory is initialized.
     /// </summary>
     /// <remarks>
     /// Clients work with every protocol except <c>caspaxos</c>, which offers only registers over HTTP. See docs/protocols/compare.md.
@@ -69,8 +69,8 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>
-    /// Gets or sets the path of the shared keys file (<see cref="KeysFile"/>), which also lists the members. It is required for <c>pbft</c>
-    /// and must be empty for other protocols.
+    /// Gets or sets the path of the shared keys file (<see cref="KeysFile"/>), which also lists the members. The path is required for the
+    /// protocol <c>pbft</c>, and must be empty for other protocols.
     /// </summary>
     public string Keys { get; set; } = "";
 
@@ -97,8 +97,9 @@ public sealed partial class QuorateOptions
     /// Gets or sets how long members wait without contact with the leader before they elect a new leader, in milliseconds.
     /// </summary>
     /// <remarks>
-    /// The setting applies to raft, multi-paxos and zab. All members must use the same value. It must be several times the round-trip time,
-    /// so members in different regions need more than the default. The leader sends six heartbeats per timeout.
+    /// The setting applies to raft, multi-paxos and zab. All members must use the same value. The value must be several times the
+    /// round-trip time between members, so members in different regions need more than the default. The leader sends six heartbeats per
+    /// timeout.
     /// </remarks>
     public int ElectionTimeoutMs { get; set; } = (int)(Limits.ElectionTimeoutMicros / Instant.MicrosPerMilli);
 
@@ -110,8 +111,8 @@ public sealed partial class QuorateOptions
     /// <summary>Gets or sets the mode of the Totem protocol: <c>log</c> (the default), <c>agreed</c> or <c>safe</c>.</summary>
     /// <remarks>
     /// The mode <c>log</c> replicates a durable log and the znode tree. The mode <c>agreed</c> has no log, and only delivers messages in a
-    /// total order. The mode <c>safe</c> is like <c>agreed</c>, but delivers a message only after every member has received it. Without a
-    /// log, <see cref="Storage"/> must be <c>memory</c>. See docs/protocols/totem.md.
+    /// total order. The mode <c>safe</c> is like <c>agreed</c>, but delivers a message only after every member has received it. With
+    /// <c>agreed</c> or <c>safe</c>, <see cref="Storage"/> must be <c>memory</c>. See docs/protocols/totem.md.
     /// </remarks>
     public string Totem
     {
@@ -119,13 +120,15 @@ public sealed partial class QuorateOptions
         set => _totem = SettingValues.MatchChoice(value, s_totems);
     }
 
-    /// <summary>Gets a value indicating whether <see cref="Totem"/> selects a mode without a log.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the <see cref="Totem"/> setting is <c>agreed</c> or <c>safe</c>, the modes that have no log.
+    /// </summary>
     /// <remarks>In such a mode, the member only delivers messages and has no client port.</remarks>
     public bool IsRingAlone => Totem != "log";
 
     /// <summary>
-    /// Gets or sets the durability level: <c>disk</c> (the default) survives a machine crash, <c>mapped</c> survives a process crash, and
-    /// <c>memory</c> survives neither.
+    /// Gets or sets the durability level. With <c>disk</c> (the default), this member's data survives a machine crash. With <c>mapped</c>,
+    /// it survives only a process crash. With <c>memory</c>, it survives neither.
     /// </summary>
     public string Storage
     {
@@ -137,18 +140,26 @@ public sealed partial class QuorateOptions
     /// Gets or sets a value indicating whether a new cluster may start for the first time with only a majority of its members.
     /// </summary>
     /// <remarks>
-    /// Use this setting with care. If the remaining members later form a cluster by themselves, you have two separate clusters. The setting
+    /// Use this setting with care. If the absent members later form a cluster by themselves, you have two separate clusters. The setting
     /// has no effect on an existing cluster.
     /// </remarks>
     public bool FormWithQuorum { get; set; }
 
-    /// <summary>Gets or sets the length of a tick in milliseconds, the base unit of session timeouts. The default is 2000.</summary>
+    /// <summary>
+    /// Gets or sets ZooKeeper's tick time in milliseconds, which is the base unit of session timeouts. The default is 2000.
+    /// </summary>
     public int TickTime { get; set; } = 2000;
 
-    /// <summary>Gets or sets the minimum session timeout in milliseconds. The default, -1, means 2 ticks.</summary>
+    /// <summary>
+    /// Gets or sets the minimum session timeout in milliseconds. The default, -1, means 2 times <see cref="TickTime"/> (4 seconds by
+    /// default).
+    /// </summary>
     public int MinSessionTimeout { get; set; } = -1;
 
-    /// <summary>Gets or sets the maximum session timeout in milliseconds. The default, -1, means 20 ticks.</summary>
+    /// <summary>
+    /// Gets or sets the maximum session timeout in milliseconds. The default, -1, means 20 times <see cref="TickTime"/> (40 seconds by
+    /// default).
+    /// </summary>
     public int MaxSessionTimeout { get; set; } = -1;
 
     /// <summary>Gets or sets the maximum number of connections per client IP address. Zero (the default) or less means no limit.</summary>
@@ -156,7 +167,8 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets the enabled ZooKeeper four-letter commands, as a comma-separated list or <c>*</c> for all.</summary>
     /// <remarks>
-    /// By default, all commands are enabled. If other machines can reach the client port, the default excludes wchc, wchp, crst and srst.
+    /// By default, all commands are enabled, with one exception: if other machines can reach the client port, <c>wchc</c>, <c>wchp</c>,
+    /// <c>crst</c> and <c>srst</c> are disabled.
     /// </remarks>
     public string FourLetterWords
     {
@@ -165,7 +177,7 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>Gets or sets the maximum request size in bytes, up to 4186112. The default is 1048575, as in ZooKeeper.</summary>
-    /// <remarks>If you raise the limit, also raise it in the ZooKeeper clients that read the larger nodes.</remarks>
+    /// <remarks>If you raise the limit, also raise it in the ZooKeeper clients that read the larger znodes.</remarks>
     public int JuteMaxBuffer { get; set; } = Limits.MaxRequestBytes;
 
     /// <summary>
@@ -174,7 +186,7 @@ public sealed partial class QuorateOptions
     public string SuperDigest { get; set; } = "";
 
     /// <summary>
-    /// Gets or sets a value indicating whether clients may create container and TTL nodes. The default is <see langword="true"/>.
+    /// Gets or sets a value indicating whether clients may create ZooKeeper container and TTL nodes. The default is <see langword="true"/>.
     /// </summary>
     public bool ExtendedTypesEnabled { get; set; } = true;
 
@@ -184,12 +196,16 @@ public sealed partial class QuorateOptions
     /// <summary>Gets or sets the maximum number of container and TTL nodes deleted per minute. The default is 10000.</summary>
     public int ContainerMaxPerMinute { get; set; } = 10_000;
 
-    /// <summary>Gets or sets how long a container node that has never had a child is kept after its last change, in milliseconds.</summary>
+    /// <summary>
+    /// Gets or sets how long an unused ZooKeeper container node is kept after its last change, in milliseconds. A container is unused if it
+    /// has never had a child.
+    /// </summary>
     /// <remarks>The default, 0, means that such a node is never deleted automatically.</remarks>
     public long ContainerMaxNeverUsedIntervalMs { get; set; }
 
     /// <summary>
-    /// Gets or sets a value indicating whether writes that exceed a quota's hard limit are rejected. By default usage is only counted.
+    /// Gets or sets a value indicating whether writes that exceed the hard limit of a ZooKeeper quota are rejected. By default usage is
+    /// only counted.
     /// </summary>
     public bool EnforceQuota { get; set; }
 
@@ -201,14 +217,21 @@ public sealed partial class QuorateOptions
     public long SnapshotDueBytes { get; set; } = Limits.SnapshotDueBytes;
 
     /// <summary>
-    /// Gets or sets the directory in which the flight recorder stores this member's inputs for replay. If it is empty, nothing is recorded.
+    /// Gets or sets the directory in which the flight recorder stores this member's inputs for replay. If the value is empty, nothing is
+    /// recorded.
     /// </summary>
     public string Record { get; set; } = "";
 
-    /// <summary>Gets or sets the maximum size of the recording in bytes. Older segments are deleted. The default is 1 GiB.</summary>
+    /// <summary>
+    /// Gets or sets the maximum size of the flight recording in bytes. Above this size, the oldest segments are deleted. The default is 1
+    /// GiB.
+    /// </summary>
     public long RecordSize { get; set; } = 1024L * 1024 * 1024;
 
-    /// <summary>Gets or sets the path of the key that encrypts the recording. The default is record.key in <see cref="Data"/>.</summary>
+    /// <summary>
+    /// Gets or sets the path of the key that encrypts the flight recording. The default is <c>record.key</c> in the <see cref="Data"/>
+    /// directory.
+    /// </summary>
     public string RecordKey { get; set; } = "";
 
     /// <summary>The minimum log level of <c>quorate serve</c>. An embedded member uses the levels of the application's logger.</summary>
@@ -234,7 +257,7 @@ public sealed partial class QuorateOptions
     /// <summary>Gets the names of all supported protocols.</summary>
     public static IReadOnlyList<string> Protocols { get; } = [.. GroupProtocol.Names, RegisterMember.Protocol];
 
-    /// <summary>Parses <see cref="Members"/>. Call <see cref="Check"/> first.</summary>
+    /// <summary>Parses the <see cref="Members"/> setting. Call <see cref="Check"/> first.</summary>
     /// <returns>
     /// The members in ID order. If the setting is empty, the list contains only this member, without an address. If the setting is invalid,
     /// the list is empty.
@@ -274,7 +297,8 @@ public sealed partial class QuorateOptions
             members.Add((id, address));
         }
         if (members.Count > Limits.MaxVoters)
-            return string.Create(CultureInfo.InvariantCulture, $"{members.Count} members are listed, at most {Limits.MaxVoters} may vote");
+            return string.Create(CultureInfo.InvariantCulture,
+                $"{members.Count} members are listed, but at most {Limits.MaxVoters} may vote");
         members.Sort((a, b) => a.Id.CompareTo(b.Id));
         return null;
     }

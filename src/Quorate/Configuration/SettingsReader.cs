@@ -59,7 +59,7 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     {
         foreach (var given in outside.Where(static g => Settings.Find(g.Name) is not null))
             AddNotice(2,
-                $"{given.DisplayName} ({given.Source}) is ignored, because it is outside the section Quorate: move it into that section");
+                $"{given.DisplayName} ({given.Source}) is ignored, because it is outside the section 'Quorate': move it into that section");
     }
 
     /// <summary>Validates the combined options. An error names the source of the invalid value.</summary>
@@ -73,10 +73,11 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     {
         var members = _applied.LastOrDefault(t => t.Setting.Name == "members");
         if (members.Setting is not null && options.Members.Length + options.Keys.Length == 0)
-            AddNotice(2, $"members is empty ({members.Given.Source}): this member forms a single-member cluster");
+            AddNotice(2, $"'members' is empty ({members.Given.Source}): this member forms a single-member cluster");
         NoteIgnored(1, ZooKeeperSetting.Ignored, "");
         NoteIgnored(2, ZooKeeperSetting.Encryption, "; no encryption is enabled: see docs/security.md");
-        NoteIgnored(2, ZooKeeperSetting.Login, "; only the ip and digest schemes are supported, and neither is required");
+        NoteIgnored(2, ZooKeeperSetting.Login,
+            "; only the ip and digest authentication schemes are supported, and clients need not use either");
         NoteIgnored(2, ZooKeeperSetting.Revocation, "; a revoked certificate is accepted until it expires (docs/security.md)");
         NoteIgnored(2, ZooKeeperSetting.Audit, "; set auditLog=FILE to keep an audit log");
         if (_serveOnly.Count > 0)

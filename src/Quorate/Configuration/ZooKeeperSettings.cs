@@ -119,7 +119,7 @@ internal static partial class ZooKeeperSettings
             "clientport" or "clientportaddress" => "write zookeeper=HOST:PORT, with the address and the port that clients connect to",
             "secureclientportaddress" => "write secureClientPort=HOST:PORT, with the address and the port that clients connect to",
             _ when Server().IsMatch(plain) =>
-                "write all servers as members=1=HOST:PORT,2=HOST:PORT,... with one port each, and id=N for this one",
+                "write all servers as members=1=HOST:PORT,2=HOST:PORT,... with one port each, and id=N for this server",
             _ when Group().IsMatch(plain) => "write quorums=zones:1=a,2=a,3=b or quorums=weights:1=2,2=1,3=1",
             _ => null,
         };

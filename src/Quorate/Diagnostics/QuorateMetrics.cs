@@ -6,8 +6,8 @@ using Quorate.Hosting;
 namespace Quorate.Shell;
 
 /// <summary>
-/// Publishes a member's metrics through the "Quorate" meter, following OpenTelemetry conventions. All instruments are observable, so they
-/// add no cost to requests.
+/// Publishes a member's metrics through the "Quorate" meter, following OpenTelemetry conventions. All instruments are observable
+/// instruments, which are read only when metrics are collected, so they add no cost to requests.
 /// </summary>
 public sealed class QuorateMetrics : IDisposable
 {
@@ -32,16 +32,17 @@ public sealed class QuorateMetrics : IDisposable
         new("quorate.messages", "{message}", "client messages forwarded by this member", true, f => f.Messages),
         new("quorate.messages.lost", "{message}", "messages dropped because subscribers at this member read too slowly",
             true, f => f.MessagesLost),
-        new("quorate.journal.batches", "{batch}", "batches written to the journal; with storage disk each is one sync", true,
+        new("quorate.journal.batches", "{batch}", "batches written to the journal; with storage=disk, each takes one disk sync", true,
             f => f.Batches),
         new("quorate.journal.low_space", "", "1 while the disk of this member is full", false, f => f.LowSpace ? 1 : 0),
-        new("quorate.writes.refused", "", "1 while new writes are refused because too many disks are full, or a member's memory is", false,
+        new("quorate.writes.refused", "",
+            "1 while new writes are refused because too many disks are full, or a member's memory is full", false,
             f => f.WritesRefused ? 1 : 0),
         .. MemoryMetrics.Table,
         new("quorate.journal.damaged", "{entry}", "damaged entries of this member's log that are not repaired yet", false, f => f.Damaged),
         new("quorate.journal.damaged.highest", "{entry}", "the highest damaged log index, 0 for none", false, f => f.DamagedHighest),
         new("quorate.journal.mended", "{entry}",
-            "damaged entries that were repaired from a leader or discarded as uncommitted since startup", true,
+            "damaged entries resolved since startup: repaired from a leader, or discarded as uncommitted", true,
             f => f.Repaired),
         new("quorate.stream.window", "By", "size of the client writes that this member has accepted but not yet applied", false,
             f => f.WindowBytes),
@@ -51,7 +52,7 @@ public sealed class QuorateMetrics : IDisposable
         new("quorate.watches", "{watch}", "watches of this member's connections", false, f => f.Watches),
         new("quorate.tree.nodes", "{node}", "znodes, as `mntr` counts them", false,
             f => f.Nodes == 0 ? 0 : f.Nodes + QuorateMember.ExtraRootCount),
-        new("quorate.tree.size", "By", "bytes of paths and data", false, f => f.DataBytes),
+        new("quorate.tree.size", "By", "total size of the znodes' paths and data", false, f => f.DataBytes),
         new("quorate.requests", "{request}", "requests read from clients", true, f => f.Received),
         new("quorate.groups.troubled", "{group}",
             "groups that are stuck, or lack a leader, a voter or a replica: `quorate status` shows the reason",
@@ -62,7 +63,8 @@ public sealed class QuorateMetrics : IDisposable
         new("quorate.member.safe_to_stop", "", "1 while this member can stop without making any group unavailable", false, f => f.SafeToStop
             ? 1 : 0),
         new("quorate.member.caught_up", "", "1 once this member has caught up after its start", false, f => f.CaughtUp ? 1 : 0),
-        new("quorate.partitions.emptied", "{partition}", "memory or mapped partitions that have lost their data since startup", true,
+        new("quorate.partitions.emptied", "{partition}",
+            "partitions at storage level 'memory' or 'mapped' that have lost their data since startup", true,
             f => f.EmptiedPartitions),
         new("quorate.partitions.moving", "{partition}", "partitions with a replica that is moving to another member", false,
             f => f.MovingPartitions),
@@ -121,8 +123,8 @@ public sealed class QuorateMetrics : IDisposable
     public void Dispose() => _meter.Dispose();
 
     /// <summary>
-    /// Returns the member's metrics in the Prometheus text format. Dots become underscores, counters end in _total, and sizes end in
-    /// _bytes.
+    /// Returns the member's metrics in the Prometheus text format. In the metric names, dots become underscores, counters end in
+    /// <c>_total</c>, and sizes end in <c>_bytes</c>.
     /// </summary>
     public static string Prometheus(QuorateMember member)
     {

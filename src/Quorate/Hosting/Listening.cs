@@ -10,7 +10,9 @@ namespace Quorate.Doors;
 /// </remarks>
 public static class Listening
 {
-    /// <summary>Checks whether this process can listen on an address. Use <see cref="Validate"/> instead, which does the same.</summary>
+    /// <summary>
+    /// Checks whether this process can listen on an address. This method is equivalent to <see cref="Validate"/>; use that one instead.
+    /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static string? Refusal(string setting, Address address) => Validate(setting, address);
 
@@ -50,7 +52,8 @@ public static class Listening
             {
                 SocketError.AddressAlreadyInUse => $"{setting}: {address} is in use by another process",
                 SocketError.AddressNotAvailable =>
-                    $"{setting}: {address} is not an address of this machine; use a local address, or 0.0.0.0:{endPoint.Port} for all",
+                    $"{setting}: {address} is not an address of this machine; use a local address, "
+                        + $"or 0.0.0.0:{endPoint.Port} for all addresses",
                 SocketError.AccessDenied => $"{setting}: this user may not listen on {address}; use a port of 1024 or higher",
                 _ => $"{setting}: cannot listen on {address}: {error.Message}",
             };

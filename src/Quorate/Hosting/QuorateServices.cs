@@ -41,14 +41,15 @@ public static class QuorateServices
     /// <summary>Adds a member that starts and stops with the host, with options from configuration.</summary>
     /// <param name="services">The service collection.</param>
     /// <param name="section">
-    /// The Quorate section, or the configuration that contains it. Its keys are the names in <see cref="Settings"/> or the properties of
-    /// <see cref="QuorateOptions"/>. An unknown key is an error.
+    /// The <c>Quorate</c> configuration section, or the configuration that contains it. The section's keys are the setting names in
+    /// <see cref="Settings"/> or the properties of <see cref="QuorateOptions"/>. An unknown key is an error.
     /// </param>
     /// <returns>The service collection.</returns>
     public static IServiceCollection AddQuorate(this IServiceCollection services, IConfiguration section) => services.AddQuorate(options =>
     {
         var own = section.GetSection("Quorate") is { } inner && inner.Exists() ? inner : section;
-        string place = own is IConfigurationSection named ? "configuration, " + named.Path : "configuration, which has no section Quorate";
+        string place = own is IConfigurationSection named ? "configuration, " + named.Path
+            : "configuration, which has no section 'Quorate'";
         GivenSetting[] given =
         [
             .. own.AsEnumerable(makePathsRelative: true).Where(pair => pair.Value is not null || IsPlainGroup(own, pair.Key))
@@ -57,7 +58,7 @@ public static class QuorateServices
         var reader = new SettingsReader(options, embedded: true);
         // The root configuration includes environment variables, so it may contain no Quorate settings at all.
         if (own is IConfigurationSection || given.Any(g => Settings.Find(g.Name) is not null)) reader.Apply(given);
-        else reader.Add("the application's configuration has no section Quorate: this member has the default settings");
+        else reader.Add("the application's configuration has no section 'Quorate': this member has the default settings");
         // Only security settings are reported: the whole configuration also has the environment, with names such as ID and DATA.
         if (own != section)
         {

@@ -24,8 +24,8 @@ internal sealed class MemberTls
         var identity = _peerCertificates.Current;
         if (!identity.IsForServersAndClients)
         {
-            Log(2, $"tlsMembers: other members will refuse {files.Certificate}: members connect in both directions, so its extended "
-                + "key usage needs both serverAuth and clientAuth");
+            Log(2, $"tlsMembers: other members will refuse {files.Certificate}: members connect in both directions, so the "
+                + "certificate's extended key usage needs both serverAuth and clientAuth");
         }
         if (_peerCertificates != _certificates && identity.TrustsRootOfIntermediate)
         {

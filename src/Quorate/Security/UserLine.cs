@@ -27,11 +27,13 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
     /// <summary>Describes what is valid in this line but probably does not do what its author meant.</summary>
     public IEnumerable<string> Warnings()
     {
-        if (Name == UsersFile.Member) yield return $"the line of {Name} is ignored, because that name is reserved for the member itself";
+        if (Name == UsersFile.Member)
+            yield return $"the line of user '{Name}' is ignored, because that name is reserved for the member itself";
         else if (Secret == NoSecret && Name != IUsers.Anyone)
-            yield return $"user {Name} cannot log in, because only the user {IUsers.Anyone} (in lower case) can have the secret {NoSecret}";
+            yield return $"user {Name} cannot log in, because only the user '{IUsers.Anyone}' (in lower case) "
+                + $"can have the secret '{NoSecret}'";
         else if (Secret != NoSecret && Name == IUsers.Anyone)
-            yield return $"user {Name} does not apply to clients without a login, because its secret is not {NoSecret}";
+            yield return $"user '{Name}' does not apply to clients without a login: to make it apply, set its secret to '{NoSecret}'";
         foreach (var (prefix, right) in Permissions)
         {
             if (prefix != "*" && prefix.AsSpan().ContainsAny("*\"';"))
