@@ -42,7 +42,7 @@ internal sealed partial class MemberStore
     {
         if (_disk.Exists(StorePaths.FormerMappedMark(_root)))
         {
-            _eventLog.Log(LogEvent.Damage, 3, "this member's data at storage level mapped was written by an earlier build, and will be "
+            _eventLog.Log(LogEvent.Damage, 3, "this member's data at storage level 'mapped' was written by an earlier build, and will be "
                 + "restored from other members");
             foreach (string file in MappedFiles(_disk, _root, "")) _disk.Delete(file);
             _disk.Delete(StorePaths.FormerMappedMark(_root));
@@ -63,7 +63,7 @@ internal sealed partial class MemberStore
         }
         catch (StorageRefusal refusal)
         {
-            _eventLog.Log(LogEvent.Damage, 3, "this member's data at storage level mapped is lost, and will be restored from "
+            _eventLog.Log(LogEvent.Damage, 3, "this member's data at storage level 'mapped' is lost, and will be restored from "
                 + $"other members: {refusal.Message}");
             return false;
         }

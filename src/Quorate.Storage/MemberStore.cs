@@ -123,7 +123,7 @@ internal sealed partial class MemberStore : IDisposable
         {
             if (level == options.Level || !disk.Exists(StorePaths.Identity(StorePaths.Root(options with { Level = level })))) continue;
             eventLog.Log(LogEvent.DataDirectory, 2, $"{options.DataDirectory} holds data of storage level {Name(level)}; "
-                + $"at level {Name(options.Level)} this member starts without it. "
+                + $"this member uses level {Name(options.Level)}, so it starts without that data. "
                 + $"The data is left unchanged; to use it again, set storage={Name(level)}");
         }
     }
@@ -137,7 +137,7 @@ internal sealed partial class MemberStore : IDisposable
     public static ulong Prepare(IDisk disk, StorageOptions options, IRandomSource source)
     {
         if (options.Level == StorageLevel.Memory)
-            throw new StorageRefusal("a directory cannot be prepared at storage level memory, because its id changes with every start");
+            throw new StorageRefusal("a directory cannot be prepared at storage level 'memory', because its id changes with every start");
         string root = StorePaths.Root(options);
         CreateRoot(disk, options, root);
         using var held = TakeLock(disk, root);
@@ -281,7 +281,7 @@ internal sealed partial class MemberStore : IDisposable
             if (options.Prepared)
             {
                 identity.Dispose();
-                throw LostPromisesError("the machine was down, which loses all data at storage level mapped");
+                throw LostPromisesError("the machine was down, which loses all data at storage level 'mapped'");
             }
             identity.Regenerate(source);
             fresh = true;
@@ -369,7 +369,7 @@ internal sealed partial class MemberStore : IDisposable
         {
             recovery.CloseFiles();
             throw new StorageRefusal($"{first.Description}: file {first.File}, offset {first.Offset}. "
-                + "The lost content is unknown, and the other voters are not a quorum, so it cannot be recovered. "
+                + "The data cannot be recovered: there is no way to tell what was lost, and the other voters are not a quorum. "
                 + $"Restore {first.File} from a backup and start again, or start with an empty data directory");
         }
         foreach (var d in lost) eventLog.Log(LogEvent.Damage, 3, d.ToString());

@@ -131,7 +131,7 @@ internal sealed partial class Mesh
     private bool OtherCluster(in HandshakeMessage theirs) => theirs.Cluster != 0 && _identity.ClusterId != 0 && theirs.Cluster != _identity.ClusterId;
 
     private string OtherClusterText(in HandshakeMessage theirs) =>
-        $"belongs to cluster {theirs.Cluster:x16}, {NameOf(_identity.Self)} to cluster {_identity.ClusterId:x16}";
+        $"belongs to cluster {theirs.Cluster:x16}, but {NameOf(_identity.Self)} belongs to cluster {_identity.ClusterId:x16}";
 
     private IncomingLink? Accept(Connection connection)
     {
@@ -218,7 +218,7 @@ internal sealed partial class Mesh
         // A wiped member returns with a new directory id. If the former directory is still sending, the id is a duplicate.
         if (_byId[theirs.Id.Value]?.In is { } other && other.Sender.Directory != theirs.Directory && _now - other.LastReceivedAt < LinkLimits.DuplicateMicros && _handler.Admits(theirs.Id, other.Sender.Directory))
             return (RefusalReason.DuplicateId,
-                $"another {NameOf(theirs.Id)} with another data directory is connected to {NameOf(_identity.Self)}");
+                $"a second {NameOf(theirs.Id)}, with a different data directory, is already connected to {NameOf(_identity.Self)}");
         return default;
     }
 

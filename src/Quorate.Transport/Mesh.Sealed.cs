@@ -51,8 +51,8 @@ internal sealed partial class Mesh
 
     private void OnCardVerified(ILinkKeys keys, CardQuery card, object link)
     {
-        string? wrong = card.Secret is null ? $"its key does not match this group's key for {NameOf(card.Id)}"
-            : _handler.Admits(card.Id, card.Directory) ? null : $"{NameOf(card.Id)} has another data directory in this group";
+        string? wrong = card.Secret is null ? $"its key does not match the key that this cluster lists for {NameOf(card.Id)}"
+            : _handler.Admits(card.Id, card.Directory) ? null : $"this cluster lists a different data directory for {NameOf(card.Id)}";
         switch (link)
         {
             case IncomingLink { Stage: LinkStage.Handshaking } incoming when wrong is null: SendSealedWelcome(keys, incoming, card); break;

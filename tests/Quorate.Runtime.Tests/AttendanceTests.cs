@@ -35,7 +35,7 @@ public class AttendanceTests
         stage.Street.Run(500);
         const string there = "1=m1:1,2=m2:1,3=m3:1", here = "1=m1:1,2=m2:1";
         Assert.Single(first.Notes,
-            $"member 2 was started with members {there}, but this member with members {here}. "
+            $"member 2 was started with members {there}, but this member was started with members {here}. "
             + "The cluster cannot form until these settings match");
     }
 }

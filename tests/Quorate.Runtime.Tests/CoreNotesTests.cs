@@ -8,7 +8,7 @@ namespace Quorate.Runtime.Tests;
 public partial class CoreNotesTests
 {
     [Theory]
-    [InlineData("damaged entry brought back: index, term", 5, 2, 0, "damaged entry repaired by the leader: 5 of term 2")]
+    [InlineData("damaged entry brought back: index, term", 5, 2, 0, "damaged entry repaired by the leader: entry 5 of term 2")]
     [InlineData("whole entries above go with it: from, to", 164, 204, 0,
         "the undamaged entries 164 to 204 are discarded too, because they follow a discarded entry")]
     [InlineData("a member lies: two batches for one slot: who, view, slot", 1, 0, 7,

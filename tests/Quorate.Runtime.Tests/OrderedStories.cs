@@ -207,7 +207,7 @@ public class OrderedStories
         Assert.Equal(stage[1].Sessions.Table.Settings, stage[2].Sessions.Table.Settings);
         // one member's, or the two others'
         Assert.Equal(1, stage.Nodes.Sum(n => n.Notes.Count(t => t.Contains("ZooKeeper tree differ", StringComparison.Ordinal))) % 2);
-        Assert.Single(stage[3].Notes, t => t.Contains("now uses the settings", StringComparison.Ordinal));
+        Assert.Single(stage[3].Notes, t => t.Contains("now uses the ZooKeeper settings", StringComparison.Ordinal));
     }
 
     [Fact]

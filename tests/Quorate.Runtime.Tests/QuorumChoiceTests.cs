@@ -18,7 +18,7 @@ public class QuorumChoiceTests
     [InlineData("flexible:4/3", 6, "")]
     [InlineData("flexible:3/3", 6, "might not intersect")]
     [InlineData("flexible:3", 6, "two numbers are needed")]
-    [InlineData("grid", 3, "it must be majority")]
+    [InlineData("grid", 3, "it must be 'majority'")]
     public void A_choice_is_taken_or_refused_with_its_reason(string text, int members, string refused)
     {
         var choice = QuorumChoice.Parse(text, members == 3 ? s_three : s_six, out string reason);

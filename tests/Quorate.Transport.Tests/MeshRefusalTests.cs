@@ -79,8 +79,8 @@ public sealed class MeshRefusalTests
         twin.Know(a);
         twin.Touch();
         world.Run(30 * Second);
-        Assert.Contains(a.Notes, note => note.Contains("another member 2 with another data directory"));
-        Assert.Contains(twin.Notes, note => note.Contains("another member 2"));
+        Assert.Contains(a.Notes, note => note.Contains("a second member 2, with a different data directory"));
+        Assert.Contains(twin.Notes, note => note.Contains("a second member 2"));
         Assert.Single(a.Notes);
         Assert.True(a.Mesh.IsUp(new ReplicaId(2)));
         Assert.DoesNotContain("down n2", a.Heard);

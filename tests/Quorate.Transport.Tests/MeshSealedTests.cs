@@ -26,7 +26,7 @@ public sealed class MeshSealedTests
     {
         var world = new MemoryWorld(1);
         Refuses(world, world.Add(1, 101, keys: world.NewGroup()), world.Add(2, 102, keys: world.NewGroup()),
-            "its key does not match this group's key for member 2");
+            "its key does not match the key that this cluster lists for member 2");
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class MeshSealedTests
         var keys = world.NewGroup();
         var honest = world.Add(1, 101, keys: keys);
         honest.OnlyAdmits = 202;
-        Refuses(world, honest, world.Add(2, 102, keys: keys), "member 2 has another data directory in this group");
+        Refuses(world, honest, world.Add(2, 102, keys: keys), "this cluster lists a different data directory for member 2");
     }
 
     /// <summary>1 A member is replaced while it still talks. 2 It may not keep its successor out, and gets no link again.</summary>

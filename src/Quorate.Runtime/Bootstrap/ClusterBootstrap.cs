@@ -211,7 +211,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
     {
         if (theirs.Length == 0) return $"different settings from this member, which has {string.Join("; ", Settings)}";
         var (there, here) = (theirs.Except(Settings), Settings.Except(theirs));
-        return $"{string.Join("; ", there)}, but this member with {string.Join("; ", here)}";
+        return $"{string.Join("; ", there)}, but this member was started with {string.Join("; ", here)}";
     }
 
     private bool WithQuorum => options.FormWithQuorum

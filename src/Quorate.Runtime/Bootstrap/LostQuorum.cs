@@ -21,7 +21,7 @@ internal static class LostQuorum
         if (HasQuorum(copy.Latest, survivor.Configuration, excluded) || HasQuorum(partition.Row.Present, survivor.Configuration))
             return "a quorum of its voters still has data, as far as this member knows";
         return Recoverer(partition.Row.Present, copy.Latest, survivor.Configuration) is { } other && other != survivor.Self
-            ? $"member {other.Value} has a copy too, and only that member may recover the partition, so that it is not recovered twice. "
+            ? $"member {other.Value} has a copy too. To prevent a second recovery, only that member may recover the partition. "
                 + $"Run this command there. To use this copy instead, first remove member {other.Value} or start it with an empty data "
                 + "directory"
             : null;

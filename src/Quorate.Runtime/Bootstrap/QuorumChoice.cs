@@ -38,7 +38,7 @@ internal sealed class QuorumChoice
         };
         if (choice is null)
         {
-            if (reason.Length == 0) reason = "it must be majority, weights:ID=N,..., zones:ID=NAME,... or flexible:ELECT/DECIDE";
+            if (reason.Length == 0) reason = "it must be 'majority', 'weights:ID=N,...', 'zones:ID=NAME,...' or 'flexible:ELECT/DECIDE'";
             return null;
         }
         if (QuorumSystem.Validate(choice.ApplyTo([.. ids.Select(id => new ConfiguredMember(new ReplicaId(id), 0, true, ""))])) is not { } refusal) return choice;

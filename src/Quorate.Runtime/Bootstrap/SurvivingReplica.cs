@@ -69,8 +69,8 @@ internal sealed class SurvivingReplica
     {
         Sessions.Begin(formed);
         if (_log.BaseLost)
-            throw new StorageRefusal($"{DamageOf()}: the rest of the log is unusable without it. Restore that file from a backup, or try "
-                + "the directory of another member");
+            throw new StorageRefusal($"{DamageOf()}: the rest of the log is unusable without that data. Restore the file from a backup, "
+                + "or try the directory of another member");
         var body = _store.Snapshots.Newest(Number);
         if (!body.Snapshot.IsNone) RestoreSnapshot(body);
         long last = _log.Map.Last;

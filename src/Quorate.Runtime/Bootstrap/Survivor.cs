@@ -82,8 +82,8 @@ internal sealed class Survivor : IDisposable
     }
 
     private static bool Refuse(LostJournal lost) =>
-        throw new StorageRefusal($"{lost.Damage[0]}: the damaged content is unknown, so a cluster cannot be recovered from this directory. "
-            + "Restore that file from a backup, or try the directory of another member");
+        throw new StorageRefusal($"{lost.Damage[0]}: there is no way to tell what the damaged part contained, so a cluster cannot be "
+            + "recovered from this directory. Restore that file from a backup, or try the directory of another member");
 
     /// <summary>
     /// Identifies the member and storage level of a directory. Throws <see cref="StorageRefusal"/> if no cluster can be recovered from it.
@@ -96,13 +96,13 @@ internal sealed class Survivor : IDisposable
             throw new StorageRefusal(
                 $"{dataDirectory} holds data of both storage levels, disk and mapped: specify --storage disk or --storage mapped");
         if ((disked ?? mapped) is not { } identity)
-            throw new StorageRefusal($"{dataDirectory} contains no member data (storage level memory does not write any)");
+            throw new StorageRefusal($"{dataDirectory} contains no member data (storage level 'memory' does not write any)");
         if (BootstrapRecord.Decode(identity.BootstrapState.Span) is not { } list || !identity.Formed)
             throw new StorageRefusal(
                 $"member {identity.Self.Value} in {dataDirectory} never belonged to a cluster: there is nothing to recover");
         if (mapped is not null && identity.BootId != disk.BootId)
-            throw new StorageRefusal($"{dataDirectory} uses storage level mapped, and the machine has restarted since it was written: an "
-                + "unknown amount of unsynced data is lost");
+            throw new StorageRefusal($"{dataDirectory} uses storage level 'mapped', and the machine has restarted since the data was "
+                + "written: an unknown amount of unsynced data is lost");
         if (ValidateProtocol(list.Protocol) is { } reason)
             throw new StorageRefusal($"member {identity.Self.Value} in {dataDirectory}: {reason}");
         return new StorageOptions { DataDirectory = dataDirectory, Self = identity.Self, Level = identity.Level,

@@ -11,15 +11,15 @@ internal static class ClosingReasons
     public const string TypedUnavailable = "typed primitives cannot be used yet";
     public const string RequestTooLarge = "its request is larger than jute.maxbuffer allows";
     public const string Undecodable = "its request cannot be decoded";
-    public const string ClientAhead = 
-        "it has seen later changes than this cluster has: older data was restored, or it belongs to another cluster";
+    public const string ClientAhead = "it has seen later changes than this cluster has: "
+        + "the cluster was restored from older data, or the client belongs to another cluster";
     public const string DiskFull = "the disk is full: new sessions are refused until space is freed";
     public const string UnknownSession = "its session is unknown: it expired or was closed";
     public const string WrongPassword = "the password of its session is wrong";
     public const string WrongUser = "the user does not exist or the password is wrong";
     public const string NoUser = "authentication is required: configure the client with a user name and password";
-    public const string Revoked = "its user was removed, has a new password, or lost a permission: it must log in again";
-    public const string NeedsLogin = "its session holds a lock or an entry that a client without a login may not hold";
+    public const string Revoked = "its user was removed, has a new password, or lost a permission: the client must log in again";
+    public const string NeedsLogin = "it is not logged in, but its session holds a lock or an entry that requires a login";
     public const string LoginsBusy = "its password cannot be verified now, usually because too many logins are waiting: try again";
     public const string AuthFailed = "its authentication failed";
     public const string UnknownOperation = "it requested an unknown operation";

@@ -111,7 +111,7 @@ internal sealed partial class GroupHost
 
     private bool IsUnknown(int partition) => Find(partition) is null && FindClosed(partition) is null;
     private static string RemovalReasonOf(GroupRow group) => group.State == GroupState.Leaving ? "the partition was deleted"
-        : "too many members lost the partition's data when they restarted, so it restarts empty";
+        : "too many members lost the partition's data when they restarted, so the partition restarts empty";
 
     private bool HasEnded(int partition)
     {

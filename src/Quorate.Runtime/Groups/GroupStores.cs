@@ -56,7 +56,7 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io
         catch (Exception no) when (no is DiskException or StorageRefusal)
         {
             if (!_isRefused) io.Notes.Log(LogEvent.DiskFailed, 3,
-                $"group {group.Name}: cannot open the store for storage level mapped: {no.Message}. Retrying");
+                $"group {group.Name}: cannot open the store for storage level 'mapped': {no.Message}. Retrying");
             _isRefused = true;
             return null;
         }

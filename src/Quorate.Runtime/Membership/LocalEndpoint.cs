@@ -21,7 +21,7 @@ internal readonly record struct LocalEndpoint(string Address, string? ListenAddr
             return new LocalEndpoint(address, asked ?? (listed.Length > 0 ? null : known), asked is null);
         if (recorded is { Members.Length: > 1 } && recorded.Find(options.Self) is not null)
             throw new StorageRefusal($"{options.DataDirectory} belongs to a cluster of {recorded.Members.Length} members, but does not "
-                + "record this member's peer address: specify --peer HOST:PORT, or --members with all of them");
+                + "record this member's peer address: specify --peer HOST:PORT, or list all members with --members");
         return new LocalEndpoint("", null, false);
     }
 

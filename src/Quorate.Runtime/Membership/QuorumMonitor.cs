@@ -72,7 +72,7 @@ internal sealed class QuorumMonitor(SessionHost sessions, MemberStore store, IEv
         if (!HoldsData)
         {
             string advice = here.Length == 0 ? "Do not empty any other data directory"
-                : $"The data is still at {here}: do not empty that directory, and follow the instructions in the log there";
+                : $"The data is still at {here}: do not empty the data directory there. The log there says what to do next";
             return $"group lost: this member{(gone.Length == 0 ? "" : " and " + gone)} came back without data, and the remaining voters "
                 + $"are not a quorum. {advice}";
         }
@@ -80,20 +80,21 @@ internal sealed class QuorumMonitor(SessionHost sessions, MemberStore store, IEv
         string begin = $"group lost: {gone} came back without data, and only {left} of {sessions.Configuration.VoterCount} voters "
             + $"{(left == 1 ? "has" : "have")} data. This member still holds the data up to entry {Last}: ";
         return begin + (store.Identity.Level == StorageLevel.Memory
-            ? "it is in memory only (storage level memory) and cannot be recovered. To start over, stop all "
+            ? "it is in memory only (storage level 'memory') and cannot be recovered. To start over, stop all "
                 + "members and then start them again"
-            : $"copy {store.DataDirectory} before you do anything else. If an old disk is available, restore it and start that "
-                + $"member; otherwise {RecoveryAdvice}");
+            : $"copy {store.DataDirectory} before you do anything else. If you still have the old disk of a member that lost its "
+                + $"data, restore that disk and start the member. Otherwise, {RecoveryAdvice}");
     }
 
     private string TextOfAbsence()
     {
         var away = sessions.Configuration.Members.Where(m => m.Voter && m.Id != sessions.Self && linked[m.Id.Value] == 0).ToList();
-        return $"there is no leader: {Named(away, withAddress: true)} cannot be reached, and "
-            + $"{sessions.Configuration.VoterCount - away.Count} of {sessions.Configuration.VoterCount} voters cannot form a quorum. "
+        return $"there is no leader: {Named(away, withAddress: true)} cannot be reached, which leaves "
+            + $"{sessions.Configuration.VoterCount - away.Count} of {sessions.Configuration.VoterCount} voters, too few for a quorum. "
             + "Start the missing members. "
             + (HoldsData && store.Identity.Level != StorageLevel.Memory
-            ? $"Only if they are permanently lost: this member holds the data up to entry {Last}; copy {store.DataDirectory}, then {RecoveryAdvice}"
+            ? $"This member holds the data up to entry {Last}. Do the following only if the missing members are permanently lost: "
+                + $"copy {store.DataDirectory}, then {RecoveryAdvice}"
             : "");
     }
 

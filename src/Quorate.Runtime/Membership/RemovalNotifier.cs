@@ -89,7 +89,7 @@ internal sealed class RemovalNotifier(SessionHost sessions, Mesh mesh, IEventLog
         bool first = _removedAt == 0;
         _removedAt = index;
         if (first) eventLog.Log(LogEvent.Removed, 3, $"this member was removed from the cluster: member {from.Id.Value} reports that the "
-            + $"configuration at index {index} does not list member {sessions.Self.Value}. It no longer serves "
+            + $"configuration at index {index} does not list member {sessions.Self.Value}. This member no longer serves "
             + "clients; stop it, or add it again");
         return true;
     }

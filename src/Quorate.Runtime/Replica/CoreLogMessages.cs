@@ -13,14 +13,14 @@ internal static class CoreLogMessages
     /// </summary>
     private static readonly (string Fact, LogEvent Kind, string Sentence)[] s_templates =
     [
-        ("damaged entry brought back", LogEvent.Mended, "damaged entry repaired by the leader: {0} of term {1}"),
+        ("damaged entry brought back", LogEvent.Mended, "damaged entry repaired by the leader: entry {0} of term {1}"),
         ("damaged entry leaves the mark, the voters never had it", LogEvent.Mended,
             "damaged entry {0} of term {1} is discarded: a majority of the voters never had it, so it was never acknowledged to a client"),
         ("damaged entry leaves the mark, an operator accepts its loss", LogEvent.Mended,
             "damaged entry {0} of term {1} is lost: an operator accepted the loss"),
         ("whole entries above go with it", LogEvent.Mended,
             "the undamaged entries {0} to {1} are discarded too, because they follow a discarded entry"),
-        ("nothing is damaged any more", LogEvent.Mended, "no damaged entries remain: the log ends at {0} of term {1}"),
+        ("nothing is damaged any more", LogEvent.Mended, "no damaged entries remain: the log ends at entry {0} of term {1}"),
         ("an operator accepts the loss of everything", LogEvent.Mended,
             "all entries from {0} to {1} are lost: an operator accepted the loss"),
         ("a hole is closed", LogEvent.Protocol, "no value was decided at positions {0} to {1}: they remain empty"),

@@ -25,7 +25,7 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
         _nextOwn = window.FirstNumber;
         _nextHeartbeat = _coreWokeAt = context.NowMicros;
         expiry.BeginTerm(loss);
-        context.Log.Log(LogEvent.Leading, 1, $"leading: term {term} open at index {context.AppliedIndex}");
+        context.Log.Log(LogEvent.Leading, 1, $"leading: term {term} started at index {context.AppliedIndex}");
     }
 
     public void Close()

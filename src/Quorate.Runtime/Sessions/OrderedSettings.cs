@@ -57,8 +57,8 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
             return !none;
         }
         if (!_differenceLogged)
-            context.Log.Log(LogEvent.Setting, 2, "this member's settings for the ZooKeeper tree differ from the group's: " +
-                "the group's settings apply until every member is restarted with the same new settings");
+            context.Log.Log(LogEvent.Setting, 2, "this member's settings for the ZooKeeper tree differ from the cluster's: " +
+                "the cluster's settings apply until every member is restarted with the same new settings");
         _differenceLogged = true;
         return true;
     }
@@ -82,7 +82,7 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
         if (_table.ProposeSettings(command.Member, next) < QuorumSystem.Witnesses(context.Configuration)) return;
         Activate(next);
         _table.SetSettings(next, BitConverter.ToUInt32(next, 4));
-        context.Log.Log(LogEvent.Setting, 1, $"the group now uses the settings of member {command.Member}");
+        context.Log.Log(LogEvent.Setting, 1, $"the cluster now uses the ZooKeeper settings of member {command.Member}");
     }
 
     /// <summary>Passes the settings to validation. Stops the member if it does not know them, because its state would diverge.</summary>

@@ -132,7 +132,7 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
     }
 
     /// <summary>Closes a connection whose session has ended or is attached elsewhere (sessions.md §5.3).</summary>
-    public void DisconnectStale(SessionConnection connection) => Disconnect(connection, "the session is not attached here any more");
+    public void DisconnectStale(SessionConnection connection) => Disconnect(connection, "its session is no longer attached to this member");
 
     public void DisconnectAll(string reason)
     {

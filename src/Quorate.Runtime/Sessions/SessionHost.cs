@@ -179,7 +179,8 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public string? RefuseSession(SessionConnection connection, int timeoutMillis, bool isOperator)
     {
         if (HasReserve || (_spareSessions ??= new SpareSessions(this)).TryTake(connection, timeoutMillis, isOperator)) return null;
-        return $"no new sessions: {RefuseForMemory(CapacityNeed.Reserve)}. To free memory, connect to 127.0.0.1 on a member's machine";
+        return $"no new sessions: {RefuseForMemory(CapacityNeed.Reserve)}. To free memory, connect to 127.0.0.1 on a member's machine: "
+            + "a few extra sessions are reserved for local clients";
     }
 
     // ---- Client requests

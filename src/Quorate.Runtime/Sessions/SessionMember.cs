@@ -98,11 +98,12 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     private string? ValidateDirectory(Signatures.KeyedGroup group, BootstrapRecord? stored)
     {
         if (stored is not null) return stored.ClusterId == group.Formed.ClusterId ? null
-            : "this data directory belongs to another group than the one that the keys file describes: check --data and the keys file";
+            : "this data directory belongs to a different cluster from the one in the keys file: check --data and the keys file";
         ulong directory = _member!.Store.Identity.Directory;
         if (group.Latest.Names(Options.Self, directory)) return null;
         string there = group.Latest.Find(Options.Self) is { } named ? $"lists {named.Directory:x16}" : "has no entry for it";
-        return $"the keys file does not name this data directory: member {Options.Self.Value} has {directory:x16}, but the file {there}";
+        return $"the keys file does not name this data directory: member {Options.Self.Value} has the directory id {directory:x16}, "
+            + $"but the file {there}";
     }
 
     public void Begin(Instant now, ReplicaHost host, ulong seed, ClusterConfiguration formed)
@@ -280,7 +281,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         var (recorded, listed) = (Configuration.Members, Options.Members);
         if (recorded.Length == listed.Count && recorded.All(m => listed.Any(l => l.Id == m.Id && l.Address == m.Address))) return;
         string list = string.Join(",", listed.OrderBy(m => m.Id).Select(m => $"{m.Id.Value}={m.Address}"));
-        _member!.Notes.Log(LogEvent.Setting, 2, $"members: this member's settings list {list}, but the recorded configuration is " +
-            $"{Configuration}: the recorded configuration applies, and the list only supplies addresses");
+        _member!.Notes.Log(LogEvent.Setting, 2, $"members: this member was started with the list {list}, but the recorded " +
+            $"configuration is {Configuration}. The recorded configuration applies, and the list only supplies addresses");
     }
 }

@@ -27,7 +27,8 @@ internal sealed record GroupRules
         if (name == "rotateEvery" && int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int slots)) return this with { RotateEvery = slots };
         if (name == "fastReads" && bool.TryParse(value, out bool fast)) return this with { FastReads = fast };
         reason = Names.Contains(name)
-            ? $"{name}: '{value}' is not allowed; it must be {(name == "fastReads" ? "true or false" : "a number of slots, 0 for never")}"
+            ? $"{name}: '{value}' is not allowed; it must be "
+                + (name == "fastReads" ? "true or false" : "a number of slots, or 0 for never")
             : $"'{name}' is not a group rule; the valid rules are {string.Join(", ", Names)}";
         return null;
     }

@@ -64,7 +64,8 @@ internal sealed partial class SnapshotStore
                     Format($"partition {partition}: the snapshot at {log.Map.BeginIndex} that the log depends on is missing"));
             }
             if (bad is not null && log.BaseLost) damage.Add(bad);
-            else if (bad is not null) _eventLog.Log(LogEvent.Damage, 2, $"{bad}; no data is lost, because the log covers this snapshot");
+            else if (bad is not null)
+                _eventLog.Log(LogEvent.Damage, 2, $"{bad}; no data is lost, because the state can be restored without this snapshot");
             if (log.BaseLost) continue; // keep the files as evidence
             foreach (var c in rest) Remove(c);
         }

@@ -84,7 +84,7 @@ internal sealed partial class SnapshotStore
         _reserveBytes = work.Reached; // the previous size may be that of another file
         Rules.Reached(Rule.ReserveNotGrown);
         if (!_journal.ReserveShort) _eventLog.Log(LogEvent.NoRoom, 2,
-            $"the reserve for snapshots cannot be grown to {work.Bytes} bytes: {work.Failure.Message}");
+            $"the disk space reserved for snapshots cannot be increased to {work.Bytes} bytes: {work.Failure.Message}");
         _journal.ReserveShort = _reserve is null || _reserveBytes < ReserveNeeded;
 #if MUTANTS
         if (Mutants.On(Mutant.ReserveUngrown)) _journal.ReserveShort = false;

@@ -102,8 +102,8 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
             return;
         }
         eventLog.Log(LogEvent.MemberOutdated, 2, $"member {id} runs an older release, and this cluster uses typed primitives, which that " +
-            $"release cannot read: it stops at the first such log entry each time it starts. Upgrade member {id} and " +
-            "restart it with the same data directory");
+            "release cannot read. Each time that member starts, it stops at the first log entry that uses them. " +
+            $"Upgrade member {id} and restart it with the same data directory");
     }
 
     private bool IsSelf(ReplicaId id) => id == member.Options.Self;

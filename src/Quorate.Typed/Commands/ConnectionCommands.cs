@@ -129,7 +129,8 @@ internal sealed class ConnectionCommands(TypedConnection client)
         else if ((AnswerCode)answer[0] == AnswerCode.Unconfirmed) client.FenceWaits.Add(ClientFrame.Command, number, answer[1..]);
         else if ((AnswerCode)answer[0] == AnswerCode.Busy)
         {
-            client.RefuseFrame(ClientFrame.Command, number, AnswerCode.Busy, "the leader ran it on a state that was never committed");
+            client.RefuseFrame(ClientFrame.Command, number, AnswerCode.Busy,
+                "the leader ran the command on a state that was never committed");
         }
         else if (AdmitResponse(number, answer.Length))
         {

@@ -213,8 +213,8 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         var (code, reason) = Groups?.UnavailableReasonOf(_group) is { } unavailable ? (AnswerCode.Busy, unavailable)
             : Core is not null ? (AnswerCode.Done, "")
             : member.Sessions.Serving
-                ? (AnswerCode.No, $"this member knows no group \"{_group}\" of protocol {GroupRow.Gossip}: see \"quorate groups\"")
-                : (AnswerCode.Busy, $"a member that has just started does not know yet whether there is a group \"{_group}\"");
+                ? (AnswerCode.No, $"this member does not know a {GroupRow.Gossip} group named \"{_group}\": see \"quorate groups\"")
+                : (AnswerCode.Busy, $"this member is not serving, so it does not know yet whether the group \"{_group}\" exists");
         AnswerHello(id, code, reason);
         _isHandshakeDone = code == AnswerCode.Done;
         if (!_isHandshakeDone) Close();
@@ -281,7 +281,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         if (Groups?.UnavailableReasonOf(_group) is { } unavailable) return new(AnswerCode.Busy, unavailable);
         if (Core is null) return new(AnswerCode.No, Deleted);
         if (frame == GossipFrame.Watch && _watches >= MaxWatches)
-            return new(AnswerCode.Invalid, $"a client has at most {MaxWatches} watches and follows in a group at once");
+            return new(AnswerCode.Invalid, $"a client can have at most {MaxWatches} watches and follows in a group at once");
         bool isModest = _watches * ClientMemory.FollowBytes < ClientMemory.ModestBytes;
         if (frame == GossipFrame.Watch && !shares.Memory.Admits(ClientMemory.FollowBytes, isModest))
             return new(AnswerCode.Invalid, ClientMemory.WatchesFull);

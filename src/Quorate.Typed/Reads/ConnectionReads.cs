@@ -126,7 +126,7 @@ internal sealed class ConnectionReads(TypedConnection client)
         {
             // Everything that was committed when the read arrived is applied here, so the client has seen a different history.
             client.Reject(ClosingReasons.ClientAhead, string.Create(CultureInfo.InvariantCulture,
-                $" (it saw zxid 0x{zxid:x}, the last one here is 0x{client.Sessions.LastZxid:x})"));
+                $" (the client saw zxid 0x{zxid:x}, but the last one here is 0x{client.Sessions.LastZxid:x})"));
             return true;
         }
         if (kind == ClientFrame.Watch) return (_watches ??= new(client)).Add(id, IsInUse(id), ref r);

@@ -106,7 +106,8 @@ internal sealed partial class ZooKeeperConnection
             return;
         }
         _pendingConnect = null;
-        string zxids = string.Create(s_invariant, $" (it saw zxid 0x{_lastZxidSeen:x}, the last one here is 0x{_sessions.LastZxid:x})");
+        string zxids = string.Create(s_invariant,
+            $" (the client saw zxid 0x{_lastZxidSeen:x}, but the last one here is 0x{_sessions.LastZxid:x})");
         if (_lastZxidSeen <= _sessions.LastZxid) RequestSession(connect.Session, connect.Password);
         else if (connect.Session != 0 && !_sessions.Knows(connect.Session)) RefuseSession(ClosingReasons.UnknownSession);
         else Refuse(2, ClosingReasons.ClientAhead, zxids);

@@ -91,7 +91,8 @@ public sealed class StrangersTests
             Assert.True(m.Runs, "member " + m.Id + " ended\n" + m.Words());
             Serves(m);
         }
-        Assert.Matches("another member 2 with another data directory", child.OutText + child.ErrText + string.Join('\n', e.Members.Select(Words)));
+        Assert.Matches("a second member 2, with a different data directory",
+            child.OutText + child.ErrText + string.Join('\n', e.Members.Select(Words)));
     }
 
     [InteropFact(Needs.Quorate)]

@@ -77,7 +77,8 @@ public class KeyedFormationTests
         Start(group, 1, _disks[0]).Dispose();
         _disks[0].Kill();
         var other = Prepare();
-        Assert.Contains("another group", Assert.Throws<StorageRefusal>(() => Start(other, 1, _disks[0])).Message, StringComparison.Ordinal);
+        Assert.Contains("a different cluster",
+            Assert.Throws<StorageRefusal>(() => Start(other, 1, _disks[0])).Message, StringComparison.Ordinal);
         Assert.Contains("does not name this data directory", Assert.Throws<StorageRefusal>(() => Start(other, 2, _disks[1])).Message, StringComparison.Ordinal);
     }
 }

@@ -50,7 +50,7 @@ public class SurvivorTests
 
     [Theory]
     [InlineData("wipe n1\nrecover n1", "contains no member data")]
-    [InlineData("ruin log treasure\nrecover n1", "the damaged content is unknown")]
+    [InlineData("ruin log treasure\nrecover n1", "no way to tell what the damaged part contained")]
     public void What_no_cluster_can_begin_with_is_one_clear_line(string commands, string line)
     {
         commands = commands.Replace("ruin", "disk n1 ruin", StringComparison.Ordinal);

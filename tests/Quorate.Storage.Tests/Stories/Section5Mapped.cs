@@ -89,7 +89,7 @@ public class Section5Mapped
             else g.Sim.Open(path, create: false).Truncate(0);
         }
         g.Open();
-        Assert.Contains(g.Notes.Lines, static l => l.Contains("at storage level mapped is lost", StringComparison.Ordinal));
+        Assert.Contains(g.Notes.Lines, static l => l.Contains("at storage level 'mapped' is lost", StringComparison.Ordinal));
         Assert.Equal("own", g.Read(1));
         Assert.Null(g.Store.Mapped);
         Assert.NotEqual(directory, g.Store.OpenMapped().Identity.Directory);

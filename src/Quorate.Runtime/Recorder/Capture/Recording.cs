@@ -334,7 +334,8 @@ internal sealed class Recording : NetworkTap, IDisposable
             {
                 _openingBytes += piece.Length;
                 if (_openingBytes > _options.Bytes / 2)
-                    throw new ImageException($"the member's state is larger than half of {_options.Bytes} bytes: raise --record-size");
+                    throw new ImageException(
+                        $"the member's state exceeds half of the record size ({_options.Bytes} bytes): raise --record-size");
                 _ring.Give(piece, RecordPiece.Opening);
                 return _ring.Take();
             });
