@@ -70,8 +70,8 @@ internal sealed partial class MemberStore
 
     private void SaveAssignments()
     {
-        if (_saving is not null) return;
-        RaiseFormat();
+        if (IdentityWriter.IsSaving) return;
+        IdentityWriter.RaiseFormat(_rules, UsesGroups);
         if (_savingAssignments is not null || Assignments.Saved == Assignments.Version || _now.Micros < _assignmentsAt) return;
         _savingAssignments = new SaveAssignmentsWork(Folder, Assignments.Encode(), Assignments.Version);
         _disk.Submit(DiskQueue.Reads, _savingAssignments);

@@ -19,12 +19,14 @@ internal sealed partial class MemberStore : IDisposable
         _lock = held;
         _eventLog = eventLog;
         Identity = identity;
+        IdentityWriter = new IdentityWriter(disk, StorePaths.Identity(root), identity, eventLog);
         Journal = journal;
         Snapshots = snapshots;
         Fresh = fresh;
     }
 
     public IdentityFile Identity { get; }
+    public IdentityWriter IdentityWriter { get; }
     public Journal Journal { get; }
     public SnapshotStore Snapshots { get; }
 
@@ -43,7 +45,7 @@ internal sealed partial class MemberStore : IDisposable
         : Snapshots.ConfigurationOf(partition, Snapshots.Newest(partition))?.Configuration;
 
     /// <summary>Gets the failure of a journal or identity write, after which the member must stop (storage.md §2.5, §6.1).</summary>
-    public DiskException? Failed => Journal.Failed ?? _unsaved ?? Mapped?.Failed;
+    public DiskException? Failed => Journal.Failed ?? IdentityWriter.Failed ?? Mapped?.Failed;
 
     /// <summary>Gets the number of the newest durable batch. It only increases, even across restarts.</summary>
     public ulong Written => Journal.DurableNumber;
@@ -151,7 +153,7 @@ internal sealed partial class MemberStore : IDisposable
     {
         _now = now;
         TakeCompletions();
-        SaveSeen();
+        IdentityWriter.SaveSeen();
         SaveAssignments();
         _gossipGroups?.Poll(now);
         Journal.Poll(now);
@@ -168,7 +170,7 @@ internal sealed partial class MemberStore : IDisposable
     }
 
     /// <summary>Gets whether all writes have completed or failed.</summary>
-    public bool IsClosed => Journal.IsClosed && Snapshots.ReadsUnderWay == 0 && _saving is null && _savingAssignments is null
+    public bool IsClosed => Journal.IsClosed && Snapshots.ReadsUnderWay == 0 && !IdentityWriter.IsSaving && _savingAssignments is null
         && _gossipGroups is not { IsSaving: true } && Mapped is not { IsClosed: false };
 
     /// <summary>
@@ -218,7 +220,7 @@ internal sealed partial class MemberStore : IDisposable
     private void TakeCompletions()
     {
         while (_disk.TryComplete(out var work))
-            if (!ForwardToMapped(work) && !Journal.Complete(work) && !CompleteIdentitySave(work) && !CompleteAssignments(work)
+            if (!ForwardToMapped(work) && !Journal.Complete(work) && !IdentityWriter.Complete(work) && !CompleteAssignments(work)
                 && _gossipGroups?.Complete(work, _now) != true) Snapshots.Complete(work);
         Mapped?.TakeCompletions();
     }

@@ -151,7 +151,7 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
     /// </summary>
     private DiskException? DiscardDirectory()
     {
-        if (!KnownByDirectory && !store.TryAbandonDirectory(source)) return null; // something is being written: next turn
+        if (!KnownByDirectory && !store.IdentityWriter.TryAbandonDirectory(source)) return null; // retried in the next turn
         string line = $"{store.DataDirectory} was an older copy of this member's data directory. " + (KnownByDirectory
             ? "The copy lacks votes that the member cast later, so this identity cannot be used again. Create a new key in an empty "
                 + "directory. Then replace the member with `quorate members approve`"

@@ -249,7 +249,7 @@ public class Section2Damage
         g.Sim!.FailOnce(SimDiskOp.Write, 0, DiskFailure.Broken, "identity");
         if (change == "rules") g.Store.UseRules(RulesLevel.V1);
         else if (change == "groups") g.Store.UsesGroups = true;
-        else Assert.False(g.Store.TryAbandonDirectory(new TestSeed(1)));
+        else Assert.False(g.Store.IdentityWriter.TryAbandonDirectory(new TestSeed(1)));
         g.Pump(1_000);
         Assert.Contains("identity", g.Store.Failed!.Message, StringComparison.Ordinal);
     }
