@@ -28,32 +28,10 @@ internal sealed partial class PbftWorld : IPbftWitness
         _seeds = new Prng(~seed);
         Oracle = new SignatureOracle(_random.Next());
         DigestOracle = new PbftGlobalInvariants(this, !Plan.Abstaining);
-        Options = Plan.Busy ? new PbftOptions { MaxBatchBytes = PbftNode.MaxEntryBytes / 2, MaxEnvelopeBytes = PbftNode.MaxEntryBytes / 2 } : DrawnOptions();
+        Options = PbftLimits.For(Plan, ref _random);
         Found();
         for (int i = 0; i < Plan.Clients; i++) AddClient(i, lies: Plan.ByzantineClient && i == 0);
     }
-
-    /// <summary>Small limits, so that windows and queues fill up often.</summary>
-    private PbftOptions DrawnOptions() => new()
-    {
-        CheckpointEvery = Plan.CheckpointEvery,
-        Window = (int)_random.Between(2, 4) * Plan.CheckpointEvery,
-        RotateEvery = Plan.RotateEvery,
-        FastReads = Plan.FastReads,
-        MaxInFlight = Plan.InFlight,
-        MaxBatchBytes = (int)_random.Between(100, 600),
-        MaxEnvelopeBytes = 1_000,
-        MaxOriginBytes = 3_000,
-        MaxWaitingBytes = 20_000,
-        MaxUndecidedBytes = 20_000,
-        MaxDecisionBytes = (int)_random.Between(200, 5_000),
-        TrailingBytes = _random.Below(3_000),
-        HeartbeatMicros = 20_000,
-        TimeoutMicros = 120_000,
-        MaxTimeoutMicros = 480_000,
-        ClockSkewMillis = 500,
-        Abstaining = Plan.Abstaining,
-    };
 
     public PbftPlan Plan { get; }
     public PbftOptions Options { get; }

@@ -87,4 +87,9 @@ internal sealed class CommandTokens
             at = to + (end == '"' ? 1 : 0);
         }
     }
+
+    public static int NumberOf(string name) =>
+        name.Length > 1 && name[0] == 'n' && int.TryParse(name.AsSpan(1), NumberStyles.None, CultureInfo.InvariantCulture, out int number)
+            ? number
+            : throw new ScenarioException($"'{name}' is not a member name such as n1");
 }

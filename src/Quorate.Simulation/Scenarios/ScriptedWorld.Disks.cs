@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Quorate.Simulation.Faults;
 
 namespace Quorate.Simulation.Scenarios;
@@ -46,7 +45,7 @@ internal sealed partial class ScriptedWorld
                 disk.LoseWriteOnce(0, tokens.AtEnd ? "" : tokens.Next(), 16 * Limits.BlockBytes);
                 break;
             case "unreadable":
-                var (bad, where) = Find(disk, tokens.Next("log or snapshot"), tokens.Next("a text"));
+                var (bad, where) = StoredText.Find(disk, tokens.Next("log or snapshot"), tokens.Next("a text"));
                 disk.MakeUnreadable(bad, where);
                 break;
             case "flip" when tokens.Take("any"):
@@ -56,7 +55,7 @@ internal sealed partial class ScriptedWorld
                 disk.FlipBit(_flipped.Path, _flipped.Offset, _flipped.Bit);
                 break;
             case "flip":
-                var (file, offset) = Find(disk, tokens.Next("log or snapshot"), tokens.Next("a text"));
+                var (file, offset) = StoredText.Find(disk, tokens.Next("log or snapshot"), tokens.Next("a text"));
                 disk.FlipBit(file, offset);
                 break;
             case "ruin" when tokens.Take("identity"):
@@ -64,34 +63,11 @@ internal sealed partial class ScriptedWorld
                 foreach (string slot in tokens.Rest()) disk.FlipBit(path, (slot == "first" ? 0 : Limits.BlockBytes) + 30, 2);
                 break;
             case "ruin" when tokens.Take("log"):
-                Ruin(disk, tokens.Next("a text"));
+                StoredText.Ruin(disk, tokens.Next("a text"));
                 break;
             default:
                 throw new ScenarioException($"unknown disk fault: {tokens.Line}");
         }
         return true;
-    }
-
-    /// <summary>Flips bits in every block near the text, so that neither header of its batch survives.</summary>
-    private static void Ruin(SimDisk disk, string text)
-    {
-        var (path, offset) = Find(disk, "log", text);
-        long block = offset / Limits.BlockBytes;
-        for (long b = Math.Max(0, block - 1); b <= block + 1; b++)
-            for (int sector = 0; sector < 8; sector++) disk.FlipBit(path, b * Limits.BlockBytes + sector * 512 + 20, 3);
-    }
-
-    /// <summary>Finds the last occurrence of a text in the log or snapshot files.</summary>
-    private static (string Path, int Offset) Find(SimDisk disk, string where, string text)
-    {
-        string suffix = where == "log" ? ".segment" : where == "snapshot" ? ".snapshot" : throw new ScenarioException($"'{where}' is neither log nor snapshot");
-        byte[] wanted = Encoding.UTF8.GetBytes(text);
-        foreach (string path in disk.Paths.Reverse())
-        {
-            if (!path.EndsWith(suffix, StringComparison.Ordinal)) continue;
-            int at = disk.Peek(path).AsSpan().LastIndexOf(wanted);
-            if (at >= 0) return (path, at);
-        }
-        throw new ScenarioException($"no {where} file contains '{text}'");
     }
 }

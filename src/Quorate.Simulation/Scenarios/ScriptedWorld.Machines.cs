@@ -102,7 +102,7 @@ internal sealed partial class ScriptedWorld
     /// <summary>Starts an empty member whose member list contains the cluster and itself.</summary>
     private void Join(string name)
     {
-        var member = AddMember(NumberOf(name));
+        var member = AddMember(CommandTokens.NumberOf(name));
         _listed[member.Number] = [.. _listed[1], (new ReplicaId((byte)member.Number), member.PeerAddress)];
         Start(member);
         Settles();
@@ -228,12 +228,7 @@ internal sealed partial class ScriptedWorld
     /// <summary>Returns the name of the client that owns a session.</summary>
     public string OwnerOf(long session) => _clients.Values.Where(c => c.Sessions.Contains(session)).Select(c => c.Name).LastOrDefault() ?? "nobody";
 
-    public static int NumberOf(string name) =>
-        name.Length > 1 && name[0] == 'n' && int.TryParse(name.AsSpan(1), NumberStyles.None, CultureInfo.InvariantCulture, out int number)
-            ? number
-            : throw new ScenarioException($"'{name}' is not a member name such as n1");
-
-    private SimMember MemberOf(string name) => _members.TryGetValue(NumberOf(name), out var member) ? member
+    private SimMember MemberOf(string name) => _members.TryGetValue(CommandTokens.NumberOf(name), out var member) ? member
         : throw new ScenarioException($"there is no member {name}");
 
     private IScriptedClient ClientOf(string name) => _clients.TryGetValue(name, out var client) ? client : throw new ScenarioException($"there is no client {name}");
