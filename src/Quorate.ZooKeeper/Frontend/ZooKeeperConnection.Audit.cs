@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Quorate.Primitives.Tree;
 using Quorate.Runtime.Frontends;
+using static Quorate.ZooKeeper.AuditNames;
 
 namespace Quorate.ZooKeeper;
 
@@ -22,13 +23,6 @@ internal sealed partial class ZooKeeperConnection
                 if (!identities.Scheme.SequenceEqual("ip"u8)) return $"{Encoding.UTF8.GetString(identities.Scheme)}:{UserOf(identities.Id)}";
             return "";
         }
-    }
-
-    /// <summary>Returns the user name of a digest identity. The rest is derived from the password.</summary>
-    private static string UserOf(ReadOnlySpan<byte> id)
-    {
-        int colon = id.IndexOf((byte)':');
-        return Encoding.UTF8.GetString(colon < 0 ? id : id[..colon]);
     }
 
     /// <summary>Begins the audit record of an accepted write, from its tree request.</summary>
@@ -61,13 +55,6 @@ internal sealed partial class ZooKeeperConnection
         string reason = error == ErrorCode.SystemError ? "the disks or the memory are full" : "the request is malformed or too large";
         string name = Encoding.UTF8.GetString(path[..Math.Min(path.Length, RefusedPathBytes)]);
         _audited!.Refuse(AuditUser, NameOf((TreeOp)op), name, IAudit.Refused + reason);
-    }
-
-    /// <summary>Returns ZooKeeper's name of an operation, such as setData or createTtl.</summary>
-    private static string NameOf(TreeOp op)
-    {
-        string name = op.ToString();
-        return char.ToLowerInvariant(name[0]) + name[1..];
     }
 
     private void Audited(ReadOnlySpan<byte> record, long zxid)
