@@ -11,7 +11,7 @@ namespace Quorate.Cli.Keys;
 internal static class UserCommand
 {
     public static Command Create() =>
-        new("user", "Manage users and their permissions on locks, maps and other typed primitives (see `serve --users FILE`).")
+        new("user", "Manage users and their permissions. Permissions cover locks, maps and other typed primitives (`serve --users FILE`).")
             { Add(), Remove() };
 
     private static Command Add()
