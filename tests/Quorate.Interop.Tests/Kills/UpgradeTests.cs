@@ -17,20 +17,19 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
     private readonly History _history = new();
 
-    [InteropFact(Needs.Quorate | Needs.Before)]
-    public void Members_are_upgraded_and_set_back_under_load_until_there_is_a_group()
+    public static TheoryData<string> Protocols => Amounts.Full ? ["multi-paxos", "zab", "raft"] : ["raft"];
+
+    [InteropTheory(Needs.Quorate | Needs.Before), MemberData(nameof(Protocols))]
+    public void Members_are_upgraded_and_set_back_under_load_until_there_is_a_group(string protocol)
     {
-        foreach (string protocol in Amounts.Full ? ["multi-paxos", "zab", "raft"] : new[] { "raft" })
+        using var all = Ensemble.Make(zookeeper: false, 3, new Setting { Protocol = protocol });
+        try
         {
-            using var all = Ensemble.Make(zookeeper: false, 3, new Setting { Protocol = protocol });
-            try
-            {
-                Play(all);
-            }
-            catch (Exception e)
-            {
-                throw new InvalidOperationException($"{protocol}: {e.Message}\n{all.Words()}", e);
-            }
+            Play(all);
+        }
+        catch (Exception e)
+        {
+            throw new InvalidOperationException($"{e.Message}\n{all.Words()}", e);
         }
     }
 
