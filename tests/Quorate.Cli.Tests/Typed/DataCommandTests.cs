@@ -71,7 +71,7 @@ public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
     [InlineData("counter add visits many", 2, "'many' is not a number; for example: quorate counter add visits")]
     [InlineData("counter add visits --servers :", 2, "not in the form HOST:PORT")]
     [InlineData("lock a --wait -1 -- true", 2, "--wait: must be a number of seconds")]
-    [InlineData("lock a --wait soon -- true", 2, "'soon' is not a number")]
+    [InlineData("lock a --wait soon -- true", 2, "'soon' is neither a number of seconds")]
     [InlineData("counter add visits --servers 127.0.0.1:1;sessionTimeout=00:00:01", 1, "No member answered for 1 s; tried 127.0.0.1:1")]
     [InlineData("lock a --servers 127.0.0.1:1;sessionTimeout=00:00:01 -- true", 125, "No member answered for 1 s; tried 127.0.0.1:1")]
     public void What_goes_wrong_is_one_line(string arguments, int code, string what)
