@@ -30,7 +30,7 @@ internal static partial class ParseErrors
         foreach (var option in parsed.CommandResult.Children.OfType<OptionResult>())
             foreach (var token in option.Tokens)
                 if (parsed.CommandResult.Command.Options.Any(o => o.Name == token.Value))
-                    return $"{option.Option.Name} has no value: {token.Value} follows it. Is a shell variable empty?";
+                    return $"{option.Option.Name} has no value: the next argument is the option {token.Value}. Is a shell variable empty?";
         return null;
     }
 

@@ -45,7 +45,7 @@ public class CommandLineTests
     [InlineData("serve --bogus", "unknown option --bogus")]
     [InlineData("serve d3", "unexpected argument 'd3'")]
     [InlineData("serve --datta d", "did you mean --data?")]
-    [InlineData("serve --members --id 2", "--members has no value: --id follows it. Is a shell variable empty?")]
+    [InlineData("serve --members --id 2", "--members has no value: the next argument is the option --id. Is a shell variable empty?")]
     [InlineData("members add 127.0.0.1:7104", "a member ID followed by its peer address: quorate members add 4 127.0.0.1:7104")]
     [InlineData("serve --id x", "id: 'x'")]
     [InlineData("serve --zookeeper 127.0.0.1", "the port is missing")]

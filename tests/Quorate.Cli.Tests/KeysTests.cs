@@ -167,7 +167,7 @@ public class KeysTests
     [Theory]
     [InlineData("", "", false, "disk", "", "needs the shared keys file")]
     [InlineData("group.keys", "1=127.0.0.1:7101", false, "disk", "", "lists the members")]
-    [InlineData("group.keys", "", true, "disk", "", "from its keys file alone")]
+    [InlineData("group.keys", "", true, "disk", "", "formed from its keys file")]
     [InlineData("group.keys", "", false, "memory", "", "counts as faulty")]
     [InlineData("group.keys", "", false, "disk", "super:x", "claim the superuser's identity")]
     [InlineData("group.keys", "", false, "disk", "", null)]

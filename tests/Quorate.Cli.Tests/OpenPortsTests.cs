@@ -20,8 +20,9 @@ public class OpenPortsTests
     public void Every_open_port_stands_in_one_line()
     {
         string said = Warning("10.0.0.1:7101", "zookeeper=0.0.0.0:2181", "http=0.0.0.0:8080")!;
-        Assert.Equal("other machines can reach unsecured ports: zookeeper (0.0.0.0:2181) lets any client read and write; "
-            + "members (10.0.0.1:7101) accepts any peer as a member; http (0.0.0.0:8080) lets any caller change the cluster. "
+        Assert.Equal("other machines can reach unsecured ports: the client port (0.0.0.0:2181) lets any client read and write; "
+            + "the peer port (10.0.0.1:7101) accepts any caller as a member; "
+            + "the HTTP port (0.0.0.0:8080) lets any caller change the cluster. "
             + "See docs/security.md", said);
     }
 
@@ -32,7 +33,7 @@ public class OpenPortsTests
             ["secureClientPort=0.0.0.0:2281", "tlsCertificate=/c", "tlsAuthority=/a", "tlsMembers=true", "http=https://0.0.0.0:8080",
             "httpChanges=operator"];
         Assert.Null(Warning("10.0.0.1:7101", locked));
-        Assert.Contains("zookeeper (0.0.0.0:2181)", Warning("10.0.0.1:7101", [.. locked, "zookeeper=0.0.0.0:2181"]),
+        Assert.Contains("the client port (0.0.0.0:2181)", Warning("10.0.0.1:7101", [.. locked, "zookeeper=0.0.0.0:2181"]),
             StringComparison.Ordinal);
     }
 

@@ -26,7 +26,8 @@ internal static class GossipCommand
         {
             Description = "Value as JSON; anything else is stored as a string",
         };
-        var command = new Command("put", "Set the value of an entry. It replaces all values that the responding member has for the key.")
+        var command = new Command("put",
+            "Set the value of an entry. The new value replaces all values that the responding member has for the key.")
             { name, key, value };
         var keyType = MapCommand.AddKeyType(command, "string");
         return WithAction(command, async (group, parsed, _, cancelled) =>
@@ -62,7 +63,8 @@ internal static class GossipCommand
     private static Command Remove()
     {
         Argument<string> name = Name("Name of the map"), key = Key();
-        var command = new Command("remove", "Remove an entry. If a value is written at the same time, that value is kept.") { name, key };
+        var command = new Command("remove",
+            "Remove an entry. A value that is written concurrently with the removal is kept.") { name, key };
         var keyType = MapCommand.AddKeyType(command, "string");
         return WithAction(command, async (group, parsed, _, cancelled) =>
         {

@@ -23,7 +23,7 @@ internal static class GroupsCommand
         var command = new Command("groups", "List and manage partition groups. The built-in group `default` is not listed.");
         var options = new ClientCommandOptions(command, isRecursive: true);
         var timeout = new TimeoutOption(
-            command, "Exit with 1 after this time; default: no limit for `create` and `set`, otherwise 10", isRecursive: true);
+            command, "Seconds to wait before exiting with 1; default: no limit for `create` and `set`, otherwise 10", isRecursive: true);
         command.Subcommands.Add(CreateGroup(options, timeout));
         command.Subcommands.Add(GroupsSetCommand.Create(options, timeout, Name()));
         command.Subcommands.Add(Delete(options, timeout));
@@ -106,9 +106,9 @@ internal static class GroupsCommand
     }
 
     private const string DataLossWarning =
-        "warning: with asynchronous replication, a primary failure may lose up to 10,000 acknowledged writes, "
-        + "and loses every lock and session of that partition. Two clients may then briefly hold the same lock: use fencing tokens, which "
-        + "are never reused";
+        "warning: with asynchronous replication, a primary failure may lose up to 10,000 acknowledged writes. "
+        + "It also ends every lock and session of the affected partition. Two clients may then briefly hold the same lock: use fencing "
+        + "tokens, which are never reused";
 
     private static async Task CreateAsync(QuorateClient client, string name, QuorateGroupOptions options, CancellationToken cancelled)
     {
@@ -121,8 +121,8 @@ internal static class GroupsCommand
         }
         catch (OperationCanceledException)
         {
-            Console.Error.WriteLine($"the cluster continues to create group {name}: run quorate groups to see the progress, or quorate "
-                + $"groups delete {name} to cancel");
+            Console.Error.WriteLine($"the cluster continues to create group {name}: run `quorate groups` to see the progress, or "
+                + $"`quorate groups delete {name}` to cancel");
             throw;
         }
     }
@@ -147,9 +147,9 @@ internal static class GroupsCommand
         return group?.State switch
         {
             null => $"waiting for the members to register the group {name}",
-            QuorateGroupState.Deleting => $"waiting until the deleted group {name} frees its name{trouble}",
+            QuorateGroupState.Deleting => $"waiting for a deleted group to release the name {name}{trouble}",
             QuorateGroupState.Serving when group.Partitions == 0 => $"waiting for the members to start the group {name}{trouble}",
-            QuorateGroupState.Serving => $"waiting for the leaders of the {group.Partitions} partitions of {name}{trouble}",
+            QuorateGroupState.Serving => $"waiting for the leaders of the {group.Partitions} partitions of group {name}{trouble}",
             _ when group.Members.Count == 0 => $"waiting for members that can hold the group {name}{trouble}",
             _ => $"waiting for members {string.Join(", ", group.Members)} to persist their replica assignments for {name}{trouble}",
         };
@@ -172,7 +172,7 @@ internal static class GroupsCommand
             bool isDone = await client.Groups.DeleteAsync(given, isForced, cancelled);
             if (!isDone) return Program.Fail($"group {given} does not exist", ClientCommandOptions.NotFound);
             if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteBoolean("deleted", true));
-            else Console.WriteLine($"deleted group {given}; the name can be reused once quorate groups no longer lists it");
+            else Console.WriteLine($"deleted group {given}; the name can be reused once `quorate groups` no longer lists it");
             return 0;
         });
         return command;
@@ -185,7 +185,7 @@ internal static class GroupsCommand
         {
             await client.Groups.BalanceAsync(cancelled);
             if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteBoolean("balances", true));
-            else Console.WriteLine("rebalancing started; run quorate groups to see where the replicas are");
+            else Console.WriteLine("rebalancing started; run `quorate groups` to see where the replicas are");
             return 0;
         });
         return command;
@@ -208,9 +208,9 @@ internal static class GroupsCommand
             string group = parsed.GetValue(name)!;
             int number = parsed.GetValue(partition), next = parsed.GetValue(member);
             if (next is < 1 or > byte.MaxValue) throw new CommandException("--member: must be the ID of a member (see: quorate members)");
-            string lost = $"All acknowledged writes to partition {number} of {group} that member {next} does not have will be lost, as "
-                + $"will every lock and session in it. The members that have those writes must be stopped, and their data is discarded if "
-                + "they return. ";
+            string lost = $"Partition {number} of group '{group}' will lose all its locks and sessions, and every acknowledged write that "
+                + $"member {next} does not have. Before you continue, make sure that the members that have those writes are stopped. "
+                + "If they return, their data for this partition is discarded. ";
             if (!parsed.GetValue(yes)) UserConfirmation.Require(lost, "nothing was changed");
             await client.Groups.PromoteAsync(group, number, next, cancelled);
             if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteBoolean("promoted", true));
@@ -222,7 +222,7 @@ internal static class GroupsCommand
     }
 
     private static string DeletionWarning(QuorateGroupView group, bool isForced) =>
-        $"All data in group {group.Name} will be deleted, and clients will lose the locks that they hold in it. "
+        $"All data in group {group.Name} will be deleted, and clients will lose their locks in this group. "
         + (isForced ? "First stop the group's unreachable members. Otherwise, if the name is reused, clients of the old and the new group "
             + "may hold the same lock. " : "");
 

@@ -13,7 +13,7 @@ internal static class GroupsSetCommand
     {
         var replicas = Flag.Required<string>("--replicas", "N",
             $"Replicas per partition; the value '{Default}' means 3, or all members if there are fewer");
-        var command = new Command("set", "Change the number of replicas of a group. Waits until every partition has that many.")
+        var command = new Command("set", "Change the number of replicas of a group. Waits until every partition has the new number.")
         {
             name, replicas,
         };
@@ -26,10 +26,10 @@ internal static class GroupsSetCommand
             var change = client.Groups.SetReplicasAsync(group, count, cancelled);
             await GroupsCommand.ReportWhileAsync(change, () => DescribeProgressAsync(client, group, cancelled), cancelled);
             if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteNumber("replicas", count));
-            else if (count == 0) Console.WriteLine($"the group {group} has 3 replicas, or one per member if there are fewer");
+            else if (count == 0) Console.WriteLine($"the group {group} has 3 replicas, or one per member in a smaller cluster");
             else Console.WriteLine($"the group {group} has {count} {(count == 1 ? "replica" : "replicas")}");
             return 0;
-        }), static () => "if the cluster accepted the change, it is still applying it (see: quorate groups)"));
+        }), static () => "if the cluster accepted the change, the change is still in progress (see: quorate groups)"));
         return command;
     }
 
@@ -40,7 +40,7 @@ internal static class GroupsSetCommand
     private static async Task<string> DescribeProgressAsync(QuorateClient client, string name, CancellationToken cancelled)
     {
         var group = (await client.Groups.ListAsync(cancelled)).FirstOrDefault(g => g.Name == name);
-        return $"waiting for the partitions of {name}"
+        return $"waiting for the partitions of group {name}"
             + (group is { Trouble.Length: > 0 } ? ": " + DataOutput.Sanitize(group.Trouble) : "");
     }
 }

@@ -17,7 +17,7 @@ internal static class MessageCommands
         };
         var one = Flag.Switch("--one", "Send to one subscriber, chosen round-robin; exit with 1 if there is none");
         var to = Flag.Optional<string?>("--to", "ID",
-            "Send only to the client with this ID, or to one client of the member with this ID (see `quorate members --json`)");
+            "Send only to the client with this ID; for a member ID, send to one client of that member (see `quorate members --json`)");
         var command = new Command("publish", "Send a message to the current subscribers of a topic. Messages are not stored.")
         {
             topic, message, one, to,

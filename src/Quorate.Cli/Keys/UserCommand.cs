@@ -43,7 +43,7 @@ internal static class UserCommand
             var line = new UserLine(user, SecretOf(user, parsed.GetValue(certificate)), given);
             Replace(path, user, line);
             foreach (string warning in line.Warnings()) Console.Error.WriteLine("warning: " + warning);
-            string mayNothing = given.Length > 0 ? "" : ", and has no permissions yet: see --read, --write and --hold";
+            string mayNothing = given.Length > 0 ? "" : " but has no permissions yet: see --read, --write and --hold";
             Console.WriteLine($"{user} is in {path}{mayNothing}");
             return 0;
         });
@@ -93,7 +93,7 @@ internal static class UserCommand
         string typed = (Console.IsInputRedirected ? Console.ReadLine() ?? "" : ReadHidden()).TrimStart('\uFEFF'); // a byte order mark
         if (typed.Length == 0) throw new CommandException("the password is empty");
         if (typed.Trim() != typed)
-            Console.Error.WriteLine("warning: the password begins or ends with white space, which clients must send as part of it");
+            Console.Error.WriteLine("warning: the password begins or ends with white space; clients must include that white space");
         return typed;
     }
 

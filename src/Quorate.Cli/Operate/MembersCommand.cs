@@ -28,8 +28,8 @@ internal static class MembersCommand
         command.Subcommands.Add(Add(http));
         command.Subcommands.Add(CommandWithId("promote", "Promote a learner to a voter. The learner must have caught up.", http));
         command.Subcommands.Add(Remove(http));
-        command.Subcommands.Add(
-            CommandWithId("keep", "Cancel a removal that is still moving replicas. The member can hold replicas again.", http));
+        command.Subcommands.Add(CommandWithId("keep",
+            "Cancel the removal of a member whose replicas are still being moved. The member can hold replicas again.", http));
         command.Subcommands.Add(Voters(http));
         command.Subcommands.Add(Approve(http));
         command.Subcommands.Add(Keys(http));
@@ -76,8 +76,9 @@ internal static class MembersCommand
         var id = Id();
         var address = new Argument<string>("HOST:PORT") { Description = "Peer address of the new member" };
         var command = new Command("add",
-            "Add a member as a learner. A learner receives the log but does not vote. Afterwards, start the new member with the "
-                + "same member list plus its own address. In a caspaxos group it becomes a voter automatically.") { id, address };
+            "Add a member as a learner. A learner receives the log but does not vote. Afterward, start the new member with the "
+                + "current member list plus its own address. In a caspaxos group, the learner becomes a voter automatically.")
+            { id, address };
         command.SetAction(parsed =>
         {
             string number = IdText(parsed.GetValue(id)), where = parsed.GetValue(address)!;
@@ -183,7 +184,8 @@ internal static class MembersCommand
             {
                 if (!done) throw new CommandException($"{member}: {said}", 1);
                 if (said != answers[0].Said)
-                    throw new CommandException($"{member} and {answers[0].Member} returned different keys: one is behind or faulty", 1);
+                    throw new CommandException(
+                        $"{member} and {answers[0].Member} returned different keys: one of these members is behind or faulty", 1);
             }
             Console.WriteLine(answers[0].Said);
             return 0;

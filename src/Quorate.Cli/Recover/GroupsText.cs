@@ -39,7 +39,7 @@ internal static class GroupsText
         if (missing.Count == 0) return "";
         var holders = missing.SelectMany(static p => p.Row.Present.Members).Select(static m => m.Id.Value).Distinct().Order();
         return $"no copy of {Numbers(missing)} was found, so nothing was changed. Add --also DIR with the data directory of a member that "
-            + $"has a copy ({string.Join(", ", holders)}). To continue without the missing data, pass --begin-empty";
+            + $"has a copy (member IDs: {string.Join(", ", holders)}). To continue without the missing data, pass --begin-empty";
     }
 
     private static string Numbers(List<SurvivingPartition> partitions) =>

@@ -8,8 +8,8 @@ internal static class PartitionChoice
 {
     public const string Consequences = """
 
-        This member will be the only voter of these partitions. The other members then copy its data and become voters again.
-          - Writes that only the lost replicas had acknowledged are lost.
+        At first, this member will be the only voter of these partitions. The other members then copy its data and become voters again.
+          - Writes that reached only the lost replicas cannot be recovered.
           - Sessions in these partitions end, and no client is accepted until the longest session timeout has passed.
           - Fencing tokens and versions continue far above the old ones.
           - Never start a lost member with its old data.
@@ -26,7 +26,7 @@ internal static class PartitionChoice
         if (LostQuorum.Validate(group) is { } unfit) throw new CommandException($"--group {name}: {unfit}");
         var all = survivor.Groups.All.Where(p => p.Group.Name == name).ToList();
         if (numbers.Except(all.Select(static p => p.Row.Number)).ToList() is [var unknown, ..])
-            throw new CommandException($"--partition {unknown}: {name} has no such partition");
+            throw new CommandException($"--partition {unknown}: group {name} has no such partition");
         var chosen = new List<SurvivingPartition>();
         foreach (var partition in all.Where(p => numbers.Length == 0 || numbers.Contains(p.Row.Number)))
         {
@@ -44,6 +44,6 @@ internal static class PartitionChoice
 
     private static string? ValidateLastCopy(Survivor survivor, SurvivingPartition partition) =>
         string.Join(", ", LostQuorum.OtherCopies(survivor, partition).Select(static id => id.Value)) is { Length: > 0 } others
-            ? $"it has lost its quorum, but other members ({others}) have a copy too, and writes that only they have would be lost. "
-                + "To recover it from this member's copy anyway, select it with --partition" : null;
+            ? $"it has lost its quorum, but other members ({others}) have a copy too. Writes that exist only in those copies would be "
+                + "lost. To recover from this member's copy anyway, select the partition with --partition" : null;
 }

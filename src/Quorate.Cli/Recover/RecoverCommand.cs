@@ -24,10 +24,11 @@ internal static class RecoverCommand
         var storage = Flag.Optional<string?>("--storage", "disk|mapped", "Storage level to recover, if DIR contains both");
         var damage = Flag.Switch("--accept-damage", "Continue even if the log is damaged; all entries after the damage are lost");
         var above = Flag.Optional<long>("--above", "TOKEN",
-            "Highest fencing token, version or generated ID in use; all new ones, in every group, will be greater");
-        var high = Flag.Switch("--accept-high-token", "Allow an --above value of 2^61 or more, if the cluster has issued such a token");
+            "Highest fencing token, version or generated ID in use; new values in every group will be greater");
+        var high = Flag.Switch("--accept-high-token",
+            "Allow an --above value of 2^61 or more; use only if the cluster has issued such a token");
         var group = Flag.Optional<string?>("--group", "NAME",
-            "Recover only the partitions of this group that have lost their quorum; the other members keep running");
+            "Recover only this group's partitions that have lost their quorum; the other members keep running");
         var partition = Flag.Optional<int[]>("--partition", "N", "With --group, recover only this partition. May be repeated");
         var yes = Flag.Switch("--yes", "Do not ask for confirmation");
         var command = new Command("recover", "Restore a backup, or recover from the permanent loss of a quorum. Creates a new cluster "
@@ -76,7 +77,7 @@ internal static class RecoverCommand
     {
         if (request.Group is null && request.Partitions.Length > 0) throw new CommandException("--partition needs --group");
         if (request.Group is not null && (request.Also.Length > 0 || request.BeginsEmpty))
-            throw new CommandException("--also and --begin-empty form a new cluster, and cannot be used with --group");
+            throw new CommandException("--also and --begin-empty apply only to a new cluster, and cannot be used with --group");
         using var wakeup = new AutoResetEvent(false);
         using var disk = new FileDisk(() => wakeup.Set());
         using var survivors = new OtherSurvivors();

@@ -33,9 +33,9 @@ internal static class RecoverText
         This copy has no record of writes or lock grants after position {survivor.Position:#,0}.
         A new cluster will be created from this data:
           - {Voters(survivor)}
-          - Never start a member on the old data alongside the new cluster: it would continue as the old cluster.
+          - Never start a member on the old data alongside the new cluster: that member would keep running the old cluster.
           - All sessions end, and no client is accepted until the longest session timeout has passed
-            (maxSessionTimeout: 40 s unless you changed it). Until then, a client of the old cluster may still use its lock.
+            (maxSessionTimeout: 40 s unless you changed it). Until then, clients of the old cluster may still use their locks.
           - {Tokens(above)}
           - The old data is kept, in case you need to undo the recovery.
         """);
@@ -43,7 +43,8 @@ internal static class RecoverText
     private static string Voters(Survivor survivor)
     {
         string first = survivor.IsOnlyVoter
-            ? $"Member {survivor.Self.Value} is the only voter. Unless this directory is a restored copy, start it without recovering."
+            ? $"Member {survivor.Self.Value} is the only voter. "
+                + "Unless this directory is a restored copy, start the member without a recovery."
             : $"Member {survivor.Self.Value} is initially the only voter.";
         return Others(survivor) is { Length: > 0 } others
             ? $"{first}\n    The others ({others}) rejoin automatically when they are started with EMPTY data directories." : first;
@@ -53,10 +54,10 @@ internal static class RecoverText
         ? $"Fencing tokens, versions and generated ids continue above {above}, in every group."
         : """
             Fencing tokens, versions and generated ids continue far above those in this copy. If any of the following happened
-                after this copy was taken, that is NOT enough, and you must pass the highest value in use with --above TOKEN:
+                after this copy was taken, that margin is NOT enough, and you must pass the highest value in use with --above TOKEN:
                   * the cluster was recovered, or `recover --group` was run with --above;
                   * a group was deleted with --force;
-                  * one group was recovered with --group, emptied or deleted more than 50 times (multi-paxos: 3 times);
+                  * the same group was emptied, deleted, or recovered with --group more than 50 times (multi-paxos: 3 times);
                   * a leader changed more than 50,000 times (multi-paxos: 500 times).
             """;
 

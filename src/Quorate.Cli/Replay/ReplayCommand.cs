@@ -41,7 +41,7 @@ internal static class ReplayCommand
             $"replayed {outcome.Turns:N0} turns, {(outcome.LastMillis - outcome.FirstMillis) / 1000.0:F1} s "
             + $"of {outcome.Segments} segments, {outcome.Bytes:N0} bytes sent"
             + $"{(outcome.Ended is { } reason ? $"; the member stopped: {reason}" : "; the recording ends while the member is running")}"
-            + $"{(outcome.Torn > 0 ? $"; a torn tail of {outcome.Torn} bytes" : "")}"));
+            + $"{(outcome.Torn > 0 ? $"; the last {outcome.Torn} bytes are an incomplete write" : "")}"));
         if (outcome.IsClean)
         {
             Console.WriteLine("clean: all sent bytes and writes match the recording, and no invariant was violated");

@@ -26,7 +26,8 @@ internal static class ServeCommand
             flags.Add((key, Flag.Optional<string?>(FlagOf(key), setting.Value, HelpOf(setting))));
         }
         var config = Flag.Optional<string?>("--config", "FILE", "JSON settings file");
-        var set = Flag.Repeated("--set", "KEY=VALUE", "Set any setting listed by `quorate settings`; the last value wins");
+        var set = Flag.Repeated("--set", "KEY=VALUE",
+            "Set any setting listed by `quorate settings`; if a key is repeated, the last value wins");
         var labels = Settings.Find("labels")!;
         var label = Flag.Repeated("--label", "KEY=VALUE", HelpOf(labels), "--labels");
         var parent = new Option<bool>("--until-input-ends")

@@ -173,6 +173,11 @@ internal static class RefusalTexts
         (" may be the name of another site: ask by the member's address",
             " is not a known host name of this member: use the member's address"),
         ("that is not the operator's key of this member: it is in ", "the operator's key is wrong: this member's key is in "),
+        ("changes need the operator's key of this member: run the command on its machine, where it can read ",
+            "changes need the operator's key: run the command on the member's machine with read access to "),
+        ("or send its content as the header ", "or send the contents of that file in the header "),
+        ("changes need the operator's key, and it cannot be kept in ",
+            "changes need the operator's key, but the member cannot store the key in "),
         // Errors of administrative commands, which are audited
         ("; it may happen yet", "; the operation may still take effect"),
         ("nobody leads", "there is no leader"),

@@ -19,7 +19,7 @@ internal static class LocalKeys
         {
             string[] lines = File.ReadAllLines(file);
             if (rules.FirstOrDefault(r => !lines.Contains(r)) is { } other)
-                throw new CommandException($"cannot apply {other}: the cluster in {file} was created without this setting");
+                throw new CommandException($"cannot apply {other}: the keys file {file} was created without this setting");
             return;
         }
         Directory.CreateDirectory(Path.GetDirectoryName(file)!);

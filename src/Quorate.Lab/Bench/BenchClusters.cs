@@ -24,7 +24,8 @@ internal sealed class ExternalBenchCluster : IBenchCluster
 
     public ExternalBenchCluster(IReadOnlyList<Address> servers, string[] pids, string? restart)
     {
-        if (servers.Count != pids.Length) throw new CommandException($"--pids: specify one for each of the {servers.Count} servers");
+        if (servers.Count != pids.Length)
+            throw new CommandException($"--pids: specify one process for each of the {servers.Count} servers");
         Servers = servers;
         _pids = pids;
         _restart = restart;

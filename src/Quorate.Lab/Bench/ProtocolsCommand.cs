@@ -45,8 +45,8 @@ internal static class ProtocolsCommand
         Add($"the same writes when one follower's syncs take {SlowSyncs.Millis} ms longer", r => r.WritesWithASlowDisk, "#,0");
         Add("the same writes when all members' syncs are slow", r => r.WritesWithSlowDisks, "#,0");
         Add("a follower killed: longest time without a reply, ms", r => r.FollowerKilledMillis, "0");
-        Add("the leader killed: to the next write's reply, ms (median)", r => r.LeaderKilledMillis, "0.0");
-        Add("the leader killed: to the next write's reply, ms (max)", r => r.LeaderKilledWorst, "0.0");
+        Add("the leader killed: time until a write succeeds, ms (median)", r => r.LeaderKilledMillis, "0.0");
+        Add("the leader killed: time until a write succeeds, ms (max)", r => r.LeaderKilledWorst, "0.0");
         Add("the leader's outgoing messages dropped: longest time without a reply, ms", r => r.OneWayMillis, "0");
         Add("idle: frames per second per member", r => r.IdleFrames, "0");
         Add("idle: CPU of a member, %", r => r.IdleCpu, "0.00");

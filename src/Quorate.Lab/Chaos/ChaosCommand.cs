@@ -17,7 +17,7 @@ internal static class ChaosCommand
     {
         var seconds = new Option<double?>("--seconds")
         {
-            Description = "Duration of fault injection; default: 60 unless --kills is given", HelpName = "S",
+            Description = "Seconds of fault injection; default: 60 unless --kills is given", HelpName = "S",
             CustomParser = Flag.ParseOptionalSeconds,
         };
         var kills = Flag.Optional<int?>("--kills", "N", "Maximum number of kills and pauses");

@@ -66,7 +66,7 @@ internal sealed class ProcessFaultInjector(
             if (leaders == 1 && leaders + followers == ensemble.Count) return;
             if (Stopwatch.GetElapsedTime(start) > s_timeout)
                 throw new BreachException("Progress",
-                    $"not all members are serving {s_timeout.TotalSeconds} s after the last process fault");
+                    $"some members are still not serving {s_timeout.TotalSeconds} s after the last process fault");
             cancelled.ThrowIfCancellationRequested();
         }
     }
@@ -130,7 +130,7 @@ internal sealed class ProcessFaultInjector(
         {
             var found = probe.FirstAcknowledgementAfter(since);
             if (!found.Wait(s_timeout)) throw new BreachException("Progress",
-                $"no write is acknowledged {s_timeout.TotalSeconds} s after the leader was killed or paused");
+                $"no write was acknowledged within {s_timeout.TotalSeconds} s after the leader was killed or paused");
             statistics.RecordFailover(new FailoverTime(kill ? "kill -9" : "SIGSTOP", calm, found.Result.Millis, found.Result.Reconnected));
             if (calm) injector.Resume();
             Thread.Sleep((int)_prng.Between(20, 800));

@@ -22,12 +22,12 @@ internal static class SimCommand
         var world = Flag.Optional<string>("--world", string.Join('|', SimWorlds.Names),
             "Kind of simulated cluster: core (protocol and storage), calm (few faults, 100 operations per second), busy (few faults, "
             + "full load), served (complete members with clients), and others; "
-            + "default: a mix in which one in four is of the kind 'served'");
-        var seconds = Flag.Seconds("--fault-seconds", 3, "Simulated seconds of fault injection per world");
+            + "default: a mix in which one cluster in four is 'served'");
+        var seconds = Flag.Seconds("--fault-seconds", 3, "Simulated seconds of fault injection per cluster");
         var workers = Flag.WithDefault("--workers", "N", Environment.ProcessorCount,
-            "Number of worlds to run in parallel; default: one per CPU core");
+            "Number of simulated clusters to run in parallel; default: one per CPU core");
         var scenario = Flag.Optional<FileInfo>("--scenario", "FILE", "Run a scenario file and print the result");
-        var trace = Flag.Switch("--trace", "Print every event, also for a scenario");
+        var trace = Flag.Switch("--trace", "Print every event; use it with --scenario or --seed");
         var picture = Flag.Optional<FileInfo>("--picture", "FILE", "Write a diagram of a single run to this HTML file");
         var output = new Option<DirectoryInfo>("--out")
         {

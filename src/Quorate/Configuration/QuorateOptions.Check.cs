@@ -73,7 +73,7 @@ public sealed partial class QuorateOptions
                 $"keys: {Protocol} needs the shared keys file, with {KeyedGroup.LeastMembers} or more lines from `quorate keys new`");
         if (Members.Length > 0)
             return InvalidValue("members", Members, "empty when 'keys' is set, because the keys file lists the members");
-        if (FormWithQuorum) return $"formWithQuorum: a group with the protocol {Protocol} is formed from its keys file alone";
+        if (FormWithQuorum) return $"formWithQuorum: not supported with {Protocol}, because the cluster is formed from its keys file";
         if (Record.Length > 0)
             return InvalidValue("record", Record, $"empty when the protocol is {Protocol}: the flight recorder does not support keys");
         if (SuperDigest.Length > 0)

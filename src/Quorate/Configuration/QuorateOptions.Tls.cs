@@ -105,12 +105,12 @@ public sealed partial class QuorateOptions
         if (SecureClientPort.Length > 0 && !isPort && Address.Parse(SecureClientPort, out string reason) is null)
             return InvalidAddress("secureClientPort", SecureClientPort, "a port or HOST:PORT", reason);
         if (Users.Length > 0 && Record.Length > 0)
-            return InvalidValue("record", Record, "empty when 'users' is set: the flight recorder does not support users");
+            return InvalidValue("record", Record, "empty when 'users' is set: the flight recorder does not support access control");
         if (!HasClientPort && Users.Length + AuditLog.Length > 0)
         {
             string kind = IsRingAlone ? $"totem={Totem}" : $"the protocol {Protocol}";
-            return Users.Length > 0 ? $"users: not supported with {kind}: remove it, and protect changes with httpChanges=operator"
-                : $"auditLog: not supported with {kind}: remove it";
+            return Users.Length > 0 ? $"users: not supported with {kind}: remove the setting, and protect changes with httpChanges=operator"
+                : $"auditLog: not supported with {kind}: remove the setting";
         }
         bool membersToo = SecuresMembers;
         if (membersToo && TlsCertificate.Length == 0) return "tlsMembers: each member needs a certificate: set tlsCertificate";

@@ -67,17 +67,17 @@ public static class Settings
             "whether clients must present a certificate; default: 'need' if tlsAuthority is set, otherwise 'none'",
             (o, v) => o.TlsClients = v, o => o.TlsClients) with { Alias = "ssl.clientAuth" },
         Text("tlsMembers", "false|true|FILE",
-            "use mutual TLS between members; true: trust tlsAuthority; FILE: trust a separate CA for members",
+            "use mutual TLS between members; 'true' trusts the CAs in tlsAuthority, and FILE names a separate CA for members",
             (o, v) => o.TlsMembers = v, o => o.TlsMembers) with { Alias = "sslQuorum" },
         Text("users", "FILE",
-            "the file of users and their permissions on typed primitives, written by `quorate user add`; default: no access control",
+            "the file of users and their permissions on typed primitives (see `quorate user add`); default: no access control",
             (o, v) => o.Users = v, o => o.Users),
         Text("auditLog", "FILE", "the audit log: one JSON line per change, with user, operation, name and outcome",
             (o, v) => o.AuditLog = v, o => o.AuditLog),
         Text("http", "HOST:PORT|https://HOST:PORT|none", "the listen address for the HTTP API, /health and /metrics; none: disabled",
             (o, v) => o.Http = v, o => o.Http),
         Text("httpChanges", "anyone|operator",
-            "who may make changes over HTTP: any caller, or only callers that send the key in the data directory's operator.key; " +
+            "who may make changes over HTTP: any caller, or only callers that send the key from operator.key in the data directory; " +
             "defaults to 'operator' if 'users' is set",
             (o, v) => o.HttpChanges = v, o => o.HttpChanges),
         Text("protocol", string.Join('|', QuorateOptions.Protocols), "the replication protocol; fixed when the cluster is created",
@@ -104,7 +104,7 @@ public static class Settings
             "durability: 'disk' survives a machine crash, 'mapped' survives a process crash, and 'memory' survives neither",
             (o, v) => o.Storage = v, o => o.Storage),
         Flag("formWithQuorum",
-            "bootstrap a new cluster with only a majority of its members; risks a second cluster if the others bootstrap separately",
+            "bootstrap a new cluster with only a majority of its members; if the others bootstrap separately, two clusters may form",
             (o, v) => o.FormWithQuorum = v, o => o.FormWithQuorum),
         Millis("tickTime", "the length of a tick in milliseconds, the base unit of session timeouts",
             (o, v) => o.TickTime = v, o => o.TickTime),
@@ -115,7 +115,7 @@ public static class Settings
         Number("maxClientCnxns", "N", "the maximum number of connections per client IP address; 0: unlimited",
             (o, v) => o.MaxClientCnxns = v, o => o.MaxClientCnxns),
         Text("4lw.commands.whitelist", "WORDS|*",
-            "the enabled four-letter commands; empty: all, but if other machines can reach the port, all except wchc, wchp, "
+            "the enabled four-letter commands; empty enables all of them, or, if other machines can reach the port, all except wchc, wchp, "
             + "crst and srst",
             (o, v) => o.FourLetterWords = v, o => o.FourLetterWords) with { Alias = nameof(QuorateOptions.FourLetterWords) },
         Bytes("jute.maxbuffer",

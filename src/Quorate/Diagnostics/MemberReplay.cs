@@ -44,7 +44,7 @@ public static class MemberReplay
         catch (ImageException no)
         {
             throw new RecordException($"{record.File}: cannot restore the checkpoint: {no.Message} " +
-                $"(written by {record.Version}, this is {QuorateVersion.Text})", no);
+                $"(written by version {record.Version}; this is version {QuorateVersion.Text})", no);
         }
         return replay.Run();
     }

@@ -55,10 +55,10 @@ public sealed class QuorateMetrics : IDisposable
         new("quorate.tree.size", "By", "total size of the znodes' paths and data", false, f => f.DataBytes),
         new("quorate.requests", "{request}", "requests read from clients", true, f => f.Received),
         new("quorate.groups.troubled", "{group}",
-            "groups that are stuck, or lack a leader, a voter or a replica: `quorate status` shows the reason",
+            "groups that are stuck or that lack a leader, a voter or a replica: `quorate status` shows the reason",
             false, f => f.TroubledGroups),
         new("quorate.cluster.may_fail", "{member}",
-            "members that may fail while every partition keeps serving; -1: a partition is unavailable",
+            "members that may fail while every partition keeps serving; -1 if a partition is unavailable",
             false, f => f.ClusterMayFail),
         new("quorate.member.safe_to_stop", "", "1 while this member can stop without making any group unavailable", false, f => f.SafeToStop
             ? 1 : 0),

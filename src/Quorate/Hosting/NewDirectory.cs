@@ -49,7 +49,8 @@ internal sealed class NewDirectory
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
-            return $"data: other users of this machine can read {_root}, and its mode cannot be changed ({no.Message}): run chmod o= on it";
+            return $"data: other users of this machine can read {_root}, and its mode cannot be changed ({no.Message}): "
+                + $"run chmod o= {_root}";
         }
     }
 

@@ -53,7 +53,7 @@ internal static class ClusterSummary
     }
 
     private static string Needed(MemberStatus s) => s.VotersNeeded is { } needed
-        ? $"{Text(needed)} of {Text(s.Members.Count(m => m.Voter))} voters must run"
+        ? $"{Text(needed)} of {Text(s.Members.Count(m => m.Voter))} voters must be running"
         : "too few voters can be reached";
 
     private static IEnumerable<string> Problems(MemberStatus s, MemberView[] missing)

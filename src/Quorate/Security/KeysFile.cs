@@ -81,7 +81,7 @@ public static class KeysFile
             return $"must be `{Heading} N behind POSITION`";
         var last = sections[^1];
         if (sections.Count > 1 && (number != last.Number + 1 || above <= last.Above))
-            return "this configuration must have the next number and a later position than the one before it";
+            return "this configuration must have the next number, and a later position than the previous configuration";
         sections.Add((number, above, []));
         return "";
     }

@@ -10,12 +10,13 @@ internal static class OpenPorts
     public static string? Warning(QuorateOptions options, string? peer, bool hasClientPort = true)
     {
         var open = new List<string>();
-        if (hasClientPort && IsExposed(options.ZooKeeper)) open.Add($"zookeeper ({options.ZooKeeper}) lets any client read and write");
+        if (hasClientPort && IsExposed(options.ZooKeeper))
+            open.Add($"the client port ({options.ZooKeeper}) lets any client read and write");
         if (peer is not null && IsExposed(peer) && options.Keys.Length == 0 && options.PeerTlsFiles is null)
-            open.Add($"members ({peer}) accepts any peer as a member");
+            open.Add($"the peer port ({peer}) accepts any caller as a member");
         if (options.Http is not ("" or "none") && options.HttpChanges == "anyone"
             && HttpEndpoint.Parse(options.Http, out _) is { IsLoopback: false } http)
-            open.Add($"http ({http}) lets any caller change the cluster");
+            open.Add($"the HTTP port ({http}) lets any caller change the cluster");
         string ports = open.Count == 1 ? "an unsecured port" : "unsecured ports";
         return open.Count == 0 ? null
             : $"other machines can reach {ports}: {string.Join("; ", open)}. See docs/security.md";

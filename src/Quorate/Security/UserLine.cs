@@ -33,7 +33,7 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
             yield return $"user {Name} cannot log in, because only the user '{IUsers.Anyone}' (in lower case) "
                 + $"can have the secret '{NoSecret}'";
         else if (Secret != NoSecret && Name == IUsers.Anyone)
-            yield return $"user '{Name}' does not apply to clients without a login: to make it apply, set its secret to '{NoSecret}'";
+            yield return $"user '{Name}' applies to clients without a login only if its secret is '{NoSecret}': change the secret";
         foreach (var (prefix, right) in Permissions)
         {
             if (prefix != "*" && prefix.AsSpan().ContainsAny("*\"';"))

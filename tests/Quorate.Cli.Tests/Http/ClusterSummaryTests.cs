@@ -47,7 +47,7 @@ public class ClusterSummaryTests
     public void Nobody_leads()
     {
         static MemberStatus Leaderless(params MemberView[] members) => Status(members) with { Serving = false, Leader = 0 };
-        Is("error", "no leader: 2 of 3 voters must run; member 2 (no such host) and member 3 are missing since 18:15:32 UTC",
+        Is("error", "no leader: 2 of 3 voters must be running; member 2 (no such host) and member 3 are missing since 18:15:32 UTC",
             Leaderless(View(1), View(2, linked: false, "no such host"), View(3, linked: false)) with { MayFail = -1 });
         Is("error", "no leader: an election is under way", Leaderless(View(1), View(2), View(3)));
         Is("error", "no leader: too few voters can be reached; members 2 and 3 are missing since 18:15:32 UTC",

@@ -27,7 +27,7 @@ public class PageTests
 
         // Cut off from the others: no leader, and page and command say who is needed.
         await members.All[1].DisposeAsync();
-        await SaysAsync(browser, "error", "no leader: 2 of 3 voters must run; member.* 2 .*and .*3 .*missing since");
+        await SaysAsync(browser, "error", "no leader: 2 of 3 voters must be running; member.* 2 .*and .*3 .*missing since");
         foreach (string[] command in new string[][] { ["members", "remove", "2"], ["transfer-leadership"] })
         {
             var (code, _, error) = Command.Run([.. command, "--http", members.HttpOf(0)]);

@@ -74,7 +74,7 @@ public sealed class UsersFileTests : IDisposable, IEventLog
     [InlineData("ann certificate read=\"orders/\"", "matches only names that begin with exactly")]
     [InlineData("ann certificate read=a;orders/", "matches only names that begin with exactly")]
     [InlineData("Anyone - read=*", "cannot log in")]
-    [InlineData("anyone certificate read=*", "does not apply to clients without a login")]
+    [InlineData("anyone certificate read=*", "applies to clients without a login only if")]
     [InlineData("(http) certificate", "reserved")]
     public void A_line_that_gives_nothing_is_warned_of(string line, string warning)
     {

@@ -31,11 +31,11 @@ public sealed class OutageTests
         await member.UntilAsync("/health/ready", response => response.Code == 200);
 
         cluster[1].Kill();
-        await member.UntilLevelAsync("error", "2 of 3 voters must run");
+        await member.UntilLevelAsync("error", "2 of 3 voters must be running");
         await AssertMetricsAsync(member, level: 2, mayFail: -1, safeToStop: 0);
         (await member.SendAsync("GET /health/ready")).Expect(503);
         (await member.SendAsync("GET /health/live")).Expect(200);
-        member.Command("status").Expect(1, "2 of 3 voters must run");
+        member.Command("status").Expect(1, "2 of 3 voters must be running");
         member.Command("status --safe-to-stop").Expect(1, "this member is not serving");
 
         await cluster[1].StartUntilReadyAsync(); // a member that is down does not block readiness

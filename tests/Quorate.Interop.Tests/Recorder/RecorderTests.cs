@@ -48,7 +48,7 @@ public class RecorderTests
         byte[] newest = File.ReadAllBytes(Newest(torn));
         int end = Array.FindLastIndex(newest, b => b != 0) + 1; // a killed member's file is filled up with zeros
         File.WriteAllBytes(Newest(torn), newest[..(end - 11)]);
-        Assert.Contains("a torn tail of ", Replay(torn, key, "torn", 0), StringComparison.Ordinal);
+        Assert.Contains(" bytes are an incomplete write", Replay(torn, key, "torn", 0), StringComparison.Ordinal);
         newest[end - 11] ^= 0x20;
         File.WriteAllBytes(Newest(torn), newest);
         Assert.Contains("DAMAGED RECORD: " + Newest(torn) + ", offset ", Replay(torn, key, "flipped", 1), StringComparison.Ordinal);
