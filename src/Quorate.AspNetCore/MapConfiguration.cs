@@ -73,7 +73,7 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
         {
             throw new QuorateUnavailableException(
                 $"Cannot load the required settings from the map \"{_source.Map}\". {missing.Message} "
-                    + "If this application embeds the member, start it before the settings are loaded, and pass it to Services.AddQuorate.",
+                    + "If this application embeds a member, start it before loading settings, and pass the member to Services.AddQuorate.",
                 missing);
         }
     }

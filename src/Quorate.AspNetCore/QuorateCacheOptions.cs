@@ -12,6 +12,8 @@ public sealed class QuorateCacheOptions
     public string Group { get; set; } = "default";
 
     /// <summary>Gets or sets how long a cache call waits for the cluster before it fails. The default is one second.</summary>
-    /// <remarks>Once the cluster has been unavailable for this long, further calls fail immediately until it is available again.</remarks>
+    /// <remarks>
+    /// Once the cluster has been unavailable for this long, further calls fail immediately until the cluster is available again.
+    /// </remarks>
     public TimeSpan Timeout { get; set; } = BlockingMap.DefaultTimeout;
 }

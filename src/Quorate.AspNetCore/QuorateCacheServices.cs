@@ -9,7 +9,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class QuorateCacheServiceCollectionExtensions
 {
     /// <summary>
-    /// Registers an <see cref="IDistributedCache"/> for session state or HybridCache. You must also call <c>AddQuorateClient</c>.
+    /// Registers an <see cref="IDistributedCache"/> for ASP.NET Core session state or <c>HybridCache</c>. You must also call
+    /// <c>AddQuorateClient</c>.
     /// </summary>
     /// <remarks>
     /// A cache call times out after one second. While the cluster is known to be unavailable, calls fail immediately. An entry that has no

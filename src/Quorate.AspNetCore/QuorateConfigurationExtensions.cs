@@ -8,16 +8,16 @@ public static class QuorateConfigurationExtensions
 {
     /// <summary>Adds the entries of a map as settings, and reloads them when they change.</summary>
     /// <remarks>
-    /// This configuration source reads its connection string from <c>ConnectionStrings:quorate</c>, so add it after the source that
-    /// provides that value. A map entry can hold one setting: for example, the key <c>Billing:Rate</c> with a string value. It can also
-    /// hold a whole section: for example, the key <c>Billing</c> with a JSON object.
+    /// This configuration source reads its connection string from <c>ConnectionStrings:quorate</c>, so call this method after you add the
+    /// source that provides the connection string. A map entry can hold one setting: for example, the key <c>Billing:Rate</c> with a string
+    /// value. It can also hold a whole section: for example, the key <c>Billing</c> with a JSON object.
     /// </remarks>
     /// <param name="configuration">The configuration.</param>
     /// <param name="map">The name of the map in the default group.</param>
     /// <param name="optional">
     /// Whether the application can start without the settings. If <see langword="true"/>, loading waits at most 1.5 seconds, and the
-    /// settings arrive when the cluster is available. If <see langword="false"/>, loading throws if the map is empty or no member answers
-    /// in time.
+    /// settings arrive when the cluster is available. If <see langword="false"/>, loading throws an exception when the map is empty or no
+    /// member answers in time.
     /// </param>
     public static IConfigurationManager AddQuorate(this IConfigurationManager configuration, string map = "settings", bool optional = false)
     {
@@ -25,13 +25,15 @@ public static class QuorateConfigurationExtensions
         return configuration;
     }
 
-    /// <summary>Adds the entries of a map as settings to any configuration builder, and reloads them when they change.</summary>
+    /// <summary>
+    /// Adds the entries of a map to any configuration builder as settings, and reloads the settings when the map changes.
+    /// </summary>
     /// <param name="builder">The configuration builder.</param>
     /// <param name="map">The name of the map in the default group.</param>
     /// <param name="optional">
     /// Whether the application can start without the settings. If <see langword="true"/>, loading waits at most 1.5 seconds, and the
-    /// settings arrive when the cluster is available. If <see langword="false"/>, loading throws if the map is empty or no member answers
-    /// in time.
+    /// settings arrive when the cluster is available. If <see langword="false"/>, loading throws an exception when the map is empty or no
+    /// member answers in time.
     /// </param>
     /// <param name="configure">
     /// A callback that configures the client that loads the settings, for example with a logger or TLS options.

@@ -12,7 +12,8 @@ public static class QuorateRateLimiterExtensions
     /// <summary>Creates a rate limiter whose token bucket is shared by all instances of the application.</summary>
     /// <remarks>
     /// Use the limiter with the rate limiting middleware or Polly. During an outage, <c>AcquireAsync</c> throws
-    /// <see cref="QuorateUnavailableException"/>. The machines' clocks should agree to within a fraction of the replenishment period.
+    /// <see cref="QuorateUnavailableException"/>. The clocks of the application's machines should agree to within a fraction of the
+    /// replenishment period.
     /// </remarks>
     /// <param name="group">The client or group that stores the bucket.</param>
     /// <param name="name">The name of the bucket.</param>
@@ -23,7 +24,10 @@ public static class QuorateRateLimiterExtensions
     public static RateLimiter GetRateLimiter(this QuorateGroup group, string name, TokenBucketRateLimiterOptions options) =>
         group.GetRateLimiter(name, options, RateLimiterOutage.Throw);
 
-    /// <summary>Creates a rate limiter that has a shared token bucket and the specified behavior during an outage.</summary>
+    /// <summary>
+    /// Creates a rate limiter whose token bucket is shared by all instances of the application. This overload lets you choose what the
+    /// limiter does during an outage.
+    /// </summary>
     /// <param name="group">The client or group that stores the bucket.</param>
     /// <param name="name">The name of the bucket.</param>
     /// <param name="options">

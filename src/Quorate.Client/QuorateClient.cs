@@ -69,7 +69,10 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
     /// Waits until the client is connected. Calling this method is optional: use it to detect a wrong address at startup.
     /// </summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <exception cref="QuorateUnavailableException">No member answered in time.</exception>
+    /// <exception cref="QuorateUnavailableException">
+    /// No member responded within <see cref="QuorateClientOptions.OperationTimeout"/>, if that option is set. A call without a cancellation
+    /// token also throws this exception if no member responds within the session timeout.
+    /// </exception>
     public virtual Task ConnectAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>
@@ -93,7 +96,7 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
     /// <summary>Determines whether a transaction committed. If the transaction is still in progress, this call aborts it.</summary>
     /// <remarks>
     /// If this call aborts the transaction, it returns <see cref="TransactionOutcome.Never"/>. The client that started the transaction then
-    /// runs its callback again with a new id.
+    /// runs the transaction's callback again, under a new id.
     /// </remarks>
     /// <param name="transactionId">
     /// An id from <see cref="QuorateTransaction.GetIdAsync"/> or <see cref="QuorateOutcomeUnknownException.TransactionId"/>.
@@ -166,7 +169,7 @@ public abstract class QuorateGroup
     /// <summary>Gets an election that chooses one leader among its candidates.</summary>
     /// <param name="name">The name of the election.</param>
     /// <param name="candidate">
-    /// The name that other clients see for this candidate, such as its address. It can have at most 1,024 bytes. The default is
+    /// The name that other clients see for this candidate, such as its address. The name can have at most 1,024 bytes. The default is
     /// <see cref="QuorateClientOptions.ClientName"/>.
     /// </param>
     public virtual QuorateElection GetElection(string name, string? candidate = null) => throw new NotSupportedException();
@@ -196,7 +199,7 @@ public abstract class QuorateGroup
     /// <summary>Gets a work queue, which redelivers each item until a worker completes it.</summary>
     /// <param name="name">The name of the queue.</param>
     /// <param name="options">
-    /// The retry settings for items that are taken through the returned object, or <see langword="null"/> for the defaults.
+    /// The retry settings for the items that workers take through the returned queue object, or <see langword="null"/> for the defaults.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException">An option is out of range.</exception>
     public virtual QuorateWorkQueue<T> GetWorkQueue<T>(string name, WorkQueueOptions? options = null) => throw new NotSupportedException();
@@ -226,7 +229,7 @@ public abstract class QuorateGroup
     [Experimental("QUORATE001")]
     public virtual QuorateBarrier GetBarrier(string name, int participants) => throw new NotSupportedException();
 
-    /// <summary>Gets a countdown that releases its waiters when it reaches zero.</summary>
+    /// <summary>Gets a countdown that releases all waiting callers when its count reaches zero.</summary>
     /// <param name="name">The name of the countdown.</param>
     /// <param name="initialCount">
     /// The starting count. If clients pass different values, the countdown uses the value of the first client that calls
@@ -244,7 +247,7 @@ public abstract class QuorateGroup
     public virtual QuorateMultimap<TKey, TValue> GetMultimap<TKey, TValue>(string name) where TKey : notnull =>
         throw new NotSupportedException();
 
-    /// <summary>Gets an ordered topic, which delivers messages to its current subscribers.</summary>
+    /// <summary>Gets an ordered topic, which delivers messages to all of its current subscribers in the same order.</summary>
     /// <param name="name">The name of the topic.</param>
     [Experimental("QUORATE001")]
     public virtual QuorateTopic<T> GetTopic<T>(string name) => throw new NotSupportedException();
@@ -252,7 +255,8 @@ public abstract class QuorateGroup
     /// <summary>Gets a topic with the specified delivery guarantees.</summary>
     /// <param name="name">
     /// The name of the topic. A topic of kind <see cref="TopicKind.Quick"/> is also accessible through
-    /// <see cref="QuorateClient.Messages"/>. There, its name is the same if it is in the default group, and <c>GROUP/NAME</c> otherwise.
+    /// <see cref="QuorateClient.Messages"/>. In that API, a topic of the default group has the same name, and a topic of another group is
+    /// named <c>GROUP/NAME</c>.
     /// </param>
     /// <param name="kind">The delivery guarantees.</param>
     [Experimental("QUORATE001")]

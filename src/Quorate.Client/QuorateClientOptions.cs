@@ -20,8 +20,8 @@ public sealed class QuorateClientOptions
     public string ClientName { get; set; } = Environment.MachineName;
 
     /// <summary>
-    /// Gets or sets how long the client can go without an answer from the cluster before it loses everything that it holds. The default is
-    /// 10 seconds.
+    /// Gets or sets how long the client can go without an answer from the cluster before the client loses its session, and with it all of
+    /// its locks and other grants. The default is 10 seconds.
     /// </summary>
     /// <remarks>
     /// A shorter timeout lets other clients take over sooner after a crash. A longer one tolerates longer pauses and network failures. The
@@ -35,13 +35,13 @@ public sealed class QuorateClientOptions
     /// <remarks>
     /// The timeout applies whether or not a call has a cancellation token. It does not apply to calls that wait for other clients, such as
     /// <c>AcquireAsync</c>, <c>TakeAsync</c> and watches. If this property is <see langword="null"/>, a call with a token waits for the
-    /// cluster until the token is canceled. A call without a token fails when no member has responded for <see cref="SessionTimeout"/>.
+    /// cluster until the token is canceled, and a call without a token fails when no member has responded for <see cref="SessionTimeout"/>.
     /// </remarks>
     public TimeSpan? OperationTimeout { get; set; }
 
     /// <summary>
     /// Gets or sets the consistency of reads. The default is <see cref="ReadConsistency.Linearizable"/>.
-    /// <see cref="QuorateData{TSelf}.WithReads"/> overrides it for one view.
+    /// <see cref="QuorateData{TSelf}.WithReads"/> overrides this setting for one view of a primitive.
     /// </summary>
     public ReadConsistency Reads { get; set; } = ReadConsistency.Linearizable;
 

@@ -60,7 +60,7 @@ public sealed class QuorateOutcomeUnknownException(string message, Exception? in
 public sealed class QuorateLostException(string message, Exception? inner = null) : QuorateException(message, inner);
 
 /// <summary>
-/// The exception that is thrown when the cluster was wiped, recovered or restored, and a call depends on data from before that event.
+/// The exception that is thrown when the cluster was wiped, recovered or restored, and a call depends on data of the old cluster.
 /// </summary>
 /// <remarks>
 /// The call had no effect. Versions and log positions from the old cluster are not valid in the new cluster, so read the data again.
@@ -78,7 +78,9 @@ public sealed class QuorateUnreadableException(string message, Exception? inner 
     /// <summary>Gets the name of the primitive that holds the value.</summary>
     public string Primitive { get; init; } = "";
 
-    /// <summary>Gets the map key, log position or item id of the unreadable value, or <see langword="null"/> if it has none.</summary>
+    /// <summary>
+    /// Gets the map key, log position or item id of the unreadable value, or <see langword="null"/> if the value has none of these.
+    /// </summary>
     public object? Key { get; init; }
 
     /// <summary>Gets the stored bytes that could not be deserialized.</summary>

@@ -18,23 +18,23 @@ public sealed class QuorateDistributedSynchronizationProvider(QuorateClient clie
 
     /// <summary>Gets a distributed lock. This method does not contact the cluster.</summary>
     /// <param name="name">
-    /// The name of the lock. If it is empty, is too long or contains a null character, the provider uses its first characters plus a hash
-    /// instead.
+    /// The name of the lock. If the name is empty, is too long or contains a null character, the provider replaces it with the start of the
+    /// name plus a hash.
     /// </param>
     public IDistributedLock CreateLock(string name) => new AdaptedLock(_client.GetLock(Shorten(name)));
 
     /// <summary>Gets a distributed reader-writer lock. This method does not contact the cluster.</summary>
     /// <param name="name">
-    /// The name of the lock. If it is empty, is too long or contains a null character, the provider uses its first characters plus a hash
-    /// instead.
+    /// The name of the lock. If the name is empty, is too long or contains a null character, the provider replaces it with the start of the
+    /// name plus a hash.
     /// </param>
     public IDistributedReaderWriterLock CreateReaderWriterLock(string name) =>
         new AdaptedReaderWriterLock(_client.GetReaderWriterLock(Shorten(name)));
 
     /// <summary>Gets a distributed semaphore. This method does not contact the cluster.</summary>
     /// <param name="name">
-    /// The name of the semaphore. If it is empty, is too long or contains a null character, the provider uses its first characters plus a
-    /// hash instead.
+    /// The name of the semaphore. If the name is empty, is too long or contains a null character, the provider replaces it with the start
+    /// of the name plus a hash.
     /// </param>
     /// <param name="maxCount">
     /// The maximum number of holders. If clients pass different values, the semaphore uses the value of the client that most recently

@@ -134,7 +134,7 @@ internal sealed class PartitionClient
     public void LogUndisposed(string text) => _client.Log.Log(LogEvent.ClientForgot, 2, text);
 
     public void LogSkipped(Exception unreadable, int level = 2) =>
-        _client.Log.Log(LogEvent.ClientUnreadable, level, unreadable.Message + "  It is skipped.");
+        _client.Log.Log(LogEvent.ClientUnreadable, level, unreadable.Message + "  The client skips this entry.");
 
     public void LogWork(int level, string text) => _client.Log.Log(LogEvent.ClientWork, level, text);
 
@@ -157,7 +157,7 @@ internal sealed class PartitionClient
         if (at.Core.LoginError is { Length: > 0 } denied) return _client.NotAllowed(denied);
         return new QuorateUnavailableException(FormattableString.Invariant(
             $"No member served the group \"{Group.Name}\" for {_client.SessionTimeout.TotalSeconds:0.###} s. ") +
-            $"Last error: {(reason.Length > 0 ? reason : "no answer")}. A majority of its replicas must be running; "
+            $"Last error: {(reason.Length > 0 ? reason : "no answer")}. A majority of the group's replicas must be running; "
                 + "\"quorate groups\" lists the members that hold them.");
     }
 
@@ -168,7 +168,7 @@ internal sealed class PartitionClient
         RouteFailure.Deleting => new NoGroupException(
             $"The group \"{Group.Name}\" was deleted. Its name can be reused when \"quorate groups\" no longer lists it."),
         RouteFailure.Creating => new QuorateUnavailableException($"The group \"{Group.Name}\" is still being created" +
-            $"{(reason.Length > 0 ? ": " + RefusalTexts.RewordPhrases(reason) : "")}. \"quorate groups\" shows its progress."),
+            $"{(reason.Length > 0 ? ": " + RefusalTexts.RewordPhrases(reason) : "")}. \"quorate groups\" shows the group's progress."),
         RouteFailure.Gossip => new GossipGroupException(
             $"The group \"{Group.Name}\" uses the gossip protocol and has no partitions. Use GetGossip or \"quorate gossip\"."),
         RouteFailure.NotAllowed => RefusalTexts.NotAllowed(reason),

@@ -7,7 +7,7 @@ namespace Quorate;
 /// <remarks>
 /// The connected member answers each call from its own copy, and the members synchronize their copies in the background. Reads may be
 /// stale, and concurrent writes are all accepted, so this data cannot provide mutual exclusion. The data is kept only in the members'
-/// memory, and is lost if they all stop.
+/// memory, and is lost if all members stop.
 /// </remarks>
 [Experimental("QUORATE001")]
 public abstract class QuorateGossip
@@ -16,13 +16,13 @@ public abstract class QuorateGossip
     public virtual string Name => throw new NotSupportedException();
 
     /// <summary>
-    /// Gets a map that keeps all values that are written to a key concurrently. It supports the same types as
-    /// <see cref="QuorateGroup.GetMap"/>.
+    /// Gets an eventually consistent map. If clients write to one key concurrently, the map keeps all of their values. The map supports the
+    /// same types as <see cref="QuorateGroup.GetMap"/>.
     /// </summary>
     /// <param name="name">The name of the map.</param>
     public virtual GossipMap<TKey, TValue> GetMap<TKey, TValue>(string name) where TKey : notnull => throw new NotSupportedException();
 
-    /// <summary>Gets a set in which an addition wins over a concurrent removal.</summary>
+    /// <summary>Gets an eventually consistent set. If clients add and remove an item concurrently, the item stays in the set.</summary>
     /// <param name="name">The name of the set.</param>
     public virtual GossipSet<T> GetSet<T>(string name) where T : notnull => throw new NotSupportedException();
 
@@ -132,7 +132,7 @@ public abstract class GossipMap<TKey, TValue> where TKey : notnull
             throw new NotSupportedException();
 }
 
-/// <summary>Represents an eventually consistent set in which an addition wins over a concurrent removal.</summary>
+/// <summary>Represents an eventually consistent set. If clients add and remove an item concurrently, the item stays in the set.</summary>
 [Experimental("QUORATE001")]
 public abstract class GossipSet<T> where T : notnull
 {
@@ -191,26 +191,26 @@ public abstract class GossipCounter
     /// </summary>
     /// <param name="amount">The amount to add, which may be negative.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <returns>The new sum at the connected member.</returns>
+    /// <returns>The counter's new value, as the connected member sees it.</returns>
     /// <exception cref="QuorateOutcomeUnknownException">No response arrived. The addition was applied once or not at all.</exception>
     /// <exception cref="InvalidOperationException">The sum would not fit in 64 bits.</exception>
     public virtual Task<long> AddAsync(long amount, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Gets the sum from the connected member. The result may be stale.</summary>
+    /// <summary>Gets the counter's value from the connected member. The result may be stale.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <remarks>This method is not virtual. It calls <see cref="SeeAsync"/>, which a mock can override.</remarks>
     public Task<long> GetAsync(CancellationToken cancellationToken = default) => SeeAsync(cancellationToken);
 
     /// <summary>
-    /// Gets the sum from the connected member. This method exists so that mocks can override it. In application code, call
+    /// Gets the counter's value from the connected member. This method exists so that mocks can override it. In application code, call
     /// <see cref="GetAsync"/>.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public virtual Task<long> SeeAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>
-    /// Returns the current sum, and then the sum after each change. A slow reader may skip intermediate values, but always receives the
-    /// latest one.
+    /// Returns the counter's current value, and then its value after each change. A slow reader may skip intermediate values, but always
+    /// receives the latest one.
     /// </summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual IAsyncEnumerable<long> FollowAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
@@ -222,7 +222,7 @@ public abstract class GossipRegister<T>
 {
     /// <summary>Gets the register's values from the connected member. The result may be stale.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <returns>The register's values, or <see langword="null"/> if the connected member has no value for it.</returns>
+    /// <returns>The register's values, or <see langword="null"/> if the connected member has no value for the register.</returns>
     /// <remarks>This method is not virtual. It calls <see cref="SeeAsync"/>, which a mock can override.</remarks>
     public Task<Seen<T>?> GetAsync(CancellationToken cancellationToken = default) => SeeAsync(cancellationToken);
 

@@ -172,8 +172,8 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
             _ => "is still being created",
         };
         string trouble = group.Trouble.Length > 0 ? ": " + RefusalTexts.RewordPhrases(group.Trouble) : "";
-        return new($"The group \"{group.Name}\" {what}{trouble}. \"quorate groups\" shows its progress. Pass a cancellation "
-            + "token to wait longer.");
+        return new($"The group \"{group.Name}\" {what}{trouble}. \"quorate groups\" shows the group's progress. Pass a "
+            + "cancellation token to wait longer.");
     }
 
     private async Task<IReadOnlyList<GroupRow>> ReadAsync(string name, CancellationToken cancellationToken)

@@ -22,7 +22,9 @@ public abstract class QuorateGroups
     /// <param name="options">The group's partitions, replicas, protocol and storage.</param>
     /// <param name="cancellationToken">A token that stops the wait. The cluster continues to create the group unless you delete it.</param>
     /// <exception cref="InvalidOperationException">The cluster rejected the name or the options.</exception>
-    /// <exception cref="QuorateUnavailableException">The group was not ready in time. Pass a cancellation token to wait longer.</exception>
+    /// <exception cref="QuorateUnavailableException">
+    /// The group was not ready within the session timeout. Pass a cancellation token to wait longer.
+    /// </exception>
     public virtual Task CreateAsync(string name, QuorateGroupOptions options, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
@@ -31,7 +33,7 @@ public abstract class QuorateGroups
     public virtual Task<IReadOnlyList<QuorateGroupView>> ListAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Deletes a group and all of its data. Clients lose every grant that they hold in it.</summary>
+    /// <summary>Deletes a group and all of its data. Clients lose every grant that they hold in the group.</summary>
     /// <param name="name">The name of the group.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns><see langword="true"/> if the group was deleted, or <see langword="false"/> if it does not exist.</returns>
@@ -42,13 +44,15 @@ public abstract class QuorateGroups
     /// </summary>
     /// <param name="name">The name of the group.</param>
     /// <param name="force">
-    /// Whether to free the group's name even though a majority of a partition's members cannot confirm the deletion. This is unsafe if the
-    /// missing members are still running: one of their clients could hold a lock at the same time as a client of a new group with this
-    /// name.
+    /// Whether to free the group's name even if a partition has too few reachable replicas to confirm the deletion. Forcing is unsafe if
+    /// the unreachable members are still running. A client of the old group and a client of a new group with the same name could then both
+    /// hold the same lock.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns><see langword="true"/> if the group was deleted, or <see langword="false"/> if it does not exist.</returns>
-    /// <exception cref="InvalidOperationException"><paramref name="force"/> is set, but no partition has lost its members.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// <paramref name="force"/> is set, but no partition has lost a majority of its replicas.
+    /// </exception>
     public virtual Task<bool> DeleteAsync(string name, bool force, CancellationToken cancellationToken = default) =>
         force ? throw new NotSupportedException() : DeleteAsync(name, cancellationToken);
 
@@ -64,7 +68,7 @@ public abstract class QuorateGroups
     /// completes as soon as the cluster accepts the change.
     /// </returns>
     /// <exception cref="QuorateUnavailableException">
-    /// The change did not finish in time. Pass a cancellation token to wait longer.
+    /// The change did not finish within the session timeout. Pass a cancellation token to wait longer.
     /// </exception>
     public virtual Task SetReplicasAsync(string name, int replicas, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
@@ -150,7 +154,7 @@ public enum QuorateReplication
 /// <summary>Describes a partition group.</summary>
 /// <param name="Name">The name of the group.</param>
 /// <param name="State">The group's lifecycle state.</param>
-/// <param name="Protocol">The replication protocol of its partitions.</param>
+/// <param name="Protocol">The replication protocol of the group's partitions.</param>
 /// <param name="Partitions">The number of partitions.</param>
 /// <param name="Replicas">The replica count of the partition that has the fewest replicas, or 0 if no replicas are assigned yet.</param>
 /// <param name="Members">The ids of the members that hold at least one partition.</param>
@@ -162,7 +166,9 @@ public sealed record QuorateGroupView(
     /// <summary>Gets the storage level. See <see cref="QuorateGroupOptions.Storage"/>.</summary>
     public string Storage { get; init; } = "disk";
 
-    /// <summary>Gets the labels that a member must have to hold the group. See <see cref="QuorateGroupOptions.Labels"/>.</summary>
+    /// <summary>
+    /// Gets the labels that a member must have to hold replicas of the group. See <see cref="QuorateGroupOptions.Labels"/>.
+    /// </summary>
     public string Labels { get; init; } = "";
 
     /// <summary>Gets the replication mode, synchronous or asynchronous. It applies only to <c>primary-backup</c> groups.</summary>

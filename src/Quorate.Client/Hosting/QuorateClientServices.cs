@@ -56,7 +56,7 @@ public static class QuorateClientServiceCollectionExtensions
     public static IHealthChecksBuilder AddQuorateClient(this IHealthChecksBuilder builder, string name = DefaultName) =>
         builder.AddQuorateClient(failureStatus: null, tags: null, name);
 
-    /// <summary>Adds a health check that has the specified tags and fails while the client has no session.</summary>
+    /// <summary>Adds a health check with the specified tags. The check fails while the client has no session.</summary>
     /// <param name="builder">The health checks builder.</param>
     /// <param name="tags">The tags of the check.</param>
     /// <param name="name">
@@ -82,8 +82,8 @@ public static class QuorateClientServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Registers a hosted service that runs only on the application instance that leads an election. Use it in place of
-    /// <c>AddHostedService</c>.
+    /// Registers a hosted service that runs only on the application instance that is the current leader of an election. Use this method in
+    /// place of <c>AddHostedService</c>.
     /// </summary>
     /// <remarks>
     /// Each time this instance is elected, a new term begins, and the service is created in a new scope. The service can resolve its

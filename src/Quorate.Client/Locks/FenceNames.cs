@@ -46,7 +46,7 @@ internal static class FenceNames
         if (head is [_, var group]) mark = [.. Encoding.UTF8.GetBytes(group), FenceName.Separator, .. mark];
         if (mark.Length <= PrimitiveRequest.MaxNameBytes) return (kind, lockName, mark);
         throw new ArgumentException(
-            $"The {kind} name and its group name have {mark.Length} bytes together, which is too long for a fence. Use shorter names.",
+            $"The names of the {kind} and its group total {mark.Length} bytes, which is too long for a fence. Use shorter names.",
             nameof(fence));
     }
 }

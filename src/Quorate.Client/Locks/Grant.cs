@@ -53,8 +53,8 @@ public abstract class ExclusiveGrant : Grant
 
 /// <summary>Identifies one grant of a lock or election by its fencing token.</summary>
 /// <remarks>
-/// To let another process write on the holder's behalf, send it the name and the token. That process can construct an equal fence from
-/// them.
+/// To let another process write on the holder's behalf, send the fence's name and token to that process, which can construct an equal fence
+/// from them.
 /// </remarks>
 /// <param name="Name">The kind and name of the primitive, such as <c>lock/orders</c>.</param>
 /// <param name="Token">
@@ -75,7 +75,7 @@ public readonly record struct Fence(string Name, long Token)
 }
 
 /// <summary>Describes the holder of a lock or the leader of an election.</summary>
-/// <param name="Name">The client name of a lock's holder, or the candidate name of an election's leader.</param>
+/// <param name="Name">For a lock, the holder's client name. For an election, the leader's candidate name.</param>
 /// <param name="Token">The holder's fencing token.</param>
-/// <param name="Since">The time of the grant, by the cluster's clock.</param>
+/// <param name="Since">The time at which the holder acquired the lock or was elected, by the cluster's clock.</param>
 public sealed record Holder(string Name, long Token, DateTimeOffset Since);

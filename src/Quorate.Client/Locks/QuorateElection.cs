@@ -12,7 +12,7 @@ public abstract partial class QuorateElection
     /// candidate again after a delay.
     /// </remarks>
     /// <param name="lead">
-    /// The callback to run as the leader. Its token is canceled when the leadership is lost or the caller cancels.
+    /// The callback to run as the leader. The token that it receives is canceled when the leadership is lost or you cancel the call.
     /// </param>
     /// <param name="cancellationToken">A token that stops the callback and withdraws the candidacy.</param>
     /// <returns>A task that completes when the callback returns while this client is still the leader.</returns>

@@ -20,17 +20,20 @@ public abstract class QuorateLock
 
     /// <summary>Tries to acquire the lock within a timeout.</summary>
     /// <param name="timeout">
-    /// How long to wait for the lock to become free. Pass <see cref="TimeSpan.Zero"/> to try without waiting. This timeout does not limit
-    /// how long the call waits for an unreachable cluster.
+    /// How long to wait for the lock to become free. Pass <see cref="TimeSpan.Zero"/> to try without waiting. If the cluster is
+    /// unreachable, the call can take longer.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The grant, or <see langword="null"/> if another caller still holds the lock.</returns>
-    /// <exception cref="QuorateUnavailableException">No member answered in time.</exception>
+    /// <exception cref="QuorateUnavailableException">
+    /// No member responded within the session timeout. If <see cref="QuorateClientOptions.OperationTimeout"/> is set and
+    /// <paramref name="timeout"/> is finite, the limit is the sum of those two values instead.
+    /// </exception>
     public virtual Task<ExclusiveGrant?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
     /// <summary>Acquires the lock, runs the work, and releases the lock.</summary>
-    /// <param name="work">The work to run. Its token is canceled when the lock is lost or the caller cancels.</param>
+    /// <param name="work">The work to run. The token that it receives is canceled when the lock is lost or you cancel the call.</param>
     /// <param name="cancellationToken">A token that cancels the wait and the work.</param>
     /// <exception cref="QuorateLostException">The lock was lost while the work ran. Another client may hold the lock now.</exception>
     public virtual async Task RunAsync(Func<ExclusiveGrant, CancellationToken, Task> work, CancellationToken cancellationToken = default)
@@ -51,7 +54,7 @@ public abstract class QuorateLock
     }
 
     /// <summary>Acquires the lock, runs the work, releases the lock, and returns the work's result.</summary>
-    /// <param name="work">The work to run. Its token is canceled when the lock is lost or the caller cancels.</param>
+    /// <param name="work">The work to run. The token that it receives is canceled when the lock is lost or you cancel the call.</param>
     /// <param name="cancellationToken">A token that cancels the wait and the work.</param>
     /// <exception cref="QuorateLostException">The lock was lost while the work ran. The work's result is discarded.</exception>
     public async Task<T> RunAsync<T>(Func<ExclusiveGrant, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default)

@@ -12,7 +12,7 @@ public abstract class QuorateReaderWriterLock
 
     /// <summary>Waits until a read lock is acquired.</summary>
     /// <param name="cancellationToken">A token that cancels the wait. A canceled call acquires nothing.</param>
-    /// <returns>The grant, which has no fence. Dispose it to release the lock.</returns>
+    /// <returns>The grant, which has no fencing token. Dispose it to release the lock.</returns>
     public virtual Task<Grant> AcquireReadLockAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>Tries to acquire a read lock within a timeout.</summary>
@@ -35,7 +35,7 @@ public abstract class QuorateReaderWriterLock
     public virtual Task<ExclusiveGrant?> TryAcquireWriteLockAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Converts the write lock to a read lock. No other writer can acquire the lock in between.</summary>
+    /// <summary>Converts a write lock that this client holds to a read lock. No other writer can acquire the lock in between.</summary>
     /// <remarks>
     /// Do not request a read lock while you hold the write lock, because that request waits forever. Use this method instead.
     /// </remarks>

@@ -12,7 +12,7 @@ public abstract class QuorateSemaphore
 
     /// <summary>Waits until a permit is acquired.</summary>
     /// <param name="cancellationToken">A token that cancels the wait. A canceled call acquires nothing.</param>
-    /// <returns>The grant, which has no fence. Dispose it to release the permit.</returns>
+    /// <returns>The grant, which has no fencing token. Dispose it to release the permit.</returns>
     public virtual Task<Grant> AcquireAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>Tries to acquire a permit within a timeout.</summary>
@@ -22,7 +22,7 @@ public abstract class QuorateSemaphore
     public virtual Task<Grant?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Gets the number of free permits. Use the result only as a hint, because it may change at any time.</summary>
+    /// <summary>Gets the number of free permits. Use the result only as a hint, because the number may change at any time.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<int> GetAvailableAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }

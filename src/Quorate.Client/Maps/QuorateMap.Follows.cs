@@ -23,8 +23,8 @@ public abstract partial class QuorateMap<TKey, TValue>
 
     /// <summary>Returns each existing entry, and then every change in order.</summary>
     /// <remarks>
-    /// The watch resumes after an outage. If the members no longer have the missed changes, the watch skips them. It then reports only the
-    /// net differences from what it last reported, including removals.
+    /// The watch resumes after an outage. If the members no longer have the missed changes, the watch skips those changes. It reports only
+    /// the differences between the entries that it last reported and the current entries, including removals.
     /// </remarks>
     /// <param name="cancellationToken">A token that ends the stream.</param>
     /// <returns>An endless stream of changes.</returns>
@@ -35,7 +35,7 @@ public abstract partial class QuorateMap<TKey, TValue>
 /// <summary>Describes a change to an entry of a map or tree.</summary>
 /// <param name="Key">The key of the entry.</param>
 /// <param name="Entry">The entry after the change, or <see langword="null"/> if it was removed.</param>
-/// <param name="Existing">Whether the entry already existed when the watch started.</param>
+/// <param name="Existing">Whether this item reports an entry that existed when the watch started, rather than a later change.</param>
 public sealed record MapChange<TKey, TValue>(TKey Key, Entry<TKey, TValue>? Entry, bool Existing);
 
 public abstract partial class QuorateVariable<T>

@@ -29,7 +29,7 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     public virtual async Task<TValue?> GetValueOrDefaultAsync(TKey key, CancellationToken cancellationToken = default) =>
         await GetAsync(key, cancellationToken).ConfigureAwait(false) is { } entry ? entry.Value : default;
 
-    /// <summary>Adds or replaces an entry. If the entry has a time to live, that time restarts.</summary>
+    /// <summary>Adds or replaces an entry. If the entry has a time to live, the write restarts it.</summary>
     /// <param name="key">The key of the entry.</param>
     /// <param name="value">The value to store.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
@@ -55,7 +55,7 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     public virtual Task<long?> TryAddAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Adds an entry with a time to live if the key does not exist.</summary>
+    /// <summary>Adds an entry if the key does not exist, and sets the new entry's time to live.</summary>
     /// <param name="key">The key of the entry.</param>
     /// <param name="value">The value to store.</param>
     /// <param name="timeToLive">The time after which the entry is removed. It must be positive.</param>
@@ -65,7 +65,7 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
         throw new NotSupportedException();
 
     /// <summary>
-    /// Replaces an entry if it has the specified version (compare-and-set). If the entry has a time to live, that time restarts.
+    /// Replaces an entry if it has the specified version (compare-and-set). If the entry has a time to live, the write restarts it.
     /// </summary>
     /// <param name="key">The key of the entry.</param>
     /// <param name="value">The value to store.</param>
@@ -87,7 +87,7 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
         TKey key, Func<Entry<TKey, TValue>?, TValue> change, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Sets or restarts an entry's time to live without sending its value.</summary>
+    /// <summary>Sets or restarts an entry's time to live without sending the entry's value again.</summary>
     /// <param name="key">The key of the entry.</param>
     /// <param name="timeToLive">The time after which the entry is removed. It must be positive.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
@@ -114,7 +114,8 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     /// <summary>Adds an ephemeral entry, which is removed when this client's session ends.</summary>
     /// <remarks>If the session is lost, the client adds the entry again after it reconnects.</remarks>
     /// <param name="key">
-    /// The key of the entry. Use a different key in each process, because a later write replaces the entry without notice.
+    /// The key of the entry. Use a different key in each process, because a later write to the same key replaces the entry, and this client
+    /// is not notified.
     /// </param>
     /// <param name="value">The value to store.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>

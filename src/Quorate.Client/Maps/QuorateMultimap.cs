@@ -11,7 +11,7 @@ public abstract class QuorateMultimap<TKey, TValue> : QuorateData<QuorateMultima
     /// <param name="key">The key.</param>
     /// <param name="value">The value.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <returns><see langword="true"/> if the value was added, or <see langword="false"/> if the key already has it.</returns>
+    /// <returns><see langword="true"/> if the value was added, or <see langword="false"/> if the key already has this value.</returns>
     public virtual Task<bool> AddAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
@@ -19,7 +19,7 @@ public abstract class QuorateMultimap<TKey, TValue> : QuorateData<QuorateMultima
     /// <param name="key">The key.</param>
     /// <param name="value">The value.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <returns><see langword="true"/> if the value was removed, or <see langword="false"/> if the key does not have it.</returns>
+    /// <returns><see langword="true"/> if the value was removed, or <see langword="false"/> if the key does not have this value.</returns>
     public virtual Task<bool> RemoveAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
@@ -38,7 +38,7 @@ public abstract class QuorateMultimap<TKey, TValue> : QuorateData<QuorateMultima
     public virtual Task<IReadOnlyList<TValue>> GetAsync(TKey key, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Reads all pairs in key order. The result is read in pages and is not a snapshot.</summary>
+    /// <summary>Reads all key-value pairs in key order. The result is read in pages and is not a snapshot.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual IAsyncEnumerable<KeyValuePair<TKey, TValue>> ReadAllAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();

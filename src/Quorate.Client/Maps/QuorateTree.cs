@@ -22,7 +22,7 @@ public abstract class QuorateTree<T> : QuorateData<QuorateTree<T>>
     public virtual Task<long> SetAsync(string path, T value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Replaces the value at a path if it has the specified version (compare-and-set).</summary>
+    /// <summary>Replaces the value at a path if the stored value has the specified version (compare-and-set).</summary>
     /// <param name="path">An absolute path, such as <c>/eu/berlin</c>.</param>
     /// <param name="value">The value to store.</param>
     /// <param name="version">The version that the entry must have.</param>

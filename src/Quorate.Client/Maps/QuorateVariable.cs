@@ -14,7 +14,7 @@ public abstract partial class QuorateVariable<T> : QuorateData<QuorateVariable<T
     /// <returns>The new version.</returns>
     public virtual Task<long> SetAsync(T value, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Replaces the value if it has the specified version (compare-and-set).</summary>
+    /// <summary>Replaces the value if the variable has the specified version (compare-and-set).</summary>
     /// <param name="value">The value to store.</param>
     /// <param name="version">The version that the variable must have.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
@@ -22,7 +22,7 @@ public abstract partial class QuorateVariable<T> : QuorateData<QuorateVariable<T
     public virtual Task<long?> TryUpdateAsync(T value, long version, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Atomically updates the value, and retries if another writer changes it concurrently.</summary>
+    /// <summary>Atomically updates the value, and retries if another writer changes the value concurrently.</summary>
     /// <param name="change">
     /// The function that computes the new value from the current one. It receives <see langword="null"/> if the variable has no value. The
     /// function may run several times.

@@ -30,11 +30,11 @@ public abstract class QuorateMembers
         throw new NotSupportedException();
 
     /// <summary>
-    /// Sets the labels and load that other clients see for this client. The method returns immediately, and the change spreads in the
-    /// background.
+    /// Sets the labels and the load value that other clients see in this client's <see cref="QuoratePeer"/>. The method returns
+    /// immediately, and the change spreads in the background.
     /// </summary>
     /// <param name="labels">Comma-separated labels, such as <c>zone=a,role=billing</c>; at most 255 characters.</param>
-    /// <param name="load">A load from 0 to 255, in a unit that the application defines.</param>
+    /// <param name="load">How busy this client is, from 0 to 255, in a unit that the application defines.</param>
     /// <exception cref="ArgumentException">The labels are malformed or too long, or the load is out of range.</exception>
     public virtual void Describe(string labels, int load = 0) => throw new NotSupportedException();
 }

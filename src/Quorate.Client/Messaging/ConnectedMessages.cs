@@ -174,7 +174,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         client.DefaultGroup.PartitionOf(topic); // checks the name
         byte[] bytes = client.Values.BytesOf(value);
         return bytes.Length <= MessageLimits.MaxBytes ? bytes : throw new ArgumentException(
-            $"The message has {bytes.Length} bytes. The limit is {MessageLimits.MaxBytes}. Store it in a map and send its key.",
+            $"The message has {bytes.Length} bytes. The limit is {MessageLimits.MaxBytes}. Store the data in a map and send its key.",
             nameof(value));
     }
 

@@ -24,7 +24,7 @@ public abstract class QuorateMessages
     /// </param>
     /// <param name="cancellationToken">A token that cancels the wait. The message may still be delivered.</param>
     /// <returns>A task that completes when the message is queued for the subscriber.</returns>
-    /// <exception cref="QuorateUnavailableException">No subscriber can accept the message. It was not delivered.</exception>
+    /// <exception cref="QuorateUnavailableException">No subscriber can accept the message, so it was not delivered.</exception>
     public virtual Task SendAsync<T>(string topic, T value, string? to = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
@@ -37,11 +37,13 @@ public abstract class QuorateMessages
     /// The <see cref="QuoratePeer.Id"/> of the recipient, or <see langword="null"/> for any client. If you pass a member's id, the
     /// recipient is one of the clients that are connected to that member.
     /// </param>
-    /// <param name="patience">The timeout for the reply. The default is 10 seconds.</param>
+    /// <param name="patience">How long to wait for the reply. The default is 10 seconds.</param>
     /// <param name="cancellationToken">A token that cancels the wait. The message may still be delivered.</param>
     /// <returns>The reply.</returns>
-    /// <exception cref="QuorateUnavailableException">No handler can accept the request. It was not delivered.</exception>
-    /// <exception cref="QuorateOutcomeUnknownException">The handler disconnected, or did not reply in time.</exception>
+    /// <exception cref="QuorateUnavailableException">No handler can accept the request, so it was not delivered.</exception>
+    /// <exception cref="QuorateOutcomeUnknownException">
+    /// The handler disconnected, or did not reply within <paramref name="patience"/>.
+    /// </exception>
     /// <exception cref="QuorateException">The handler threw an exception, or its reply was too large.</exception>
     public virtual Task<TReply> AskAsync<TRequest, TReply>(
         string topic, TRequest request, string? to = null, TimeSpan? patience = null, CancellationToken cancellationToken = default) =>
@@ -58,7 +60,9 @@ public abstract class QuorateMessages
         throw new NotSupportedException();
 
     /// <summary>Handles the requests that clients send with <see cref="AskAsync"/>, until the token is canceled.</summary>
-    /// <remarks>Each call of this method handles one request at a time. To handle requests concurrently, call it several times.</remarks>
+    /// <remarks>
+    /// Each call of this method handles one request at a time. To handle requests concurrently, call the method several times.
+    /// </remarks>
     /// <param name="topic">The name of the topic.</param>
     /// <param name="handler">The function that computes a reply. If it throws, the requester receives the exception's message.</param>
     /// <param name="cancellationToken">A token that stops the handler.</param>

@@ -35,7 +35,9 @@ public abstract class QuorateIdGenerator
     /// <summary>Gets the name of the generator.</summary>
     public virtual string Name => throw new NotSupportedException();
 
-    /// <summary>Gets the next id. Ids increase within one client, but have gaps and are not ordered across clients.</summary>
+    /// <summary>
+    /// Gets the next id. The ids that one client receives increase, but may have gaps. Ids from different clients are not ordered.
+    /// </summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>A positive id.</returns>
     public virtual Task<long> NextAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();

@@ -9,7 +9,7 @@ public abstract class QuorateBarrier
     /// <summary>Gets the name of the barrier.</summary>
     public virtual string Name => throw new NotSupportedException();
 
-    /// <summary>Arrives at the barrier, and waits until all participants are waiting.</summary>
+    /// <summary>Signals that this participant has reached the barrier, and waits until all participants are waiting there.</summary>
     /// <param name="cancellationToken">A token that cancels the wait. A canceled caller no longer counts as waiting.</param>
     /// <returns>
     /// The phase number. It is the same for all participants that are released together, and greater than any earlier phase number.

@@ -31,8 +31,8 @@ public sealed record Message<T>(T Value, long Position, DateTimeOffset Time, lon
     public DateTimeOffset Time { get; init; } = Time;
 
     /// <summary>
-    /// Gets the number of messages that this reader missed immediately before this one. Messages are missed when they are trimmed or
-    /// dropped.
+    /// Gets the number of messages that this reader missed immediately before this one. A reader misses messages that are trimmed or
+    /// dropped before it receives them.
     /// </summary>
     public long Missed { get; init; } = Missed;
     internal Decoded<T> Decoded { get; init; } = new(Value);
@@ -81,12 +81,14 @@ public abstract class QuorateLog<T> : QuorateData<QuorateLog<T>>
     /// <summary>Reads the records starting at the specified position, and then waits for new records.</summary>
     /// <param name="from">The position of the first record to read.</param>
     /// <param name="cancellationToken">A token that ends the stream.</param>
-    /// <returns>An endless stream of records. <see cref="Message{T}.Missed"/> reports records that were trimmed.</returns>
+    /// <returns>
+    /// An endless stream of records. <see cref="Message{T}.Missed"/> reports how many records were skipped because they had been trimmed.
+    /// </returns>
     /// <exception cref="QuorateClusterReplacedException">The cluster was replaced, so positions are no longer valid.</exception>
     public virtual IAsyncEnumerable<Message<T>> ReadAsync(long from, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Gets a counter in which a consumer group can store the last position that it processed.</summary>
+    /// <summary>Gets a counter in which a group of consumers can store the position of the last record that the group processed.</summary>
     /// <remarks>Update the counter only while you hold a lock that the consumers in the group share.</remarks>
     /// <param name="readers">The name of the consumer group.</param>
     /// <returns>

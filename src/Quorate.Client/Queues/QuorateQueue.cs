@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace Quorate;
 
 /// <summary>
-/// Represents a bounded first-in, first-out queue. A dequeued item is gone even if its consumer then crashes, so use
-/// <see cref="QuorateWorkQueue{T}"/> for work that must be completed.
+/// Represents a bounded first-in, first-out queue. An item is removed as soon as it is dequeued, and is lost if its consumer then crashes.
+/// Use <see cref="QuorateWorkQueue{T}"/> for work that must be completed.
 /// </summary>
 [Experimental("QUORATE001")]
 public abstract class QuorateQueue<T> : QuorateData<QuorateQueue<T>>

@@ -16,14 +16,17 @@ public abstract class QuorateWorkQueue<T> : QuorateData<QuorateWorkQueue<T>>
     public virtual Task AddAsync(T value, TimeSpan delay, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Processes items with a callback until the caller cancels. An item is completed when the callback returns.</summary>
+    /// <summary>Processes items with a callback until you cancel the call. An item is completed when the callback returns.</summary>
     /// <remarks>
     /// If the callback throws, the exception is logged and the item is retried later. If the callback returns after its token was canceled,
-    /// the item is not completed automatically; to complete it, call <see cref="WorkItem{T}.CompleteAsync"/>. An attempt that the caller
-    /// canceled does not count as a failure. Outages do not end this call.
+    /// the item is not completed automatically; to complete it, call <see cref="WorkItem{T}.CompleteAsync"/>. If you cancel the call, the
+    /// attempts that it interrupts do not count as failures. Outages do not end this call.
     /// </remarks>
     /// <param name="parallelism">The maximum number of items to process concurrently.</param>
-    /// <param name="work">The function that processes an item. Its token is canceled when the item is lost or the caller cancels.</param>
+    /// <param name="work">
+    /// The function that processes an item. The token that it receives is canceled when this client no longer holds the item, or when you
+    /// cancel the call.
+    /// </param>
     /// <param name="cancellationToken">A token that stops all workers.</param>
     public virtual Task RunAsync(
         int parallelism, Func<WorkItem<T>, CancellationToken, Task> work, CancellationToken cancellationToken = default) =>
@@ -69,7 +72,7 @@ public abstract class WorkItem<T> : Grant
     /// taken the item.
     /// </remarks>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    /// <exception cref="QuorateLostException">Another worker has taken the item, or it was removed.</exception>
+    /// <exception cref="QuorateLostException">The item was removed, or another worker has taken it.</exception>
     /// <exception cref="QuorateOutcomeUnknownException">
     /// An earlier request to complete the item was not answered, and may have succeeded.
     /// </exception>
@@ -92,7 +95,7 @@ public sealed class WorkQueueOptions
 
     /// <summary>Gets or sets the delay before the second attempt. The default is 5 seconds.</summary>
     /// <remarks>
-    /// The delay doubles for each further attempt, up to one day. An initial delay of more than one day stays the same for all attempts.
+    /// The delay doubles for each further attempt, up to one day. If you set a delay of more than one day, it does not grow.
     /// </remarks>
     public TimeSpan RetryDelay { get; set; } = TimeSpan.FromSeconds(5);
 

@@ -170,7 +170,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
 
     public FormatException UnreadableKey(ReadOnlySpan<byte> key, FormatException cause) => new(
         $"Cannot read the key 0x{Convert.ToHexString(key[..Math.Min(key.Length, 64)])} of {this}: {cause.Message}. "
-        + "It was written with another key type.", cause);
+        + "The key was written with another key type.", cause);
 
     /// <summary>Removes a range of rows in as many steps as needed, and returns their number.</summary>
     public async Task<long> RemoveAsync(byte[] first, byte[] last, string verb, CancellationToken cancellationToken)

@@ -33,9 +33,9 @@ public abstract class QuorateData<TSelf> where TSelf : QuorateData<TSelf>
     /// the grant has been lost or superseded.
     /// </summary>
     /// <remarks>
-    /// Once a later holder of the lock has made a fenced read or write in this data's partition, the members reject this view's operations.
-    /// If the grant was acquired in this process, the client also rejects the operations as soon as the grant ends. The lock may be in any
-    /// group.
+    /// The members reject this view's operations once a later holder of the lock has made a fenced read or write in the partition that
+    /// stores this data. If the grant was acquired in this process, the client also rejects the operations as soon as the grant ends. The
+    /// lock may be in any group.
     /// </remarks>
     /// <param name="fence">The fence. An <see cref="ExclusiveGrant"/> converts to it implicitly.</param>
     /// <exception cref="InvalidOperationException">This view is already fenced by another lock.</exception>

@@ -99,7 +99,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
 
     private QuorateOutcomeUnknownException OutcomeUnknown(string reason) => new(
         $"The outcome of registering an entry of {rows} is unknown: {reason}. If the entry was written, it replaced the key's previous "
-        + "value, and it will be removed when the client reconnects or its session ends.");
+        + "value. The entry will then be removed when the client reconnects or its session ends.");
 
     private void Begin(PartitionSession at)
     {

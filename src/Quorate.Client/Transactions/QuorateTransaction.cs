@@ -4,7 +4,7 @@ namespace Quorate;
 
 /// <summary>Reads and writes data in one run of the callback of <see cref="QuorateGroup.TransactAsync{T}"/>.</summary>
 /// <remarks>
-/// Writes are buffered until the commit. Reading an entry that this transaction has written returns the new value with version 0. The
+/// Writes are buffered until the commit. If you read an entry that this transaction has written, you get the new value with version 0. The
 /// primitives that you use may be in any group, but must come from the client that runs the transaction. The commit checks the fence of
 /// every view that the transaction used. The transaction cannot be used after the callback has returned.
 /// </remarks>
@@ -13,8 +13,8 @@ public abstract class QuorateTransaction
 {
     /// <summary>Gets the id of this transaction, which any process can pass to <see cref="QuorateClient.GetOutcomeAsync"/>.</summary>
     /// <remarks>
-    /// Store the id if you need to find out after a failure whether the transaction committed. Each run of the callback has a different id.
-    /// Requesting an id costs one additional write.
+    /// If you store the id, you can find out after a failure whether the transaction committed. Each run of the callback has a different
+    /// id. Requesting an id costs one additional write.
     /// </remarks>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<string> GetIdAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
@@ -35,7 +35,7 @@ public abstract class QuorateTransaction
     public virtual Task<Versioned<T>?> GetAsync<T>(QuorateVariable<T> variable, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Reads a counter, including this transaction's additions.</summary>
+    /// <summary>Reads a counter. The result includes the amounts that this transaction has added.</summary>
     /// <param name="counter">The counter.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <exception cref="InvalidOperationException">The sum does not fit in 64 bits.</exception>
@@ -61,7 +61,7 @@ public abstract class QuorateTransaction
     /// <param name="value">The value to store.</param>
     public virtual void Set<T>(QuorateVariable<T> variable, T value) => throw new NotSupportedException();
 
-    /// <summary>Removes an entry of a map, if it exists, when the transaction commits.</summary>
+    /// <summary>Removes an entry of a map when the transaction commits. A missing entry is ignored.</summary>
     /// <param name="map">The map.</param>
     /// <param name="key">The key of the entry.</param>
     public virtual void Remove<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key) where TKey : notnull =>

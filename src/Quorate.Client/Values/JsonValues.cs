@@ -101,8 +101,8 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
         if (!written.SequenceEqual(readBack)
             && s_unordered.Find(written.ToArray(), _codec.BytesOf(value, type.Complete), readBack) is { } path)
         {
-            throw new NotSupportedException($"The member {path} would be read back differently. Give it a public setter or a constructor "
-                + "parameter. A derived type needs a discriminator in [JsonDerivedType].");
+            throw new NotSupportedException($"The property or field {path} would be read back differently. Give it a public setter "
+                + "or a constructor parameter. If it holds a derived type, specify a discriminator in [JsonDerivedType].");
         }
         if (isComplete) inspection.Succeed();
     }
@@ -117,8 +117,8 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             inspection.ThrowIfDerivedTypeIsLost();
-            throw new NotSupportedException($"It could not be read back: {failure.Message} Give the type a parameterless constructor or a "
-                + "[JsonConstructor], or declare a collection as an array, a list, a set or a dictionary.", failure);
+            throw new NotSupportedException($"The value could not be read back: {failure.Message} Give the type a parameterless "
+                + "constructor or a [JsonConstructor]. Declare a collection as an array, a list, a set or a dictionary.", failure);
         }
     }
 

@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace Quorate;
 
 /// <summary>
-/// The outcome of a transaction. Every resource applies the same outcome. A resource that is unreachable applies it as soon as it is
-/// reachable again.
+/// The outcome of a transaction. Every resource applies the same outcome. A resource that is unreachable applies the outcome as soon as it
+/// is reachable again.
 /// </summary>
 /// <param name="Committed">
 /// <see langword="true"/> if the transaction committed at every resource, or <see langword="false"/> if it committed at none.

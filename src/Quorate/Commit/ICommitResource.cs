@@ -11,7 +11,9 @@ namespace Quorate;
 [Experimental("QUORATE001")]
 public interface ICommitResource
 {
-    /// <summary>Prepares the transaction and votes on its outcome. A repeated call must return the same vote.</summary>
+    /// <summary>
+    /// Prepares the transaction, and returns this resource's vote on whether to commit. A repeated call must return the same vote.
+    /// </summary>
     /// <param name="transaction">The transaction's name.</param>
     /// <param name="cancellationToken">Canceled when the process stops.</param>
     /// <returns>

@@ -15,8 +15,8 @@ namespace Quorate;
 /// processes crash.
 /// </summary>
 /// <remarks>
-/// While a process is down, the prepared transactions that depend on it wait until it restarts. See docs/protocols/atomic-commit.md. This
-/// type is thread-safe.
+/// While a process is down, the prepared transactions that depend on that process wait for it to restart. See
+/// docs/protocols/atomic-commit.md. This type is thread-safe.
 /// </remarks>
 [Experimental("QUORATE001")]
 public sealed class TwoPhaseCommit : IAsyncDisposable
@@ -118,10 +118,10 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     }
 
     /// <summary>
-    /// Commits a transaction at the specified resources, or aborts it if any of them cannot commit. Call it once per transaction.
+    /// Commits a transaction at the specified resources, or aborts it if any of them cannot commit. Call this method once per transaction.
     /// </summary>
     /// <param name="transaction">A name that <see cref="Begin"/> returned in this process.</param>
-    /// <param name="resources">The numbers of the participating resources.</param>
+    /// <param name="resources">The participating resources, identified by their numbers in <see cref="TwoPhaseCommitOptions"/>.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the commit.</param>
     /// <returns>Whether the transaction committed, and the reason if it did not.</returns>
     /// <exception cref="ArgumentException">Another process began the transaction, or a resource is not configured.</exception>

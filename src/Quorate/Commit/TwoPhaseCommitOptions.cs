@@ -5,7 +5,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Quorate;
 
 /// <summary>
-/// Configures <see cref="TwoPhaseCommit"/>. Each resource has a number that must be the same in all processes and must never change.
+/// Configures <see cref="TwoPhaseCommit"/>. You identify each resource by a number, which must be the same in all processes and must never
+/// change.
 /// </summary>
 [Experimental("QUORATE001")]
 public sealed class TwoPhaseCommitOptions

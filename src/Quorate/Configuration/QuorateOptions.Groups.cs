@@ -37,12 +37,13 @@ public sealed partial class QuorateOptions
             : null;
 
     /// <summary>
-    /// Gets or sets the partition groups that must exist, such as <c>orders=8,cache=4:primary-backup</c>. The leader creates missing groups
-    /// and never changes existing ones.
+    /// Gets or sets the partition groups that must exist, such as <c>orders=8,cache=4:primary-backup</c>. The leader creates any of these
+    /// groups that do not exist yet, and never changes an existing group.
     /// </summary>
     /// <remarks>
     /// The number after a group's name is its partition count. The count may be followed by colon-separated options: a protocol,
-    /// <c>replicas=N</c>, <c>storage=mapped</c> or <c>storage=memory</c>, and any number of labels such as <c>label=disk=ssd</c>.
+    /// <c>replicas=N</c>, <c>storage=mapped</c> or <c>storage=memory</c>, and any number of labels. For example, <c>label=disk=ssd</c>
+    /// requires members with the label <c>disk=ssd</c>.
     /// </remarks>
     public string Groups
     {

@@ -52,8 +52,8 @@ public sealed partial class QuorateOptions
     /// CA file.
     /// </summary>
     /// <remarks>
-    /// With <c>true</c>, members trust the CAs in <see cref="TlsAuthority"/>. With a path, they trust only the CAs in that file. Use a
-    /// separate CA for members to prevent a client from using its certificate to connect as a member.
+    /// With <c>true</c>, members trust the CAs in <see cref="TlsAuthority"/>. With a path, they trust only the CAs in that file. To prevent
+    /// a client from connecting as a member with its own certificate, use a separate CA for the members.
     /// </remarks>
     public string TlsMembers { get; set; } = "false";
 

@@ -22,7 +22,8 @@ public sealed partial class QuorateOptions
     public string Members { get; set; } = "";
 
     /// <summary>
-    /// Gets or sets the HOST:PORT on which this member listens for other members. The default is its address in <see cref="Members"/>.
+    /// Gets or sets the HOST:PORT on which this member listens for other members. The default is this member's address in
+    /// <see cref="Members"/>.
     /// </summary>
     public string Peer { get; set; } = "";
 
@@ -46,8 +47,8 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets which callers may make changes over HTTP: <c>operator</c> (the default) or <c>anyone</c>.</summary>
     /// <remarks>
-    /// With <c>operator</c>, a caller must either send the key that is stored in <c>operator.key</c> in the data directory, or be
-    /// authorized by the application that embeds the member. With <c>anyone</c>, every caller that can reach the port may make changes.
+    /// With <c>operator</c>, a caller must either send the operator key or be authorized by the application that embeds the member. The key
+    /// is in the file <c>operator.key</c> in the data directory. With <c>anyone</c>, every caller that can reach the port may make changes.
     /// </remarks>
     public string HttpChanges
     {
@@ -98,8 +99,8 @@ public sealed partial class QuorateOptions
     /// </summary>
     /// <remarks>
     /// The setting applies to raft, multi-paxos and zab. All members must use the same value. The value must be several times the
-    /// round-trip time between members, so members in different regions need more than the default. The leader sends six heartbeats per
-    /// timeout.
+    /// round-trip time between members, so members in different regions need more than the default. The leader sends six heartbeats in each
+    /// timeout period.
     /// </remarks>
     public int ElectionTimeoutMs { get; set; } = (int)(Limits.ElectionTimeoutMicros / Instant.MicrosPerMilli);
 
@@ -177,7 +178,7 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>Gets or sets the maximum request size in bytes, up to 4186112. The default is 1048575, as in ZooKeeper.</summary>
-    /// <remarks>If you raise the limit, also raise it in the ZooKeeper clients that read the larger znodes.</remarks>
+    /// <remarks>If you raise the limit, also raise <c>jute.maxbuffer</c> in the ZooKeeper clients that read the larger znodes.</remarks>
     public int JuteMaxBuffer { get; set; } = Limits.MaxRequestBytes;
 
     /// <summary>
@@ -190,7 +191,9 @@ public sealed partial class QuorateOptions
     /// </summary>
     public bool ExtendedTypesEnabled { get; set; } = true;
 
-    /// <summary>Gets or sets the milliseconds between checks for expired container and TTL nodes. The default is 60000.</summary>
+    /// <summary>
+    /// Gets or sets the interval between checks for expired container and TTL nodes, in milliseconds. The default is 60000.
+    /// </summary>
     public int ContainerCheckIntervalMs { get; set; } = 60_000;
 
     /// <summary>Gets or sets the maximum number of container and TTL nodes deleted per minute. The default is 10000.</summary>
@@ -204,8 +207,8 @@ public sealed partial class QuorateOptions
     public long ContainerMaxNeverUsedIntervalMs { get; set; }
 
     /// <summary>
-    /// Gets or sets a value indicating whether writes that exceed the hard limit of a ZooKeeper quota are rejected. By default usage is
-    /// only counted.
+    /// Gets or sets a value indicating whether members reject writes that exceed the hard limit of a ZooKeeper quota. By default, members
+    /// count usage but accept such writes.
     /// </summary>
     public bool EnforceQuota { get; set; }
 

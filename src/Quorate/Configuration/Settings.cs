@@ -3,9 +3,7 @@ using System.Globalization;
 namespace Quorate;
 
 /// <summary>Describes a member setting and converts its value to and from text.</summary>
-/// <param name="Name">
-/// The setting's name in a file or after <c>--set</c>. If ZooKeeper has the same setting, this is its ZooKeeper name.
-/// </param>
+/// <param name="Name">The setting's name in a file or after <c>--set</c>. A setting that ZooKeeper also has uses ZooKeeper's name.</param>
 /// <param name="Value">The syntax of the value, as shown in help.</param>
 /// <param name="About">A one-line description.</param>
 /// <param name="Put">Parses and assigns a value. Returns an error, or <see langword="null"/> on success.</param>

@@ -6,13 +6,16 @@ namespace Quorate;
 /// <typeparam name="TRequest">The request type.</typeparam>
 /// <typeparam name="TAnswer">The response type.</typeparam>
 /// <remarks>
-/// Register the primitive at each embedded member with <c>services.AddQuoratePrimitive(kind, ...)</c>. The code runs only at the leader,
-/// and only its writes are replicated, so a new version can be rolled out one member at a time.
+/// Register the primitive at each embedded member with <c>services.AddQuoratePrimitive(kind, ...)</c>. The primitive's code runs only at
+/// the leader, and the other members receive only the resulting writes. You can therefore roll out a new version of the code one member at
+/// a time.
 /// </remarks>
 [Experimental("QUORATE001")]
 public abstract class CustomPrimitive<TRequest, TAnswer>
 {
-    /// <summary>Handles a request by reading and writing rows. The writes apply atomically, or not at all if the method throws.</summary>
+    /// <summary>
+    /// Handles a request by reading and writing rows. The writes are applied atomically. If the method throws, none of them is applied.
+    /// </summary>
     /// <param name="request">The client's request.</param>
     /// <param name="rows">The primitive's rows, which are valid only during this call.</param>
     /// <returns>The response for the client.</returns>

@@ -21,7 +21,7 @@ public sealed record GroupStatus
     /// <summary>Gets the number of partitions that this member leads.</summary>
     public int Led { get; init; }
 
-    /// <summary>Gets the number of partitions whose replica at this member is not serving clients.</summary>
+    /// <summary>Gets the number of the group's replicas at this member that are not serving clients.</summary>
     public int Silent { get; init; }
 
     /// <summary>Gets the number of partitions with a replica that is moving to another member.</summary>

@@ -52,18 +52,24 @@ public sealed record MemberStatus
     /// </summary>
     /// <remarks>
     /// Unlike <see cref="MayFail"/>, this value counts only replicas that have their data. It is -1 if a partition or this member is
-    /// already unavailable. It is <see langword="null"/> if the member runs an older release, <c>caspaxos</c>, or Totem without a log.
+    /// already unavailable. It is <see langword="null"/> if the member runs an older release, or if its protocol is <c>caspaxos</c> or
+    /// Totem without a log.
     /// </remarks>
     public int? ClusterMayFail { get; init; }
 
     /// <summary>Gets a value indicating whether this member can stop now without causing an outage or data loss in any group.</summary>
-    /// <remarks>The value is <see langword="null"/> if the member runs an older release, <c>caspaxos</c>, or Totem without a log.</remarks>
+    /// <remarks>
+    /// The value is <see langword="null"/> if the member runs an older release, or if its protocol is <c>caspaxos</c> or Totem without a
+    /// log.
+    /// </remarks>
     public bool? SafeToStop { get; init; }
 
     /// <summary>Gets the reason why <see cref="SafeToStop"/> is false, or an empty string.</summary>
     public string WhyNotSafeToStop { get => _whyNotSafeToStop ?? ""; init => _whyNotSafeToStop = value; }
 
-    /// <summary>Gets a description of what this member is waiting for before it is ready, or an empty string if it has caught up.</summary>
+    /// <summary>
+    /// Gets a description of what this member still needs in order to become ready, or an empty string if the member has caught up.
+    /// </summary>
     public string WaitingFor { get => _waitingFor ?? ""; init => _waitingFor = value; }
 
     private readonly IReadOnlyList<string>? _memoryWarnings; // null in the status of an earlier release
@@ -152,7 +158,7 @@ public sealed record MemberStatus
     /// <summary>Gets the ID of the member's data directory, in hexadecimal.</summary>
     public required string Directory { get; init; }
 
-    /// <summary>Gets the number of times the member has started on its data directory.</summary>
+    /// <summary>Gets the number of times that the member has been started with its current data directory.</summary>
     public required ulong Run { get; init; }
 
     /// <summary>Gets the HOST:PORT of the client port, or <c>none</c> if the member has none.</summary>
@@ -184,10 +190,13 @@ public sealed record ProtocolWord(string Name, string Value);
 /// <param name="Address">The member's peer address.</param>
 /// <param name="Voter"><see langword="true"/> if the member counts toward quorums, or <see langword="false"/> if it is a learner.</param>
 /// <param name="Linked">
-/// Whether the reporting member is connected to this member. In the reporting member's own entry, it is always <see langword="true"/>.
+/// Whether the reporting member is connected to the member that this entry describes. In the reporting member's own entry, it is always
+/// <see langword="true"/>.
 /// </param>
-/// <param name="Applied">The applied index that the member last reported, or <see langword="null"/> if it has not reported one.</param>
-/// <param name="Http">The member's HTTP address, or an empty string if it has none or it is unknown.</param>
+/// <param name="Applied">
+/// The index of the last log entry that the member reported as applied, or <see langword="null"/> if it has not reported one.
+/// </param>
+/// <param name="Http">The member's HTTP address, or an empty string if the member has none or the address is unknown.</param>
 public sealed record MemberView(int Id, string Address, bool Voter, bool Linked, long? Applied, string Http)
 {
     /// <summary>Gets the same value as <see cref="DisconnectReason"/>. Use that property instead.</summary>
@@ -219,10 +228,10 @@ public sealed record MemberView(int Id, string Address, bool Voter, bool Linked,
     /// <summary>Gets a value indicating whether the member last reported that its disk is full.</summary>
     public bool LowSpace { get; init; }
 
-    /// <summary>Gets the free space on the disk of the member's data directory, in bytes.</summary>
+    /// <summary>Gets the free space on the disk that holds the member's data directory, in bytes.</summary>
     public long? FreeBytes { get; init; }
 
-    /// <summary>Gets the size of the disk of the member's data directory, in bytes.</summary>
+    /// <summary>Gets the size of the disk that holds the member's data directory, in bytes.</summary>
     public long? DiskBytes { get; init; }
 
     /// <summary>Gets the number of client requests that the member receives per second.</summary>

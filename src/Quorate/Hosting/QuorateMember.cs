@@ -54,8 +54,8 @@ public sealed partial class QuorateMember : IServed
 
     /// <summary>Gets a task that completes when the member serves clients and has caught up in all of its groups.</summary>
     /// <remarks>
-    /// A member has caught up when it has recovered its data and can vote again, as far as that is possible with the members that are
-    /// currently reachable. In a rolling restart, wait for this task before you stop the next member.
+    /// A member has caught up when it has recovered its data and can vote again. The task waits only for as much of this recovery as is
+    /// possible with the members that are currently reachable. In a rolling restart, wait for this task before you stop the next member.
     /// </remarks>
     public Task Ready => StartFailure ?? _runner.Ready;
 
@@ -129,7 +129,7 @@ public sealed partial class QuorateMember : IServed
         }
     }
 
-    /// <summary>Registers a custom primitive. Register it at every member, because any of them can become the leader.</summary>
+    /// <summary>Registers a custom primitive. Register it at every member, because any member can become the leader.</summary>
     /// <param name="kind">The name by which clients refer to this kind of primitive. It must not contain a slash.</param>
     /// <param name="primitive">The implementation.</param>
     /// <exception cref="InvalidOperationException">The member has already been started.</exception>
@@ -180,8 +180,8 @@ public sealed partial class QuorateMember : IServed
 
     /// <summary>Removes a member from the cluster.</summary>
     /// <remarks>
-    /// If the member holds replicas of partition groups, the cluster first drains it by moving those replicas to other members. The call
-    /// throws while the drain is in progress, so repeat it until it succeeds.
+    /// If the member holds replicas of partition groups, the cluster first drains the member by moving those replicas to other members.
+    /// While the drain is in progress, the call throws an exception. Repeat the call until it succeeds.
     /// </remarks>
     /// <param name="id">The ID of the member to remove.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
@@ -192,12 +192,15 @@ public sealed partial class QuorateMember : IServed
         ChangeAsync(MembershipChange.Remove, id, "", cancellationToken);
 
     /// <summary>
-    /// Cancels a removal that <see cref="RemoveAsync"/> started. This is possible while the member's replicas are still being moved.
+    /// Cancels a removal that <see cref="RemoveAsync"/> started. You can cancel while the cluster is still moving that member's replicas to
+    /// other members.
     /// </summary>
     public Task KeepAsync(byte id, CancellationToken cancellationToken = default) =>
         ChangeAsync(MembershipChange.Keep, id, "", cancellationToken);
 
-    /// <summary>Makes a learner a voter. The learner must have caught up with the leader.</summary>
+    /// <summary>
+    /// Promotes a learner, which is a member that does not vote, to a voter. The learner must have caught up with the leader.
+    /// </summary>
     /// <param name="id">The learner's ID.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
     /// <exception cref="QuorateException">This member is not the leader, or the change was rejected or timed out.</exception>
@@ -261,7 +264,7 @@ public sealed partial class QuorateMember : IServed
         }
     }, cancellationToken);
 
-    /// <summary>Accepts the loss of damaged entries in this member's log, and of all entries after the first damaged one.</summary>
+    /// <summary>Accepts the loss of damaged entries in this member's log. All entries after the first damaged one are lost too.</summary>
     /// <param name="indexes">The indexes of the damaged entries.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the operation.</param>
     /// <exception cref="QuorateException">No entries are damaged, or the request was rejected.</exception>

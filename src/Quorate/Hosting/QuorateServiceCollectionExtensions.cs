@@ -39,7 +39,7 @@ public static class QuorateServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Adds an existing member to the host. The host starts the member if it is not running, and later stops and disposes it.
+    /// Adds an existing member to the host. The host starts the member if the member is not running yet, and later stops and disposes it.
     /// </summary>
     /// <remarks>
     /// Use this overload to start the member before the host is built, for example to read the application's configuration from the
@@ -54,8 +54,8 @@ public static class QuorateServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Registers a custom primitive, which clients get with <c>GetCustom(kind, name)</c>. Register it at every member, because any of them
-    /// can become the leader.
+    /// Registers a custom primitive, which clients get with <c>GetCustom(kind, name)</c>. Register the primitive at every member, because
+    /// any member can become the leader.
     /// </summary>
     /// <param name="services">The service collection.</param>
     /// <param name="kind">The name by which clients refer to this kind of primitive. It must not contain a slash.</param>

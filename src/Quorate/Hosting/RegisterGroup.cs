@@ -43,8 +43,8 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
 
     /// <summary>Adds a member to the group.</summary>
     /// <remarks>
-    /// Start the new member with the group's member list plus its own address. The member then catches up and becomes a voter
-    /// automatically.
+    /// Start the new member with a member list that contains the current members and the new one. The member then catches up and becomes a
+    /// voter automatically.
     /// </remarks>
     /// <exception cref="QuorateException">The change was rejected, or is still in progress.</exception>
     public Task AddAsync(byte id, string address, CancellationToken cancellationToken = default) =>

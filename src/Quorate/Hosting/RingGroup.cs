@@ -28,7 +28,9 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
     internal RingMetrics Metrics => Published as RingMetrics ?? RingMetrics.Empty;
 
     /// <summary>Sends a message to the ring, and waits until the message is delivered at this member.</summary>
-    /// <remarks>All members that stay on the same ring as this member receive the message at the same position in the order.</remarks>
+    /// <remarks>
+    /// The message has the same position in the delivery order at every member that stays on the same ring as this member.
+    /// </remarks>
     /// <exception cref="ArgumentException">The message is too large.</exception>
     /// <exception cref="QuorateException">
     /// The send queue is full, the member stopped, or the call timed out. If the queue was full, the message was not sent. In the other

@@ -17,16 +17,16 @@ public static class QuorateEndpoints
     public const string DefaultPrefix = "/quorate";
 
     /// <summary>
-    /// Maps the HTTP routes of the member that <c>AddQuorate</c> registered. They provide the status page, health checks, metrics, data
-    /// access and administration.
+    /// Maps the HTTP routes of the member that <c>AddQuorate</c> registered. The routes provide the status page, health checks, metrics,
+    /// data access and administration.
     /// </summary>
     /// <param name="endpoints">The application's route builder.</param>
     /// <param name="prefix">The path prefix, or an empty string for the application's root.</param>
     /// <returns>A builder for conventions that apply to all of the routes.</returns>
     /// <exception cref="InvalidOperationException">No member is registered.</exception>
     /// <remarks>
-    /// Any caller can read the status, health and metrics. To make changes or access data, a caller by default needs the operator key from
-    /// the member's data directory. Alternatively, the application can authorize callers, as in
+    /// Any caller can read the status, health and metrics. By default, a caller that makes changes or accesses data needs the operator key
+    /// from the member's data directory. Alternatively, the application can authorize callers, as in
     /// <c>app.MapQuorate().RequireAuthorization("operators")</c>.
     /// </remarks>
     public static IEndpointConventionBuilder MapQuorate(this IEndpointRouteBuilder endpoints, string prefix = DefaultPrefix)

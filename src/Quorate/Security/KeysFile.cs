@@ -27,8 +27,8 @@ public static class KeysFile
 
     /// <summary>Formats the content of the keys file for a group.</summary>
     /// <remarks>
-    /// The file lists the group's rules and initial members. Then, for each membership change, it lists the resulting members, because a
-    /// joining member needs that history. Each of those lists starts with a line <c>configuration N behind POSITION</c>, which means that
+    /// The file lists the group's rules and initial members. It then lists the members after each membership change, because a joining
+    /// member needs that history. Each of those lists starts with a line <c>configuration N behind POSITION</c>, which means that
     /// configuration N applies after that log position.
     /// </remarks>
     public static string Write(KeyedGroup group)

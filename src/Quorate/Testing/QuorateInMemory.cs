@@ -6,18 +6,20 @@ namespace Quorate;
 /// <remarks>Each member stores its data in memory and listens on a free port, so tests can run in parallel.</remarks>
 public static class QuorateInMemory
 {
-    /// <summary>Starts a member and returns its client. Disposing the client stops the member and discards its data.</summary>
+    /// <summary>
+    /// Starts a member and returns a client for it. Disposing the client stops the member and discards the member's data.
+    /// </summary>
     public static QuorateClient Start() => Start(out _);
 
-    /// <summary>Starts a member and returns its client and its connection string.</summary>
+    /// <summary>Starts a member, and returns a client for it and the member's connection string.</summary>
     /// <remarks>Use the connection string to create more clients, or as the value of <c>ConnectionStrings:quorate</c>.</remarks>
     public static QuorateClient Start(out string connectionString) => Start(static _ => { }, out connectionString);
 
-    /// <summary>Starts a member with the specified settings, groups and custom primitives, and returns its client.</summary>
+    /// <summary>Starts a member with the specified settings, groups and custom primitives, and returns a client for it.</summary>
     /// <remarks>The method blocks until the configured groups are ready.</remarks>
     public static QuorateClient Start(Action<QuorateInMemoryOptions> configure) => Start(configure, out _);
 
-    /// <summary>Starts a member with the specified options, and returns its client and its connection string.</summary>
+    /// <summary>Starts a member with the specified options, and returns a client for it and the member's connection string.</summary>
     public static QuorateClient Start(Action<QuorateInMemoryOptions> configure, out string connectionString)
     {
         ArgumentNullException.ThrowIfNull(configure);
@@ -48,7 +50,7 @@ public static class QuorateInMemory
     /// <summary>Expires a client's sessions, to simulate an outage that is longer than the session timeout.</summary>
     /// <remarks>
     /// This method works with any client. The client loses its grants and opens new sessions. The task completes when other clients can
-    /// acquire what the client held.
+    /// acquire the grants that this client held.
     /// </remarks>
     public static Task ExpireSessionAsync(QuorateClient client, CancellationToken cancellationToken = default) =>
         (client as ConnectedClient)?.ExpireSessionsAsync(cancellationToken)
