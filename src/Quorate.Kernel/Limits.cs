@@ -6,7 +6,7 @@ namespace Quorate.Kernel;
 /// </summary>
 internal static class Limits
 {
-    /// <summary>Maximum size of a log entry in bytes, including the session envelope. It also caps jute.maxbuffer.</summary>
+    /// <summary>Maximum size of a log entry in bytes, including its session header. This limit also caps jute.maxbuffer.</summary>
     public const int MaxEntryBytes = 4 * 1024 * 1024;
 
     /// <summary>Size of a journal segment in bytes (storage.md §1.1).</summary>
@@ -18,13 +18,13 @@ internal static class Limits
     /// <summary>Size of a snapshot block in bytes (storage.md §4.2).</summary>
     public const int SnapshotBlockBytes = 1024 * 1024;
 
-    /// <summary>Bytes of log written since the last snapshot that trigger the next one (storage.md §3.2).</summary>
+    /// <summary>Number of bytes by which the log must grow after a snapshot to trigger the next snapshot (storage.md §3.2).</summary>
     public const long SnapshotDueBytes = 64L * 1024 * 1024;
 
-    /// <summary>Payload bytes of log retained before the latest snapshot, for slow followers.</summary>
+    /// <summary>Payload bytes of entries older than the latest snapshot that the log keeps, so that slow followers can catch up.</summary>
     public const long TrailingBytes = 32L * 1024 * 1024;
 
-    /// <summary>Journal bytes, including headers and padding, retained before the latest snapshot for slow followers.</summary>
+    /// <summary>Bytes of journal space, including headers and padding, that the entries kept for slow followers may occupy.</summary>
     public const long TrailingJournalBytes = 64L * 1024 * 1024;
 
     /// <summary>Maximum bytes of a snapshot waiting to be written to disk (storage.md §4.2).</summary>
@@ -33,7 +33,7 @@ internal static class Limits
     /// <summary>Maximum bytes of writes that a member has submitted but not yet applied (sessions.md §4.3).</summary>
     public const int StreamWindowBytes = 4 * 1024 * 1024;
 
-    /// <summary>Interval between leader heartbeats in microseconds. It doubles while the partition is idle.</summary>
+    /// <summary>Interval between leader heartbeats in microseconds. The interval doubles while the partition is idle.</summary>
     public const long HeartbeatMicros = 25_000;
 
     /// <summary>Minimum time without a leader, in microseconds, before a follower starts an election.</summary>
@@ -42,19 +42,19 @@ internal static class Limits
     /// <summary>Maximum random delay added to the election timeout, in microseconds.</summary>
     public const long ElectionSpreadMicros = 100_000;
 
-    /// <summary>Time in microseconds for which a member keeps serving after the last proof of a leader (sessions.md §6.2).</summary>
+    /// <summary>Microseconds for which a member keeps serving after it last had proof that there is a leader (sessions.md §6.2).</summary>
     public const long ServeWithoutLeaderMicros = 600_000;
 
     /// <summary>Maximum time in microseconds by which a serving member may lag in applying committed entries.</summary>
     public const long MaxApplyLagMicros = 10_000_000;
 
-    /// <summary>Delay in microseconds before a member reports that it could not store a received snapshot, to get it resent.</summary>
+    /// <summary>Microseconds that a member waits before it requests a snapshot again after failing to store the copy it received.</summary>
     public const long ReceiveRetryMicros = 1_000_000;
 
-    /// <summary>Consecutive turns on a link for partitions with clients before another partition gets one (partitions.md §5).</summary>
+    /// <summary>Maximum number of times in a row that partitions with clients may send ahead of the others (partitions.md §5).</summary>
     public const int MaxConsecutivePriorityTurns = 4;
 
-    /// <summary>Maximum microseconds of a local pause that count toward the timeouts of other members (DESIGN §3, Time).</summary>
+    /// <summary>Maximum microseconds of its own pause that a member counts when it times out other members (DESIGN §3, Time).</summary>
     public const long MaxCountedGapMicros = 200_000;
 
     /// <summary>Maximum number of damaged entries that a replica asks the voters about in one query (storage.md §2.4).</summary>
@@ -84,13 +84,13 @@ internal static class Limits
     /// <summary>Maximum size of a client request in bytes, like ZooKeeper's jute.maxbuffer.</summary>
     public const int MaxRequestBytes = 0xfffff;
 
-    /// <summary>Highest allowed value of jute.maxbuffer. A request must fit in one log entry with its envelope and credentials.</summary>
+    /// <summary>Highest allowed value of jute.maxbuffer. One log entry must hold a request with its header and credentials.</summary>
     public const int LargestRequestBytes = MaxEntryBytes - (8 * 1024);
 
-    /// <summary>Maximum number of parked requests per connection (sessions.md §7.2).</summary>
+    /// <summary>Maximum number of requests that may wait on one connection before the member stops reading it (sessions.md §7.2).</summary>
     public const int MaxParkedRequests = 64;
 
-    /// <summary>Maximum bytes of parked requests per connection.</summary>
+    /// <summary>Maximum bytes of requests that may wait on one connection.</summary>
     public const int MaxParkedBytes = 1024 * 1024;
 
     /// <summary>Maximum bytes of unread responses per client. Further responses wait until the client reads.</summary>
@@ -99,7 +99,7 @@ internal static class Limits
     /// <summary>Maximum bytes of watch events queued for one client. A client that exceeds it is disconnected.</summary>
     public const long MaxUnsentBytes = 64L * 1024 * 1024;
 
-    /// <summary>Maximum bytes queued for all clients of a member. Beyond it, the longest-stalled client is disconnected.</summary>
+    /// <summary>Maximum bytes queued for all clients of a member. Above this limit, the longest-stalled client is disconnected.</summary>
     public const long MaxUnsentMemberBytes = 512L * 1024 * 1024;
 
     /// <summary>Maximum number of requests taken from one connection per turn of the event loop.</summary>
@@ -120,22 +120,22 @@ internal static class Limits
     /// <summary>Maximum number of rounds by which a ballot may exceed all known ballots and still be trusted (paxos.md §2.4).</summary>
     public const long MaxRoundJump = 1L << 32;
 
-    /// <summary>Upper bound in microseconds of the first random backoff after a lost ballot. It then doubles (paxos.md §4.8).</summary>
+    /// <summary>Maximum random backoff in microseconds after the first lost ballot. Each further loss doubles it (paxos.md §4.8).</summary>
     public const long BallotBackoffMinMicros = 2_000;
 
-    /// <summary>Upper bound of the longest random backoff after a lost ballot, in microseconds.</summary>
+    /// <summary>Maximum random backoff in microseconds after any number of lost ballots.</summary>
     public const long BallotBackoffMaxMicros = 64 * BallotBackoffMinMicros;
 
-    /// <summary>Maximum number of slots proposed but not yet chosen before the leader stops proposing (α in paxos.md §4.7.1).</summary>
+    /// <summary>Maximum number of slots that the leader may have proposed but that are not yet chosen (α in paxos.md §4.7.1).</summary>
     public const int MaxOpenSlots = 4096;
 
-    /// <summary>Maximum number of runs of accepted slots in one promise. A longer promise is sent in parts (paxos.md, bug 11).</summary>
+    /// <summary>Maximum number of ranges of accepted slots in one promise. A longer promise is sent in parts (paxos.md, bug 11).</summary>
     public const int MaxPromiseRuns = 65_536;
 
     /// <summary>Time in microseconds that the proposer of a register change waits for a quorum in each phase.</summary>
     public const long RegisterRoundTimeoutMicros = 150_000;
 
-    /// <summary>Timeout of a register change in microseconds. The result is Busy if nothing was proposed, otherwise Unknown.</summary>
+    /// <summary>Microseconds until a register change times out. The result is then Busy if nothing was proposed, or else Unknown.</summary>
     public const long RegisterTimeoutMicros = 5_000_000;
 
     /// <summary>Maximum number of registers for which a member caches the next ballot.</summary>
@@ -147,7 +147,7 @@ internal static class Limits
     /// <summary>Maximum size of a register key in UTF-8 bytes.</summary>
     public const int MaxRegisterKeyBytes = 1024;
 
-    /// <summary>Number of clients whose last change a register remembers, so that a retry takes effect only once.</summary>
+    /// <summary>Number of clients for which a register remembers the last change, so that a retry takes effect only once.</summary>
     public const int MaxRegisterClients = 32;
 
     /// <summary>Maximum bytes of register changes queued on one member.</summary>
@@ -162,7 +162,7 @@ internal static class Limits
     /// <summary>Number of ballot rounds per register and epoch. A proposer that exhausts them starts the next epoch.</summary>
     public const long RegisterEpochRounds = 1L << 32;
 
-    /// <summary>Maximum number of registers in one page of a rescan (CAS §2.3).</summary>
+    /// <summary>Maximum number of registers in one page of a rescan, which is part of a membership change (CAS §2.3).</summary>
     public const int RegisterRescanKeys = 1_000;
 
     /// <summary>Approximate maximum size of the keys in one page of a rescan, in bytes.</summary>
@@ -186,7 +186,7 @@ internal static class Limits
     /// <summary>Maximum number of partly filled PBFT batches in flight. Further requests are collected into the next batch.</summary>
     public const int PbftMaxPartlyFull = 1;
 
-    /// <summary>Maximum age in slots of a direct client's request to open a session, and how long an ended session is remembered.</summary>
+    /// <summary>Slots for which a direct client's request to open a session is valid. Ended sessions are kept equally long.</summary>
     public const int PbftOpenWithinSlots = 4096;
 
     /// <summary>Maximum size of a PBFT batch in bytes. A larger request gets a batch of its own.</summary>
@@ -198,7 +198,7 @@ internal static class Limits
     /// <summary>Interval between heartbeats of a PBFT member, in microseconds.</summary>
     public const long PbftHeartbeatMicros = 100_000;
 
-    /// <summary>Time in microseconds that a known request may wait before a PBFT member suspects the primary (pbft.md §17 H11).</summary>
+    /// <summary>Microseconds that a PBFT member waits for a pending request before it suspects the primary (pbft.md §17 H11).</summary>
     public const long PbftTimeoutMicros = 400_000;
 
     /// <summary>Upper bound of the PBFT timeout in microseconds. The timeout doubles with each failed view.</summary>

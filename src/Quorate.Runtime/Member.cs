@@ -227,7 +227,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         catch (DiskException no)
         {
             _unsaved = no;
-            Notes.Log(LogEvent.DiskFailed, 3, $"the identity could not be written: {no.Message}; this member stops");
+            Notes.Log(LogEvent.DiskFailed, 3, $"the identity file could not be written: {no.Message}; this member stops");
             return false;
         }
     }

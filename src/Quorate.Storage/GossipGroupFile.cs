@@ -38,7 +38,7 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, IEventLog event
             problem = failure.Message;
         }
         eventLog.Log(LogEvent.Damage, 2,
-            $"{FilePath} cannot be read: {problem}. Gossip groups are unavailable on this member until it reaches a quorum");
+            $"{FilePath} cannot be read: {problem}. Gossip groups are unavailable until this member can reach a quorum");
     }
 
     /// <summary>Replaces the list. It is written in the background.</summary>

@@ -85,7 +85,7 @@ internal sealed class IdentityFile : IDisposable
             Level = level }));
         if (!disk.Exists(path)) return null;
         using var identity = Open(disk, path);
-        return identity ?? throw new StorageRefusal($"{path}: the identity is damaged, or written by a newer version; restore the file");
+        return identity ?? throw new StorageRefusal($"{path}: the identity file is damaged or from a newer version; restore the file");
     }
 
     /// <summary>Opens the file without changing it, or returns null if it is unreadable.</summary>

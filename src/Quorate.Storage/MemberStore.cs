@@ -185,8 +185,8 @@ internal sealed partial class MemberStore : IDisposable
     }
 
     private static StorageRefusal SoleReplicaError(StorageDamage d) =>
-        new($"{d.Description}: file {d.File}, offset {d.Offset}. No other member has this partition. Delete its group and create it again, "
-            + "or restore this member's entire data directory from a backup");
+        new($"{d.Description}: file {d.File}, offset {d.Offset}. No other member has this partition. Delete the partition's group "
+            + "and create it again, or restore this member's entire data directory from a backup");
 
     private static StorageRefusal SoleVoterError(StorageDamage d) =>
         new($"{d.Description}: file {d.File}, offset {d.Offset}. This member is the only voter, so there is no other copy. "
@@ -264,7 +264,7 @@ internal sealed partial class MemberStore : IDisposable
     private static IdentityFile OpenIdentity(IDisk disk, string root, StorageOptions options, IRandomSource source, out bool fresh)
     {
         fresh = !disk.Exists(StorePaths.Identity(root));
-        if (fresh && options.Prepared) throw LostPromisesError($"{options.DataDirectory} holds no identity");
+        if (fresh && options.Prepared) throw LostPromisesError($"{options.DataDirectory} holds no identity file");
         if (fresh)
         {
             // Without an identity, the owner and the promises of existing segments and snapshots are unknown (§6.1).
@@ -283,7 +283,7 @@ internal sealed partial class MemberStore : IDisposable
             if (options.Prepared)
             {
                 identity.Dispose();
-                throw LostPromisesError("the machine was down, which loses all data at storage level 'mapped'");
+                throw LostPromisesError("the machine was down, so all data at storage level 'mapped' is lost");
             }
             identity.Regenerate(source);
             fresh = true;

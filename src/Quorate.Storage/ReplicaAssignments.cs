@@ -112,8 +112,8 @@ internal sealed class ReplicaAssignments
         var bytes = new byte[file.Length];
         int length = file.Read(0, bytes);
         if (length < 16 || !assignments.Decode(bytes.AsSpan(0, length)))
-            throw new StorageRefusal($"{path} is damaged: it lists the partitions of this member. Restore the file, or start with an " +
-                "empty data directory; the data is then restored from the other members");
+            throw new StorageRefusal($"{path}, the list of this member's partitions, is damaged. Restore the file, or start with " +
+                "an empty data directory; the data is then restored from the other members");
         return assignments;
     }
 

@@ -173,7 +173,7 @@ public class SettingsTests
     [InlineData("labels: 'b' is not a valid label: write KEY=VALUE", "labels=zone=a,b")]
     [InlineData("labels: 'zone=' is not a valid label: keys and values need 1 to 63 letters, ", "labels=zone=")]
     [InlineData("labels: 'zone=a=b' is not a valid label: ", "labels=zone=a=b")]
-    [InlineData("labels: a member can have only one zone, but both a and b were given", "labels=zone=a,zone=B")]
+    [InlineData("labels: the label 'zone' can have only one value, but both 'a' and 'b' were given", "labels=zone=a,zone=B")]
     [InlineData("labels: 'zone=a' is not allowed; it must be empty when the protocol is caspaxos", "labels=zone=a", "protocol=caspaxos")]
     public void Labels_that_are_none_are_refused_in_one_line(string error, params string[] sets) =>
         Assert.StartsWith(error, ErrorOf(() => Read(sets: sets)), StringComparison.Ordinal);

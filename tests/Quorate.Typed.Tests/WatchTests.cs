@@ -52,7 +52,7 @@ public class WatchTests
         var client = stage.Connect();
         client.Ask(1, zxid: long.MaxValue / 2);
         string reason = client.Await(MemberFrame.Closing).Read().Text();
-        Assert.Contains("it has seen later changes than this cluster has", reason, StringComparison.Ordinal);
+        Assert.Contains("it has seen changes that this cluster does not have", reason, StringComparison.Ordinal);
         stage.Street.Until(() => client.Ended is not null);
     }
 

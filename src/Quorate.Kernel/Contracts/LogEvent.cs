@@ -45,7 +45,7 @@ internal enum LogEvent
     /// <summary>The member is no longer the leader.</summary>
     NotLeading = 1103,
 
-    /// <summary>The member is waiting for others, to bootstrap the cluster or to elect a leader.</summary>
+    /// <summary>The member is waiting for other members so that the cluster can form or elect a leader.</summary>
     Waiting = 1110,
 
     /// <summary>The cluster was bootstrapped.</summary>
@@ -69,7 +69,7 @@ internal enum LogEvent
     /// <summary>A link between members was refused, or closed because of invalid data.</summary>
     MemberRefused = 1202,
 
-    /// <summary>A member runs a release that lacks a feature that the cluster uses.</summary>
+    /// <summary>The cluster uses a feature that a member's release does not support.</summary>
     MemberOutdated = 1203,
 
     /// <summary>A session expired.</summary>
@@ -93,7 +93,7 @@ internal enum LogEvent
     /// <summary>Disk space is available again.</summary>
     RoomAgain = 1411,
 
-    /// <summary>A ZooKeeper quota refused a write, or its soft limit is exceeded.</summary>
+    /// <summary>A write was refused because of a ZooKeeper quota, or the soft limit of a quota is exceeded.</summary>
     QuotaExceeded = 1412,
 
     /// <summary>The memory budget is nearly or completely used up.</summary>
@@ -114,7 +114,7 @@ internal enum LogEvent
     /// <summary>A partition is out of service on this member until the member restarts.</summary>
     PartitionClosed = 1422,
 
-    /// <summary>A partition in memory or in mapped files lost its data, and starts again empty.</summary>
+    /// <summary>A partition that is stored in memory or in memory-mapped files lost its data, and restarts empty.</summary>
     PartitionEmptied = 1424,
 
     /// <summary>A prepared transaction cannot be finished, and its rows stay locked.</summary>
@@ -123,10 +123,10 @@ internal enum LogEvent
     /// <summary>A disk write failed. The member stops unless the write can be retried.</summary>
     DiskFailed = 1430,
 
-    /// <summary>The data directory contains unused data, such as an old journal or another storage level.</summary>
+    /// <summary>The data directory contains unused data, such as an old journal or the files of another storage level.</summary>
     DataDirectory = 1440,
 
-    /// <summary>A data directory was found to be an older copy of itself.</summary>
+    /// <summary>A member's data directory is an older copy: the member has run with newer data before.</summary>
     OlderCopy = 1441,
 
     /// <summary>The event loop stalled, or is spinning without work.</summary>
@@ -135,10 +135,10 @@ internal enum LogEvent
     /// <summary>The flight recorder reports its state.</summary>
     Recorder = 1600,
 
-    /// <summary>A typed client connected to a member.</summary>
+    /// <summary>A .NET client connected to a member.</summary>
     ClientConnected = 2000,
 
-    /// <summary>A typed client lost its connection.</summary>
+    /// <summary>A .NET client lost its connection.</summary>
     ClientDisconnected = 2001,
 
     /// <summary>A client lost its session, and everything that the session held.</summary>
@@ -147,10 +147,10 @@ internal enum LogEvent
     /// <summary>The application never released a lock or another resource.</summary>
     ClientForgot = 2003,
 
-    /// <summary>A leader's or a worker's callback threw an exception, or cannot start.</summary>
+    /// <summary>An application callback, such as that of an elected leader or a queue worker, threw an exception or cannot start.</summary>
     ClientWork = 2004,
 
-    /// <summary>A follow skipped changes that no member retains any more.</summary>
+    /// <summary>A follow or watch skipped changes that the connected member no longer has.</summary>
     ClientMissed = 2005,
 
     /// <summary>A watch or follow left out a key or value that cannot be read as the requested type.</summary>

@@ -168,7 +168,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
         if (text == _missing) return;
         _missing = text;
         if (text.Length > 0) eventLog.Log(LogEvent.Waiting, 1,
-            $"waiting for {text}: a new cluster needs {(WithQuorum ? "a majority" : "all")} of its members to form");
+            $"waiting for {text}: a new cluster forms only when {(WithQuorum ? "a majority" : "all")} of its members are connected");
     }
 
     /// <summary>Handles a bootstrap frame, given the applied configuration. Returns false if the frame is malformed.</summary>
@@ -300,7 +300,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
             _mismatchLogged = true;
             return;
         }
-        eventLog.Log(LogEvent.Formed, 1, $"member {from.Id.Value} belongs to a formed cluster: joining it");
+        eventLog.Log(LogEvent.Formed, 1, $"member {from.Id.Value} belongs to an existing cluster: joining that cluster");
         Complete(list);
     }
 

@@ -19,11 +19,11 @@ internal static class LostQuorum
         // Either may be the newer one: the catalog learns of changes late, and this copy may have fallen behind.
         var excluded = IsInForce(copy, partition) ? ReplicaId.None : survivor.Self;
         if (HasQuorum(copy.Latest, survivor.Configuration, excluded) || HasQuorum(partition.Row.Present, survivor.Configuration))
-            return "a quorum of its voters still has data, as far as this member knows";
+            return "a quorum of the partition's voters still has data, as far as this member knows";
         return Recoverer(partition.Row.Present, copy.Latest, survivor.Configuration) is { } other && other != survivor.Self
             ? $"member {other.Value} has a copy too. To prevent a second recovery, only that member may recover the partition. "
-                + $"Run this command there. To use this copy instead, first remove member {other.Value} or start it with an empty data "
-                + "directory"
+                + $"Run this command there. To use the local copy instead, first remove member {other.Value}, or start that member "
+                + "with an empty data directory"
             : null;
     }
 

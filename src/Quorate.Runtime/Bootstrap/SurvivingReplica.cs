@@ -93,7 +93,7 @@ internal sealed class SurvivingReplica
         while (whole && reader.ReadSlice(out var slice)) whole = state.RestoreSlice(slice, ref configuration);
         if (!whole || !state.EndRestore() || configuration is null || state.Digest != body.Snapshot.Digest)
         {
-            throw new StorageRefusal($"the snapshot at index {body.Snapshot.Index} of {PartitionLog.NameOf(Number)} does not restore to "
+            throw new StorageRefusal($"{PartitionLog.NameOf(Number)}: the snapshot at index {body.Snapshot.Index} does not reproduce "
                 + "the state that it was taken from. Try the directory of another member");
         }
         state.EndInstall(body.Snapshot, configuration);

@@ -121,7 +121,7 @@ internal sealed class Survivor : IDisposable
         "pbft" => "with the protocol pbft, the data of a single member is not trusted. Replace lost members with `quorate members "
             + "approve`. If fewer members than a quorum remain, create new keys for all members (`quorate keys new`). "
             + "Then restore the data from a backup",
-        Registers.RegisterMember.Protocol => "with the protocol caspaxos a member knows only its own votes, not which values were "
+        Registers.RegisterMember.Protocol => "with the protocol caspaxos, a member knows only its own votes, not which values were "
             + "decided. Restart the other members, or start with empty directories and write the registers again",
         _ => null,
     };

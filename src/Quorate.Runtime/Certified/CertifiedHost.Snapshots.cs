@@ -116,7 +116,7 @@ internal sealed partial class CertifiedHost
         var configuration = places.Count == CertifiedState.PartCount ? _state.EndRestore(body.Snapshot) : null;
         if (configuration is null)
             throw new InvariantException("SnapshotRestores",
-                $"the snapshot at slot {body.Snapshot.Index} does not restore to the certified state");
+                $"the snapshot at slot {body.Snapshot.Index} does not reproduce the certified state");
         _stored = new Stored(body.Snapshot, _state.SnapshotParts, places, body);
         _notifications.Enqueue(new SnapshotParts(body.Snapshot.Index, _state.SnapshotParts));
         return configuration;

@@ -45,14 +45,14 @@ internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, IC
     private bool MayCreate(ConfiguredGroup group, string? whyNot)
     {
         if (whyNot is not null && whyNot != _waits)
-            eventLog.Log(LogEvent.Setting, 1, $"groups: {group.Name} cannot be created yet: {whyNot}");
+            eventLog.Log(LogEvent.Setting, 1, $"groups: the group \"{group.Name}\" cannot be created yet: {whyNot}");
         _waits = whyNot;
         return whyNot is null;
     }
 
     private void Create(ConfiguredGroup group)
     {
-        eventLog.Log(LogEvent.Setting, 1, $"groups: creating {group.Name}, which is listed in the settings");
+        eventLog.Log(LogEvent.Setting, 1, $"groups: creating the group \"{group.Name}\", which is listed in the settings");
         client.Enqueue(GroupOperation.Create, w =>
         {
             w.Text(group.Name);
@@ -81,7 +81,7 @@ internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, IC
             differs.Add(
                 $"{(present.Labels.Count == 0 ? "no labels" : Labels.Text(present.Labels))} instead of {Labels.Text(wanted.Labels)}");
         return differs.Count == 0 ? null
-            : $"groups: {present.Name} exists with {string.Join(", with ", differs)}. The group differs from the "
+            : $"groups: the group \"{present.Name}\" exists with {string.Join(", with ", differs)}. The group differs from the "
                 + "settings and is left unchanged";
     }
 }

@@ -37,8 +37,8 @@ internal sealed class EmptiedPartitions(IEventLog eventLog)
         if (!_recent.ContainsKey(partition))
         {
             Count++;
-            eventLog.Log(LogEvent.PartitionEmptied, 2, $"group {group.Name}, partition {partition}: its data is lost, because too many of "
-                + $"its members restarted at once (storage {group.Storage}). The partition restarts empty");
+            eventLog.Log(LogEvent.PartitionEmptied, 2, $"group {group.Name}, partition {partition}: the data is lost, because too many of "
+                + $"the partition's members restarted at once (storage {group.Storage}). The partition restarts empty");
         }
         _recent[partition] = (group.Name, group.Epoch, now.Micros + WarningMicros);
     }

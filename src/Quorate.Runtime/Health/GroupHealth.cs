@@ -25,7 +25,7 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
         string needed = !Array.Exists(current, id => id != member.Options.Self) ? $"no other member has caught up in group {row.Name}"
             : gossip?.HoldsUnsharedData(row.Name) == true ? $"group {row.Name} has changes that no other member has yet" : "";
         string lag = behind.Length == 0 ? "" : $"{ListFormat.Members(behind)} {(behind.Length == 1 ? "has" : "have")} not caught up";
-        string closed = gossip?.CloseReasonOf(row.Name) is { } reason ? $"it is closed at this member: {reason}" : "";
+        string closed = gossip?.CloseReasonOf(row.Name) is { } reason ? $"the group is closed on this member: {reason}" : "";
         return new GroupHealth(row, Math.Max(0, current.Length - 1), needed, Joined([row.Trouble, lag, closed]));
     }
 
@@ -67,7 +67,7 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
     {
         ReplicaCondition.Behind => "is catching up in",
         ReplicaCondition.WithoutVote => "has no vote in",
-        ReplicaCondition.Closed => "has closed",
+        ReplicaCondition.Closed => "has closed its replica of",
         _ => "is missing from",
     };
 

@@ -44,7 +44,7 @@ internal sealed class Readiness(Member member)
         var root = member.Sessions.Configuration;
         bool isReturning = root.Find(member.Options.Self) is { Voter: false, Returning: true };
         Mutants.Swap(Mutant.ReadyWithoutRootVote, ref isReturning, false);
-        if (isReturning) yield return "its vote in the cluster";
+        if (isReturning) yield return "this member's vote in the cluster";
         if (member.Groups is not { Catalog.Groups.Count: > 0 } groups) yield break;
         if (now.Micros - _servingSince < LinkMicros && Array.Find(root.Members, m => !Survey.IsReachable(m.Id)) is { } unlinked)
             yield return $"a link to member {unlinked.Id.Value}";
@@ -54,7 +54,7 @@ internal sealed class Readiness(Member member)
             Mutants.Swap(Mutant.ReadyWithoutGossip, ref lacksGossip, false);
             if (lacksGossip) yield return $"the data of gossip group {group.Name}";
             int[] awaited = [.. group.Partitions.Where(p => IsAwaited(now, group, p)).Select(static p => p.Number)];
-            if (awaited.Length > 0) yield return $"its data and vote in {ListFormat.Partitions(awaited)} of group {group.Name}";
+            if (awaited.Length > 0) yield return $"this member's data and vote in {ListFormat.Partitions(awaited)} of group {group.Name}";
         }
     }
 

@@ -38,8 +38,8 @@ internal readonly record struct LocalEndpoint(string Address, string? ListenAddr
         }
         catch (NetworkException no) when (Recorded)
         {
-            string line = $"{no.Message}; the recorded configuration lists this member at {place}. If it has moved, specify its new "
-                + "address with --peer HOST:PORT";
+            string line = $"{no.Message}; the recorded configuration lists this member at {place}. If the member has moved, specify "
+                + "its new address with --peer HOST:PORT";
             if (!alone) throw new StorageRefusal(line);
             eventLog.Log(LogEvent.Setting, 2, line + ". Until then, no other member can join this one");
             return "";

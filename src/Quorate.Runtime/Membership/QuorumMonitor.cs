@@ -72,7 +72,7 @@ internal sealed class QuorumMonitor(SessionHost sessions, MemberStore store, IEv
         if (!HoldsData)
         {
             string advice = here.Length == 0 ? "Do not empty any other data directory"
-                : $"The data is still at {here}: do not empty the data directory there. The log there says what to do next";
+                : $"The data is still at {here}: do not empty the data directory there. The log output there says what to do next";
             return $"group lost: this member{(gone.Length == 0 ? "" : " and " + gone)} came back without data, and the remaining voters "
                 + $"are not a quorum. {advice}";
         }

@@ -155,8 +155,8 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
         string line = $"{store.DataDirectory} was an older copy of this member's data directory. " + (KnownByDirectory
             ? "The copy lacks votes that the member cast later, so this identity cannot be used again. Create a new key in an empty "
                 + "directory. Then replace the member with `quorate members approve`"
-            : "The other members continue without it. After a restart, this member starts with an empty directory "
-                + "and copies the data from them");
+            : "The other members continue without this member. After a restart, this member starts with an empty directory "
+                + "and copies the data from the others");
         eventLog.Log(LogEvent.OlderCopy, 3, line);
         return new DiskException(KnownByDirectory ? DiskFailure.Broken : DiskFailure.OlderCopy, line);
     }
@@ -193,8 +193,8 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
         fact.Run <= known.Run || fact.WrittenAtStart < known.Written;
 
     private void LogStaleChange(ReplicaId peer, bool older) => eventLog.Log(LogEvent.OlderCopy, older ? 3 : 1, older
-        ? $"the data directory of member {peer.Value} is an older copy: it lacks votes that the member cast later, so its messages "
-        + "are ignored. Start that member with an empty directory, or restore all members together"
+        ? $"the data directory of member {peer.Value} is an older copy: it lacks votes that the member cast later, so the "
+        + "member's messages are ignored. Start that member with an empty directory, or restore all members together"
         : $"the data directory of member {peer.Value} is no longer an older copy");
 
     /// <summary>Returns false while this member's directory is stale.</summary>

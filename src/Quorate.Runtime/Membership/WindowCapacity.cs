@@ -12,7 +12,7 @@ internal readonly record struct WindowCapacity(int WindowBytes, int MaxEntryByte
 
     /// <summary>Returns an error message if the settings do not allow this many members, or <see langword="null"/>.</summary>
     public string? Validate(int members) =>
-        WindowBytes < MaxEntryBytes ? $"the window of numbered writes is {WindowBytes} bytes; it must hold at least one entry of {MaxEntryBytes}"
+        WindowBytes < MaxEntryBytes ? $"the write window is {WindowBytes} bytes, but must hold an entry of {MaxEntryBytes} bytes"
         : MinSegmentBytes(members) > SegmentBytes ? $"segmentBytes is {SegmentBytes}; with {members} members it must be at least {MinSegmentBytes(members)}: their windows of {WindowBytes} bytes each must fit into half a segment"
         : null;
 }

@@ -105,6 +105,6 @@ internal partial class ReplicaHost
         if (whole) return false;
         long index = r.Body.Snapshot.Index;
         throw new InvariantException("SnapshotRestores",
-            $"the snapshot at index {index} does not restore to the state that it was taken from");
+            $"the snapshot at index {index} does not reproduce the state that it was taken from");
     }
 }

@@ -120,7 +120,7 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
     }
 
     private string DescribeCause() =>
-        !context.IsConfigured ? "the configuration that this member has applied does not list its data directory"
+        !context.IsConfigured ? "this member's data directory is not listed in the last configuration that it applied"
         : !HasProof ? "no contact with a leader that has a quorum"
         : _suspended ? "a snapshot is being installed"
         : context.LowSpace ? "the disk of this member is full, so it cannot store new entries"

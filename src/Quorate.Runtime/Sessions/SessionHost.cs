@@ -447,7 +447,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
         for (byte m = 1; m < 255 && Mutants.On(Mutant.PositionResetByRemoval); m++)
             if (Configuration.Find(new ReplicaId(m)) is null) Table.Advance(m, default);
 #endif
-        _context.Log.Log(LogEvent.Configuration, 1, $"configuration at {AppliedIndex}: {Configuration}");
+        _context.Log.Log(LogEvent.Configuration, 1, $"configuration at index {AppliedIndex}: {Configuration}");
     }
 
     /// <summary>

@@ -101,7 +101,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             : "this data directory belongs to a different cluster from the one in the keys file: check --data and the keys file";
         ulong directory = _member!.Store.Identity.Directory;
         if (group.Latest.Names(Options.Self, directory)) return null;
-        string there = group.Latest.Find(Options.Self) is { } named ? $"lists {named.Directory:x16}" : "has no entry for it";
+        string there = group.Latest.Find(Options.Self) is { } named ? $"lists {named.Directory:x16}" : "has no entry for that member";
         return $"the keys file does not name this data directory: member {Options.Self.Value} has the directory id {directory:x16}, "
             + $"but the file {there}";
     }

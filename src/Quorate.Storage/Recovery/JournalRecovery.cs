@@ -88,7 +88,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         // One warning covers all damaged runs, including those that are no longer needed (§2.1).
         int bad = _live.Count(static b => !b.RegionIntact);
         if (bad > 0 && Partitions.Count > 0)
-            _warnings.Add(Format($"{folder}: {bad} batches hold damaged entries; entries that are still needed are reported separately"));
+            _warnings.Add(Format($"{folder}: {bad} batches hold damaged entries; those that are still needed are reported separately"));
     }
 
     /// <summary>Discards the highest batch with a valid header if it is torn. No other batch can be torn (§2.1).</summary>

@@ -61,7 +61,7 @@ internal sealed partial class SnapshotStore
             {
                 log.BaseLost = true;
                 bad ??= new StorageDamage(_folder, 0, partition, 0, log.Map.BeginIndex,
-                    Format($"partition {partition}: the snapshot at {log.Map.BeginIndex} that the log depends on is missing"));
+                    Format($"partition {partition}: the snapshot at index {log.Map.BeginIndex} is missing, and the log depends on it"));
             }
             if (bad is not null && log.BaseLost) damage.Add(bad);
             else if (bad is not null)

@@ -48,7 +48,7 @@ internal static class Labels
             }
             if (!isChoice && labels.FirstOrDefault(l => l.Key == label.Key) is { Key: not null } other && other != label)
             {
-                reason = $"a member can have only one {label.Key}, but both {other.Value} and {label.Value} were given";
+                reason = $"the label '{label.Key}' can have only one value, but both '{other.Value}' and '{label.Value}' were given";
                 return null;
             }
             labels.Add(label);

@@ -78,6 +78,6 @@ internal static class TlsErrors
     {
         var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
             .SelectMany(static e => e.EnumerateDnsNames().Concat(e.EnumerateIPAddresses().Select(static a => a.ToString()))).ToArray();
-        return names.Length == 0 ? certificate.Subject + " and no address" : string.Join(", ", names);
+        return names.Length == 0 ? certificate.Subject + " but no host name or IP address" : string.Join(", ", names);
     }
 }

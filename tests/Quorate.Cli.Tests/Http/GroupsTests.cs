@@ -40,7 +40,7 @@ public class GroupsTests
         await members.All[leader - 1].DisposeAsync();
         int left = leader % 3;
         await members.WaitForAsync(left, _ => log.Lines.Any(line => line.EndsWith("is left unchanged", StringComparison.Ordinal)));
-        string other = $"groups: Orders exists with {partitions} partitions instead of ";
+        string other = $"groups: the group \"Orders\" exists with {partitions} partitions instead of ";
         Assert.Contains(log.Lines, line => line.StartsWith(other, StringComparison.Ordinal));
         Assert.Equal(partitions, (await members.All[left].StatusAsync()).Groups[0].Partitions);
 

@@ -22,7 +22,7 @@ public sealed class GroupLossTests
         cluster[2].Kill();
         await Task.WhenAll(cluster[1].StartUntilReadyAsync(), cluster[2].StartUntilReadyAsync());
         await cluster[0].UntilMetricAsync("quorate_partitions_emptied_total", 1);
-        await cluster[0].UntilLogAsync("its data is lost, because too many of its members restarted at once");
+        await cluster[0].UntilLogAsync("the data is lost, because too many of the partition's members restarted at once");
         (await GetAsync(cluster[0], "backed")).Expect(200, "17");
         (await GetAsync(cluster[0], "cache")).Expect(404, "there is no such entry");
         Assert.True(await PutAsync(cluster[0], "cache") > before);

@@ -23,7 +23,7 @@ public sealed class PartitionRecoveryTests
         long before = Put(all, "bolts");
         Assert.Equal(0, last.Stop());
         var (code, said) = Recover(last);
-        Assert.True(code == 2 && said.Contains("a quorum of its voters still has data", StringComparison.Ordinal), said);
+        Assert.True(code == 2 && said.Contains("a quorum of the partition's voters still has data", StringComparison.Ordinal), said);
         last.Start();
         last.WaitUntilServing(60);
 
@@ -82,7 +82,7 @@ public sealed class PartitionRecoveryTests
 
     /// <summary>The log of a recovered partition continues at position 2^30, which is 1073741824.</summary>
     private static bool HasThreeVotersAfterRecovery(string line) =>
-        line.Contains("group orders", StringComparison.Ordinal) && line.Contains("configuration at 10737", StringComparison.Ordinal)
+        line.Contains("group orders", StringComparison.Ordinal) && line.Contains("configuration at index 10737", StringComparison.Ordinal)
         && !line.Contains("learner", StringComparison.Ordinal);
 
     private static (int Code, string Said) Recover(QuorateMember member, params string[] more)

@@ -233,7 +233,7 @@ internal sealed class Recording : NetworkTap, IDisposable
             _checksum.Write(Begin(RecordEvent.TurnEnd)!.Take(OutputChecksum.Bytes));
             if (_events.Length >= PieceBytes || _now - _handedAt >= FlushMicros) FlushEvents();
             if (_ring.Waiting > WaitingBytes + _openingBytes) Gap($"the disk of {_options.Directory} is too slow: {_ring.Waiting >> 20} "
-                + "MiB of the flight record are pending. This segment ends here, and recording pauses until they are written");
+                + "MiB of the flight record are pending. This segment ends here, and recording pauses until the pending data is written");
         }
         if (_ring.Failed) _on = false;
         if (_root is null || _ring.Failed || _now < _retryAt || !_disk!.IsQuiet) return;
