@@ -19,6 +19,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     /// <summary>The name of the group that the typed clients use.</summary>
     public const string Checked = "checked";
 
+    private const long LoadMicros = 8_000_000;
     private const string Beside = "beside", Volatile = "fleeting";
     private const long FormMicros = 60_000_000, LeaveMicros = 120_000_000, PauseMicros = 9_000_000;
     private static readonly string[] s_protocols = ["raft", "primary-backup", "zab", "multi-paxos"];
@@ -33,6 +34,7 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     private BankUsers? _bank;
     private BusyUsers? _busy;
     private GroupChurn? _churn;
+    private long? _healedAt;
 
     /// <summary>
     /// Whether all four protocols run at once. The constant was chosen to preserve the seeds that detect most planted bugs.
@@ -137,6 +139,9 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     {
         get
         {
+            // Without a trailing log, a replica that needs a snapshot may catch up only when the writes pause (raft.md §11.7).
+            _healedAt ??= world.Schedule.NowMicros;
+            if (world.TrailingBytes == 0 && world.Schedule.NowMicros - _healedAt > LoadMicros && _bank is { IsAtRest: false }) return false;
             var applied = new SortedDictionary<int, long>();
             foreach (var member in members)
             {

@@ -115,9 +115,11 @@ public class DataCheckerTests
     public void One_order_explains_what_callers_of_a_map_are_told()
     {
         End(Ask(0, 7), DataOutcome.Done);
-        Ask(0, 8); // nobody knows
+        Ask(0, 8); // unanswered
         End(Ask(0, 9, expected: 0), DataOutcome.No, seen: 8);
         End(Ask(0, 0, isRead: true), DataOutcome.Done, seen: 8);
+        Breaks("Linearizable", _data.Check); // no member has applied it
+        Apply(0, 10, 8);
         _data.Check();
         End(Ask(0, 0, isRead: true), DataOutcome.Done, seen: 7);
         Breaks("Linearizable", _data.Check);

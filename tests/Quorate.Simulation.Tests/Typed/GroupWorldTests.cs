@@ -33,4 +33,11 @@ public class GroupWorldTests(ITestOutputHelper output)
         output.WriteLine($"{protocol}, {seeds} seeds: {seen}, {data}");
         Assert.True(seen.Grants > 8 * seeds && seen.Losses > 0 && data.Writes > 20 * seeds, $"too little was seen: {seen}, {data}");
     }
+
+    [Fact]
+    public void A_move_completes_without_a_trailing_log_once_the_writes_pause()
+    {
+        var outcome = SimRun.Run(53, s_options with { Protocol = "raft" });
+        Assert.True(outcome.Broken is null, $"{outcome.Broken}: {outcome.Detail}");
+    }
 }
