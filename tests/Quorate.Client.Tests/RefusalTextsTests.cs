@@ -40,7 +40,8 @@ public sealed class RefusalTextsTests
     public void Every_pattern_matches_a_string_literal_in_the_sources()
     {
         string sources = ReadSources(
-            "Quorate.Primitives", "Quorate.Wire", "Quorate.Protocols/PrimaryBackup", "Quorate.Runtime/Groups", "Quorate/Custom");
+            "Quorate.Primitives", "Quorate.Wire", "Quorate.Protocols/PrimaryBackup", "Quorate.Runtime/Groups", "Quorate/Custom",
+            "Quorate.Typed/Gossip");
         Assert.All(RefusalTexts.Table, entry =>
             Assert.True(Regex.IsMatch(sources, $"\"{string.Join(".+", entry.Pattern.Split('*').Select(Regex.Escape))}\""), entry.Pattern));
     }

@@ -148,7 +148,7 @@ internal sealed class GossipClientConnection : ILoopClient
             AnswerCode.NotAllowed => RefusalTexts.NotAllowed(reason),
             AnswerCode.NoRoom => CapacityErrors.Of(reason),
             AnswerCode.No => new QuorateException(reason),
-            _ => new InvalidOperationException(reason),
+            _ => new InvalidOperationException(RefusalTexts.Reword(reason)),
         };
     }
 }

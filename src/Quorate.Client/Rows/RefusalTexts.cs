@@ -53,6 +53,13 @@ internal static class RefusalTexts
         ("only what one alone can hold is a fence", "Only a lock, a write lock or an election can be used as a fence."),
         ("a fence has the name of its line and the token of a grant", "The fence is malformed. Use the name and the token of a grant."),
         ("nobody was granted anything by this token yet", "The fencing token was never issued. Use the token of a current grant."),
+        // Gossip
+        ("a name has 1 to * bytes, and no zero among them", "A name must be 1 to {0} bytes long and must not contain a zero byte."),
+        ("a key has at most * bytes, and a value less than 1 MiB", "A key may have at most {0} bytes, and a value must be under 1 MiB."),
+        ("the entry has * values that this writer has not seen: read it, and merge them",
+            "The entry already has {0} concurrent values that this writer has not read. Read the entry and write a merged value."),
+        ("the entry would have * bytes with the values that this writer has not seen, and the limit is *: read it, and merge them",
+            "With its concurrent values, the entry would have {0} bytes, but the limit is {1}. Read the entry and write a merged value."),
         // Transactions
         ("a transaction has at least one part", "A transaction must contain at least one operation."),
         ("a cluster without a leader has no transactions that span partitions",

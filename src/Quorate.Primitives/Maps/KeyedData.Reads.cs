@@ -41,7 +41,7 @@ internal sealed partial class KeyedData
         ReadOnlySpan<byte> first = r.Sized(), until = r.Sized();
         bool backwards = r.Bool(), values = r.Bool();
         int max = r.Int32(), start = answer.Length, count = 0;
-        if (max < 1) return answer.Refuse("a page has at least one row");
+        if (max < 1) return answer.Refuse("the maximum count of a read must be at least 1");
         answer.Int32(0);
         var scan = backwards ? rows.ScanBack(until) : rows.Scan(first);
         bool more = false;
