@@ -85,7 +85,10 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     {
         _now = now;
         if (_kind.Validate(_options) is { } wrong) throw new StorageRefusal(wrong);
-        var storage = PartitionLimits.Fit(_options.Storage) with { EntriesAreVotes = _options.Protocol.EntriesAreVotes };
+        var storage = PartitionLimits.Fit(_options.Storage) with
+        {
+            EntriesAreVotes = _options.Protocol.EntriesAreVotes, ProcessNonce = PeerFacts.NonceOf(now),
+        };
         _store = MemberStore.Open(Disk, storage, Seed, Notes);
         var identity = _store.Identity;
         var stored = BootstrapRecord.Decode(identity.BootstrapState.Span);
@@ -103,7 +106,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         _mesh.SetPeers([.. _options.Members.Where(m => m.Id != _options.Self)]);
         if (_kind.UnformedCluster == 0) StartBootstrap(stored);
         BeginWhenFormed();
-        var fact = _kind.Listen(PeerFacts.NonceOf(now));
+        var fact = _kind.Listen(storage.ProcessNonce);
         if (_bootstrap is not null) StartFacts(fact);
         _kind.Start(now);
         StartMemory();

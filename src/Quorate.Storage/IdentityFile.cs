@@ -40,6 +40,9 @@ internal sealed class IdentityFile : IDisposable
     /// <summary>Gets the number of starts.</summary>
     public ulong Starts => Level == StorageLevel.Memory ? Run : Run % DirectoryIds.OneLoss;
 
+    /// <summary>Gets the latest starts, the last of which is the current one.</summary>
+    public DirectoryStart[] LatestStarts { get; private set; } = [];
+
     /// <summary>Gets the directory id of the companion store at level mapped.</summary>
     public ulong Mapped => DirectoryIds.Mapped(Directory, Run);
     public StorageLevel Level { get; private set; }
@@ -144,11 +147,12 @@ internal sealed class IdentityFile : IDisposable
         }
     }
 
-    internal void IncrementRun(string bootId)
+    internal void IncrementRun(string bootId, ulong processNonce)
     {
         if (Run > 0 && BootId != bootId) Run += DirectoryIds.OneLoss;
         Run++;
         BootId = bootId;
+        LatestStarts = RecentStarts.Append(LatestStarts, new DirectoryStart(Starts, processNonce));
         SaveBoth();
     }
 
@@ -255,6 +259,7 @@ internal sealed class IdentityFile : IDisposable
         w.Text(BootId);
         w.Sized(_bootstrapState);
         Seen.Write(w);
+        RecentStarts.Write(w, LatestStarts);
         _slot.AsSpan().Clear();
         w.Written.CopyTo(_slot);
         System.Buffers.Binary.BinaryPrimitives.WriteUInt32LittleEndian(_slot.AsSpan(SlotBytes - 4), Crc32C.Of(_slot.AsSpan(0, SlotBytes - 4)));
@@ -311,6 +316,7 @@ internal sealed class IdentityFile : IDisposable
         BootId = r.Text();
         _bootstrapState = r.Sized().ToArray();
         Seen.Read(ref r); // all zeros if the first release wrote the slot
+        LatestStarts = RecentStarts.Read(ref r);
         return r.Failed ? "the identity cannot be parsed; restore the file from a backup" : null;
     }
 

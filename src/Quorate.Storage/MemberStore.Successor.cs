@@ -45,7 +45,7 @@ internal sealed partial class MemberStore
         var identity = IdentityFile.Create(disk, root, path, options, source);
         try
         {
-            identity.IncrementRun(disk.BootId);
+            identity.IncrementRun(disk.BootId, options.ProcessNonce);
             return Recover(disk, root, null, options, identity, source, eventLog, fresh: true);
         }
         catch

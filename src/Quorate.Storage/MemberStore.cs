@@ -273,7 +273,7 @@ internal sealed partial class MemberStore : IDisposable
             var made = IdentityFile.Create(disk, root, StorePaths.Identity(root), options, source);
             if (options.DerivedIdentity is { } own) made.TakeFrom(own);
             else if (options.Level == StorageLevel.Memory) made.RandomizeRun(source);
-            else made.IncrementRun(disk.BootId);
+            else made.IncrementRun(disk.BootId, options.ProcessNonce);
             return made;
         }
         var identity = IdentityFile.Load(disk, root, options);
@@ -288,7 +288,7 @@ internal sealed partial class MemberStore : IDisposable
             identity.Regenerate(source);
             fresh = true;
         }
-        identity.IncrementRun(disk.BootId);
+        identity.IncrementRun(disk.BootId, options.ProcessNonce);
         return identity;
     }
 

@@ -76,6 +76,9 @@ internal sealed record StorageOptions
     /// </summary>
     public (ulong Directory, ulong Run)? DerivedIdentity { get; init; }
 
+    /// <summary>Gets the nonce that identifies this process in <see cref="RecentStarts"/>.</summary>
+    public ulong ProcessNonce { get; init; }
+
     /// <summary>
     /// Gets the function that decides whether this member is the only voter of a damaged partition, and must stop before writing anything
     /// (§2.4). By default it is not.

@@ -1,6 +1,7 @@
 using System.Text;
 using Quorate.Runtime.Health;
 using Quorate.Runtime.Memory;
+using Quorate.Storage;
 using Quorate.Transport;
 using Quorate.Wire;
 
@@ -17,6 +18,9 @@ namespace Quorate.Runtime.Membership;
 internal readonly record struct PeerFact(ulong ProcessNonce, string Client, ulong Features, bool LowSpace = false,
     DirectoryFact Directory = default, DirectoryAck Ack = default)
 {
+    /// <summary>Gets the earlier starts of its data directory. They are sent only until the receiver has acknowledged this start.</summary>
+    public DirectoryStart[] EarlierStarts { get; init; } = [];
+
     /// <summary>Gets the bound address of the TLS client port, or an empty string.</summary>
     public string Secure { get; init; } = "";
 
@@ -103,6 +107,9 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         /// <summary>A <see cref="MemberReport"/>.</summary>
         Report = 11,
         HttpLogin = 22,
+
+        /// <summary>A list of <see cref="RecentStarts"/>.</summary>
+        EarlierStarts = 23,
     }
 
     /// <summary>Derives the nonce of a process that starts now.</summary>
@@ -179,6 +186,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         if (_own.LowSpace) Write(w, Tag.LowSpace, 1);
         if (_own.Memory != MemoryLevel.Normal) Write(w, Tag.Memory, (ulong)_own.Memory);
         if (StaleDirectories is { } detector) Write(w, detector.Own, detector.AckFor(peer));
+        if (StaleDirectories is not null) Write(w, StaleDirectories.EarlierStartsFor(peer));
         Write(w, Tag.Client, _own.Client);
         if (_own.Secure.Length > 0) Write(w, Tag.Secure, _own.Secure);
         if (_own.HttpLogin.Length > 0) Write(w, Tag.HttpLogin, _own.HttpLogin);
@@ -211,6 +219,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             else if (tag == Tag.Directory) fact = fact with { Directory =
                 new DirectoryFact(number.UInt64(), number.UInt64(), number.UInt64(), number.Bool(), number.Bool()) };
             else if (tag == Tag.Ack) fact = fact with { Ack = new DirectoryAck(number.UInt64(), number.UInt64(), number.Bool()) };
+            else if (tag == Tag.EarlierStarts) fact = fact with { EarlierStarts = RecentStarts.Read(ref number) };
             else if (tag == Tag.Client && value.Length <= MaxTextBytes) fact = fact with { Client = Encoding.UTF8.GetString(value) };
             else if (tag == Tag.Secure && value.Length <= MaxTextBytes) fact = fact with { Secure = Encoding.UTF8.GetString(value) };
             else if (tag == Tag.HttpLogin && value.Length <= MaxTextBytes) fact = fact with { HttpLogin = Encoding.UTF8.GetString(value) };
@@ -244,6 +253,14 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         w.UInt64(theirs.Run);
         w.UInt64(theirs.ProcessNonce);
         w.Bool(theirs.IsOlder);
+    }
+
+    private static void Write(ByteWriter w, ReadOnlySpan<DirectoryStart> starts)
+    {
+        if (starts.IsEmpty) return;
+        w.Byte((byte)Tag.EarlierStarts);
+        w.Int32(sizeof(int) + starts.Length * RecentStarts.BytesEach);
+        RecentStarts.Write(w, starts);
     }
 
     private static void Write(ByteWriter w, Tag tag, int partition, string of)

@@ -7,10 +7,10 @@ namespace Quorate.Runtime.Membership;
 
 /// <summary>
 /// Detects a stale data directory: a restored backup of one member, a rolled-back disk, or a disk that lost synced writes (storage.md
-/// §6.3). Such a member has lost promises that others rely on. A stale copy goes undetected only if it starts while every member that saw
+/// §6.5). Such a member has lost promises that others rely on. A stale copy goes undetected only if it starts while every member that saw
 /// the newer directory is unreachable.
 /// <code>
-/// 1. Each member announces its directory's run number, its process nonce, and its journal position at startup and now.
+/// 1. Each member announces its directory's run number, its process nonce, its earlier starts, and its journal position at startup and now.
 /// 2. Peers persist and acknowledge this. A peer that has seen a later state reports the directory as stale and ignores the member.
 /// 3. A starting member does not participate until every quorum that includes it has a peer that acknowledged it, or until the start
 ///    timeout expires.
@@ -95,6 +95,11 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
     /// <summary>Gets the facts that this member announces about its directory.</summary>
     public DirectoryFact Own => new(store.Identity.Run, _writtenAtStart, store.Written, MayBegin, _olderSince != Instant.Never);
 
+    /// <summary>Gets the starts before this one, or none if the peer has already accepted this start.</summary>
+    public ReadOnlySpan<DirectoryStart> EarlierStartsFor(ReplicaId peer) =>
+        _peers[peer.Value].OfThis == AckState.Known || store.Identity.LatestStarts.Length == 0 ? []
+            : store.Identity.LatestStarts.AsSpan(..^1);
+
     /// <summary>Gets the acknowledgment for a peer. It is empty until the peer's facts are durable.</summary>
     public DirectoryAck AckFor(ReplicaId peer)
     {
@@ -108,7 +113,7 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
     public void OnFacts(in Sender from, Instant now)
     {
         if (facts.Of(from.Id) is not { Directory.Run: not 0 } fact) return; // release 0.1.0 sends no directory facts
-        CheckPeer(from, fact.Directory, fact.ProcessNonce, now);
+        CheckPeer(from, fact.Directory, fact.ProcessNonce, fact.EarlierStarts, now);
         if (fact.Ack.ProcessNonce != ownNonce || fact.Ack.Run != store.Identity.Run) return; // absent, or meant for an earlier process
         _peers[from.Id.Value].OfThis = fact.Ack.IsOlder ? AckState.Older : AckState.Known;
     }
@@ -161,7 +166,7 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
         return new DiskException(KnownByDirectory ? DiskFailure.Broken : DiskFailure.OlderCopy, line);
     }
 
-    private void CheckPeer(in Sender from, in DirectoryFact fact, ulong nonce, Instant now)
+    private void CheckPeer(in Sender from, in DirectoryFact fact, ulong nonce, DirectoryStart[] earlier, Instant now)
     {
         ref var p = ref _peers[from.Id.Value];
         var known = store.Identity.Seen.Of(from.Id);
@@ -169,7 +174,7 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
         bool sameProcess = same && known!.Value.Run == fact.Run && known.Value.Incarnation == nonce;
         var applied = sessions?.Table.PositionOf(from.Id.Value) ?? default; // covers starts that happened while this member was down
         bool older = _votes && ((applied.Directory == from.Directory && applied.Run > fact.Run)
-            || (same && !sameProcess && IsBehind(fact, known!.Value)));
+            || (same && !sameProcess && IsBehind(fact, earlier, known!.Value)));
         Mutants.Swap(Mutant.OlderCopyBelieved, ref older, false);
         Mutants.Swap(Mutant.CopiesKnownByRunsAlone, ref older, same && fact.Run < known!.Value.Run);
         bool isNew = older != p.IsOlder || nonce != p.ProcessNonce;
@@ -187,10 +192,15 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
     }
 
     /// <summary>
-    /// Determines whether a start is stale. A valid start has a higher run number and everything that was durable before.
+    /// Determines whether a start is stale. A valid start follows the known one and has everything that was durable before. A copy can
+    /// reach a higher run number through a reboot or repeated starts, so the number of starts and their processes are compared too.
     /// </summary>
-    private static bool IsBehind(in DirectoryFact fact, in SeenDirectory known) =>
-        fact.Run <= known.Run || fact.WrittenAtStart < known.Written;
+    private static bool IsBehind(in DirectoryFact fact, DirectoryStart[] earlier, in SeenDirectory known)
+    {
+        var (starts, process) = (known.Run % DirectoryIds.OneLoss, known.Incarnation);
+        return fact.Run <= known.Run || fact.Run % DirectoryIds.OneLoss <= starts || fact.WrittenAtStart < known.Written
+            || Array.Exists(earlier, start => start.Count == starts && start.ProcessNonce != process);
+    }
 
     private void LogStaleChange(ReplicaId peer, bool older) => eventLog.Log(LogEvent.OlderCopy, older ? 3 : 1, older
         ? $"the data directory of member {peer.Value} is an older copy: it lacks votes that the member cast later, so the "
