@@ -38,7 +38,8 @@ internal sealed record BootstrapRecord(long Number, ClusterConfiguration Configu
         long number = r.Int64();
         var configuration = ClusterConfiguration.Decode(r.Sized());
         string protocol = format == FormatRaft ? Raft : r.Text(), rules = format == FormatWithRules ? r.Text() : "";
-        return r.Ok && configuration is not null ? new BootstrapRecord(number, configuration, protocol, rules) : null;
+        if (!r.Ok || configuration is null || configuration.Members.Any(static m => m.Id.Value is 0 or byte.MaxValue)) return null;
+        return new BootstrapRecord(number, configuration, protocol, rules);
     }
 
     /// <summary>

@@ -139,6 +139,18 @@ internal sealed class DamagedCluster : IMemberWorld
         member.Kill();
     }
 
+    /// <summary>The misquoted member may also fail in a group's partition, which it then closes. It is restarted, as in the root.</summary>
+    public void OnBroken(SimMember member, int partition, Exception broken)
+    {
+        Assert.True(member == Misquoted, $"seed {_seed}: member {member.Number} closed partition {partition}: {broken}");
+        Schedule.After(1, () =>
+        {
+            if (!member.Alive) return;
+            member.Kill();
+            member.Start();
+        });
+    }
+
     private bool Step(long until)
     {
         try

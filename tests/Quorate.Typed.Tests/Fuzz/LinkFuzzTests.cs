@@ -1,6 +1,7 @@
 using Quorate.Protocols.AtomicCommit;
 using Quorate.Protocols.CasPaxos;
 using Quorate.Protocols.PrimaryBackup;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Transport;
 
 namespace Quorate.Typed.Tests.Fuzz;
@@ -110,6 +111,13 @@ public class LinkFuzzTests
             cluster.Run(1_000_000);
         }
         Assert.Equal(3, damaged.Count);
+    }
+
+    [Theory, InlineData(0, false), InlineData(1, true), InlineData(254, true), InlineData(255, false)]
+    public void A_bootstrap_offer_is_decoded_only_if_its_member_ids_are_valid(byte id, bool isValid)
+    {
+        var members = new ClusterConfiguration([new ConfiguredMember(new ReplicaId(id), 1, true, "10.0.0.1:7101")]);
+        Assert.Equal(isValid, BootstrapRecord.Decode(new BootstrapRecord(1, members, "raft").Encode()) is not null);
     }
 
     [Fact]
