@@ -45,7 +45,7 @@ public sealed class QueuesTests(SharedCluster shared) : SharedClusterTest(shared
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => working);
 
         Assert.Equal([(letter.Id, 1), (letter.Id, 2), (letter.Id, 3)], attempts);
-        await Wait.UntilAsync(() => log.Count(2004, "bad mail") == 3 && log.Count(2004, "dead letter") == 1);
+        await Wait.UntilAsync(() => log.Count(2004, "bad mail") == 3 && log.Count(2004, "dead-letter queue") == 1);
         Assert.Equal((0, 1), (await queue.CountAsync(Stop), await queue.DeadLetters.CountAsync(Stop)));
         await letter.RetryAsync(TimeSpan.Zero, Stop);
         await using var again = await queue.TakeAsync(Stop);
