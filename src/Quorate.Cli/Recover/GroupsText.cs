@@ -28,7 +28,7 @@ internal static class GroupsText
         if (missing.Count > 0) text += $"; no copy of {Numbers(missing)} was found";
         if (missing.Count > 0 && group[0].Group.Storage == GroupRow.Mapped)
             text += " (mapped data does not survive a reboot or a copy to another machine)";
-        if (behind.Count > 0) text += $"; {Numbers(behind)} had not caught up, so many writes may be lost";
+        if (behind.Count > 0) text += $"; this copy of {Numbers(behind)} had not caught up and may lack many writes";
         return text;
     }
 

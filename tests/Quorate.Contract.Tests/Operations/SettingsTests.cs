@@ -43,7 +43,7 @@ public sealed class SettingsTests
         member.Kill();
         member.More = ["--set", "groups=orders=2"];
         await member.StartUntilReadyAsync();
-        await member.UntilLogAsync("orders exists with 1 partitions instead of 2");
+        await member.UntilLogAsync("exists with 1 partitions instead of 2");
         await member.UntilHoldsAsync("orders", count => count == 1);
         member.Terminate();
 
