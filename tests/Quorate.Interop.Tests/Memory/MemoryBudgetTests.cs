@@ -37,7 +37,7 @@ public sealed class MemoryBudgetTests
             for (int batch = Ballast; batch < ballast; batch++) Assert.Equal(0, Batch(session, Op.Create, batch, Large));
             batches = Fill(session, 0, size);
             int logged = member.Log.Length;
-            while (member.Log[logged..].Split(" begins").Skip(1).All(static rest => !rest.Contains(" stored", StringComparison.Ordinal)))
+            while (member.Log[logged..].Split(" started").Skip(1).All(static rest => !rest.Contains(" stored", StringComparison.Ordinal)))
             {
                 for (int batch = Ballast; batch < ballast; batch++) Assert.Equal(0, Batch(session, Op.Delete, batch, Large));
                 ballast = Fill(session, Ballast, Large);
