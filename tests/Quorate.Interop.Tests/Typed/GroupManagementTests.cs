@@ -22,7 +22,7 @@ public sealed class GroupManagementTests
 
             Run(0, "has 1 replica", ["groups", "set", "orders", "--replicas", "1", .. servers]);
             Run(0, "has 3 replicas", ["groups", "set", "orders", "--replicas", "3", .. servers]);
-            Run(0, "follows", ["groups", "set", "orders", "--replicas", "default", .. servers]);
+            Run(0, "one per member", ["groups", "set", "orders", "--replicas", "default", .. servers]);
 
             all[2].Kill();
             Run(0, "created group", ["groups", "create", "next", "--partitions", "1", "--timeout", "50", .. servers]);
