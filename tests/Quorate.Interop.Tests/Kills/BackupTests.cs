@@ -24,7 +24,7 @@ public sealed class BackupTests
         long[] original = Tokens(all);
 
         string said = Restore(member, backup);
-        Assert.Contains("presence: a gossip group", said, StringComparison.Ordinal);
+        Assert.Contains("presence: gossip group", said, StringComparison.Ordinal);
         Assert.Contains("cache: stored in memory", said, StringComparison.Ordinal);
         Assert.Matches(@"data +[1-5] znodes, \d+ other rows", said);
         long[] recovered = Tokens(all);
