@@ -152,7 +152,7 @@ internal sealed class IdentityFile : IDisposable
         if (Run > 0 && BootId != bootId) Run += DirectoryIds.OneLoss;
         Run++;
         BootId = bootId;
-        LatestStarts = RecentStarts.Append(LatestStarts, new DirectoryStart(Starts, processNonce));
+        if (processNonce != 0) LatestStarts = RecentStarts.Append(LatestStarts, new DirectoryStart(Starts, processNonce));
         SaveBoth();
     }
 

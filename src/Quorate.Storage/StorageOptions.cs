@@ -76,7 +76,7 @@ internal sealed record StorageOptions
     /// </summary>
     public (ulong Directory, ulong Run)? DerivedIdentity { get; init; }
 
-    /// <summary>Gets the nonce that identifies this process in <see cref="RecentStarts"/>.</summary>
+    /// <summary>Gets the nonce that identifies this process in <see cref="RecentStarts"/>, or 0 if no peer will see this start.</summary>
     public ulong ProcessNonce { get; init; }
 
     /// <summary>
