@@ -1,4 +1,6 @@
+using Quorate.Runtime.Groups;
 using Quorate.Simulation.Served;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Groups;
 
@@ -22,6 +24,20 @@ internal sealed class GroupChurn
     public bool AreOver => !_world.Loaded && _operator.Open == 0;
 
     public string Status => $"; {_created} groups created, {_deleted} deleted, {_operator.Open} commands pending; ";
+
+    /// <summary>
+    /// Forces a deletion when the cluster asks for it (partitions.md §4.8). Only a partition with fewer than three replicas can lose its
+    /// majority to one lost disk, so the same report about any other group remains a failure.
+    /// </summary>
+    public void ForceStuckDeletions(ICatalog catalog)
+    {
+        if (_operator.Open > 0) return;
+        foreach (var group in catalog.Groups)
+        {
+            if (group is { State: GroupState.Leaving, IsForced: false } && group.Partitions.Any(static p => p.Present.Members.Length < 3)
+                && group.Trouble.Contains("lost their data", StringComparison.Ordinal)) _operator.ForceDelete(group.Name);
+        }
+    }
 
     private void Pause() => _world.Schedule.After(_random.Between(300_000, 1_500_000), Act);
 

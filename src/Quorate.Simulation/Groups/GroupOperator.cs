@@ -33,6 +33,12 @@ internal sealed class GroupOperator : SingleCoreClient
 
     public void Delete(string group) => Submit(GroupOperation.Delete, w => w.Text(group));
 
+    public void ForceDelete(string group) => Submit(GroupOperation.Delete, w =>
+    {
+        w.Text(group);
+        w.Bool(true);
+    });
+
     public void SetReplicas(string group, int replicas) => Submit(GroupOperation.SetReplicas, w =>
     {
         w.Text(group);

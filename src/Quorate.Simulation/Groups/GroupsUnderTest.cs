@@ -181,8 +181,12 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
         if (_volatile is not null) EndVolatile(_volatile, restartAll);
         foreach (var group in _moves.Catalog!.Groups)
             if (group is { Name: not (Checked or Volatile), State: not GroupState.Leaving }) _operator!.Delete(group.Name);
-        Await("GroupsLeave", LeaveMicros, () => members.All(m => !m.Alive || (m.Member.Groups!.All.All(p => p.Number == Partition)
-            && m.Member.Groups.Catalog.Groups.Count == 1)));
+        Await("GroupsLeave", LeaveMicros, () =>
+        {
+            _churn?.ForceStuckDeletions(_moves.Catalog!);
+            return members.All(m => !m.Alive
+                || (m.Member.Groups!.All.All(p => p.Number == Partition) && m.Member.Groups.Catalog.Groups.Count == 1));
+        });
         _operator!.Leave();
     }
 

@@ -40,4 +40,11 @@ public class GroupWorldTests(ITestOutputHelper output)
         var outcome = SimRun.Run(53, s_options with { Protocol = "raft" });
         Assert.True(outcome.Broken is null, $"{outcome.Broken}: {outcome.Detail}");
     }
+
+    [Fact]
+    public void A_group_whose_only_replica_lost_its_disk_is_deleted_by_force()
+    {
+        var outcome = SimRun.Run(171, s_options with { Protocol = "zab" });
+        Assert.True(outcome.Broken is null, $"{outcome.Broken}: {outcome.Detail}");
+    }
 }
