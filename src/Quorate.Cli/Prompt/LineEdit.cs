@@ -16,7 +16,7 @@ internal enum LineEnd
 
 /// <summary>The state of a line editor with history and completion, independent of any terminal.</summary>
 /// <param name="history">Earlier lines, the oldest first.</param>
-/// <param name="complete">Returns the completions of the last word of a text.</param>
+/// <param name="complete">Returns the completions of the last word of a string.</param>
 internal sealed class LineEdit(IReadOnlyList<string> history, Func<string, IReadOnlyList<string>> complete)
 {
     private string _draft = "";

@@ -2,7 +2,7 @@ namespace Quorate.Kernel;
 
 /// <summary>
 /// A gauge, counter or text that a protocol core reports. Its name is the protocol's own term, in lowercase with dots, and its description
-/// has one line. Text is null for a number, and Value is 0 for a text.
+/// has one line. Text is null for a number, and Value is 0 for a string.
 /// </summary>
 internal readonly record struct CoreMetric(string Name, string Description, long Value, string? Text, bool IsCounter);
 

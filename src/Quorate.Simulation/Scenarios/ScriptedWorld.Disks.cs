@@ -45,7 +45,7 @@ internal sealed partial class ScriptedWorld
                 disk.LoseWriteOnce(0, tokens.AtEnd ? "" : tokens.Next(), 16 * Limits.BlockBytes);
                 break;
             case "unreadable":
-                var (bad, where) = StoredText.Find(disk, tokens.Next("log or snapshot"), tokens.Next("a text"));
+                var (bad, where) = StoredText.Find(disk, tokens.Next("log or snapshot"), tokens.Next("a string"));
                 disk.MakeUnreadable(bad, where);
                 break;
             case "flip" when tokens.Take("any"):
@@ -55,7 +55,7 @@ internal sealed partial class ScriptedWorld
                 disk.FlipBit(_flipped.Path, _flipped.Offset, _flipped.Bit);
                 break;
             case "flip":
-                var (file, offset) = StoredText.Find(disk, tokens.Next("log or snapshot"), tokens.Next("a text"));
+                var (file, offset) = StoredText.Find(disk, tokens.Next("log or snapshot"), tokens.Next("a string"));
                 disk.FlipBit(file, offset);
                 break;
             case "ruin" when tokens.Take("identity"):
@@ -63,7 +63,7 @@ internal sealed partial class ScriptedWorld
                 foreach (string slot in tokens.Rest()) disk.FlipBit(path, (slot == "first" ? 0 : Limits.BlockBytes) + 30, 2);
                 break;
             case "ruin" when tokens.Take("log"):
-                StoredText.Ruin(disk, tokens.Next("a text"));
+                StoredText.Ruin(disk, tokens.Next("a string"));
                 break;
             default:
                 throw new ScenarioException($"unknown disk fault: {tokens.Line}");

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Quorate.Simulation.Scenarios;
 
-/// <summary>Finds and damages the place where a simulated disk stores a text.</summary>
+/// <summary>Finds and damages the place where a simulated disk stores a string.</summary>
 internal static class StoredText
 {
     /// <summary>Flips bits in every block near the text, so that neither header of its batch survives.</summary>
@@ -14,7 +14,7 @@ internal static class StoredText
             for (int sector = 0; sector < 8; sector++) disk.FlipBit(path, b * Limits.BlockBytes + sector * 512 + 20, 3);
     }
 
-    /// <summary>Finds the last occurrence of a text in the log or snapshot files.</summary>
+    /// <summary>Finds the last occurrence of a string in the log or snapshot files.</summary>
     public static (string Path, int Offset) Find(SimDisk disk, string where, string text)
     {
         string suffix = where == "log" ? ".segment" : where == "snapshot" ? ".snapshot"

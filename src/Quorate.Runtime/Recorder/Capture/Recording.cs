@@ -14,7 +14,7 @@ internal sealed class RecordingOptions
 
     public required string Version { get; init; }
 
-    /// <summary>Gets the callback that logs a level and a text. It may be called on any thread.</summary>
+    /// <summary>Gets the callback that logs a message at a level. It may be called on any thread.</summary>
     public required Action<int, string> Log { get; init; }
 }
 
