@@ -17,7 +17,9 @@ internal sealed partial class CoreNode
         if (_writing is null)
         {
             _snapshotSeenAt = Applied;
-            if (Applied == 0 || _snapshotPending || Machine.Configuration is null && Applied < 2 || !(_log!.SnapshotDue(64) || (Status.WantsSnapshot && Applied > _store!.Snapshots.Newest(0).Snapshot.Index))) return;
+            if (Applied == 0 || _snapshotPending || Machine.Configuration is null && Applied < 2) return;
+            // Like the real host, take no second snapshot at one index: unapplied entries alone can keep a snapshot due.
+            if (!(_log!.SnapshotDue(64) || Status.WantsSnapshot) || Applied <= _store!.Snapshots.Newest(0).Snapshot.Index) return;
             BeginSnapshot(Machine.Encode(), Machine.Digest);
         }
         WriteSlice(_world.Plan.SliceBytes, _world.Plan.Keys);

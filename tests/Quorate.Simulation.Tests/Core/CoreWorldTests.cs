@@ -46,6 +46,9 @@ public class CoreWorldTests
     }
 
     [Fact]
+    public void A_removed_member_with_unapplied_entries_does_not_repeat_its_snapshot() => CoreHunt.Seeds(123, 124);
+
+    [Fact]
     public void Different_seeds_are_different_worlds() => Assert.NotEqual(SimRun.Run(1, CoreHunt.Options).Hash, SimRun.Run(2, CoreHunt.Options).Hash);
 }
 
