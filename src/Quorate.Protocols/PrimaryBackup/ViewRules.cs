@@ -15,7 +15,7 @@ internal static class ViewRules
         ViewRequestKind.Register => Register(now, r),
         ViewRequestKind.Admit => Admit(now, r),
         ViewRequestKind.Report => new ViewResult(now, null),
-        _ when !NamesCurrentView(now, r) => new ViewResult(now, "another row was decided since"),
+        _ when !NamesCurrentView(now, r) => new ViewResult(now, "the request names an outdated view"),
         ViewRequestKind.Add => Add(now, r),
         ViewRequestKind.Remove => Remove(now, r),
         ViewRequestKind.Elect => Elect(now, r),
@@ -53,14 +53,14 @@ internal static class ViewRules
     private static ViewResult Register(View now, ViewRequest r)
     {
         var (incarnation, former) = (r.By, now.IncarnationOf(r.By.Id));
-        if (former.IsNone) return new ViewResult(now, "it has no seat here");
+        if (former.IsNone) return new ViewResult(now, "the member has no replica here");
         if (former == incarnation) return new ViewResult(now, null);
         bool sameLog = former.Directory == incarnation.Directory;
-        if (sameLog && former.Run > incarnation.Run) return new ViewResult(now, "a later life of it is registered");
+        if (sameLog && former.Run > incarnation.Run) return new ViewResult(now, "a later run of the member is registered");
         bool versioned = r.Version == now.Version;
         Mutants.Swap(Mutant.DirectoryTakenUnversioned, ref versioned, true);
         if (!sameLog && now.Term > 0 && !versioned)
-            return new ViewResult(now, "it comes with another directory: it must know the present row");
+            return new ViewResult(now, "a member with a new directory must name the current view");
 
         bool keeps = now.Term == 0 || (sameLog && r.Well); // there has never been a primary, so no entry can be missing
         Mutants.Swap(Mutant.UncleanStaysInSync, ref keeps, true);
@@ -88,16 +88,16 @@ internal static class ViewRules
 
     private static ViewResult Admit(View now, ViewRequest r)
     {
-        if (!now.IncarnationOf(r.Of.Id).IsNone) return new ViewResult(now, "it has a seat");
+        if (!now.IncarnationOf(r.Of.Id).IsNone) return new ViewResult(now, "the member already has a replica");
         return NextView(now with { Learners = With(now.Learners, r.Of with { Run = 0 }) });
     }
 
     private static ViewResult Dismiss(View now, ViewRequest r)
     {
-        if (r.Of == now.Primary) return Refuse(now, "it is the primary: another one must take over first");
-        if (now.Primary.IsNone && now.IsInSync(r.Of)) return Refuse(now, "there is no primary, and it may be the one that comes back");
-        if (now.IsInSync(r.Of) && now.InSync.Length <= now.MinInSync) return Refuse(now, "too few others are in sync");
-        if (now.IsEligible(r.Of)) return Refuse(now, "too few are in sync, and it may be needed");
+        if (r.Of == now.Primary) return Refuse(now, "the primary cannot be removed");
+        if (now.Primary.IsNone && now.IsInSync(r.Of)) return Refuse(now, "the replica may be needed as the next primary");
+        if (now.IsInSync(r.Of) && now.InSync.Length <= now.MinInSync) return Refuse(now, "too few other replicas are in sync");
+        if (now.IsEligible(r.Of)) return Refuse(now, "the replica may be needed, because too few are in sync");
         return NextView(now with { InSync = Without(now.InSync, r.Of), Learners = Without(now.Learners, r.Of) });
     }
 
@@ -108,8 +108,8 @@ internal static class ViewRules
         if (r.By != now.Primary) return Refuse(now, "only the primary changes the in-sync set");
         var incarnation = r.Of;
         Mutants.Swap(Mutant.OldRunJoins, ref incarnation, now.IncarnationOf(r.Of.Id));
-        if (now.IsInSync(incarnation)) return Refuse(now, "it is in sync");
-        if (!now.Lists(incarnation)) return Refuse(now, "this life of it is not registered"); // race 9
+        if (now.IsInSync(incarnation)) return Refuse(now, "the replica is already in sync");
+        if (!now.Lists(incarnation)) return Refuse(now, "this run of the member is not registered"); // race 9
         return NextView(Settle(now with
         {
             InSync = With(now.InSync, incarnation),
@@ -121,7 +121,7 @@ internal static class ViewRules
     private static ViewResult Remove(View now, ViewRequest r)
     {
         if (r.By != now.Primary) return Refuse(now, "only the primary changes the in-sync set");
-        if (r.Of == now.Primary || !now.IsInSync(r.Of)) return Refuse(now, "it is not in sync, or orders itself");
+        if (r.Of == now.Primary || !now.IsInSync(r.Of)) return Refuse(now, "the replica is the primary, or is not in sync");
         var left = Without(now.InSync, r.Of);
         // Nothing is committed below MinInSync, so the removed replica misses no writes for as long as that lasts.
         bool lacksNothing = left.Length < now.MinInSync;
@@ -148,7 +148,7 @@ internal static class ViewRules
     /// </summary>
     private static ViewResult Elect(View now, ViewRequest r)
     {
-        if (!now.Primary.IsNone && Array.IndexOf(r.Silent, now.Primary) < 0) return Refuse(now, "the primary speaks");
+        if (!now.Primary.IsNone && Array.IndexOf(r.Silent, now.Primary) < 0) return Refuse(now, "the primary responds");
         if (r.Of.IsNone) return Vacate(now, r);
         if (now.IsInSync(r.Of))
         {
@@ -160,8 +160,8 @@ internal static class ViewRules
                 Term = now.Term + 1, Primary = r.Of, Released = false, LossTerm = mayLose ? now.Term + 1 : now.LossTerm,
             });
         }
-        if (!now.IsEligible(r.Of)) return Refuse(now, "it may lack committed entries");
-        if (!Array.TrueForAll(now.InSync, s => Array.IndexOf(r.Silent, s) >= 0)) return Refuse(now, "somebody in sync speaks");
+        if (!now.IsEligible(r.Of)) return Refuse(now, "the replica may lack committed entries");
+        if (!Array.TrueForAll(now.InSync, s => Array.IndexOf(r.Silent, s) >= 0)) return Refuse(now, "an in-sync replica responds");
         var others = now.InSync.Concat(now.Eligible).Where(s => s != r.Of).OrderBy(s => s.Id);
         return NextView(now with { Term = now.Term + 1, Primary = r.Of, Released = false, InSync = [r.Of], Eligible = [.. others] });
     }
@@ -174,13 +174,14 @@ internal static class ViewRules
     {
         if (now.Primary.IsNone) return Refuse(now, "there is no primary");
         return now.InSync.Concat(now.Eligible).All(s => r.Silent.Contains(s)) ? NextView(now with { Primary = default })
-            : Refuse(now, "somebody who could take over speaks");
+            : Refuse(now, "a replica that could take over responds");
     }
 
     /// <summary>Hands over the primary role. The old primary has every entry and stays in sync, but stops answering (§8).</summary>
     private static ViewResult Resign(View now, ViewRequest r)
     {
-        if (r.By != now.Primary || r.Of == r.By || !now.IsInSync(r.Of)) return Refuse(now, "a primary hands over to another one in sync");
+        if (r.By != now.Primary || r.Of == r.By || !now.IsInSync(r.Of))
+            return Refuse(now, "only the primary can transfer leadership, and only to an in-sync backup");
         return NextView(now with { Term = now.Term + 1, Primary = r.Of, Released = true });
     }
 

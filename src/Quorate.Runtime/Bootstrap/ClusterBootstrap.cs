@@ -310,7 +310,8 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
         if (!store.Save(list.ClusterId, list.Encode(), true)) return false;
         Formed = list;
         mesh.Formed(list.ClusterId);
-        eventLog.Log(LogEvent.Formed, 1, $"cluster 0x{list.ClusterId:x} formed: {list.Configuration}");
+        string members = list.Configuration.Members is [{ Address: "" } only] ? $"member {only.Id.Value}" : list.Configuration.ToString();
+        eventLog.Log(LogEvent.Formed, 1, $"cluster 0x{list.ClusterId:x} formed: {members}");
         return true;
     }
 

@@ -29,7 +29,8 @@ internal static class RingInvariants
                 Invariant.That(forming[seq] is not { Content: not RingContent.Old } m || m.Origin != s.Self, "NoApplicationMessageInRecovery", $"{s.Self} orders {seq} of {forming.Id}"); // R5
         }
         if (s.Settled.Id == shadow.Settled)
-            Invariant.That(s.Settled.Delivered >= shadow.Delivered && s.Settled.Discarded >= shadow.Discarded, "DeliveredContiguous", $"{s.Self} delivered {shadow.Delivered} of {s.Settled.Id}, then {s.Settled.Delivered}");
+            Invariant.That(s.Settled.Delivered >= shadow.Delivered && s.Settled.Discarded >= shadow.Discarded, "DeliveredContiguous",
+                $"{s.Self}: the delivered position in ring {s.Settled.Id} went from {shadow.Delivered} to {s.Settled.Delivered}");
         shadow.Number = s.Promise.Term;
         shadow.Settled = s.Settled.Id;
         shadow.Delivered = s.Settled.Delivered;
