@@ -12,6 +12,7 @@ internal sealed class CommitNode
     private readonly SortedDictionary<long, Payload> _disk = [];
     private readonly List<Writing> _writing = [];
     private readonly List<Held> _held = [];
+    private readonly Queue<HostMessage> _replies = new();
     private readonly PayloadChunks _chunks = new();
     private Outbox _outbox = new();
     private Prng _prng;
@@ -82,6 +83,7 @@ internal sealed class CommitNode
         foreach (var w in _writing.Take(survive)) Keep(w);
         _writing.Clear();
         _held.Clear();
+        _replies.Clear();
         _wake.Clear();
         _syncing = false;
         Core = null;
@@ -96,7 +98,12 @@ internal sealed class CommitNode
         _pausedUntil = _world.Schedule.NowMicros + micros;
     }
 
-    public void Notify(HostMessage message) => InTurn(Incarnation, () => Step(core => core.Receive(Now, Sender.Host, message, _outbox)));
+    /// <summary>Delivers a reply of the resource. The core requires these in order, and overlapping pauses can reorder turns.</summary>
+    public void Notify(HostMessage message)
+    {
+        _replies.Enqueue(message);
+        InTurn(Incarnation, () => Step(core => core.Receive(Now, Sender.Host, _replies.Dequeue(), _outbox)));
+    }
 
     public void Propose(int life, long proposal, CommitRequest request) =>
         InTurn(life, () => Step(core => core.Propose(Now, [new Proposal(proposal, ProposalKind.Command, request.Encode())], _outbox)));

@@ -35,6 +35,10 @@ public class CommitWorldTests(ITestOutputHelper output)
         Assert.True(operations > 20 * (long)seeds && faults > 2 * (long)seeds, $"{operations} operations, {faults} faults: too tame");
     }
 
+    /// <summary>In this seed, a list of prepared transactions waits for a pause that a second pause shortens.</summary>
+    [Fact]
+    public void Overlapping_pauses_keep_the_replies_of_a_resource_in_order() => Assert.Null(SimRun.Run(1555, Options("2pc")).Broken);
+
     /// <summary>
     /// An expected failure (atomic-commit.md §4.4): a world that did not find it would prove nothing about the other one.
     /// </summary>
