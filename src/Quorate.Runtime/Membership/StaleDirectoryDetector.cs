@@ -7,8 +7,7 @@ namespace Quorate.Runtime.Membership;
 
 /// <summary>
 /// Detects a stale data directory: a restored backup of one member, a rolled-back disk, or a disk that lost synced writes (storage.md
-/// §6.5). Such a member has lost promises that others rely on. A stale copy goes undetected only if it starts while every member that saw
-/// the newer directory is unreachable.
+/// §6.5). Such a member has lost promises that others rely on. operations.md lists the cases in which a copy goes undetected.
 /// <code>
 /// 1. Each member announces its directory's run number, its process nonce, its earlier starts, and its journal position at startup and now.
 /// 2. Peers persist and acknowledge this. A peer that has seen a later state reports the directory as stale and ignores the member.
@@ -204,7 +203,7 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
 
     private void LogStaleChange(ReplicaId peer, bool older) => eventLog.Log(LogEvent.OlderCopy, older ? 3 : 1, older
         ? $"the data directory of member {peer.Value} is an older copy: it lacks votes that the member cast later, so the "
-        + "member's messages are ignored. Start that member with an empty directory, or restore all members together"
+        + "member's messages are ignored. If that member does not discard the copy itself, follow the advice in its log"
         : $"the data directory of member {peer.Value} is no longer an older copy");
 
     /// <summary>Returns false while this member's directory is stale.</summary>

@@ -18,6 +18,17 @@ public class ScenarioTests
         Assert.True(broken is null, broken);
     }
 
+    /// <summary>The limit that operations.md states for a copy that is started without reaching a peer.</summary>
+    [Theory, InlineData(24, true), InlineData(25, false)]
+    public void An_older_copy_is_detected_after_at_most_24_starts(int starts, bool isDetected)
+    {
+        string alone = string.Concat(Enumerable.Repeat("start n3\nrun 100ms\nkill n3\n", starts - 1));
+        var (played, broken) = Scenario.Run("cluster 3 leader=n1\nstop n3\ncopy n3\nstart n3\nuntil n3 serves\nstop n3\nrestore n3\n"
+            + $"isolate n3\n{alone}heal\nstart n3\nrun 500ms\nexpect n3 up\n");
+        Assert.True(broken is null, broken);
+        Assert.Equal(isDetected, played.Contains("the data directory of member 3 is an older copy", StringComparison.Ordinal));
+    }
+
     /// <summary>Every file says in its first line which rule it keeps; the list of them stands in this folder's README.</summary>
     [Fact]
     public void The_list_of_rules_names_every_file()
