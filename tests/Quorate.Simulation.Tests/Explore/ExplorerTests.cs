@@ -39,7 +39,8 @@ public class ExplorerTests
         { "ZAB, snapshots", new() { Protocol = "zab", Led = true, Members = 2, Proposals = 1, Timeouts = 1, Snapshots = 1, Crashes = 1 } },
         { "ZAB, membership", new() { Protocol = "zab", Led = true, Members = 2, Proposals = 0, Timeouts = 1, Changes = 2, Beats = 1 } },
         { "Totem, a ring of three that loses its token", new() { Protocol = "totem", Led = true, Proposals = 0, Timeouts = 1 } },
-        { "Totem, a ring of two that loses its token", new() { Protocol = "totem", Led = true, Members = 2, Proposals = 1, Timeouts = 1, Depth = 1_000 } },
+        // This search adds only about 1,000 states per step, so it needs a high depth to reach the limit of the full tier.
+        { "Totem, a ring of two that loses its token", new() { Protocol = "totem", Led = true, Members = 2, Proposals = 1, Timeouts = 1, Depth = 2_000 } },
         { "Totem, the first ring", new() { Protocol = "totem", Members = 2, Proposals = 1, Timeouts = 2, Crashes = 1 } },
         { "Totem, snapshots", new() { Protocol = "totem", Led = true, Members = 2, Proposals = 1, Timeouts = 1, Snapshots = 1, Crashes = 1 } },
         { "Totem, membership", new() { Protocol = "totem", Led = true, Members = 2, Proposals = 0, Timeouts = 1, Changes = 2, Beats = 1 } },
