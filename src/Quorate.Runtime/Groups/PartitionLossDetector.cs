@@ -1,5 +1,7 @@
+using Quorate.Protocols.MultiPaxos;
 using Quorate.Protocols.PrimaryBackup;
 using Quorate.Protocols.Quorums;
+using Quorate.Protocols.Zab;
 using Quorate.Storage;
 using Quorate.Transport;
 using Quorate.Wire;
@@ -140,8 +142,18 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
         if (host.Core is PrimaryBackupCore) return partition.Sessions.AppliedIndex == 0 && host.Unapplied == 0;
         var newest = store.LatestConfiguration(partition.Number) ?? partition.Sessions.Configuration;
         var group = catalog.Groups.FirstOrDefault(g => g.Partitions.Any(p => p.Number == partition.Number));
-        return !Membership.Membership.HasQuorum(newest, new NotGone(this, group, partition.Linked, partition.Sessions));
+        var notGone = new NotGone(this, group, partition.Linked, partition.Sessions);
+        return !Membership.Membership.HasQuorum(newest, notGone)
+            || (DecidingConfigurationOf(host.Core) is { } deciding && !Membership.Membership.HasQuorum(deciding, notGone));
     }
+
+    /// <summary>Returns the configuration that must decide a pending change. Raft has none, because it uses a change at once.</summary>
+    private static ClusterConfiguration? DecidingConfigurationOf(IProtocolCore core) => core switch
+    {
+        MultiPaxosCore { State.Configurations.Count: > 0 } paxos => paxos.State.Configuration,
+        ZabCore zab => zab.State.Outgoing,
+        _ => null,
+    };
 
     private void CheckForLoss(Instant now, GroupRow group, GroupPartition p)
     {

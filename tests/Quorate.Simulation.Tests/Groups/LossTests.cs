@@ -25,4 +25,32 @@ public class LossTests
         world.Until(() => world.Members.Count(static m => m.Alive && m.Member.Groups!.All is [{ Sessions.Serving: true }]) == 2,
             "it serves");
     }
+
+    /// <summary>
+    /// 1 A member restarts and becomes a learner. 2 The other follower dies. 3 The leader proposes to restore the learner's vote, which the
+    /// two previous voters cannot decide anymore. 4 The dead member returns empty.
+    /// </summary>
+    [Theory, InlineData("raft"), InlineData("multi-paxos"), InlineData("zab")]
+    public void A_partition_in_memory_serves_again_when_it_loses_a_voter_during_a_promotion(string protocol)
+    {
+        int undecided = 0;
+        for (long delay = 0; delay <= 300_000; delay += 30_000)
+        {
+            var world = new NeighborWorld(3);
+            world.Form(1, protocol, replicas: 3, storage: GroupRow.Memory);
+            int number = world.Group!.Partitions[0].Number;
+            var followers = world.Members.Where(m => m != world.LeaderOf(number)).ToArray();
+            followers[0].Kill();
+            followers[0].Start();
+            world.Until(() => followers[0].Member.Groups?.Find(number) is { Sessions.Serving: true }, "the learner has caught up");
+            world.Run(delay);
+            followers[1].Kill();
+            world.Run(2_000_000);
+            if (world.Notes.Exists(static note => note.Contains("configuration change did not complete", StringComparison.Ordinal)))
+                undecided++;
+            followers[1].Start();
+            world.Until(() => world.Members.All(static m => m.Member.Groups?.All is [{ Sessions.Serving: true }]), "a partition serves");
+        }
+        Assert.Equal(protocol != "raft", undecided > 0); // with Raft, the promoted member's vote already counts
+    }
 }
