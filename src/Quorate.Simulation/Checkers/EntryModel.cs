@@ -28,6 +28,8 @@ internal sealed class EntryModel : ISequentialModel
     public bool MayLeaveOut(Operation unknown, List<Operation> history) =>
         unknown.Kind == Read || (unknown.Input != 0 && !history.Exists(o => Shows(o, unknown.Input)));
 
+    public bool IsQuery(Operation operation) => !operation.Unknown && (operation.Kind == Read || operation.Output == 0);
+
     private static bool Shows(Operation o, long value) =>
         o.Kind == Read ? !o.Unknown && o.Output == value : o.Input2 == value || (!o.Unknown && o.Output == 0 && o.Output2 == value);
 }

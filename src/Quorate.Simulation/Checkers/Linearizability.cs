@@ -95,11 +95,7 @@ internal static class Linearizability
                 else if (at != _head && !_operations[at / 2].Unknown || at == _head)
                 {
                     // The search reached the return of an operation that is not linearized yet, so it undoes the last choice.
-                    if (_path.Count == 0) return LinearizabilityResult.Broken;
-                    (int operation, state) = _path[^1];
-                    _path.RemoveAt(_path.Count - 1);
-                    _taken[operation / 64] &= ~(1UL << (operation % 64));
-                    PutBack(operation);
+                    if (!TryBacktrack(ref state, out int operation)) return LinearizabilityResult.Broken;
                     at = _next[2 * operation];
                 }
                 else return LinearizabilityResult.Linearizable; // the remaining operations are unanswered and may have had no effect
@@ -107,11 +103,27 @@ internal static class Linearizability
             return LinearizabilityResult.Linearizable;
         }
 
+        /// <summary>Undoes the last choice. A query is not a choice: if it fits, taking it later is never better.</summary>
+        private bool TryBacktrack(ref (long A, long B) state, out int operation)
+        {
+            operation = 0;
+            while (_path.Count > 0)
+            {
+                (operation, state) = _path[^1];
+                _path.RemoveAt(_path.Count - 1);
+                _taken[operation / 64] &= ~(1UL << (operation % 64));
+                PutBack(operation);
+                if (!_model.IsQuery(_operations[operation])) return true;
+            }
+            return false;
+        }
+
         private long TimeOf(int e) => e % 2 == 0 ? _operations[e / 2].Called : _operations[e / 2].Returned;
 
         private bool Take(int operation, ref (long A, long B) state)
         {
             if (!_model.Step(state, _operations[operation], out var next)) return false;
+            if (_operations[operation].Unknown && next == state) return false; // the same as never taking effect
             _taken[operation / 64] |= 1UL << (operation % 64);
             if (!_memory.Add(new Seen((ulong[])_taken.Clone(), next)))
             {

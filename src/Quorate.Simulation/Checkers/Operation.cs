@@ -43,6 +43,9 @@ internal interface ISequentialModel
     /// that is cheaper.
     /// </summary>
     bool MayLeaveOut(Operation unknown, List<Operation> history);
+
+    /// <summary>Returns whether the operation's result shows that it changed nothing. This only shortens the search.</summary>
+    bool IsQuery(Operation operation) => false;
 }
 
 /// <summary>The result of a linearizability check.</summary>
