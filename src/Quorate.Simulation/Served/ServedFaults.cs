@@ -133,13 +133,14 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     // Uses the configuration that the leader of the highest term has applied.
     protected override bool TakesPart(SimMember member) =>
         world.Leader() is { } leader && leader.Member.Sessions.Configuration.Find(new ReplicaId((byte)member.Number)) is { Voter: true } me && me.Directory == member.Directory
-        && TakesPartInGroups(member);
+        && TakesPartInGroups(member, leader);
 
     /// <summary>
     /// A member that lost its disk is a learner in its partitions for a while. A second loss during that time could destroy the last copy.
+    /// The leader's catalog is used, because a member that has just started does not know its groups yet.
     /// </summary>
-    private static bool TakesPartInGroups(SimMember member) => member is not { Alive: true, Member.Groups: { } groups }
-        || groups.Catalog.Groups.All(g =>
+    private static bool TakesPartInGroups(SimMember member, SimMember leader) => member is not { Alive: true, Member.Groups: { } groups }
+        || (leader.Member.Groups ?? groups).Catalog.Groups.All(g =>
         g.State != GroupState.Listed || g.IsVolatile || g.Partitions.All(p =>
             p.Present.Find(new ReplicaId((byte)member.Number)) is null || groups.Find(p.Number) is { Status.Role: not Role.Learner }));
 

@@ -148,10 +148,12 @@ internal sealed class ServedWorld : IMemberWorld
         _borrower?.LetGo();
         foreach (var client in _clients) client.Finish();
         _crowd?.Finish();
-        long deadline = Schedule.NowMicros + _options.HealMicros;
+        long deadline = Schedule.NowMicros + _options.HealMicros, heldBack = 0;
         while (!AllDone())
         {
-            if (Schedule.NowMicros >= deadline + (IsTyped ? MayBeHeldBack() : 0))
+            // The longest hold-back counts, because it shrinks only after the wait that it has caused.
+            if (IsTyped) heldBack = Math.Max(heldBack, MayBeHeldBack());
+            if (Schedule.NowMicros >= deadline + heldBack)
                 throw new BreachException("Progress", $"work is still outstanding {Schedule.NowMicros - deadline + _options.HealMicros} us "
                     + $"after healing: {DescribeMembers()}; {_groups?.Describe()}");
             Schedule.RunFor(50_000);

@@ -47,4 +47,11 @@ public class GroupWorldTests(ITestOutputHelper output)
         var outcome = SimRun.Run(171, s_options with { Protocol = "zab" });
         Assert.True(outcome.Broken is null, $"{outcome.Broken}: {outcome.Detail}");
     }
+
+    [Fact]
+    public void An_older_copy_never_replaces_the_last_replica_that_is_in_sync()
+    {
+        var outcome = SimRun.Run(301, s_options with { Protocol = "zab" });
+        Assert.True(outcome.Broken is null, $"{outcome.Broken}: {outcome.Detail}");
+    }
 }

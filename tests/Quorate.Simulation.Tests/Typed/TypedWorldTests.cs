@@ -36,8 +36,11 @@ public class TypedWorldTests(ITestOutputHelper output)
         Assert.True(data is { FencedWrites: > 10, Fenced: > 0, Ends: > 0, Changes: > 100, Wholes: > 50 }, data.ToString());
     }
 
-    /// <summary>Seeds that once failed: a disk error while the format is raised, and two older copies of directories at once.</summary>
-    [Theory, InlineData("raft", 439), InlineData("pbft", 493), InlineData("totem", 609)]
+    /// <summary>
+    /// Seeds that once failed: a disk error while the format is raised, two older copies of directories at once, and a session that expires
+    /// late because PBFT's timeout has grown.
+    /// </summary>
+    [Theory, InlineData("raft", 439), InlineData("pbft", 493), InlineData("totem", 609), InlineData("pbft", 557)]
     public void Earlier_failures_stay_fixed(string protocol, ulong seed)
     {
         var outcome = SimRun.Run(seed, Options with { Protocol = protocol });
