@@ -153,7 +153,8 @@ internal sealed class DataChecker
         // Each unanswered write doubles the search, so those that no member applied are left out.
         var relevant = history.FindAll(static a => a is not { IsRead: false, Outcome: DataOutcome.Open, Value: not 0, Version: 0 });
         var operations = relevant.ConvertAll(static a => a.ToOperation());
-        var result = Linearizability.Check(new EntryModel(), operations, out _);
+        var result = Linearizability.Check(new OrderedEntryModel(Rows.ValuesOf(row)), operations, out _);
+        if (result != LinearizabilityResult.Linearizable) result = Linearizability.Check(new EntryModel(), operations, out _);
         if (result == LinearizabilityResult.Undecided) Stats.Undecided++;
         if (result == LinearizabilityResult.Broken) Break(row, operations);
         long removed = history.Count(static a => a is { IsRead: false, Value: 0, Outcome: DataOutcome.Done });

@@ -10,6 +10,9 @@ internal sealed class RowHistory
 
     public RowState Last(int row) => _rows[row][^1];
 
+    /// <summary>Returns all values of a row in order, starting with the initial 0.</summary>
+    public List<long> ValuesOf(int row) => _rows[row].ConvertAll(static state => state.Value);
+
     /// <summary>Returns the state of a row at a version.</summary>
     public RowState At(int row, long version)
     {

@@ -24,6 +24,21 @@ public class EntrySearchTests
         AssertResult(isLinearizable, history);
     }
 
+    /// <summary>The writes are applied in the reverse order of their calls, so only a last read of 1 fits.</summary>
+    [Theory, InlineData(1, true), InlineData(2, false)]
+    public void A_known_order_decides_many_concurrent_writes(long lastRead, bool fits)
+    {
+        List<Operation> history = [Read(lastRead, 600, 601)];
+        List<long> order = [0];
+        for (int i = 1; i <= Concurrent; i++)
+        {
+            history.Add(Write(i, i, 400 + i));
+            order.Insert(1, i);
+        }
+        var result = Linearizability.Check(new OrderedEntryModel(order), history, out _, budget: 100_000);
+        Assert.Equal(fits ? LinearizabilityResult.Linearizable : LinearizabilityResult.Broken, result);
+    }
+
     private static void AssertResult(bool isLinearizable, List<Operation> history) => Assert.Equal(
         isLinearizable ? LinearizabilityResult.Linearizable : LinearizabilityResult.Broken,
         Linearizability.Check(new EntryModel(), history, out _, budget: 100_000));
