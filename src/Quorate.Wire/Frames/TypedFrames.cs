@@ -185,7 +185,7 @@ internal enum AnswerCode : byte
     /// <summary>The request is invalid, and a retry will not help. Text reason follows.</summary>
     Invalid = 4,
 
-    /// <summary>The disks are full.</summary>
+    /// <summary>The disks or the memory budgets are full.</summary>
     NoRoom = 5,
 
     /// <summary>The member is not serving, or is overloaded.</summary>
