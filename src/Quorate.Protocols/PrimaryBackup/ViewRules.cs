@@ -15,7 +15,7 @@ internal static class ViewRules
         ViewRequestKind.Register => Register(now, r),
         ViewRequestKind.Admit => Admit(now, r),
         ViewRequestKind.Report => new ViewResult(now, null),
-        _ when !NamesCurrentView(now, r) => new ViewResult(now, "the request names an outdated view"),
+        _ when !NamesCurrentView(now, r) => new ViewResult(now, "another row was decided since"),
         ViewRequestKind.Add => Add(now, r),
         ViewRequestKind.Remove => Remove(now, r),
         ViewRequestKind.Elect => Elect(now, r),
@@ -53,7 +53,7 @@ internal static class ViewRules
     private static ViewResult Register(View now, ViewRequest r)
     {
         var (incarnation, former) = (r.By, now.IncarnationOf(r.By.Id));
-        if (former.IsNone) return new ViewResult(now, "the member has no replica here");
+        if (former.IsNone) return new ViewResult(now, "it has no seat here");
         if (former == incarnation) return new ViewResult(now, null);
         bool sameLog = former.Directory == incarnation.Directory;
         if (sameLog && former.Run > incarnation.Run) return new ViewResult(now, "a later run of the member is registered");
