@@ -94,7 +94,7 @@ public sealed partial class QuorateOptions
         int max = (MinSessionTimeout < 0 ? 2 * TickTime : MinSessionTimeout) / 8, usual = new QuorateOptions().ElectionTimeoutMs;
         if (ElectionTimeoutMs == usual) return null;
         if (Protocol is not ("raft" or "multi-paxos" or "zab"))
-            return InvalidValue("electionTimeoutMs", ElectionTimeoutMs, $"{usual} (the default), because {Protocol} has no such timeout");
+            return InvalidValue("electionTimeoutMs", ElectionTimeoutMs, $"{usual} (the default), because {Protocol} does not use it");
         return ElectionTimeoutMs >= min && ElectionTimeoutMs <= max ? null
             : InvalidValue("electionTimeoutMs", ElectionTimeoutMs,
                 $"milliseconds from {min} to {max} (at most one eighth of the minimum session timeout)");
