@@ -69,16 +69,20 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
         do
         {
             longest = default;
+            long lastUsed = Stopwatch.GetTimestamp();
             await cache.SetStringAsync("session", "x", new Expiring { SlidingExpiration = sliding });
             await cache.SetStringAsync("other", "x", new Expiring { SlidingExpiration = sliding });
+            bool hasOtherExpired;
             do
             {
+                await Task.Delay(10);
+                hasOtherExpired = await unread.GetAsync("other") is null;
                 long began = Stopwatch.GetTimestamp();
                 value = await cache.GetStringAsync("session");
-                await Task.Delay(10);
-                if (Stopwatch.GetElapsedTime(began) is var took && took > longest) longest = took;
-            } while (await unread.GetAsync("other") is not null);
-            value = await cache.GetStringAsync("session");
+                // The gap runs from the start of one use to the end of the next, so it includes a stall at any point.
+                if (Stopwatch.GetElapsedTime(lastUsed) is var gap && gap > longest) longest = gap;
+                lastUsed = began;
+            } while (!hasOtherExpired);
         } while (value is null && longest > sliding / 4); // this machine was too slow to keep it
         Assert.Equal("x", value);
     }
