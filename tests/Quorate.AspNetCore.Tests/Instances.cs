@@ -38,7 +38,14 @@ public sealed class Instances : IAsyncLifetime
         return app;
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    /// <summary>Compiles the path of a write and a read, which on a busy machine takes longer than the adapters' timeout.</summary>
+    public async Task InitializeAsync()
+    {
+        var map = Member.GetMap<string, byte[]>("warm-up");
+        await map.SetAsync("key", [1]);
+        await map.GetAsync("key");
+        await map.RemoveAsync("key");
+    }
 
     public async Task DisposeAsync()
     {

@@ -4,10 +4,11 @@ using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.RateLimiting;
 using Microsoft.Extensions.DependencyInjection;
+using Xunit.Abstractions;
 
 namespace Quorate.AspNetCore.Tests;
 
-public class RateLimiterTests(Instances instances) : IClassFixture<Instances>
+public class RateLimiterTests(Instances instances, ITestOutputHelper output) : IClassFixture<Instances>
 {
     /// <summary>It does not fill while a test runs.</summary>
     private static TokenBucketRateLimiterOptions Slow(int tokens, int queue = 0) => new()
@@ -26,9 +27,16 @@ public class RateLimiterTests(Instances instances) : IClassFixture<Instances>
         {
             while (true)
             {
-                using var lease = await limiters[i % 3].AcquireAsync();
-                if (!lease.IsAcquired) return;
-                Interlocked.Increment(ref granted);
+                try
+                {
+                    using var lease = await limiters[i % 3].AcquireAsync();
+                    if (!lease.IsAcquired) return;
+                    Interlocked.Increment(ref granted);
+                }
+                catch (QuorateUnavailableException lost) when (lost.Message.Contains("too many instances", StringComparison.Ordinal))
+                {
+                    output.WriteLine(lost.Message); // this limiter lost every race for a second, took nothing, and tries again
+                }
             }
         }));
         Assert.Equal(200, granted);
