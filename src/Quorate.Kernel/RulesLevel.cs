@@ -18,6 +18,9 @@ internal enum RulesLevel : byte
     /// <summary>A map records the family of its keys, and refuses keys of another family.</summary>
     V3 = 3,
 
+    /// <summary>Groups partitioned by key, larger groups, lists, counter maps, and more operations on elections and work queues.</summary>
+    V4 = 4,
+
     /// <summary>The highest level that this release implements.</summary>
-    Latest = V3,
+    Latest = V4,
 }
